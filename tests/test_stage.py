@@ -87,7 +87,10 @@ def test_as_many_have_promised_as_the_sentence_says(stories: list[dict[str, Any]
     for name, turn in all_turns(stories, "quorum"):
         if name.startswith("broken--") or "--" in name:
             continue
-        assert said_number(turn["text"].partition(" has heard ")[2]) <= turn["promises"], (name, turn)
+        assert said_number(turn["text"].partition(" has heard ")[2]) <= turn["promises"], (
+            name,
+            turn,
+        )
 
 
 def test_a_question_is_not_answered_before_it_is_asked(stories: list[dict[str, Any]]) -> None:

@@ -86,7 +86,7 @@ def test_one_sentence_at_a_time(visit: Visit) -> None:
     page.keyboard.press("ArrowRight")
     expect(say(page)).to_have_text("n1 wants apple, and nobody is in its way.")
     page.locator(".go").get_by_role("button", name="Next").click()
-    expect(say(page)).to_contain_text("n1 has three promises of five")
+    expect(say(page)).to_contain_text("n1 has heard three of five promise")
     page.keyboard.press("w")
     expect(page.locator(".more")).to_contain_text("may ask for its own")
     page.keyboard.press("ArrowLeft")
@@ -165,6 +165,22 @@ def test_back_goes_back(visit: Visit) -> None:
     page.go_back()
     expect(page.locator(".guide")).to_have_count(0)
     expect(say(page)).to_have_text(str(told))
+
+
+def test_back_goes_back_before_the_next_run_has_come(visit: Visit) -> None:
+    """It must not take the stage when it comes after all."""
+    held = []
+    page = visit("#story=basic", **CALM)
+    page.route("**/stories/tour/events.jsonl", lambda route: held.append(route))  # noqa: PLW0108
+    page.locator(".title").click()
+    with page.expect_request("**/stories/tour/events.jsonl"):
+        page.get_by_role("button", name="The tour, in six steps").click()
+    page.go_back()
+    expect(page.locator(".busy")).to_have_count(0)
+    with page.expect_request_finished(lambda request: request.url.endswith("events.jsonl")):
+        held[0].continue_()
+    settled(page)
+    expect(page.locator(".title")).to_have_attribute("data-run", "basic")
 
 
 def test_full_screen_leaves_ring_sentence_and_verdict(visit: Visit) -> None:

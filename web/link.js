@@ -25,7 +25,7 @@ export function momentHash({ timeline, cursor, instance }, what) {
 /** What a link names: a run or a story by its kind, or a room by its fields; and the moment. @param {string} hash */
 export function momentOf(hash) {
   const fields = new URLSearchParams(hash.replace(/^#/, ""));
-  const kind = /** @type {const} */ (["run", "story"]).find((one) => fields.has(one)) ?? null;
+  const kind = fields.has("run") ? "run" : fields.has("story") ? "story" : null;
   const instance = Number(fields.get("instance") ?? "");
   return {
     fields,

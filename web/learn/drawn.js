@@ -75,7 +75,7 @@ function open(acts, story, key) {
     .then((trouble) => {
       opening = "";
       // A story that does not come is not asked for again and again.
-      acts.update((now) => (trouble === null ? learned(now, {}) : learned(now, { arrived: key, trouble })));
+      acts.update((now) => (trouble === null || learnOf(now).room === null ? learned(now, {}) : learned(now, { arrived: key, trouble })));
     });
 }
 

@@ -15,6 +15,7 @@ import { words } from "../words.js";
  * @property {(step: (app: App) => App) => void} update
  * @property {(at: number) => void} go to a moment, and stop playing
  * @property {(name: string, at?: string | number, instance?: number) => Promise<void>} openStory at a line's name or its place
+ * @property {() => void} stay with what is shown, whatever is still being opened
  * @property {(name: string, at?: string | number, instance?: number) => Promise<void>} openRun
  * @property {(recipe: Recipe, at?: string | number) => Promise<void>} openSandbox
  * @property {(step?: Step) => Promise<void>} fork bring what is shown into the sandbox, and command something at the cursor

@@ -96,6 +96,7 @@ export function makeAddress(store, acts, live, lists, welcome) {
     const { source, timeline } = get();
     if (source?.kind === kind && source.name === name && timeline !== null) {
       const place = at === undefined ? 0 : Math.max(timeline.at(at), 0);
+      acts().stay();
       // What was wrong with the last address is not wrong with this one.
       return update((now) => change.moved(change.narrowed({ ...now, trouble: null }, instance ?? 0), place));
     }
@@ -144,6 +145,7 @@ export function makeAddress(store, acts, live, lists, welcome) {
   function keep(app) {
     if (!settled || location.hash !== known) return;
     const hash = wanted(app);
+    if (hash === known) isFollowed = false;
     if (hash === null || hash === known) return;
     const nowMs = performance.now();
     writtenMs = writtenMs.filter((ms) => nowMs - ms < COUNTED_MS);

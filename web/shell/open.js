@@ -143,7 +143,12 @@ export function makeOpener(store, catalogue) {
     return show(words.droppedLogs(transfer.items.length), load, "file");
   }
 
-  return { load, openRun: openRunAt, openStory, openPicked, openDropped: openTransfer };
+  function stay() {
+    latest += 1;
+    update((now) => ({ ...now, busy: null }));
+  }
+
+  return { load, stay, openRun: openRunAt, openStory, openPicked, openDropped: openTransfer };
 }
 
 /**
