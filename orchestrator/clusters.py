@@ -542,7 +542,7 @@ def remove(places: Places, node_counts: Sequence[int], found: Belongings, say: S
                 if note_of(layout) in found.notes:
                     release(api, layout)
     if found.images:
-        say(f"removing {len(found.images)} images, and what their builds left")
+        say("removing the images, and what their builds left")
         try:
             remove_images()
         except ImageError as error:

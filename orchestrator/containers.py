@@ -102,8 +102,8 @@ def _tell_what_next(layout: Layout, elapsed_s: float) -> None:
         f"scenario-{scenario}": "",
         "state": "what each acceptor has on disk, beside its memory",
         "status": "nodes, links and faults",
-        "web": "shows it: a page on which it is live, and can be hurt",
-        "down": "stops it; what acceptors promised stays in the volumes",
+        "web": "a page on which it is live, and can be hurt",
+        "down": "stops it; what was promised stays in the volumes",
     }
     for verb, meaning in commands.items():
         print(f"  {command(f'make {verb}{sized}'):<25}  {meaning}".rstrip())
