@@ -23,24 +23,24 @@ export const tour = {
   alone: {
     title: "One proposer, two phases",
     beats: [
-      "Five nodes must agree on one value, though any of them may fail. Messages may be lost or late, too. A client asks n2 to have lemon chosen.",
-      "n2 has three promises of five: a majority, and enough. In phase 1 it asked everybody to promise its number, 1.n2. Whoever does refuses every lower number from now on.",
-      "Three disks have lemon: it is chosen, and nobody knows it yet. In phase 2 n2 asked them to accept lemon at 1.n2. A majority of disks is the whole of it.",
+      "Five nodes must agree on one value, though any of them may fail. What is once chosen must never change, though messages are lost or late. A client asks n2 to propose lemon.",
+      "n2 has heard three of five promise: a majority, and enough. In phase 1 it asked all, itself too, to promise its number 1.n2: round 1, by n2. A promise says: I will refuse lower numbers, and this is what I have accepted so far. The dots count the answers that n2 has heard.",
+      "Three disks have lemon: it is chosen, and nobody knows it yet. In phase 2 n2 asked them to accept lemon at 1.n2. Each node writes to its own disk before it answers: ◇ turns into ◆, and its lower half fills. Chosen means accepted by a majority at one number.",
       "Now everyone knows that lemon is chosen. n2 heard of three acceptances, was the first to know, and told the others. Chosen comes first, learned comes later.",
     ],
   },
   duel: {
     title: "A duel",
     beats: [
-      "A new decision: n1 wants apple, and asks everyone to accept it. It has a majority of promises for 1.n1. But its requests are slow: none has arrived.",
-      "n5 has outbid n1, and asks everyone to accept pear. Its number, 1.n5, is above 1.n1: in the same round the higher name wins. So the same nodes promised again. A majority of promises is a permission, and any higher number takes it away.",
-      "n1's requests come too late, and are refused. Each acceptor has promised a higher number since. n1 comes back at once, with 2.n1. So it could go on for ever, and nothing wrong would be chosen.",
+      "A second decision: n1 wants apple, and asks everyone to accept it. Lemon stays chosen for the first; each decision has its own promises. n1 has a majority for 1.n1. But its requests wait in the network: none has arrived. Grey dots are messages, too.",
+      "n5 has outbid n1, and asks everyone to accept pear. Its number, 1.n5, is above 1.n1: in the same round the higher name wins. So the same nodes promised again. None of them had accepted a value, so n5 is free to ask for its own.",
+      "n1's requests come too late, and are refused. Each refusal names the higher number that was promised since, 1.n5. Next n1 will try 2.n1. Such a duel can put the choice off for ever, but never make it wrong.",
       "This time n1 is in time: apple is chosen, and nobody has noticed. Its requests reached n1, n2 and n3 before n5 could outbid it. The answers are still under way.",
     ],
   },
   "must-push": {
     title: "A question for n5",
-    beats: ["n5 is back with the highest number of all, and still wants pear. Three nodes have promised 3.n5: n4, n5 itself, and n3, which tells it of apple. n1 and n2 do not answer."],
+    beats: ["n5 is back with the highest number of all, and still wants pear. Three nodes have promised 3.n5: n4, n5 itself, and n3, which said that it has accepted apple. n1 and n2 do not answer."],
     question: {
       ask: "Which value does n5 ask everybody to accept?",
       answers: ["pear: its number is the highest", "apple: n3 reported it", "neither: it must first find out whether apple was chosen"],
