@@ -64,11 +64,11 @@ class Stored:
         """What the disk holds once a record is on it."""
         match record:
             case AcceptorRecord(_, promised, accepted):
-                return replace(self, promised=promised, accepted=accepted)
+                return Stored(promised, accepted, self.round, self.learned)
             case RoundRecord(_, round_):
-                return replace(self, round=round_)
+                return Stored(self.promised, self.accepted, round_, self.learned)
             case LearnedRecord():
-                return replace(self, learned=record)
+                return Stored(self.promised, self.accepted, self.round, record)
 
 
 @dataclass(frozen=True, slots=True)

@@ -37,7 +37,9 @@ class _Remembering(Storage):
 
     def _encode(self, entries: Sequence[Entry]) -> list[bytes]:
         first = self._record_count + 1
-        return [_encode_once(number, entry) for number, entry in enumerate(entries, first)]
+        return [
+            _encode_once(number, entry, self._synced) for number, entry in enumerate(entries, first)
+        ]
 
 
 @lru_cache(maxsize=256)

@@ -4,6 +4,7 @@ Not for nodes: for whoever injects such faults, over real files or virtual ones.
 """
 
 import re
+from contextlib import suppress
 from typing import Final
 
 from paxos.storage.files import Files
@@ -16,7 +17,7 @@ A start counts from it, if it starts at all, and so gives none of its lines a
 name that was given before. It makes no directory less empty.
 """
 
-_INCARNATION: Final = re.compile(rb'\{"kind":"incarnation","incarnation":([0-9]+)\}')
+_INCARNATION: Final = re.compile(rb',"(?:incarnation|starts)":([0-9]{1,10})\}')
 _PROMISED: Final = re.compile(
     rb'"record":\{"kind":"acceptor","instance":[0-9]+,"promised":"([0-9])'
 )
@@ -46,16 +47,23 @@ def corrupt(files: Files) -> str:
 def emptied(files: Files) -> dict[str, bytes]:
     """What the empty disk holds that takes the place of a lost one: :data:`STARTS`.
 
-    Whatever state the lost one was in: its starts are counted by what can be
-    read of them.
-
     Raises:
         OSError: it could not be read.
     """
+    return {STARTS: b"%d\n" % starts_of(files)}
+
+
+def starts_of(files: Files) -> int:
+    """The last incarnation of a directory in any state, by what can be read of it.
+
+    Raises:
+        OSError: it could not be listed.
+    """
     starts = [0]
     for name in files.names():
-        content = files.read(name)
-        starts += map(int, _INCARNATION.findall(content))
-        if name == STARTS:
-            starts.append(int(content))
-    return {STARTS: b"%d\n" % max(starts)}
+        with suppress(OSError, ValueError):
+            content = files.read(name)
+            starts += map(int, _INCARNATION.findall(content))
+            if name == STARTS:
+                starts.append(int(content))
+    return max(starts)

@@ -21,6 +21,10 @@ class NotFormatted(StorageError):
     """The directory holds no state: nobody formatted it, or it was lost."""
 
 
+class NotCommitted(NotFormatted):
+    """The directory is prepared: the format of its cluster was begun and not finished."""
+
+
 class NotEmpty(StorageError):
     """A directory that should be formatted holds something."""
 

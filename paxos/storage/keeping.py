@@ -12,8 +12,9 @@ from typing import Final
 
 from paxos.protocol import NodeId, Stored
 from paxos.storage.files import Files
+from paxos.storage.formatting import format_directory
 from paxos.storage.recovery import Recovered
-from paxos.storage.storage import Storage, format_directory, open_storage
+from paxos.storage.storage import Storage, open_storage
 
 
 class Synced(StrEnum):

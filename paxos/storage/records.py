@@ -5,31 +5,57 @@ in canonical JSON (fields in the order below, no spaces, UTF-8, escaped only
 where JSON demands it) and C the CRC-32 of R's bytes in eight hex digits.
 Every record has exactly one spelling, and any other is refused: what is read
 was written by this program and has not changed since.
+
+Since version 2 a *mark* follows R, ``,"synced":S``, and C covers it too: S is
+the last number that was durable before the line's batch was written. It stands
+last, because the end of a line is what is left of it behind a lost block.
 """
 
 import codecs
+import hashlib
 import json
 import re
 import zlib
 from collections.abc import Callable
 from dataclasses import dataclass
+from functools import lru_cache
 from itertools import accumulate
 from typing import Any, Final
 
 from paxos.protocol.ballot import GUESTS, Ballot, NodeId, Proposal, node_name
 from paxos.protocol.effects import AcceptorRecord, LearnedRecord, Record, RoundRecord
 
-VERSION: Final = 1
-"""The version of the format that this program writes, and the only one that it reads."""
+VERSION: Final = 2
+"""The newest version of the format; this program reads all up to it."""
+
+IDENTITY_DIGIT_COUNT: Final = 16
+"""An identity is so many hexadecimal digits."""
 
 
 @dataclass(frozen=True, slots=True)
 class FormatRecord:
-    """Record 1: whose state this is. ``members`` are sorted."""
+    """Record 1: whose state this is. ``members`` are sorted.
+
+    Attributes:
+        identity: what tells the cluster from others of its name. Empty in
+            version 1, which has none of these three.
+        votes: not on the disk that replaces a lost one: its node never
+            promises, accepts or begins a ballot.
+        starts: the last incarnation that the lost one may have had.
+    """
 
     cluster: str
     node_id: NodeId
     members: tuple[NodeId, ...]
+    identity: str = ""
+    votes: bool = True
+    starts: int = 0
+
+
+def derived_identity(cluster: str, members: tuple[NodeId, ...]) -> str:
+    """The identity of a cluster that was formatted without one: each node comes to the same."""
+    named = " ".join([cluster, *map(node_name, members)])
+    return hashlib.sha256(named.encode()).hexdigest()[:IDENTITY_DIGIT_COUNT]
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,8 +83,8 @@ class UnknownRecord(BadRecord):
     """A sound record of a version or kind that this program does not know."""
 
 
-def encode_line(number: int, entry: Entry) -> bytes:
-    """The one spelling of a record, newline included.
+def encode_line(number: int, entry: Entry, synced: int | None = None) -> bytes:
+    """The one spelling of a record, newline included; with a mark, if ``synced`` is given.
 
     Raises:
         BadRecord: it could not be read back: the record is none that a node
@@ -67,7 +93,14 @@ def encode_line(number: int, entry: Entry) -> bytes:
     body = _encode(entry)
     decoded = _decode(body)
     assert decoded == entry, f"{entry} would be read back as {decoded}"
+    if synced is not None:
+        body += b"%b%d" % (_MARK, synced)
     return b'{"number":%d,"crc":"%08x","record":%b}\n' % (number, zlib.crc32(body), body)
+
+
+def has_mark(line: bytes) -> bool:
+    """Whether a sound line, given without its newline, has one."""
+    return line[-2:-1].isdigit()
 
 
 def decode_line(line: bytes, number: int) -> Entry:
@@ -85,7 +118,17 @@ def decode_line(line: bytes, number: int) -> Entry:
         raise BadRecord(f"it has the number {int(match['number'])}, and {number} is due")
     if (crc := zlib.crc32(match["body"])) != int(match["crc"], 16):
         raise BadRecord(f"its checksum is {crc:08x}, not {match['crc'].decode()} as it says")
-    return _decode(match["body"])
+    body = match["body"]
+    if has_mark(line):
+        body, _, synced = body.rpartition(_MARK)
+        if not _COUNT.fullmatch(synced) or int(synced) >= number:
+            raise BadRecord("its mark is no number below its own")
+    entry = _decode(body)
+    # Catches what the decoders let pass: fields too many, in another order,
+    # named twice, or written otherwise.
+    if _encode(entry) != body:
+        raise BadRecord("it is not in its canonical form")
+    return entry
 
 
 def may_be_torn(data: bytes, number: int) -> bool:
@@ -121,6 +164,8 @@ _LINE: Final = re.compile(
     re.DOTALL,
 )
 _MIDDLE: Final = b'","record":'
+_MARK: Final = b',"synced":'
+_COUNT: Final = re.compile(rb"0|[1-9][0-9]{0,17}")
 _KIND: Final = b'{"kind":"'
 # A string of JSON, or what is there of one at the end of the text.
 _STRING: Final = re.compile(r'"(?:[^"\\]|\\.)*(?:"|\\?\Z)')
@@ -135,11 +180,13 @@ def _encode(entry: Entry) -> bytes:
         case FormatRecord():
             fields = {
                 "kind": "format",
-                "version": VERSION,
+                "version": VERSION if entry.identity else 1,
                 "cluster": entry.cluster,
                 "node": node_name(entry.node_id),
                 "members": [node_name(member) for member in entry.members],
             }
+            if entry.identity:
+                fields |= {"identity": entry.identity, "votes": entry.votes, "starts": entry.starts}
         case IncarnationRecord():
             fields = {"kind": "incarnation", "incarnation": entry.incarnation}
         case SealedRecord():
@@ -172,7 +219,7 @@ def _encode(entry: Entry) -> bytes:
 
 def _decode(body: bytes) -> Entry:
     try:
-        fields = json.loads(body)
+        fields = json.loads(body.decode())
     except (ValueError, RecursionError) as error:
         raise BadRecord(f"it is no JSON: {error}") from error
     if not isinstance(fields, dict):
@@ -180,22 +227,21 @@ def _decode(body: bytes) -> Entry:
     kind = _text(fields, "kind")
     if kind not in _DECODERS:
         raise UnknownRecord(f"this program knows no record of kind {kind!r}")
-    entry = _DECODERS[kind](fields)
-    # Catches what the decoders let pass: fields too many, in another order,
-    # named twice, or written otherwise.
-    if _encode(entry) != body:
-        raise BadRecord("it is not in its canonical form")
-    return entry
+    return _DECODERS[kind](fields)
 
 
 def _decode_format(fields: dict[str, Any]) -> FormatRecord:
     # Before all else: another version may have other fields.
-    if (version := _integer(fields, "version", 1)) != VERSION:
-        raise UnknownRecord(f"it is of version {version}, this program reads version {VERSION}")
+    if (version := _integer(fields, "version", 1)) > VERSION:
+        raise UnknownRecord(f"it is of version {version}, this program reads up to {VERSION}")
     node_id, members = _node(_text(fields, "node")), _nodes(fields, "members")
     if node_id not in members or members != tuple(sorted(set(members))):
         raise BadRecord("its members are not a sorted list of nodes with its own in it")
-    return FormatRecord(_text(fields, "cluster"), node_id, members)
+    cluster = _text(fields, "cluster")
+    if version == 1:
+        return FormatRecord(cluster, node_id, members)
+    identity, votes = _text(fields, "identity"), _field(fields, "votes") is True
+    return FormatRecord(cluster, node_id, members, identity, votes, _integer(fields, "starts", 0))
 
 
 def _decode_acceptor(fields: dict[str, Any]) -> AcceptorRecord:
@@ -250,7 +296,13 @@ def _integer(fields: dict[str, Any], name: str, least: int) -> int:
 
 
 def _ballot(fields: dict[str, Any], name: str) -> Ballot:
-    match = _BALLOT.fullmatch(text := _text(fields, name))
+    return _ballot_of(_text(fields, name), name)
+
+
+# Nearly all instances are decided at the same few ballots.
+@lru_cache(maxsize=1024)
+def _ballot_of(text: str, name: str) -> Ballot:
+    match = _BALLOT.fullmatch(text)
     if match is None:
         raise BadRecord(f"its {name} is no ballot: {text!r:.40}")
     if text == str(Ballot.ZERO):

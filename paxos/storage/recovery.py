@@ -8,6 +8,8 @@ from paxos.protocol import (
     AcceptorRecord,
     LearnedRecord,
     NodeId,
+    Proposal,
+    Record,
     RoundRecord,
     Stored,
 )
@@ -15,13 +17,21 @@ from paxos.storage.errors import (
     SEE_TO_IT,
     STAY_DOWN,
     Damaged,
+    NotCommitted,
     NotFormatted,
     StorageError,
     StorageFailed,
 )
 from paxos.storage.files import Files
-from paxos.storage.records import Entry, FormatRecord, IncarnationRecord, SealedRecord
+from paxos.storage.records import (
+    Entry,
+    FormatRecord,
+    IncarnationRecord,
+    SealedRecord,
+    derived_identity,
+)
 from paxos.storage.segments import (
+    PREPARED,
     Segment,
     is_blank,
     list_segments,
@@ -29,6 +39,7 @@ from paxos.storage.segments import (
     segment_name,
 )
 
+_NOTHING = Stored()
 _NOT_FORMATTED = (
     "A new cluster is formatted once, all of its nodes together. If this node had a state, it is "
     "lost: leave the node down, for an acceptor that forgets a promise can let two values be chosen"
@@ -37,10 +48,10 @@ _NOT_FORMATTED = (
 
 @dataclass(frozen=True, slots=True)
 class Torn:
-    """A record that a crash cut short before its sync, so that nobody was told of it.
+    """Records that a crash tore before their sync, so that nobody was told of them.
 
     The fields of the event ``tail_cut``: the file's name, the number that the
-    record would have had, and how many bytes of it were there.
+    first would have had, and how many bytes there were from it on.
     """
 
     segment: str
@@ -62,6 +73,8 @@ class Recovered:
         instances: what is known of every instance with a record, in order.
         record_count: the number of the last record.
         torn: the torn record that was found (and by ``open_storage`` cut off).
+        identity: what tells its cluster from others of the same name.
+        votes: whether the node may promise, accept and begin ballots.
     """
 
     cluster: str
@@ -71,6 +84,9 @@ class Recovered:
     instances: dict[int, Stored]
     record_count: int
     torn: Torn | None
+    # Who builds one to compare it with what was read need not know it.
+    identity: str = field(default="", compare=False)
+    votes: bool = True
 
 
 @dataclass(frozen=True, slots=True)
@@ -118,6 +134,11 @@ def read_disk(files: Files) -> Disk:
         StorageError, OSError: the directory cannot be used, or not be read.
     """
     segments = list_segments(names := _names(files))
+    if not segments and PREPARED in names:
+        raise NotCommitted(
+            "it is prepared, and the format of its cluster was not finished. Format all nodes "
+            "together once more (format-all): that finishes it."
+        )
     if not segments:
         found = f"{min(names)} is there, but no segment" if names else "the directory is empty"
         raise NotFormatted(f"{found}. {_NOT_FORMATTED}.")
@@ -128,9 +149,11 @@ def read_disk(files: Files) -> Disk:
     for position, name in enumerate(segments, 1):
         data = files.read(name)
         if active is None:
-            segment = read_segment(name, data, replay.record_count + 1)
+            marked = previous is not None and previous.marked
+            segment = read_segment(name, data, replay.record_count + 1, marked=marked)
+            next_name = segment_name(position + 1)
             for entry in segment.entries:
-                replay.take(entry, name, segment_name(position + 1))
+                replay.take(entry, name, next_name)
             if segment.sealed:
                 previous = segment
             else:
@@ -166,7 +189,7 @@ class Replay:
     promise is for the checker to find, and stays that way over a restart.
     """
 
-    identity: FormatRecord | None = None
+    first: FormatRecord | None = None
     incarnation: int = 0
     instances: dict[int, Stored] = field(default_factory=dict)
     record_count: int = 0
@@ -183,7 +206,7 @@ class Replay:
             case _ if isinstance(entry, FormatRecord) != (self.record_count == 1):
                 fault = "a directory begins with its format record, and has one only"
             case FormatRecord():
-                self.identity = entry
+                self.first, self.incarnation = entry, entry.starts
             case IncarnationRecord():
                 if entry.incarnation != self.incarnation + 1:
                     fault = f"incarnation {entry.incarnation} follows {self.incarnation}"
@@ -192,8 +215,8 @@ class Replay:
                 if entry.next != next_segment:
                     fault = f"it names {entry.next!r} as the next segment, not {next_segment}"
             case AcceptorRecord() | RoundRecord() | LearnedRecord():
-                stored = self.instances.get(entry.instance, Stored())
-                self.instances[entry.instance] = stored.with_record(entry)
+                stored = self.instances.get(entry.instance, _NOTHING)
+                self.instances[entry.instance] = stored.with_record(_sharing(entry, stored))
         if fault:
             raise Damaged(f"{segment}, record {self.record_count}: {fault}. {STAY_DOWN}.")
 
@@ -203,15 +226,29 @@ class Replay:
         Raises:
             Damaged: there was no record at all.
         """
-        if self.identity is None:
+        if self.first is None:
             # Format puts record 1 in place together with its segment.
             raise Damaged(f"{segment_name(1)} lacks record 1. {STAY_DOWN}.")
         return Recovered(
-            self.identity.cluster,
-            self.identity.node_id,
-            self.identity.members,
+            self.first.cluster,
+            self.first.node_id,
+            self.first.members,
             self.incarnation,
             dict(sorted(self.instances.items())),
             self.record_count,
             torn,
+            self.first.identity or derived_identity(self.first.cluster, self.first.members),
+            self.first.votes,
         )
+
+
+def _sharing(record: Record, stored: Stored) -> Record:
+    """The same record, with the very text that is held already where its value is equal."""
+    match record, stored.accepted, stored.learned:
+        case LearnedRecord() as new, Proposal(value=held), _ if new.value == held:
+            return LearnedRecord(new.instance, new.ballot, held, new.acceptors)
+        case AcceptorRecord(number, promised, Proposal(ballot, value)), _, LearnedRecord(
+            value=held
+        ) if value == held:
+            return AcceptorRecord(number, promised, Proposal(ballot, held))
+    return record

@@ -19,8 +19,10 @@ from paxos.storage.records import (
     SealedRecord,
     UnknownRecord,
     decode_line,
+    has_mark,
     may_be_torn,
 )
+from paxos.storage.tail import verify_torn
 
 SEGMENT_BYTES: Final = 16 * 1024
 """The length of a segment; that of one with a larger batch in it is a multiple."""
@@ -28,6 +30,10 @@ RESERVE_BYTES: Final = 128
 """What stays free in a segment in use, so that there is always room to seal it."""
 TEMPORARY: Final = "segment.new"
 """What a segment is called while it is made. Left behind by a crash it means nothing."""
+PREPARED: Final = "prepared.jsonl"
+"""What the first segment is called until all directories of its cluster have one."""
+RECOVERING: Final = "segment.recovering"
+"""What it is called while the disk that it replaces is moved aside. Every version refuses it."""
 
 _PADDING: Final = b"\t"
 _END: Final = b"\t\n"
@@ -45,11 +51,13 @@ def list_segments(names: Iterable[str]) -> list[str]:
     Raises:
         Damaged: one is missing between others, or a name is nearly a segment's.
     """
-    numbers = []
+    numbers = set()
     for name in sorted(names):
         match = _NAME.fullmatch(name)
         if match:
-            numbers.append(int(match[1]))
+            numbers.add(int(match[1]))
+        elif name == RECOVERING:
+            raise Damaged("its recovery was begun and not finished. Recover it again.")
         elif name.startswith("segment") and name != TEMPORARY:
             raise Damaged(
                 f"{name} is not the name of a segment, and might be the newest one renamed. "
@@ -78,7 +86,8 @@ class Segment:
         content: the lines of its whole records.
         entries: those records.
         sealed: whether the last of them is the seal.
-        torn: what there is of a record that is not whole.
+        torn: what there is from the first record on that is not whole.
+        marked: whether the last whole record so far has a mark.
     """
 
     name: str
@@ -87,14 +96,17 @@ class Segment:
     entries: tuple[Entry, ...]
     sealed: bool
     torn: bytes
+    marked: bool = False
 
 
-def read_segment(name: str, data: bytes, first_number: int) -> Segment:
+def read_segment(name: str, data: bytes, first_number: int, *, marked: bool = False) -> Segment:
     """Read and verify a segment whose first record has the given number.
 
+    ``marked`` says whether the record before it has a mark.
+
     Raises:
-        Damaged: there is anything but whole records, at most one beginning
-            of a record, and padding.
+        Damaged: there is anything but whole records, what a crash leaves of
+            unsynced ones, and padding.
         Unsupported: a sound record of a kind or version unknown here.
     """
     if not data.endswith(_END):
@@ -105,8 +117,11 @@ def read_segment(name: str, data: bytes, first_number: int) -> Segment:
     entries: list[Entry] = []
     end, last = 0, len(data) - 1
     while (stop := data.find(b"\n", end, last)) >= 0:
-        entries.append(_read_record(name, data[end:stop], end, first_number + len(entries)))
-        end = stop + 1
+        line = data[end:stop]
+        if marked and _PADDING in line:
+            break
+        entries.append(_read_record(name, line, end, first_number + len(entries)))
+        end, marked = stop + 1, has_mark(line)
         if isinstance(entries[-1], SealedRecord):
             break
     content, torn = data[:end], data[end:last].rstrip(_PADDING)
@@ -116,14 +131,20 @@ def read_segment(name: str, data: bytes, first_number: int) -> Segment:
             f"{name}, offset {end}: something stands behind the seal, which is the last record of "
             f"a segment. {STAY_DOWN}."
         )
-    if torn and not may_be_torn(torn, number := first_number + len(entries)):
+    number = first_number + len(entries)
+    if marked and _PADDING in torn:
+        try:
+            verify_torn(torn, end, number)
+        except BadRecord as error:
+            raise _damaged(name, end, number, str(error)) from error
+    elif torn and not may_be_torn(torn, number):
         # Whole but for its newline, or nothing that a crash leaves. The former
         # is kept: its checksum says that it is all there, and this way a
         # newline that is lost later cannot take a promise with it.
         entries.append(_read_record(name, torn, end, number))
         sealed = isinstance(entries[-1], SealedRecord)
-        content, torn = content + torn + b"\n", b""
-    return Segment(name, len(data), content, tuple(entries), sealed, torn)
+        content, torn, marked = content + torn + b"\n", b"", has_mark(torn)
+    return Segment(name, len(data), content, tuple(entries), sealed, torn, marked)
 
 
 def make_segment(files: Files, name: str, content: bytes, size: int = 0) -> int:
@@ -159,13 +180,18 @@ def make_segment(files: Files, name: str, content: bytes, size: int = 0) -> int:
 
 
 def _read_record(name: str, line: bytes, offset: int, number: int) -> Entry:
-    where = f"{name}, record {number} at offset {offset}"
     try:
         return decode_line(line, number)
     except UnknownRecord as error:
         raise Unsupported(
-            f"{where}: {error}. Start the version that wrote it; the directory is unchanged."
+            f"{name}, record {number} at offset {offset}: {error}. Start the version that wrote "
+            "it; the directory is unchanged."
         ) from error
     except BadRecord as error:
         what = "something stands behind the padding" if line[:1] == _PADDING else str(error)
-        raise Damaged(f"{where}: {what}. No crash does this. {STAY_DOWN}.") from error
+        raise _damaged(name, offset, number, what) from error
+
+
+def _damaged(name: str, offset: int, number: int, what: str) -> Damaged:
+    where = f"{name}, record {number} at offset {offset}"
+    return Damaged(f"{where}: {what}. No crash does this. {STAY_DOWN}.")

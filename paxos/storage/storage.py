@@ -1,15 +1,15 @@
-"""Writing: a directory is formatted once, opened at each start, and only appended to."""
+"""Writing: a directory is opened at each start, and only appended to."""
 
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
 
 from paxos.protocol import NodeId, Record, node_name
-from paxos.storage.errors import SEE_TO_IT, ForeignDirectory, NotEmpty, StorageFailed
+from paxos.storage.errors import SEE_TO_IT, ForeignDirectory, StorageFailed
 from paxos.storage.files import Files
+from paxos.storage.formatting import format_directory as format_directory  # noqa: PLC0414 - programs find it here, too
 from paxos.storage.records import (
     Entry,
-    FormatRecord,
     IncarnationRecord,
     SealedRecord,
     encode_line,
@@ -17,7 +17,6 @@ from paxos.storage.records import (
 from paxos.storage.recovery import Disk, Recovered, located, read_disk
 from paxos.storage.segments import (
     RESERVE_BYTES,
-    TEMPORARY,
     make_segment,
     segment_name,
 )
@@ -37,13 +36,16 @@ class Storage:
         self._end = len(disk.segment.content)
         self._byte_count = disk.segment.byte_count
         self._record_count = disk.recovered.record_count
+        # The mark of the next batch; a directory of version 1 has none.
+        self._synced = self._record_count if disk.segment.marked else None
         self._failure: str | None = None
 
     def append(self, records: Sequence[Record]) -> list[int]:
         """Write a batch, in one write, behind all earlier ones.
 
         It survives a kill from now on, and a power loss after :meth:`sync`.
-        Of what was not synced a power loss leaves some first part.
+        Of what was not synced a power loss leaves any blocks, and the next
+        start keeps the records before the first that is missing.
 
         Returns:
             The records' numbers.
@@ -59,8 +61,10 @@ class Storage:
         with self._single_try():
             # A batch is never split: it goes where there is room for all of it.
             if self._end + size + RESERVE_BYTES > self._byte_count:
-                # The seal takes a number, so each of these may grow by a digit.
-                self._next_segment(size + len(lines))
+                # The seal takes a number, so each of these may grow by a digit,
+                # and its mark becomes that number.
+                growth = 1 if self._synced is None else 1 + len(str(self._record_count))
+                self._next_segment(size + growth * len(lines))
                 lines = self._encode(records)
             first = self._record_count + 1
             self._write(lines)
@@ -74,11 +78,18 @@ class Storage:
                 process must end.
         """
         with self._single_try():
-            self._files.sync(segment_name(self._index))
+            self._sync()
+
+    def _sync(self) -> None:
+        self._files.sync(segment_name(self._index))
+        if self._synced is not None:
+            self._synced = self._record_count
 
     def _encode(self, entries: Sequence[Entry]) -> list[bytes]:
         first = self._record_count + 1
-        return [encode_line(number, entry) for number, entry in enumerate(entries, first)]
+        return [
+            encode_line(number, entry, self._synced) for number, entry in enumerate(entries, first)
+        ]
 
     def _write(self, lines: Sequence[bytes]) -> None:
         data = b"".join(lines)
@@ -101,7 +112,7 @@ class Storage:
         name = segment_name(self._index + 1)
         byte_count = make_segment(self._files, name, b"", size)
         self._write(self._encode([SealedRecord(name)]))
-        self._files.sync(segment_name(self._index))
+        self._sync()
         self._index, self._end, self._byte_count = self._index + 1, 0, byte_count
 
     @contextmanager
@@ -116,34 +127,14 @@ class Storage:
         self._failure = None
 
 
-def format_directory(
-    files: Files, cluster: str, node_id: NodeId, members: Collection[NodeId]
-) -> None:
-    """Make an empty directory the state of a node that never promised anything.
-
-    Whole or not at all, and durable when it returns. A node never does this
-    at its start: a directory that was lost would pass for one that is new.
-
-    Raises:
-        NotEmpty: the directory holds something.
-        ValueError: the node is no member, or the cluster's id no text.
-        StorageFailed: it could not be read or written.
-    """
-    record = FormatRecord(cluster, node_id, tuple(sorted(members)))
-    content = encode_line(1, record)
-    with located(files):
-        # A crash of an earlier format may have left the temporary file.
-        if found := sorted(set(files.names()) - {TEMPORARY}):
-            raise NotEmpty(
-                f"{found[0]} is there, and only an empty directory may be formatted. Another "
-                "directory, or another volume, will do. Should this be the state of a node, "
-                "then start that: it needs no format."
-            )
-        make_segment(files, segment_name(1), content)
-
-
 def open_storage(
-    files: Files, cluster: str, node_id: NodeId, members: Collection[NodeId]
+    files: Files,
+    cluster: str,
+    node_id: NodeId,
+    members: Collection[NodeId],
+    *,
+    identity: str = "",
+    marks: bool = False,
 ) -> tuple[Storage, Recovered]:
     """Begin the next incarnation of a node.
 
@@ -153,6 +144,10 @@ def open_storage(
     it was not before: after a kill it may have been in the page cache only,
     and after a failed sync even there as if it were clean. Before it returns
     nothing may be answered.
+
+    ``identity`` is that of the cluster, where it is known from elsewhere. With
+    ``marks`` a directory that has none gets them from this start on; one that
+    has them keeps them.
 
     Raises:
         NotFormatted: there is no state here.
@@ -165,22 +160,30 @@ def open_storage(
         disk = read_disk(files)
         found, segment = disk.recovered, disk.segment
         _verify(found, cluster, node_id, tuple(sorted(members)))
+        if identity not in {"", found.identity}:
+            raise ForeignDirectory(
+                f"this is the state of another cluster of the same name: its identity is "
+                f"{found.identity}, and not {identity}. Give the node its own directory."
+            )
         # Older ones were durable before this one got its first record, and
         # not earlier.
         if disk.previous is not None and not segment.entries:
             make_segment(files, disk.previous.name, disk.previous.content)
         begun = IncarnationRecord(found.incarnation + 1)
-        line = encode_line(found.record_count + 1, begun)
-        make_segment(files, segment.name, segment.content + line)
-        disk = read_disk(files)
-    expected = replace(
-        found,
-        incarnation=found.incarnation + 1,
-        record_count=found.record_count + 1,
-        torn=None,
+        marked = marks or segment.marked
+        line = encode_line(found.record_count + 1, begun, found.record_count if marked else None)
+        content = segment.content + line
+        byte_count = make_segment(files, segment.name, content)
+    now = replace(found, incarnation=begun.incarnation, record_count=found.record_count + 1)
+    written = replace(
+        segment,
+        byte_count=byte_count,
+        content=content,
+        entries=(*segment.entries, begun),
+        torn=b"",
+        marked=marked,
     )
-    assert disk.recovered == expected, f"read back {disk.recovered}, not {expected}"
-    return Storage(files, disk), replace(expected, torn=found.torn)
+    return Storage(files, replace(disk, recovered=now, segment=written)), now
 
 
 def _verify(found: Recovered, cluster: str, node_id: NodeId, members: tuple[NodeId, ...]) -> None:
