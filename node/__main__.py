@@ -1,4 +1,4 @@
-"""The node's command line: ``python -m node serve | format | format-all | read``."""
+"""The node's command line: ``python -m node serve | format | format-all | read | …``."""
 
 # ruff: noqa: T201 - a command line speaks by print.
 import asyncio
@@ -7,7 +7,9 @@ import logging
 import os
 import sys
 import traceback
+from argparse import Namespace
 from collections.abc import Callable
+from dataclasses import asdict
 from pathlib import Path
 from typing import Final, TypeVar
 
@@ -16,13 +18,17 @@ from node.config import (
     BadConfiguration,
     SentenceParser,
     parse_cluster,
+    parse_identity,
     parse_members,
     parse_node,
     read_config,
 )
-from node.directories import format_all, format_one, read_directory
+from node.directories import format_all, format_one, make_ready, read_directory
 from node.ending import EXIT_BUG, EXIT_CONFIGURATION, EXIT_STATE_REFUSED
+from node.replacement import INCARNATION_LIMIT, replace_disk
 from node.serve import serve
+from node.survey import survey
+from paxos.protocol import NodeId
 from paxos.storage import StorageError
 
 Parsed = TypeVar("Parsed")
@@ -33,6 +39,8 @@ USAGE = """usage: python -m node COMMAND …
   format       makes one state directory: --cluster --node --members --state-dir
   format-all   makes those of a whole cluster, once: --cluster --members --root
   read         prints what a state directory holds, as JSON: read DIRECTORY
+  survey       prints which disks are sound, as JSON: --cluster --members --root
+  recover      replaces a lost or damaged one: the same, and --node --above
 
 COMMAND --help says more; docs/settings.md lists the settings and the exit codes.
 """
@@ -66,6 +74,10 @@ def _command(arguments: list[str]) -> int:
             return _format_all(rest)
         case ["read", *rest]:
             return _read(rest)
+        case ["survey", *rest]:
+            return _survey(rest)
+        case ["recover", *rest]:
+            return _recover(rest)
         case ["--help" | "-h"]:
             print(USAGE, end="")
             return 0
@@ -93,29 +105,71 @@ def _format(arguments: list[str]) -> int:
     parser.add_argument("--node", required=True, help="whose state it is: n1")
     parser.add_argument("--members", required=True, help="all nodes: n1,n2,n3")
     parser.add_argument("--state-dir", required=True, help="an empty directory")
+    parser.add_argument("--identity", default="", help="random, and the same for all its nodes")
     given = parser.parse_args(arguments)
     members = _parsed("--members", parse_members, given.members)
-    node = _parsed("--node", parse_node, given.node)
-    if node not in members:
-        raise BadConfiguration(f"--members must name the node, {given.node}")
+    node = _member(given, members)
+    identity = _parsed("--identity", parse_identity, given.identity)
     cluster = _parsed("--cluster", parse_cluster, given.cluster)
-    format_one(Path(given.state_dir), cluster, node, members)
+    format_one(Path(given.state_dir), cluster, node, members, identity)
     print(f"formatted {given.state_dir} for {given.node} of {cluster}")
     return 0
 
 
-def _format_all(arguments: list[str]) -> int:
-    parser = SentenceParser(prog="node format-all")
+def _whole_cluster(command: str) -> SentenceParser:
+    parser = SentenceParser(prog=f"node {command}")
     parser.add_argument("--cluster", required=True, help="the cluster's name")
     parser.add_argument("--members", required=True, help="all nodes: n1,n2,n3")
     parser.add_argument("--root", required=True, help="holds a directory per node")
-    given = parser.parse_args(arguments)
+    return parser
+
+
+def _disks(given: Namespace) -> tuple[Path, str, tuple[NodeId, ...]]:
     members = _parsed("--members", parse_members, given.members)
-    cluster = _parsed("--cluster", parse_cluster, given.cluster)
-    if format_all(Path(given.root), cluster, members):
+    return Path(given.root), _parsed("--cluster", parse_cluster, given.cluster), members
+
+
+def _member(given: Namespace, members: tuple[NodeId, ...]) -> NodeId:
+    node = _parsed("--node", parse_node, given.node)
+    if node not in members:
+        raise BadConfiguration(f"--members must name the node, {given.node}")
+    return node
+
+
+def _format_all(arguments: list[str]) -> int:
+    parser = _whole_cluster("format-all")
+    parser.add_argument(
+        "--majority", action="store_true", help="a majority of sound disks will do; prints a survey"
+    )
+    given = parser.parse_args(arguments)
+    root, cluster, members = _disks(given)
+    if given.majority:
+        print(json.dumps(asdict(make_ready(root, cluster, members))))
+    elif format_all(root, cluster, members):
         print(f"formatted {len(members)} nodes of {cluster}")
     else:
         print(f"all {len(members)} nodes of {cluster} are formatted already")
+    return 0
+
+
+def _survey(arguments: list[str]) -> int:
+    given = _whole_cluster("survey").parse_args(arguments)
+    print(json.dumps(asdict(survey(*_disks(given)))))
+    return 0
+
+
+def _recover(arguments: list[str]) -> int:
+    parser = _whole_cluster("recover")
+    parser.add_argument("--node", required=True, help="whose disk is lost or damaged: n3")
+    parser.add_argument(
+        "--above", required=True, type=int, help="its highest incarnation in any log or peer"
+    )
+    given = parser.parse_args(arguments)
+    root, cluster, members = _disks(given)
+    if not 0 <= given.above <= INCARNATION_LIMIT:
+        raise BadConfiguration(f"--above must be from 0 to {INCARNATION_LIMIT}")
+    done = replace_disk(root, cluster, members, _member(given, members), given.above)
+    print(json.dumps(asdict(done)))
     return 0
 
 

@@ -40,6 +40,9 @@ from paxos.protocol import (
 VALUE_LIMIT_BYTES: Final = 64 * 1024
 """The longest value. Part of the wire contract: all nodes must agree on it."""
 
+IDENTITY_KEY: Final = "paxos-identity"
+"""The metadata in which a node names its cluster to a peer."""
+
 NUMBER_LIMIT: Final = 2**53 - 1
 """The highest instance, round or line: those who read the log may count in doubles."""
 
@@ -51,6 +54,11 @@ _OUTCOMES: Final = {
     Outcome.FAILED: wire.ProposeReply.FAILED,
     Outcome.UNKNOWN: wire.ProposeReply.UNKNOWN,
 }
+
+
+def may_be_one_cluster(identity: str, other: str) -> bool:
+    """Whether two identities agree. A program from before identities names none, and is let in."""
+    return identity == other or not identity or not other
 
 
 class WireError(Exception):

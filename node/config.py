@@ -15,6 +15,7 @@ from typing import Any, Final, NoReturn
 
 from node.codec import NUMBER_LIMIT
 from paxos.protocol import NodeId, NumberScheme, Settings, node_name
+from paxos.storage.records import IDENTITY_DIGIT_COUNT
 
 PREFIX: Final = "PAXOS_"
 _CORE: Final = Settings()
@@ -99,6 +100,9 @@ parse_cluster: Final = _text(
     "[A-Za-z0-9][A-Za-z0-9._-]{0,63}",
     "1 to 64 letters, digits, dots, dashes or underscores",
 )
+parse_identity: Final = _text(
+    f"([0-9a-f]{{{IDENTITY_DIGIT_COUNT}}})?", f"{IDENTITY_DIGIT_COUNT} of the digits 0-9 and a-f"
+)
 
 
 def _address(text: str) -> Address:
@@ -150,6 +154,11 @@ class Config:
     )
     cluster: str = _setting(
         parse_cluster, "The cluster's name; must be that of the state directory."
+    )
+    identity: str = _setting(
+        parse_identity,
+        "The cluster's identity, if it is known: a state directory with another is refused.",
+        default="",
     )
     state_dir: str = _setting(
         _text(".+", "a directory"), "The state directory, made by `node format`."
@@ -216,6 +225,9 @@ class Config:
         60_000,
     )
     reconnect_most_ms: int = _number("The longest such wait.", "ms", 500, 10, 60_000)
+    connect_timeout_ms: int = _number(
+        "How long one attempt to connect may take.", "ms", 2_000, 2_000, 600_000
+    )
     keepalive_time_ms: int = _number(
         "How long a silent connection is trusted.", "ms", 1_000, 500, 600_000
     )
@@ -246,6 +258,14 @@ class Config:
         100_000,
         1,
         100_000_000,
+    )
+    state_limit_bytes: int = _number(
+        "How much memory instances may take before new ones are refused; open ones get a "
+        "quarter more.",
+        "bytes",
+        268_435_456,
+        1_048_576,
+        2**40,
     )
     message_limit_bytes: int = _number(
         "The largest message that is read.",

@@ -138,6 +138,7 @@ class ControlService:
             failpoints=[armed.failpoint.name for armed in self._failpoints.armed],
             variant=self._config.unsafe_variant,
             settings=_settings_out(self._driver.settings),
+            peer_incarnations={number: peer.incarnation for number, peer in self._peers.items()},
         )
 
     async def set_gate(self, request: wire.SetGateRequest, _context: Context) -> wire.SetGateReply:

@@ -22,6 +22,7 @@ and keep the state.
 """
 
 import asyncio
+import sys
 from collections import deque
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
@@ -31,6 +32,7 @@ from typing import Final, Protocol
 from node.disk import Disk
 from node.failpoints import Armed, Failpoint, Failpoints
 from node.log import LineName, Log
+from node.room import Room, sharing, value_of
 from paxos.chance import Chance
 from paxos.events import Line
 from paxos.protocol import (
@@ -69,6 +71,9 @@ from paxos.recorder import message_kind, record
 EARLY_LIMIT_S: Final = 1.0
 """How long a broken variant's early messages may take to leave before its write begins."""
 
+BATCH_LIMIT_CHARACTERS: Final = 1024 * 1024
+"""A batch ends once its values are so long: it makes one segment, which a start holds whole."""
+
 _REPLIES: Final[Mapping[type, tuple[type, ...]]] = {
     Prepare: (Promise, Nack),
     Accept: (Accepted, Nack),
@@ -86,12 +91,14 @@ class Reply:
         line: the line that sent it.
         reason: why there is no answer.
         stopping: whether that is because the node stops.
+        no_room: whether that is because the node holds all that it may.
     """
 
     message: Message | None
     line: LineName | None
     reason: str = ""
     stopping: bool = False
+    no_room: bool = False
 
 
 @dataclass(slots=True, eq=False)
@@ -212,6 +219,7 @@ class Driver:
         queue_limit_count: how many inputs wait before :attr:`full`.
         roles: what plays the roles; a broken variant's, maybe.
         timers_run: whether timers run out by themselves; else :meth:`fire` does it.
+        room: how much memory instances may take; any, if ``None``.
     """
 
     def __init__(
@@ -229,7 +237,9 @@ class Driver:
         roles: Roles = ROLES,
         *,
         timers_run: bool = True,
+        room: Room | None = None,
     ) -> None:
+        self._room = room or Room(sys.maxsize)
         self._node_id = node_id
         self._members = members
         self._settings = settings
@@ -258,7 +268,7 @@ class Driver:
         # hand is to let run out has no handle.
         self._timers: dict[tuple[int, Timer, int], asyncio.TimerHandle | Arrival | None] = {}
         self._request_count = 0
-        self._requests: dict[int, asyncio.Future[Answer | None]] = {}
+        self._requests: dict[int, asyncio.Future[Answer | Reply | None]] = {}
 
     # --- what goes in ---------------------------------------------------------
 
@@ -273,6 +283,7 @@ class Driver:
                 what,
                 self._roles,
             )
+            self._room.count(instance)
             self._adopt(number, instance)
             if not instance.settled:
                 self.put(Arrival(Started(number)))
@@ -312,15 +323,16 @@ class Driver:
 
     async def propose(
         self, instance: int, value: str, timeout_ms: int, cause: LineName | None
-    ) -> Answer | None:
+    ) -> Answer | Reply | None:
         """Give a client's wish to the core and wait for its outcome.
 
         Returns:
-            ``None`` when the node stops first: then nobody knows.
+            ``None`` when the node stops first: then nobody knows. A ``Reply``
+            when the wish was not taken.
         """
         self._request_count += 1
         request = self._request_count
-        answer: asyncio.Future[Answer | None] = asyncio.get_running_loop().create_future()
+        answer: asyncio.Future[Answer | Reply | None] = asyncio.get_running_loop().create_future()
         if self._stopping:
             return None
         self._requests[request] = answer
@@ -438,7 +450,7 @@ class Driver:
         while not self._stopping:
             batch = self._take_batch()
             if batch:
-                await self._carry_out([self._step(arrival) for arrival in batch])
+                await self._carry_out([step for step in map(self._step, batch) if step is not None])
             elif not self._queues:
                 self._wake.clear()
                 if not self._dying:
@@ -453,18 +465,28 @@ class Driver:
 
     def _take_batch(self) -> list[Arrival]:
         batch: list[Arrival] = []
+        characters = 0
         for number in list(islice(self._queues, self._batch_limit_count)):
+            if characters >= BATCH_LIMIT_CHARACTERS:
+                break
             queue = self._queues.pop(number)
             while queue:
                 arrival = queue.popleft()
                 self._queued_count -= 1
                 if self._still_wanted(arrival):
                     batch.append(arrival)
+                    characters += self._written_at_most(arrival)
                     break
             if queue:
                 # An instance that has more goes to the end of the line.
                 self._queues[number] = queue
         return batch
+
+    def _written_at_most(self, arrival: Arrival) -> int:
+        """How long the value of an input's record may be: a promise repeats the accepted one."""
+        known = self.instances.get(arrival.instance)
+        accepted = None if known is None else known.acceptor.accepted
+        return max(len(value_of(arrival.given)), 0 if accepted is None else len(accepted.value))
 
     def _still_wanted(self, arrival: Arrival) -> bool:
         """Whether a timer that fired was neither cancelled nor set anew meanwhile."""
@@ -476,23 +498,36 @@ class Driver:
         del self._timers[key]
         return True
 
-    def _step(self, arrival: Arrival) -> _Step:
-        number, given = arrival.instance, arrival.given
-        before = self.instances.get(number) or Instance.new(
+    def _step(self, arrival: Arrival) -> _Step | None:
+        """Give an input to the core; ``None`` where there is no room for what would come of it."""
+        number = arrival.instance
+        known = self.instances.get(number)
+        before = known or Instance.new(
             number,
             self._node_id,
             self._members,
             self.settings_of(number),
             self._roles,
         )
+        given = sharing(arrival.given, before)
         after, effects = before.step(given)
+        # An instance of which nothing but a question was heard takes no memory.
+        if after != before:
+            if lack := self._room.take(given, known, after):
+                self._turn_away(arrival, Reply(None, None, lack, no_room=True))
+                return None
+            self._adopt(number, after)
         cause = None if arrival.cause is None else str(arrival.cause)
         recorded = record(given, before, effects, after, cause)
         self._log.write(recorded.given)
-        # An instance of which nothing but a question was heard takes no memory.
-        if after != before:
-            self._adopt(number, after)
         return _Step(arrival, effects, recorded.effects)
+
+    def _turn_away(self, arrival: Arrival, refusal: Reply) -> None:
+        """The core is pure, so a step that is not adopted never was: its message counts as lost."""
+        if isinstance(arrival.given, ProposeRequested):
+            self._requests.pop(arrival.given.request).set_result(refusal)
+        elif arrival.reply is not None:
+            arrival.reply.set_result(refusal)
 
     def _adopt(self, number: int, instance: Instance) -> None:
         self.instances[number] = instance

@@ -230,7 +230,7 @@ class RealFiles:
     def __init__(self, folder: Path) -> None:
         self._folder = folder
         self._open: OrderedDict[str, int] = OrderedDict()
-        self._lock: int | None = None
+        self._locks: list[int] = []
         self._unsynced = Unsynced(folder)
         self._sync_fails = False
         self._tears = False
@@ -248,7 +248,7 @@ class RealFiles:
         ]
         self._folder.mkdir(parents=True, exist_ok=True)
         for folder in missing:
-            _sync_folder(folder.parent)
+            sync_folder(folder.parent)
 
     def lock(self) -> None:
         """Own the directory until this process ends, however it ends.
@@ -258,35 +258,41 @@ class RealFiles:
             NoLock: its file system has no locks.
             OSError: the directory is missing or not writable.
         """
-        descriptor = os.open(self._folder / LOCK, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o644)
+        try:
+            # The directory, for a file can be deleted by who takes it for stale;
+            # and the file, for that is all that release 0.1.0 looks at.
+            self._hold(os.open(self._folder, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC))
+            self._hold(os.open(self._folder / LOCK, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o644))
+        except (OSError, StorageError):
+            self.close()
+            raise
+
+    def _hold(self, descriptor: int) -> None:
+        self._locks.append(descriptor)
         try:
             fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError as error:
-            os.close(descriptor)
             raise InUse(
                 f"{self._folder} is in use by another process: two nodes on one directory "
                 "would overwrite each other's promises. Stop the other one first"
             ) from error
         except OSError as error:
-            os.close(descriptor)
             raise NoLock(
                 f"{self._folder} cannot be locked ({error.strerror}), so two nodes on it could "
                 f"overwrite each other's promises: {OTHER_DISK}"
             ) from error
-        self._lock = descriptor
 
     def close(self) -> None:
         """Give the directory back."""
         for descriptor in self._open.values():
             os.close(descriptor)
         self._open.clear()
-        if self._lock is not None:
-            os.close(self._lock)
-            self._lock = None
+        while self._locks:
+            os.close(self._locks.pop())
 
     def names(self) -> list[str]:
         """The names of all that is in the directory but the lock."""
-        return [path.name for path in self._folder.iterdir() if path.name != LOCK]
+        return [name for name in os.listdir(self._folder) if name != LOCK]  # noqa: PTH208 - thousands, for each new segment
 
     def read(self, name: str) -> bytes:
         """The whole content of a file."""
@@ -333,7 +339,7 @@ class RealFiles:
     def sync_directory(self) -> None:
         """Return once all names are durable."""
         with self._busy:
-            _sync_folder(self._folder)
+            sync_folder(self._folder)
             self._unsynced.synced_directory()
 
     def fail_sync(self) -> None:
@@ -371,7 +377,8 @@ class RealFiles:
         return descriptor
 
 
-def _sync_folder(folder: Path) -> None:
+def sync_folder(folder: Path) -> None:
+    """Return once the names in a folder are durable."""
     descriptor = os.open(folder, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
     try:
         sync_names(descriptor)

@@ -8,12 +8,12 @@ core is what tries again.
 
 import asyncio
 from collections.abc import Callable, Iterable, Mapping
-from typing import Final
+from typing import Any, Final
 
 import grpc
 from google.protobuf.message import Message as Protobuf
 
-from node.codec import Answered, Codec, WireError
+from node.codec import IDENTITY_KEY, NUMBER_LIMIT, Answered, Codec, WireError, may_be_one_cluster
 from node.config import Address, Config
 from node.driver import Arrival, Driver
 from node.ending import Tasks
@@ -27,6 +27,8 @@ from paxos.recorder import message_kind
 
 UNREACHABLE: Final = "UNAVAILABLE"
 READY: Final = grpc.ChannelConnectivity.READY
+NEVER_MS: Final = 2**31 - 1
+"""What gRPC takes for no limit."""
 
 
 class CallFailed(Exception):
@@ -40,7 +42,10 @@ def channel_options(config: Config) -> list[tuple[str, int]]:
     """
     return [
         ("grpc.initial_reconnect_backoff_ms", config.reconnect_least_ms),
-        ("grpc.min_reconnect_backoff_ms", config.reconnect_least_ms),
+        # Whatever its name says, this is how long one attempt may take.
+        ("grpc.min_reconnect_backoff_ms", config.connect_timeout_ms),
+        # Else a channel without calls is closed after half an hour.
+        ("grpc.client_idle_timeout_ms", NEVER_MS),
         ("grpc.max_reconnect_backoff_ms", config.reconnect_most_ms),
         ("grpc.keepalive_time_ms", config.keepalive_time_ms),
         ("grpc.keepalive_timeout_ms", config.keepalive_timeout_ms),
@@ -56,11 +61,31 @@ def channel_options(config: Config) -> list[tuple[str, int]]:
 
 
 class Peer:
-    """One other member, and the channel to it."""
+    """One other member, and the channel to it.
 
-    def __init__(self, node_id: NodeId, address: Address, config: Config) -> None:
+    Args:
+        node_id, address: which member, and where.
+        config: the limits of time.
+        identity: that of this node's cluster. Every call names it, for another
+            process may be at the address since the greeting.
+
+    Attributes:
+        is_ours: whether it was greeted over this connection, and is of this cluster.
+        other_identity: its identity, where that is another one.
+        votes: whether it did when it was greeted last.
+        incarnation: the highest that it has named.
+    """
+
+    def __init__(
+        self, node_id: NodeId, address: Address, config: Config, identity: str = ""
+    ) -> None:
         self.node_id = node_id
-        self._call_timeout_ms = config.call_timeout_ms
+        self.is_ours = False
+        self.other_identity = ""
+        self.votes = True
+        self.incarnation = 0
+        self._identity = identity
+        self._config = config
         self._channel = grpc.aio.insecure_channel(str(address), options=channel_options(config))
         self._stub = paxos_pb2_grpc.PaxosStub(self._channel)
 
@@ -72,6 +97,25 @@ class Peer:
     async def changed(self, seen: grpc.ChannelConnectivity) -> None:
         """Wait until the channel's state is another than the one seen."""
         await self._channel.wait_for_state_change(seen)
+
+    async def greet(self) -> None:
+        """Ask who is at the other end, until it answers or the connection is gone."""
+        # As a client, and about nothing: no line is written of it, here or there.
+        question = wire.StatusRequest(instance=NUMBER_LIMIT)
+        timeout_s = max(self._config.connect_timeout_ms, self._config.call_timeout_ms) / 1000
+        while self.state is READY:
+            try:
+                reply = await self._stub.Status(question, timeout=timeout_s)
+            except grpc.aio.AioRpcError as error:
+                if error.code() is not grpc.StatusCode.UNIMPLEMENTED:
+                    await asyncio.sleep(self._config.reconnect_least_ms / 1000)
+                    continue
+                reply = wire.StatusReply()
+            self.is_ours = may_be_one_cluster(reply.identity, self._identity)
+            self.other_identity = "" if self.is_ours else reply.identity
+            self.votes = not reply.never_votes
+            self.incarnation = max(self.incarnation, reply.incarnation)
+            return
 
     async def call(self, request: Protobuf, timeout_ms: int | None = None) -> Protobuf:
         """Make one call.
@@ -87,18 +131,21 @@ class Peer:
         # arrive when nobody expects it any more.
         if self.state is not READY:
             raise CallFailed(UNREACHABLE)
-        timeout_s = (timeout_ms or self._call_timeout_ms) / 1000
+        how: dict[str, Any] = {
+            "timeout": (timeout_ms or self._config.call_timeout_ms) / 1000,
+            "metadata": ((IDENTITY_KEY, self._identity),),
+        }
         reply: Protobuf
         try:
             match request:
                 case wire.PrepareRequest():
-                    reply = await self._stub.Prepare(request, timeout=timeout_s)
+                    reply = await self._stub.Prepare(request, **how)
                 case wire.AcceptRequest():
-                    reply = await self._stub.Accept(request, timeout=timeout_s)
+                    reply = await self._stub.Accept(request, **how)
                 case wire.LearnRequest():
-                    reply = await self._stub.Learn(request, timeout=timeout_s)
+                    reply = await self._stub.Learn(request, **how)
                 case wire.StatusRequest():
-                    reply = await self._stub.Status(request, timeout=timeout_s)
+                    reply = await self._stub.Status(request, **how)
                 case _:
                     raise AssertionError(f"no request of the protocol: {type(request)}")
         except grpc.aio.AioRpcError as error:
@@ -113,10 +160,10 @@ class Peer:
 class Links:
     """Which peers can be reached.
 
-    A link is up while its channel is connected and the gate doesn't cut it
-    whole, in either direction. Nothing is kept from being sent over a link
-    that is down by the gate; but nobody is told again, and nobody asked,
-    until it is up.
+    A link is up while its channel is connected to a node of this cluster and
+    the gate doesn't cut it whole, in either direction. Nothing is kept from
+    being sent over a link that is down by the gate; but nobody is told again,
+    and nobody asked, until it is up.
 
     Args:
         node_id: this node.
@@ -138,6 +185,7 @@ class Links:
         self._write = write
         self._up: set[NodeId] = set()
         self.on_up: Callable[[NodeId], None] = lambda _peer: None
+        self.on_foreign: Callable[[Peer], None] = lambda _peer: None
 
     def up(self) -> tuple[NodeId, ...]:
         """The peers whose link is up, in order."""
@@ -149,7 +197,16 @@ class Links:
             # What is waited for is a change from this very state: one between
             # a look and a second reading of the state would go unseen.
             state = peer.state
+            peer.is_ours, peer.other_identity = False, ""
+            if state is READY:
+                await peer.greet()
             self._look_at(peer, state)
+            if peer.other_identity:
+                reason = f"it is of another cluster, with the identity {peer.other_identity}"
+                self._write(
+                    {"event": "link_down", "peer": node_name(peer.node_id), "reason": reason}
+                )
+                self.on_foreign(peer)
             await peer.changed(state)
 
     def look_again(self) -> None:
@@ -161,7 +218,7 @@ class Links:
         rule = self._gate.unplugged(self._node_id, peer.node_id) or self._gate.unplugged(
             peer.node_id, self._node_id
         )
-        is_up = state is READY and rule is None
+        is_up = state is READY and peer.is_ours and rule is None
         if is_up == (peer.node_id in self._up):
             return
         name = node_name(peer.node_id)

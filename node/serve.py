@@ -9,6 +9,7 @@ import asyncio
 import os
 import signal
 from collections.abc import Iterable
+from dataclasses import replace
 from pathlib import Path
 from typing import NoReturn
 
@@ -21,6 +22,7 @@ from node.catchup import Catchup
 from node.codec import Codec
 from node.config import Address, BadConfiguration, Config
 from node.control import CONTROL, ControlService
+from node.directories import names_of
 from node.disk import Disk
 from node.driver import Driver
 from node.ending import EXIT_STOPPED, Tasks
@@ -31,13 +33,23 @@ from node.hand import Hand
 from node.log import STANDARD_OUTPUT, Log, Output
 from node.peers import Carrier, Links, Peer
 from node.refusals import Refusals
+from node.room import Room
 from node.services import PAXOS, PaxosService, handlers
 from node.unsafe import CORRECT, Played
 from paxos.chance import Chance
 from paxos.events import Line
-from paxos.protocol import Roles, node_name
+from paxos.protocol import Roles, majority, node_name
 from paxos.recorder import recovered_line
-from paxos.storage import Keeping, NotFormatted, Recovered, Storage, StorageFailed
+from paxos.storage import (
+    KEEPING,
+    ForeignDirectory,
+    Keeping,
+    NotFormatted,
+    Recovered,
+    Storage,
+    StorageFailed,
+    open_storage,
+)
 
 
 def server_options(config: Config) -> list[tuple[str, int]]:
@@ -85,6 +97,8 @@ async def serve(config: Config, played: Played = CORRECT) -> int:
     except Exception as error:  # A task root; the log must say how this ended.
         node.end_for(error)
     files.close()
+    if node.refusal is not None:
+        raise node.refusal
     return EXIT_STOPPED
 
 
@@ -109,6 +123,7 @@ class Node:
     ) -> None:
         loop = asyncio.get_running_loop()
         self.stop_reason: asyncio.Future[str] = loop.create_future()
+        self.refusal: ForeignDirectory | None = None
         self._config = config
         self._recovered = recovered
         self._roles = roles
@@ -126,7 +141,9 @@ class Node:
         self._failpoints = Failpoints(self._log.write, self._log.write_last, files)
         self._refusals = Refusals(self._log, config.refusal_interval_ms)
         self._codec = Codec(config.node, config.members)
-        self._peers = {peer: Peer(peer, address, config) for peer, address in config.peers}
+        self._peers = {
+            peer: Peer(peer, address, config, recovered.identity) for peer, address in config.peers
+        }
         self._links = Links(config.node, self._peers, self._gate, self._log.write)
         self._carrier = Carrier(
             config.node,
@@ -151,6 +168,7 @@ class Node:
             config.queue_limit_count,
             roles,
             timers_run=self._hand is None,
+            room=Room(config.state_limit_bytes),
         )
         self._carrier.serve(self._driver)
         if self._hand is not None:
@@ -165,6 +183,7 @@ class Node:
         # The hand reaches everybody at any time: a link that comes up says nothing.
         if self._hand is None:
             self._links.on_up = self._on_link_up
+        self._links.on_foreign = self._on_foreign
         self._health = health.aio.HealthServicer()
         self._driving: asyncio.Task[None] | None = None
 
@@ -198,6 +217,8 @@ class Node:
             log.write(recovered_line(number, stored))
         log.write({"event": "node_ready", "instance_count": len(instances)})
         self._driver.recover(instances)
+        # The driver has them now; a value that it lets go of must not live on here.
+        self._recovered.instances.clear()
 
         for name in (signal.SIGTERM, signal.SIGINT):
             asyncio.get_running_loop().add_signal_handler(
@@ -244,8 +265,27 @@ class Node:
         self._driver.link_up(peer)
         self._catchup.on_link_up(peer)
 
+    def _on_foreign(self, peer: Peer) -> None:
+        """Where a majority is of one other cluster, the foreign disk is this node's own."""
+        theirs = peer.other_identity
+        others = [number for number, one in self._peers.items() if one.other_identity == theirs]
+        if len(others) >= majority(len(self._config.members)):
+            self.refusal = ForeignDirectory(
+                f"{self._files}: this is the state of another cluster of the same name: its "
+                f"identity is {self._recovered.identity}, and that of {names_of(others)} is "
+                f"{theirs}. Give the node its own directory."
+            )
+            self._ask_to_stop(str(self.refusal))
+
     def _add_services(self, server: grpc.aio.Server, *, with_control: bool) -> None:
-        paxos = PaxosService(self._config, self._codec, self._driver, self._log)
+        paxos = PaxosService(
+            self._config,
+            self._codec,
+            self._driver,
+            self._log,
+            identity=self._recovered.identity,
+            votes=self._recovered.votes,
+        )
         served = [handlers(PAXOS, paxos.behaviours(), self._refusals, self._tasks)]
         names = [PAXOS.full_name, health.SERVICE_NAME, reflection.SERVICE_NAME]
         if with_control:
@@ -300,4 +340,10 @@ def _open(files: RealFiles, config: Config, keeping: Keeping) -> tuple[Storage, 
         ) from error
     except OSError as error:
         raise StorageFailed(f"{files} can't be used: {error.strerror}") from error
-    return keeping.open(files, config.cluster, config.node, config.members)
+    whose = config.cluster, config.node, config.members
+    if keeping is KEEPING:
+        return open_storage(files, *whose, identity=config.identity, marks=True)
+    storage, recovered = keeping.open(files, *whose)
+    # A broken storage makes disks of its own. It names no identity, so that its
+    # peers take it in and what comes of that can be seen.
+    return storage, replace(recovered, identity="")

@@ -14,7 +14,7 @@ from google.protobuf.message import DecodeError
 from google.protobuf.message import Message as Protobuf
 from google.protobuf.message_factory import GetMessageClass
 
-from node.codec import Asked, Codec, Question, WireError
+from node.codec import IDENTITY_KEY, Asked, Codec, Question, WireError, may_be_one_cluster
 from node.config import Config
 from node.driver import Driver, Reply
 from node.ending import Tasks
@@ -116,9 +116,21 @@ class PaxosService:
         codec: reads and writes messages.
         driver: answers them.
         log: takes the line of a question about all instances.
+        identity, votes: as the node's disk says.
     """
 
-    def __init__(self, config: Config, codec: Codec, driver: Driver, log: Log) -> None:
+    def __init__(
+        self,
+        config: Config,
+        codec: Codec,
+        driver: Driver,
+        log: Log,
+        *,
+        identity: str = "",
+        votes: bool = True,
+    ) -> None:
+        self._identity = identity
+        self._votes = votes
         self._config = config
         self._name = node_name(config.node)
         self._codec = codec
@@ -147,8 +159,9 @@ class PaxosService:
         """A chosen value."""
         return self._codec.learn_reply(*await self._ask(request, context))
 
-    async def propose(self, request: wire.ProposeRequest, _context: Context) -> wire.ProposeReply:
+    async def propose(self, request: wire.ProposeRequest, context: Context) -> wire.ProposeReply:
         """A client's wish."""
+        self._check_cluster(context)
         wish = self._codec.wish(
             request,
             self._config.propose_timeout_ms,
@@ -163,15 +176,20 @@ class PaxosService:
         answer = await self._driver.propose(wish.instance, wish.value, wish.timeout_ms, wish.cause)
         if answer is None:
             raise self._stops("whether the value will be chosen is unknown")
+        if isinstance(answer, Reply):
+            raise self._unanswered(answer)
         return self._codec.propose_reply(answer)
 
-    async def status(self, request: wire.StatusRequest, _context: Context) -> wire.StatusReply:
+    async def status(self, request: wire.StatusRequest, context: Context) -> wire.StatusReply:
         """What this node knows."""
+        self._check_cluster(context)
         question = self._codec.question(request)
         reply = wire.StatusReply(
             node_id=self._config.node,
             incarnation=self._log.incarnation,
             highest_instance=self._driver.highest_instance,
+            identity=self._identity,
+            never_votes=not self._votes,
         )
         if question.source:
             await self._answer_node(question, reply)
@@ -186,6 +204,7 @@ class PaxosService:
         request: wire.PrepareRequest | wire.AcceptRequest | wire.LearnRequest,
         context: Context,
     ) -> tuple[Message, LineName]:
+        self._check_cluster(context)
         asked: Asked = self._codec.asked(request)
         self._check_not_manual()
         self._check_room(asked.message.instance)
@@ -197,6 +216,16 @@ class PaxosService:
         if reply.message is None or reply.line is None:
             raise self._unanswered(reply)
         return reply.message, reply.line
+
+    def _check_cluster(self, context: Context) -> None:
+        for key, theirs in context.invocation_metadata() or ():
+            if key == IDENTITY_KEY and not may_be_one_cluster(str(theirs), self._identity):
+                raise Refused(
+                    grpc.StatusCode.FAILED_PRECONDITION,
+                    "another cluster",
+                    f"the cluster of {self._name} has the identity {self._identity}, and the "
+                    f"caller's has {theirs!r:.40}",
+                )
 
     def _check_not_manual(self) -> None:
         if self._config.unsafe_manual:
@@ -279,6 +308,8 @@ class PaxosService:
     def _unanswered(self, reply: Reply) -> Refused:
         if reply.stopping:
             return self._stops("ask again when it is back")
+        if reply.no_room:
+            return self._exhausted("no room", f"{self._name} {reply.reason}")
         return Refused(
             grpc.StatusCode.FAILED_PRECONDITION,
             "ignored",

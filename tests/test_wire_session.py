@@ -152,9 +152,13 @@ def test_both_addresses_serve_reflection_and_health(three: Cluster) -> None:
 
 
 def _without_seq(reply: Any) -> Any:
-    """A reply without the one number that depends on what else happened."""
+    """A reply without what depends on chance, or on what else happened."""
     if isinstance(reply, dict):
-        return {name: _without_seq(field) for name, field in reply.items() if name != "seq"}
+        return {
+            name: _without_seq(field)
+            for name, field in reply.items()
+            if name not in {"seq", "identity"}
+        }
     if isinstance(reply, list):
         return [_without_seq(item) for item in reply]
     return reply

@@ -182,6 +182,26 @@ Global___InfoRequest: _TypeAlias = InfoRequest  # noqa: Y015
 class InfoReply(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
+    @_typing.final
+    class PeerIncarnationsEntry(_message.Message):
+        DESCRIPTOR: _descriptor.Descriptor
+
+        KEY_FIELD_NUMBER: _builtins.int
+        VALUE_FIELD_NUMBER: _builtins.int
+        key: _builtins.int
+        value: _builtins.int
+        def __init__(
+            self,
+            *,
+            key: _builtins.int = ...,
+            value: _builtins.int = ...,
+        ) -> None: ...
+        _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+        def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+        _ClearFieldArgType: _TypeAlias = _typing.Literal["key", b"key", "value", b"value"]  # noqa: Y015
+        def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+        def WhichOneof(self, oneof_group: _Never) -> None: ...
+
     NODE_ID_FIELD_NUMBER: _builtins.int
     CLUSTER_FIELD_NUMBER: _builtins.int
     MEMBERS_FIELD_NUMBER: _builtins.int
@@ -193,6 +213,7 @@ class InfoReply(_message.Message):
     FAILPOINTS_FIELD_NUMBER: _builtins.int
     VARIANT_FIELD_NUMBER: _builtins.int
     SETTINGS_FIELD_NUMBER: _builtins.int
+    PEER_INCARNATIONS_FIELD_NUMBER: _builtins.int
     node_id: _builtins.int
     cluster: _builtins.str
     incarnation: _builtins.int
@@ -217,6 +238,10 @@ class InfoReply(_message.Message):
     def settings(self) -> Global___Settings:
         """of instances that have none of their own"""
 
+    @_builtins.property
+    def peer_incarnations(self) -> _containers.ScalarMap[_builtins.int, _builtins.int]:
+        """The highest incarnation of each peer that this process was connected to."""
+
     def __init__(
         self,
         *,
@@ -231,10 +256,11 @@ class InfoReply(_message.Message):
         failpoints: _abc.Iterable[_builtins.str] | None = ...,
         variant: _builtins.str = ...,
         settings: Global___Settings | None = ...,
+        peer_incarnations: _abc.Mapping[_builtins.int, _builtins.int] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["settings", b"settings"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["cluster", b"cluster", "failpoints", b"failpoints", "gate", b"gate", "highest_instance", b"highest_instance", "incarnation", b"incarnation", "links_up", b"links_up", "members", b"members", "node_id", b"node_id", "seq", b"seq", "settings", b"settings", "variant", b"variant"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["cluster", b"cluster", "failpoints", b"failpoints", "gate", b"gate", "highest_instance", b"highest_instance", "incarnation", b"incarnation", "links_up", b"links_up", "members", b"members", "node_id", b"node_id", "peer_incarnations", b"peer_incarnations", "seq", b"seq", "settings", b"settings", "variant", b"variant"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

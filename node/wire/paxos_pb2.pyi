@@ -590,11 +590,19 @@ class StatusReply(_message.Message):
     HIGHEST_INSTANCE_FIELD_NUMBER: _builtins.int
     INSTANCES_FIELD_NUMBER: _builtins.int
     MORE_FIELD_NUMBER: _builtins.int
+    IDENTITY_FIELD_NUMBER: _builtins.int
+    NEVER_VOTES_FIELD_NUMBER: _builtins.int
     node_id: _builtins.int
     incarnation: _builtins.int
     highest_instance: _builtins.int
     more: _builtins.bool
     """More instances lie above the last one: ask again with `after`."""
+    identity: _builtins.str
+    """What tells this node's cluster from others of the same name. Peers compare
+    it; clients and guests need not.
+    """
+    never_votes: _builtins.bool
+    """It lost its disk once: it neither promises nor accepts, and begins no ballot."""
     @_builtins.property
     def instances(self) -> _containers.RepeatedCompositeFieldContainer[Global___InstanceStatus]: ...
     def __init__(
@@ -605,10 +613,12 @@ class StatusReply(_message.Message):
         highest_instance: _builtins.int = ...,
         instances: _abc.Iterable[Global___InstanceStatus] | None = ...,
         more: _builtins.bool = ...,
+        identity: _builtins.str = ...,
+        never_votes: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["highest_instance", b"highest_instance", "incarnation", b"incarnation", "instances", b"instances", "more", b"more", "node_id", b"node_id"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["highest_instance", b"highest_instance", "identity", b"identity", "incarnation", b"incarnation", "instances", b"instances", "more", b"more", "never_votes", b"never_votes", "node_id", b"node_id"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

@@ -1,0 +1,109 @@
+"""How much memory a node's instances take, and whether there is room for more.
+
+All that is on the disk is in memory, and a start holds each value once. So a
+node that keeps within a limit while it runs keeps within it at its next start.
+"""
+
+import sys
+from dataclasses import replace
+from typing import Final
+
+from paxos.protocol import (
+    Accept,
+    Accepted,
+    Input,
+    Instance,
+    Learn,
+    Promise,
+    Proposal,
+    ProposeRequested,
+    Received,
+)
+
+INSTANCE_BYTES: Final = 2_400
+"""What an instance takes beside its values, at most: an open one has a queue and timers, too."""
+
+_SHARED_FROM_CHARACTERS: Final = 32
+"""Copies of a shorter value are not worth the search."""
+
+
+class Room:
+    """Counts what instances take.
+
+    Args:
+        limit_bytes: beyond it no client or guest begins a new instance. Open
+            ones may take a quarter more, and beyond that nothing grows.
+    """
+
+    def __init__(self, limit_bytes: int) -> None:
+        self._limit_bytes = limit_bytes
+        self._taken_bytes = 0
+
+    def count(self, recovered: Instance) -> None:
+        """Count what a disk held, whatever the limit: that was promised."""
+        self._taken_bytes += _weight(recovered)
+
+    def take(self, given: Input, before: Instance | None, after: Instance) -> str:
+        """Count what a step adds, and return nothing; or say why it must not be made."""
+        growth = _weight(after) - (0 if before is None else _weight(before))
+        # What a member speaks of is open in the cluster, though it is news here.
+        is_open = before is not None or (
+            isinstance(given, Received) and given.source in after.config.members
+        )
+        most = self._limit_bytes + (self._limit_bytes // 4 if is_open else 0)
+        if growth > 0 and self._taken_bytes + growth > most:
+            refused = "takes no further value" if is_open else "begins no further instance"
+            return (
+                f"holds {self._taken_bytes} bytes and {refused}, so that its next start fits its "
+                f"memory: give it more, and raise PAXOS_STATE_LIMIT_BYTES ({self._limit_bytes})"
+            )
+        self._taken_bytes += growth
+        return ""
+
+
+def value_of(given: Input) -> str:
+    """The value that an input brings; empty for none."""
+    match given:
+        case (
+            ProposeRequested(value=value)
+            | Received(message=Accept(value=value) | Accepted(value=value) | Learn(value=value))
+            | Received(message=Promise(accepted=Proposal(value=value)))
+        ):
+            return value
+        case _:
+            return ""
+
+
+def sharing(given: Input, instance: Instance) -> Input:
+    """The same input, with the very text that the instance holds where its value is equal."""
+    value = value_of(given)
+    if len(value) < _SHARED_FROM_CHARACTERS:
+        return given
+    held = next((one for one in _values(instance) if one == value), value)
+    match given:
+        case ProposeRequested():
+            return replace(given, value=held)
+        case Received(message=Accept() | Accepted() | Learn() as message):
+            return replace(given, message=replace(message, value=held))
+        case Received(message=Promise(number, ballot, Proposal(at))):
+            return replace(given, message=Promise(number, ballot, Proposal(at, held)))
+        case _:
+            return given
+
+
+def _weight(instance: Instance) -> int:
+    # Not the length in UTF-8: one emoji makes every character of a text four bytes wide.
+    return INSTANCE_BYTES + sum(map(sys.getsizeof, _values(instance)))
+
+
+def _values(instance: Instance) -> set[str]:
+    proposer, learner = instance.proposer, instance.learner
+    holders = (
+        instance.acceptor.accepted,
+        learner.learned,
+        proposer.pushing,
+        *proposer.wishes,
+        *(report.accepted for report in proposer.promises),
+        *(tally.proposal for tally in learner.tallies),
+    )
+    return {holder.value for holder in holders if holder is not None}

@@ -1,0 +1,108 @@
+"""Work on real directories, cut off at each of its calls to the system in turn."""
+
+import errno
+import os
+import shutil
+from itertools import count
+from pathlib import Path
+
+import pytest
+
+import node.files
+from paxos.storage import StorageError
+
+FAULTS = ("kill", "full disk", "power loss", "power loss that keeps names")
+
+
+class _Killed(BaseException):
+    """Nothing of the program may catch it."""
+
+
+class _Durable:
+    """What was synced below a folder, by inode: the bytes of files, and the names in folders."""
+
+    def __init__(self, root):
+        self._root = root
+        self._held = {}
+        # While a file is open its inode's number is given to no other.
+        self._open = []
+        for path in self._paths():
+            self._note(path)
+
+    def _paths(self):
+        return [self._root, *self._root.rglob("*")]
+
+    def _note(self, path):
+        self._open.append(os.open(path, os.O_RDONLY))
+        self._held[path.stat().st_ino] = (
+            {one.name: (one.stat().st_ino, one.is_dir()) for one in path.iterdir()}
+            if path.is_dir()
+            else path.read_bytes()
+        )
+
+    def sync(self, descriptor):
+        inode = os.fstat(descriptor).st_ino
+        self._note(next(path for path in self._paths() if path.stat().st_ino == inode))
+
+    def lose_power(self, *, keeps_names):
+        for path in self._paths():
+            if keeps_names and path.is_dir():
+                self._note(path)
+        inode = self._root.stat().st_ino
+        shutil.rmtree(self._root)
+        self._put(self._root, inode)
+
+    def _put(self, folder, inode):
+        folder.mkdir()
+        for name, (inner, is_folder) in self._held.get(inode, {}).items():
+            if is_folder:
+                self._put(folder / name, inner)
+            else:
+                (folder / name).write_bytes(self._held.get(inner, b""))
+
+    def close(self):
+        for descriptor in self._open:
+            os.close(descriptor)
+
+
+def cut_off(model: Path, work, fault):
+    """Copies of a folder as the fault leaves them at each step of the work, and right after it.
+
+    With each, whether the work was done.
+    """
+    for step in count():
+        root = shutil.copytree(model, model.with_name(f"{model.name}-{step}"))
+        durable = _Durable(root)
+        is_done = _work_until(step, fault, durable, lambda root=root: work(root))
+        if fault.startswith("power loss"):
+            durable.lose_power(keeps_names=fault.endswith("names"))
+        durable.close()
+        yield root, is_done
+        if is_done:
+            return
+
+
+def _work_until(step, fault, durable, work):
+    steps, write = count(), os.pwrite
+
+    def failing(call):
+        def made(*arguments):
+            if next(steps) < step:
+                return call(*arguments)
+            if call is write:
+                write(arguments[0], arguments[1][:50], arguments[2])
+            raise OSError(errno.ENOSPC, "No space left") if fault == "full disk" else _Killed
+
+        return made
+
+    with pytest.MonkeyPatch.context() as patch:
+        for name in ("mkdir", "rename", "pwrite"):
+            patch.setattr(os, name, failing(getattr(os, name)))
+        for name in ("sync_content", "sync_names"):
+            patch.setattr(node.files, name, failing(durable.sync))
+        try:
+            work()
+        except (_Killed, StorageError):
+            assert next(steps) > step, "it failed by itself"
+            return False
+    return True
