@@ -20,8 +20,10 @@ from paxos.protocol import (
     Received,
 )
 
-INSTANCE_BYTES: Final = 2_400
-"""What an instance takes beside its values, at most: an open one has a queue and timers, too."""
+LEARNED_BYTES: Final = 2_048
+"""What an instance takes beside its values, at most, once its value is known."""
+OPEN_BYTES: Final = 12_288
+"""And until then: after a start it has timers, a queue, and the calls of a ballot of its own."""
 
 _SHARED_FROM_CHARACTERS: Final = 32
 """Copies of a shorter value are not worth the search."""
@@ -92,8 +94,9 @@ def sharing(given: Input, instance: Instance) -> Input:
 
 
 def _weight(instance: Instance) -> int:
+    own = OPEN_BYTES if instance.learner.learned is None else LEARNED_BYTES
     # Not the length in UTF-8: one emoji makes every character of a text four bytes wide.
-    return INSTANCE_BYTES + sum(map(sys.getsizeof, _values(instance)))
+    return own + sum(map(sys.getsizeof, _values(instance)))
 
 
 def _values(instance: Instance) -> set[str]:

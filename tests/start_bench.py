@@ -15,7 +15,7 @@ from statistics import median
 from node.config import read_config
 from node.directories import owned
 from node.driver import BATCH_LIMIT_CHARACTERS
-from node.room import INSTANCE_BYTES
+from node.room import LEARNED_BYTES, OPEN_BYTES
 from paxos.protocol import AcceptorRecord, Ballot, LearnedRecord, Proposal
 from paxos.storage import open_storage
 from tests.node_cluster import cluster
@@ -27,14 +27,15 @@ CASES = {
     "small": ("apple", 68_000, True),
     "large": ("x" * 65_536, sys.maxsize, True),
     "wide": ("🍐" + "\x01" * 65_532, sys.maxsize, True),
-    "open": ("x" * 900, sys.maxsize, False),
+    "open": ("apple", sys.maxsize, False),
 }
 
 
 def fill(node, value, count, is_decided):
     """Write what a node would have written; how many instances."""
     config = read_config([], node.environment)
-    room = config.state_limit_bytes * 5 // 4 // (INSTANCE_BYTES + sys.getsizeof(value))
+    each = (LEARNED_BYTES if is_decided else OPEN_BYTES) + sys.getsizeof(value)
+    room = config.state_limit_bytes * 5 // 4 // each
     numbers = range(1, min(count, room, config.instance_limit_count) + 1)
     size = min(config.batch_limit_count, BATCH_LIMIT_CHARACTERS // len(value) + 1)
     with owned(node.state_dir) as files:
@@ -50,7 +51,7 @@ def fill(node, value, count, is_decided):
 
 
 def measure(node, count, is_decided):
-    """Seconds until it serves, seconds of the limit, and the most MiB until all is resumed."""
+    """Seconds until it serves, seconds of the limit, and the most MiB until all are at work."""
     began = time.monotonic()
     for path in node.state_dir.glob("segment-*"):
         for line in path.read_bytes().rstrip().splitlines():
@@ -58,7 +59,7 @@ def measure(node, count, is_decided):
     parsed = time.monotonic()
     node.start(ready=False).status(1)
     serves = time.monotonic()
-    while not is_decided and not node.events("instance_resumed", instance=count):
+    while not is_decided and not node.events("promise_received", instance=count):
         time.sleep(1)
     status = Path(f"/proc/{node._process.pid}/status").read_text()
     node.kill()

@@ -44,7 +44,7 @@ def test_new_instances_are_refused_and_open_ones_are_finished(tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("value", "refused"), [(LARGE, 19), ("🍐" + LARGE[4:], 5)], ids=["narrow", "wide"]
+    ("value", "refused"), [(LARGE, 15), ("🍐" + LARGE[4:], 4)], ids=["narrow", "wide"]
 )
 def test_open_instances_cannot_outgrow_the_memory_either(tmp_path, value, refused):
     """Values count as memory holds them. What takes no more room still goes on."""
