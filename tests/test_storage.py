@@ -4,6 +4,7 @@ import json
 import re
 import zlib
 from collections.abc import Callable
+from itertools import product
 from typing import Any
 
 import pytest
@@ -34,7 +35,13 @@ from paxos.storage import (
     open_storage,
     read_storage,
 )
-from paxos.storage.records import decode_line, encode_line
+from paxos.storage.records import (
+    _decode_by_shape,
+    _decode_strictly,
+    _encode,
+    decode_line,
+    encode_line,
+)
 from paxos.storage.virtual import VirtualFiles
 
 MEMBERS = (1, 2, 3, 4, 5)
@@ -163,6 +170,22 @@ class TestFormat:
         assert decode_line(data[:-1], number) == record
         assert b"\t" not in data
         assert data.index(b"\n") == len(data) - 1
+
+    def test_the_short_cut_reads_nothing_otherwise_than_the_strict_way(self) -> None:
+        """Whichever byte of a record is changed, taken out or put in."""
+        for record in (
+            RoundRecord(17, 1),
+            AcceptorRecord(17, Ballot(3, 5), None),
+            AcceptorRecord(17, Ballot(3, 5), Proposal(Ballot(1, 1), "välue")),
+            LearnedRecord(17, Ballot(1, 1), "", (1, 2, 3)),
+        ):
+            body = _encode(record)
+            assert _decode_by_shape(body) == record
+            others = [b"", *(bytes([byte]) for byte in b'07v",} \\\t\x7f\xc3')]
+            for at, other, width in product(range(len(body)), others, (0, 1)):
+                changed = body[:at] + other + body[at + width :]
+                if (read := _decode_by_shape(changed)) is not None:
+                    assert read == _decode_strictly(changed)
 
     def test_only_an_empty_directory_is_formatted(self) -> None:
         """Neither a state nor a stranger's file is ever written over."""

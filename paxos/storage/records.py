@@ -123,12 +123,41 @@ def decode_line(line: bytes, number: int) -> Entry:
         body, _, synced = body.rpartition(_MARK)
         if not _COUNT.fullmatch(synced) or int(synced) >= number:
             raise BadRecord("its mark is no number below its own")
+    return _decode_by_shape(body) or _decode_strictly(body)
+
+
+def _decode_strictly(body: bytes) -> Entry:
     entry = _decode(body)
     # Catches what the decoders let pass: fields too many, in another order,
     # named twice, or written otherwise.
     if _encode(entry) != body:
         raise BadRecord("it is not in its canonical form")
     return entry
+
+
+_decode_shape: Final = lru_cache(maxsize=1024)(_decode_strictly)
+
+
+def _decode_by_shape(body: bytes) -> Record | None:
+    """A short cut for a start: most records differ from others in instance and value alone.
+
+    What is left without these two is verified once. ``None`` where the value
+    is long or has escapes, and for all that the strict way must complain of.
+    """
+    parts = _SHAPE.fullmatch(body)
+    if parts is None:
+        return None
+    head, number, middle, text, rest = parts.groups(b"")
+    try:
+        shape, value = _decode_shape(head + b"1" + middle + rest), text.decode()
+    except ValueError:
+        return None
+    if isinstance(shape, AcceptorRecord):
+        accepted = shape.accepted and Proposal(shape.accepted.ballot, value)
+        return AcceptorRecord(int(number), shape.promised, accepted)
+    if isinstance(shape, LearnedRecord):
+        return LearnedRecord(int(number), shape.ballot, value, shape.acceptors)
+    return RoundRecord(int(number), shape.round) if isinstance(shape, RoundRecord) else None
 
 
 def may_be_torn(data: bytes, number: int) -> bool:
@@ -162,6 +191,11 @@ def may_be_torn(data: bytes, number: int) -> bool:
 _LINE: Final = re.compile(
     rb'\{"number":(?P<number>[1-9][0-9]{0,17}),"crc":"(?P<crc>[0-9a-f]{8})","record":(?P<body>.+)\}',
     re.DOTALL,
+)
+_SHAPE: Final = re.compile(
+    rb'(\{"kind":"[a-z]+","instance":)([1-9][0-9]{0,17})'
+    # No name but "value" has a v.
+    rb'(,[^v]*+(?:value":"|\Z))([^"\\\x00-\x1f]{0,1024}+)(".*)?'
 )
 _MIDDLE: Final = b'","record":'
 _MARK: Final = b',"synced":'
