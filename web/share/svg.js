@@ -2,7 +2,7 @@
 // becomes lines, shapes and text of a picture. Text stays text.
 //
 // It knows the methods and properties of a 2D context that a drawing of lines,
-// shapes and words needs; transforms may move, turn and scale evenly.
+// shapes and words needs; transforms may move and scale evenly.
 
 import { escaped } from "./markup.js";
 
@@ -83,19 +83,6 @@ export class SvgContext {
     this.dash = [...dash];
   }
 
-  getLineDash() {
-    return [...this.dash];
-  }
-
-  /** @param {...number} matrix */
-  setTransform(...matrix) {
-    this.matrix = matrix;
-  }
-
-  resetTransform() {
-    this.matrix = [1, 0, 0, 1, 0, 0];
-  }
-
   /** @param {...number} by */
   transform(...by) {
     const [a, b, c, d, e, f] = this.matrix;
@@ -111,11 +98,6 @@ export class SvgContext {
   /** @param {number} x @param {number} y */
   scale(x, y) {
     this.transform(x, 0, 0, y, 0, 0);
-  }
-
-  /** @param {number} angle */
-  rotate(angle) {
-    this.transform(Math.cos(angle), Math.sin(angle), -Math.sin(angle), Math.cos(angle), 0, 0);
   }
 
   /* --- paths ---------------------------------------------------------------------------- */
@@ -141,11 +123,6 @@ export class SvgContext {
     this.#add("Q", [cx, cy], [x, y]);
   }
 
-  /** @param {number} ax @param {number} ay @param {number} bx @param {number} by @param {number} x @param {number} y */
-  bezierCurveTo(ax, ay, bx, by, x, y) {
-    this.#add("C", [ax, ay], [bx, by], [x, y]);
-  }
-
   closePath() {
     if (this.path.length > 0) this.path.push("Z");
   }
@@ -161,21 +138,6 @@ export class SvgContext {
     const [left, top] = this.#moved(x, y);
     const [right, bottom] = this.#moved(x + width, y + height);
     if (alone) this.box = [Math.min(left, right), Math.min(top, bottom), Math.max(left, right), Math.max(top, bottom)];
-  }
-
-  /** @param {number} x @param {number} y @param {number} width @param {number} height @param {number | number[]} [radius] */
-  roundRect(x, y, width, height, radius = 0) {
-    const r = Math.min(Array.isArray(radius) ? (radius[0] ?? 0) : radius, width / 2, height / 2);
-    this.moveTo(x + r, y);
-    this.lineTo(x + width - r, y);
-    this.quadraticCurveTo(x + width, y, x + width, y + r);
-    this.lineTo(x + width, y + height - r);
-    this.quadraticCurveTo(x + width, y + height, x + width - r, y + height);
-    this.lineTo(x + r, y + height);
-    this.quadraticCurveTo(x, y + height, x, y + height - r);
-    this.lineTo(x, y + r);
-    this.quadraticCurveTo(x, y, x + r, y);
-    this.closePath();
   }
 
   /** @param {number} x @param {number} y @param {number} radius @param {number} from @param {number} to @param {boolean} [back] */
