@@ -16,14 +16,14 @@ from tests.web_server import recorded, scripted
 
 APPLE: Final = "apple"
 
-# What page.md says of each kind: colour, width, dash, and whether the head is filled.
+# What page.md says of each kind: its ink or value, width, dash, and whether the head is filled.
 ARROWS: Final = {
     "prepare": ("prepare", "thin", False, True),
     "promise": ("prepare", "thin", True, False),
-    "accept": ("accept", "thick", False, True),
-    "accepted": ("accepted", "thick", True, False),
+    "accept": (APPLE, "thick", False, True),
+    "accepted": (APPLE, "thick", True, False),
     "nack": ("nack", "thin", True, False),
-    "learn": ("learn", "thin", False, True),
+    "learn": (APPLE, "thin", True, True),
 }
 ALL_KINDS: Final = """
     client n1 apple
@@ -52,6 +52,7 @@ class TestMessages:
         """A request solid with a filled head, a reply dashed with a hollow one."""
         colour, weight, dashed, filled = ARROWS[kind]
         drawing = drawn(build(ALL_KINDS))
+        colour = drawing.colours.get(colour, colour)
         to = {"promise": "n1", "accepted": "n1", "nack": "n1", "learn": "n3"}.get(kind, "n2")
         line, *head = drawing.about(drawing.flight(kind, to, "received"))
         assert (line["how"], line["colour"]) == ("stroke", colour)
@@ -71,7 +72,7 @@ class TestMessages:
         dots, gaps = drawing.about(nack)[0]["dash"]
         assert dots < 2 < gaps
         (told,) = drawing.of("text", "nack")
-        assert told["text"] == "≥ 1.n3"
+        assert told["text"] == "1.n3 ✗"
         (x0, y0), (x1, y1) = nack["way"]["points"]
         assert x0 <= told["x"] <= x1
         assert min(y0, y1) < told["y"] < max(y0, y1)
@@ -175,7 +176,7 @@ class TestLost:
         ]
         line, halo, cross = drawing.about(flight)
         assert [is_cross(one) for one in (line, halo, cross)] == [False, True, True]
-        assert cross["colour"] == line["colour"]
+        assert cross["colour"] == "bad"
         assert middle(cross) == pytest.approx(tuple(line["path"][-1][1:]))
         return middle(cross)
 

@@ -55,7 +55,7 @@ class TestFarOut:
         }
         assert set(bars) == begins
         assert {box[3] for box in bars.values()} == {5}
-        (chosen,) = far.of("box", "accepted")
+        (chosen,) = far.of("box", far.colours["apple"])
         (choice,) = folded(lines)["instances"]["1"]["chosen"]
         assert chosen["box"][0] < far.x[place_of(lines, choice["line"])]
         assert chosen["box"][3] == 12

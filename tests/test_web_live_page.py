@@ -281,7 +281,7 @@ class TestTime:
         """The checker judges what there is so far."""
         going.command(propose={"at": "n3", "value": "plum", "instance": "new"})
         tab.get_by_role("tab", name="Verdict").click()
-        expect(tab.locator(".verdict > h3").first).to_contain_text("safe so far")
+        expect(tab.locator(".verdict-sign")).to_contain_text("Safe so far")
         expect(tab.locator(".rules .rule-ok")).to_have_count(len(RULES))
         expect(tab.locator(".verdict")).to_contain_text("The checker has judged every event")
 

@@ -91,7 +91,7 @@ def test_a_run_that_goes_wrong_is_told_at_once(browser: Browser, tmp_path: Path)
         page = visit(f"#live&token={site.token}", reduced_motion="reduce")
         expect(page.locator(".run-bar")).to_contain_text(f"{safe} events")
         page.get_by_role("tab", name="Verdict").click()
-        expect(page.locator(".verdict > h3").first).to_contain_text("safe so far")
+        expect(page.locator(".verdict-sign")).to_contain_text("Safe so far")
         expect(page.locator(".rules .rule-violated")).to_have_count(0)
         expect(page.locator(".violations")).to_have_count(0)
 

@@ -44,21 +44,26 @@ from tests.web_server import recorded, scripted, text_of
 SVG = "{http://www.w3.org/2000/svg}"
 MARKUP = "</title></style></text></svg></script><img src=x onerror=alert(1)> & 'so' \"on\""
 
-# How each kind is drawn: colour of the palette, width, dash. As STROKES in web/view/arrows.js.
+OF_VALUES = ["#E69F00", "#56B4E9", "#CC79A7", "#BFB000", "#009E73", "#D55E00"]
+# How each kind is drawn: its ink or its value, width, dash. As STROKES in web/view/arrows.js.
 STROKES = {
     "prepare": ("prepare", "1.5", None),
     "promise": ("prepare", "1.5", "6 4"),
-    "accept": ("accept", "3", None),
-    "accepted": ("accepted", "3", "7 4"),
+    "accept": ("value", "3", None),
+    "accepted": ("value", "3", "7 4"),
     "nack": ("nack", "1.8", "1.5 3.5"),
-    "learn": ("learn", "1.8", None),
+    "learn": ("value", "1.8", "12 3 2 3"),
 }
 
 
 def arrows(picture: str) -> Counter[str]:
     """How many arrows of each kind a picture has, told by their strokes."""
     palette = ask("palette")
-    kinds = {(palette[name], width, dash): kind for kind, (name, width, dash) in STROKES.items()}
+    kinds = {
+        (colour, width, dash): kind
+        for kind, (name, width, dash) in STROKES.items()
+        for colour in (OF_VALUES if name == "value" else [palette[name]])
+    }
     counts: Counter[str] = Counter()
     for path in ET.fromstring(picture).iter(f"{SVG}path"):  # noqa: S314 - it is ours
         stroke = (path.get("stroke"), path.get("stroke-width"), path.get("stroke-dasharray"))
@@ -266,7 +271,7 @@ class TestReport:
             return dict(re.findall(r"--([a-z]+): (#[0-9a-f]+);", block))
 
         drawn = set(re.findall(r'"var\(--([a-z]+)\)"', report))
-        assert {"card", "prepare", "accept", "accepted", "wall"} <= drawn
+        assert drawn == {"card", "ink", "muted", "line", "lane", "bad"}
         for theme in (":root {", ':root[data-theme="dark"] {'):
             of_page, of_report = colours(sheet, theme), colours(report, theme)
             shown = drawn - {"good", "page"}

@@ -49,7 +49,7 @@ class TestVerdict:
         expect(page.locator(".verdict > h3 .verdict-violated")).to_be_visible()
         expect(page.locator("#tab-verdict")).to_contain_text("✗")
         page.keyboard.press("ArrowLeft")
-        expect(page.locator(".verdict > h3").first).to_contain_text("safe so far")
+        expect(page.locator(".verdict-sign")).to_contain_text("Safe so far")
         expect(page.locator(".rules .rule-violated")).to_have_count(0)
         expect(page.locator("#tab-verdict")).to_contain_text("✓")
         page.get_by_role("button", name="Go to the next of 2 violations").click()

@@ -115,7 +115,7 @@ export const words = {
     exit: "ended",
   }),
   /** @param {string} ballot */
-  atLeast: (ballot) => `≥ ${ballot}`,
+  refusedFor: (ballot) => `${ballot} ✗`,
   kinds: /** @type {Record<string, string>} */ ({
     prepare: "Prepare",
     promise: "Promise",
@@ -291,8 +291,6 @@ export const words = {
   /** @param {string} value @param {boolean} yields */
   pushes: (value, yields) => (yields ? `must push ${value}` : `pushes ${value}`),
   stuck: "stuck",
-  /** @param {string} ballot */
-  ballotOf: (ballot) => ballot,
   violation: "violation",
   /** @param {number} past @param {number} future */
   related: (past, future) => `${counted(past, "event")} led to this, ${counted(future, "event")} followed from it`,
@@ -308,6 +306,9 @@ export const words = {
     ["tinted", "this node knows what is chosen"],
     ["arc, thick arc", "promised, accepted at the latest number"],
     ["waits, faint", "a message that is held; one that will be refused"],
+    ["grey dot", "a message for whose words there is no room"],
+    ["✕, ‖, ribbed line", "a node that is down, one that is paused, a wall"],
+    ["red ✕; red 1, 2", "a lost message; the lines that prove a broken rule"],
     ["○ ● ●", "answers that a proposer has heard, of those that it needs"],
   ]),
   legend: "Signs on the lanes",
@@ -336,6 +337,7 @@ export const words = {
 
   // Verdict
   verdictNow: "At this moment",
+  wholeRun: "whole run:",
   soFar: "safe so far",
   /** @param {number} judged @param {number} all */
   judgedSoFar: (judged, all) => (judged >= all ? `The checker has judged every event that has come, ${counted(all, "event")}.` : `The checker has judged ${judged.toLocaleString("en")} of the ${counted(all, "event")} that have come; the rest follows.`),
@@ -375,6 +377,8 @@ export const words = {
   noEvents: "No event fits this filter.",
   /** @param {number} entries @param {number} events */
   eventCount: (entries, events) => `${counted(entries, "entry", "entries")} for ${counted(events, "event")}`,
+  /** @param {string} found @param {number} part */
+  scanning: (found, part) => `${found} so far, ${Math.floor(part * 100)} % searched`,
   entriesWhy: "Events that belong together are one entry; which of them are shown is chosen beside “Show”.",
   /** @param {number} count */
   earlier: (count) => `Show ${counted(count, "earlier entry", "earlier entries")}`,
@@ -415,20 +419,22 @@ export const words = {
     prepare: "Prepare: solid, thin",
     promise: "Promise: dashed, thin",
     reported: "a Promise that reports an accepted value",
-    accept: "Accept: solid, thick",
-    accepted: "Accepted: dashed, thick",
-    nack: "Nack: dotted, with the higher ballot",
-    learn: "Learn",
+    accept: "Accept: solid, thick, in its value’s colour",
+    accepted: "Accepted: dashed, thick, in its value’s colour",
+    nack: "Nack: dotted, with the higher ballot and ✗",
+    learn: "Learn: dash and dot, in its value’s colour",
+    status: "Status and Learned: hairlines",
+    small: "small: a round on disk, a refusal, any other event",
     lost: "lost on its way",
     promiseMark: "promise in memory, then on disk",
     acceptMark: "accept in memory, then on disk",
     learnMark: "a node learns: its lane fills",
     wish: "a client's wish, and its answer",
-    stuck: "stuck without a quorum",
+    stuck: "a timer; in bold: stuck without a quorum",
     down: "down, then started again",
     paused: "paused",
     wall: "a wall",
-    meter: "an acceptor of a quorum: not yet, has done so, and its proposer has heard",
+    meter: "an acceptor of a quorum: not yet, has done so, and its proposer has heard; ✕ has refused",
     chosen: "chosen",
     openBallot: "a ballot: phase 1 thin, phase 2 hollow",
     chosenBallot: "a ballot that got its value chosen: filled",

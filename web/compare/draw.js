@@ -12,7 +12,7 @@ import { ValueColours } from "../log/values.js";
 import { firstAt, laneWidth } from "../view/layout.js";
 import { readPalette } from "../view/palette.js";
 import { label } from "../view/shapes.js";
-import { paint } from "../view/spacetime.js";
+import { cursorLine, paint } from "../view/spacetime.js";
 import { lineAtRow } from "./align.js";
 import { geometryOf } from "./view.js";
 import { compareWords as words } from "./words.js";
@@ -30,7 +30,7 @@ export function drawBoth(app, resized) {
     if (canvas === null) continue;
     const width = /** @type {HTMLElement} */ (canvas.parentElement).clientWidth;
     if (which === "a" && width > 0 && width !== compare.width) resized(width);
-    const key = [diff, compare.row, compare.left, compare.scale, width, app.theme, window.devicePixelRatio];
+    const key = [diff, compare.row, compare.left, compare.scale, width, app.theme, window.devicePixelRatio, document.fonts.status];
     if (drawn.get(canvas)?.every((part, place) => part === key[place])) continue;
     drawn.set(canvas, key);
     drawOne(canvas, compare, diff, which, width);
@@ -64,7 +64,8 @@ function drawOne(canvas, compare, diff, which, width) {
   const quiet = { ...palette, cursor: palette.line };
   paint(ctx, geo, { timeline, cursor, future: true, instance, node: null, selected: -1, related: null }, quiet);
   differences(ctx, geo, diff, places.x, compare, palette);
-  cursorLine(ctx, geo, places.x[compare.row] ?? 0, compare, palette);
+  const now = geo.gutter + 14 + ((places.x[compare.row] ?? 0) - compare.left) * compare.scale;
+  if (now >= geo.gutter) cursorLine(ctx, geo, palette, now);
 }
 
 /**
@@ -83,7 +84,7 @@ function differences(ctx, geo, diff, x, { left, scale }, palette) {
   for (const [place, hunk] of diff.hunks.entries()) {
     const [from, to] = [px(hunk.from) - 4, px(hunk.to) + 4];
     if (to < geo.gutter || from > geo.width) continue;
-    ctx.fillStyle = hunk.moved ? palette.muted : palette.bad;
+    ctx.fillStyle = hunk.moved ? palette.muted : palette.ink;
     // Only in order: a thin bar. Else a thick one.
     ctx.fillRect(from, bottom + (hunk.moved ? 2 : 0), to - from, hunk.moved ? 3 : 6);
     if (place > 0) continue;
@@ -99,25 +100,6 @@ function differences(ctx, geo, diff, x, { left, scale }, palette) {
     label(ctx, words.firstDifference, right ? from - 4 : from + 4, bottom - 5, String(ctx.fillStyle), palette.card, right ? "right" : "left");
   }
   ctx.restore();
-}
-
-/** @param {CanvasRenderingContext2D} ctx @param {import("../view/layout.js").Geometry} geo @param {number} slot @param {{left: number, scale: number}} view @param {Palette} palette */
-function cursorLine(ctx, geo, slot, { left, scale }, palette) {
-  const x = geo.gutter + 14 + (slot - left) * scale;
-  if (x < geo.gutter || x > geo.width) return;
-  ctx.strokeStyle = palette.cursor;
-  ctx.fillStyle = palette.cursor;
-  ctx.globalAlpha = 1;
-  ctx.lineWidth = 2;
-  ctx.beginPath();
-  ctx.moveTo(x, 24);
-  ctx.lineTo(x, geo.height - geo.bottom + 10);
-  ctx.stroke();
-  ctx.beginPath();
-  ctx.moveTo(x - 6, 24);
-  ctx.lineTo(x + 6, 24);
-  ctx.lineTo(x, 32);
-  ctx.fill();
 }
 
 /** The row nearest to an x of the canvas. @param {Compare} compare @param {number} px */

@@ -97,7 +97,7 @@ export const shareWords = {
   /** @param {number} rows */
   inRows: (rows) => (rows === 1 ? "" : `The run goes on from row to row, as a text does: ${rows} rows.`),
   legend:
-    "Prepare and Promise are blue and thin, Accept orange and Accepted green, both thick; a Nack is dotted red. Requests are solid, replies dashed. A square on a Promise is the value that it reports. × ends a message that was lost, hatching is a wall. A diamond is a promise, a square an accept: hollow in memory, filled on disk.",
+    "Prepare and Promise are thin, Accept and Accepted thick, Learn is dash and dot, a Nack dotted. Colour means a value. Requests are solid, replies dashed. A square on a Promise is the value that it reports. × ends a message that was lost, hatching is a wall. A diamond is a promise, a square an accept: hollow in memory, filled on disk.",
   /** @param {string} moment @param {string} instance */
   acceptors: (moment, instance) => `Acceptors at ${moment}${instance === "" ? "" : `, instance ${instance}`}`,
   memory: "memory",

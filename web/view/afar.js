@@ -6,11 +6,10 @@
 /** @import {Scene} from "./spacetime.js" */
 
 import { cross, label, square } from "./shapes.js";
-import { choicesIn } from "./seen.js";
+import { choicesIn, chosenColour } from "./seen.js";
 import { eachBallot, xOf } from "./layout.js";
 import { split, visible } from "./time.js";
 import { styleOf } from "../log/values.js";
-import { words } from "../words.js";
 
 /** @param {CanvasRenderingContext2D} ctx @param {Geometry} geo @param {Scene} scene @param {Palette} palette @param {number} now */
 export function ballots(ctx, geo, scene, palette, now) {
@@ -22,8 +21,9 @@ export function ballots(ctx, geo, scene, palette, now) {
     const y = geo.lane.get(span.proposer);
     const [from, to] = [xOf(geo, span.from), Math.max(xOf(geo, span.to), xOf(geo, span.from) + 2)];
     if (y === undefined || !geo.layout.shown[span.from] || !visible(geo, from, to)) return;
-    split(ctx, geo, from, to, now, future, () => ballotBar(ctx, geo, span, from, to, y, palette));
-    const text = words.ballotOf(span.ballot);
+    const accepted = span.end === "chosen" ? chosenColour(timeline, span.instance, span.ballot) : undefined;
+    split(ctx, geo, from, to, now, future, () => ballotBar(ctx, geo, span, from, to, y, accepted ? { ...palette, accepted } : palette));
+    const text = span.ballot;
     if (from > (free.get(span.proposer) ?? 0) && (span.from <= scene.cursor || future)) {
       ctx.globalAlpha = span.from <= scene.cursor ? 1 : 0.4;
       label(ctx, text, from, y - 15, palette.muted, palette.card, "left");

@@ -8,6 +8,7 @@
 
 import { FAINT, FUTURE, split, visible } from "./time.js";
 import { arrow, cross, label, square } from "./shapes.js";
+import { asLine } from "./palette.js";
 import { styleOf } from "../log/values.js";
 import { restOf } from "../log/timeline.js";
 import { wayOf } from "./layout.js";
@@ -20,7 +21,7 @@ export const STROKES = /** @satisfies {Record<string, {colour: keyof Palette, wi
   accept: { colour: "accept", width: 3, dash: [], filled: true },
   accepted: { colour: "accepted", width: 3, dash: [7, 4], filled: false },
   nack: { colour: "nack", width: 1.8, dash: [1.5, 3.5], filled: false },
-  learn: { colour: "learn", width: 1.8, dash: [], filled: true },
+  learn: { colour: "learn", width: 1.8, dash: [12, 3, 2, 3], filled: true },
   learned: { colour: "quiet", width: 1, dash: [4, 4], filled: false },
   status: { colour: "quiet", width: 1, dash: [], filled: true },
 });
@@ -53,6 +54,12 @@ export function arrows(ctx, geo, scene, palette, now, places) {
   about.about?.(null);
   for (const { flight, way, alpha } of drawn) decorate(ctx, geo, scene, palette, now, flight, way.points, alpha);
   ctx.globalAlpha = 1;
+}
+
+/** That of the value which a message carries, or else an ink. @param {Scene} scene @param {Palette} palette @param {Flight} flight */
+function colourOf({ timeline }, palette, { kind, value }) {
+  if (value === null) return palette[STROKES[/** @type {keyof typeof STROKES} */ (kind)].colour];
+  return asLine(styleOf(timeline.values, value).colour);
 }
 
 /** @param {Geometry} geo @param {Scene} scene @param {number[]} places */
@@ -91,7 +98,7 @@ function fans(ctx, geo, scene, palette, now, drawn) {
     const most = Math.max(...ends.map(([x]) => x));
     split(ctx, geo, from[0], most, now, scene.future, (base) => {
       ctx.globalAlpha = base * FAN_ALPHA * arms[0].alpha;
-      ctx.fillStyle = String(palette[STROKES[/** @type {keyof typeof STROKES} */ (arms[0].flight.kind)].colour]);
+      ctx.fillStyle = colourOf(scene, palette, arms[0].flight);
       for (const side of [ends.filter(([, y]) => y < from[1]), ends.filter(([, y]) => y > from[1])]) {
         if (side.length < 2) continue;
         ctx.beginPath();
@@ -112,7 +119,7 @@ function message(ctx, geo, scene, palette, now, { place, flight, way, alpha, fan
   const picked = place === scene.selected;
   const style = {
     ...stroke,
-    colour: String(palette[stroke.colour]),
+    colour: colourOf(scene, palette, flight),
     width: (fan >= 0 && !picked ? stroke.width * 0.55 : stroke.width) + (picked ? 2 : 0),
     hole: palette.card,
   };
@@ -121,7 +128,7 @@ function message(ctx, geo, scene, palette, now, { place, flight, way, alpha, fan
     if (way.lost === Infinity) return;
     const end = way.points[way.points.length - 1];
     cross(ctx, ...end, 5.5, palette.card, 6);
-    cross(ctx, ...end, 5, style.colour, 2.6);
+    cross(ctx, ...end, 5, palette.bad, 2.6);
   };
   ctx.globalAlpha = alpha;
   if (endOf(scene, flight, way) <= scene.cursor) return crossed();
@@ -166,7 +173,7 @@ function decorate(ctx, geo, scene, palette, now, flight, points, alpha) {
   if (!reached && !scene.future) return;
   ctx.globalAlpha = alpha * (reached ? 1 : FAINT + 0.1);
   if (typeof told === "string") {
-    label(ctx, words.atLeast(told), x, y - (flat ? 10 : 0), palette.nack, palette.card, "center");
+    label(ctx, words.refusedFor(told), x, y - (flat ? 10 : 0), palette.nack, palette.card, "center");
   } else {
     const style = styleOf(scene.timeline.values, told.value);
     square(ctx, x, y - (flat ? 16 : 0), 10, style.colour, palette.ink, style.letter);

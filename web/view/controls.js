@@ -26,7 +26,7 @@ export function controls(app, act) {
   const button = (command, sign, name) =>
     html`<button aria-label=${name} title=${name} @click=${() => act.command(command)}>${sign}</button>`;
   return html`
-    <div class="controls">
+    <div class="controls row">
       <div class="group">
         <button class="primary" @click=${() => act.command("play")}>
           ${app.playing ? `❚❚ ${words.pause}` : `▶ ${words.play}`}
@@ -35,21 +35,11 @@ export function controls(app, act) {
         ${button("next", "▶", words.next)} ${button("nextPoint", "▶▶", words.nextPoint)}
       </div>
       <span class="field">
-        <label class="muted" for="speed">${words.speed}</label>
-        <select id="speed" @change=${(/** @type {Event} */ event) => act.speed(Number(typed(event)))}>
+        <label class="visually-hidden" for="speed">${words.speed}</label>
+        <select id="speed" title=${words.speed} @change=${(/** @type {Event} */ event) => act.speed(Number(typed(event)))}>
           ${SPEEDS.map((speed) => html`<option value=${speed} ?selected=${speed === app.speed}>${words.times(speed)}</option>`)}
         </select>
       </span>
-      <input
-        class="scrubber"
-        type="range"
-        aria-label=${words.scrubber}
-        aria-valuetext=${words.eventOf(app.cursor, timeline.length)}
-        min="0"
-        max=${last}
-        .value=${String(app.cursor)}
-        @input=${(/** @type {Event} */ event) => act.go(Number(typed(event)))}
-      />
       <div class="group" role="group" aria-label=${words.axis}>
         ${/** @type {const} */ (["order", "time"]).map(
           (axis) =>
@@ -66,6 +56,16 @@ export function controls(app, act) {
         ${button("out", "−", words.zoomOut)} ${button("in", "+", words.zoomIn)}
         <button @click=${() => act.command("fit")}>${words.fit}</button>
       </div>
+      <input
+        class="scrubber"
+        type="range"
+        aria-label=${words.scrubber}
+        aria-valuetext=${words.eventOf(app.cursor, timeline.length)}
+        min="0"
+        max=${last}
+        .value=${String(app.cursor)}
+        @input=${(/** @type {Event} */ event) => act.go(Number(typed(event)))}
+      />
     </div>
   `;
 }

@@ -10,7 +10,6 @@ import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { pinsOf } from "../stage/proofs.js";
 import { rowAt, rowsOf } from "./rows.js";
 import { timeOf } from "./time.js";
-import { viewWords } from "./words.js";
 import { words } from "../words.js";
 
 export { rowAt, rowsOf };
@@ -34,8 +33,8 @@ export function events(app, act) {
   const pins = pinsOf(app);
   const places = Array.from({ length: shown }, (_, index) => start + index);
   return html`
-    <section class="card events" aria-labelledby="events-title">
-      <div class="events-head">
+    <section class="card events stack" aria-labelledby="events-title">
+      <div class="events-head row">
         <h2 id="events-title">${words.events} <span class="muted" title=${words.entriesWhy}>${counted(rows, length, timeline.length)}</span></h2>
         <span class="field">
           <label class="muted" for="filter-node">${words.filterNode}</label>
@@ -68,14 +67,14 @@ export function events(app, act) {
       <div class="event-rows" id="event-rows">
         ${start === 0
           ? nothing
-          : html`<button class="link more" @click=${() => act.go(rows.at[start - 1])}>${words.earlier(start)}</button>`}
+          : html`<button class="link" @click=${() => act.go(rows.at[start - 1])}>${words.earlier(start)}</button>`}
         ${shown === 0 && rows.scanned === rows.total ? html`<p class="muted">${words.noEvents}</p>` : nothing}
         <ol class="plain" start=${start + 1}>
           ${places.map((place) => entry(timeline, rows, place, pins, place === current, rows.at[place] > app.cursor && !(current === length - 1 && rows.grows), act.go))}
         </ol>
         ${later === 0
           ? nothing
-          : html`<button class="link more" @click=${() => act.go(rows.at[start + shown])}>${words.more(later)}</button>`}
+          : html`<button class="link" @click=${() => act.go(rows.at[start + shown])}>${words.more(later)}</button>`}
       </div>
     </section>
   `;
@@ -84,7 +83,7 @@ export function events(app, act) {
 /** How many entries there are for how many events, and how far the log has been searched. @param {Rows} rows @param {number} length @param {number} events */
 function counted(rows, length, events) {
   const count = words.eventCount(length, events);
-  return rows.scanned === rows.total ? count : viewWords.scanning(count, rows.scanned / rows.total);
+  return rows.scanned === rows.total ? count : words.scanning(count, rows.scanned / rows.total);
 }
 
 /** @type {{rows: Rows | null, entries: Map<string, unknown>}} */

@@ -38,7 +38,7 @@ export function happening(app, act) {
   const { run } = timeline;
   return html`
     <section class="happening" aria-labelledby="now-title">
-      <h2 id="now-title">
+      <h2 class="row" id="now-title">
         ${words.happening(timeOf(timeline, at))}
         <span class="muted">${words.eventOf(at, timeline.length)}</span>
         ${points.map((kind) => html`<span class="chip point ${kind}">${wordPicture(kind)} ${words.points[kind]}</span> `)}
@@ -230,7 +230,7 @@ function message(app, flight, act) {
         <span class="muted">${flight.ballot ?? ""} ${flight.id}</span>
       </h3>
       <button class="close" aria-label=${words.closeMessage} @click=${act.unselect}>✕</button>
-      <div class="ends">
+      <div class="ends columns">
         ${end(timeline, words.sent, flight.source, flight.sent, flight, act.go)}
         ${ended < 0
           ? html`<p class="muted">${words.fates.open}.</p>`

@@ -81,8 +81,8 @@ export function judgement(app, acts) {
   if (timeline === null) return nothing;
   const verdict = verdictOf(app);
   return html`
-    <div class="verdict">
-      <h3>${words.verdictNow} ${stateChip(app)}</h3>
+    <div class="verdict stack">
+      <h3>${words.verdictNow} ${marksAt(app).mark === "ok" ? nothing : stateChip(app)}</h3>
       ${nothingYet(app) ? html`<p>${words.nothingYetWhy}</p>` : verdict === null ? unjudged(app, acts) : judged(app, timeline, verdict, acts)}
     </div>
   `;
@@ -96,10 +96,10 @@ export function stateChip(app) {
   return html`<span class="chip verdict-${mark}">${words.ruleMarks[mark]} ${text}</span>`;
 }
 
-/** @param {Verdict | null} verdict */
+/** Of the whole run; of the moment the header speaks. @param {Verdict | null} verdict */
 export function verdictChip(verdict) {
   if (verdict === null) return html`<span class="chip">${words.noVerdict}</span>`;
-  return html`<span class="chip verdict-${verdict.verdict}">${words.ruleMarks[verdict.verdict]} ${words.verdicts[verdict.verdict]}</span>`;
+  return html`<span class="chip verdict-${verdict.verdict}">${words.wholeRun} ${words.verdicts[verdict.verdict]}</span>`;
 }
 
 /** @param {App} app @param {Acts} acts */
@@ -139,7 +139,7 @@ function judged(app, timeline, verdict, acts) {
 function broke(app, timeline, violations, acts) {
   const story = shortestOf(app);
   return html`
-    <ul class="plain violations">
+    <ul class="plain violations stack">
       ${violations.map(
         (violation) => html`<li>
           <strong>${words.ruleNames[violation.rule] ?? violation.rule}</strong> ${violation.text}

@@ -7,8 +7,10 @@
 /** @import {Palette} from "./palette.js" */
 
 import { findMask } from "../find/search.js";
+import { styleOf } from "../log/values.js";
 import { binsOf } from "./density.js";
 import { laneWidth, layout } from "./layout.js";
+import { asLine } from "./palette.js";
 import { pointSign } from "./points.js";
 import { pointsOfKind } from "./seen.js";
 
@@ -30,6 +32,13 @@ function foundTicks(ctx, app, timeline, where, px, palette) {
     ctx.fillRect(x - 0.5, 24, 1.5, 5);
     free = x + 2;
   }
+}
+
+/** A turning point wears the value that its line wears on the lanes. @param {Timeline} timeline @param {{at: number, kind: string}} point @param {Palette} palette */
+function colourOf({ core, values }, { at, kind }, palette) {
+  if (kind === "violation") return palette.bad;
+  const worn = core.tables.lines.columns.value[at];
+  return worn < 0 || kind === "quorum" ? palette.ink : asLine(styleOf(values, core.known.values[worn]).colour);
 }
 
 /** How long counts hold while lines come, in milliseconds. */
@@ -82,13 +91,13 @@ export function paintOverview(ctx, app, timeline, palette) {
     if (many && x < free && point.kind !== "violation") continue;
     free = x + 2;
     ctx.globalAlpha = point.at <= app.cursor ? 1 : 0.45;
-    pointSign(ctx, point.kind, x, 6, palette);
+    pointSign(ctx, point.kind, x, 6, colourOf(timeline, point, palette));
     ctx.fillRect(x - 0.5, 12, 1, 12);
   }
   ctx.globalAlpha = 1;
 
   const [left, right] = [px(app.left), px(Math.min(app.left + laneWidth(width) / app.scale, where.width))];
-  ctx.strokeStyle = palette.cursor;
+  ctx.strokeStyle = palette.lane;
   ctx.lineWidth = 1.5;
   ctx.strokeRect(left + 0.75, 10.75, right - left - 1.5, 14.5);
   const now = px(where.x[Math.max(app.cursor, 0)]);

@@ -1,46 +1,40 @@
-// The colours of the canvas, read from style.css so that each stands in one place.
+// The inks and the typeface of the canvas, as style.css has them. Colour is the values' own.
 
-/**
- * @typedef {object} Palette
- * @property {string} ink
- * @property {string} muted
- * @property {string} card
- * @property {string} line
- * @property {string} lane
- * @property {string} cursor
- * @property {string} prepare
- * @property {string} accept
- * @property {string} accepted
- * @property {string} nack
- * @property {string} learn
- * @property {string} quiet
- * @property {string} wall
- * @property {string} bad
- * @property {number} fillAlpha
- */
+/** Which of the page's inks each part of a drawing takes where it carries no value. */
+const INKS = {
+  ink: "ink",
+  muted: "muted",
+  card: "card",
+  line: "line",
+  lane: "lane",
+  cursor: "ink",
+  prepare: "muted",
+  accept: "ink",
+  accepted: "muted",
+  nack: "ink",
+  learn: "lane",
+  quiet: "lane",
+  wall: "muted",
+  bad: "bad",
+};
 
-/**
- * The palette of the theme in force.
- * @returns {Palette}
- */
+/** @typedef {typeof INKS & {fillAlpha: number}} Palette */
+
+/** A picture that is opened where Inter is not falls back on the others. */
+export const FACE = "Inter, system-ui, sans-serif";
+
+/** @param {(ink: string) => string} colourOf @param {number} fillAlpha @returns {Palette} */
+export function paletteOf(colourOf, fillAlpha) {
+  const colours = Object.entries(INKS).map(([part, ink]) => [part, colourOf(ink)]);
+  return { ...Object.fromEntries(colours), fillAlpha };
+}
+
+/** The palette of the theme in force. */
 export function readPalette() {
   const style = getComputedStyle(document.documentElement);
-  const colour = (/** @type {string} */ name) => style.getPropertyValue(`--${name}`).trim();
-  return {
-    ink: colour("ink"),
-    muted: colour("muted"),
-    card: colour("card"),
-    line: colour("line"),
-    lane: colour("lane"),
-    cursor: colour("cursor"),
-    prepare: colour("prepare"),
-    accept: colour("accept"),
-    accepted: colour("accepted"),
-    nack: colour("nack"),
-    learn: colour("learn"),
-    quiet: colour("quiet"),
-    wall: colour("wall"),
-    bad: colour("bad"),
-    fillAlpha: Number(colour("fill-alpha")),
-  };
+  const read = (/** @type {string} */ name) => style.getPropertyValue(`--${name}`).trim();
+  return paletteOf(read, Number(read("fill-alpha")));
 }
+
+/** A thin line of yellow cannot be seen on white: it takes a deeper one. @param {string} colour a value's */
+export const asLine = (colour) => (colour === "#F0E442" ? "#BFB000" : colour);

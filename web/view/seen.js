@@ -3,6 +3,8 @@
 /** @import {Choice, NodeSpan, Point, Timeline} from "../log/timeline.js" */
 /** @import {Geometry} from "./layout.js" */
 
+import { styleOf } from "../log/values.js";
+
 /**
  * Entries in the order of lines, cut to those in sight.
  * @template {{at: number}} T @param {T[]} entries @param {Geometry} geo
@@ -76,4 +78,19 @@ export function spansOf({ nodeSpans }, node, status) {
     }
   }
   return known.of.get(status === "" ? node : `${node} ${status}`) ?? [];
+}
+
+/** @type {WeakMap<object, {count: number, values: Map<string, import("../log/types.d.ts").Value>}>} */
+const byBallot = new WeakMap();
+
+/** The colour of the value that a ballot got chosen, if it did. @param {Timeline} timeline @param {number} instance @param {string} ballot */
+export function chosenColour({ core, chosen, values }, instance, ballot) {
+  const known = byBallot.get(core) ?? { count: 0, values: new Map() };
+  byBallot.set(core, known);
+  for (; known.count < chosen.length; known.count += 1) {
+    const one = chosen[known.count];
+    known.values.set(`${one.instance} ${one.ballot}`, one.value);
+  }
+  const value = known.values.get(`${instance} ${ballot}`);
+  return value === undefined ? undefined : styleOf(values, value).colour;
 }

@@ -3,6 +3,8 @@
 /** @import {Palette} from "./palette.js" */
 /** @import {ValueStyle} from "../log/values.js" */
 
+import { FACE } from "./palette.js";
+
 /**
  * @typedef {object} Stroke
  * @property {string} colour
@@ -115,13 +117,13 @@ export function square(ctx, x, y, half, colour, edge, letter) {
   ctx.stroke();
   if (letter === "") return;
   ctx.fillStyle = "#000";
-  ctx.font = `700 ${Math.round(half * 1.5)}px system-ui, sans-serif`;
+  ctx.font = `700 ${Math.round(half * 1.5)}px ${FACE}`;
   ctx.textAlign = "center";
   ctx.fillText(letter, x, y + half * 0.53);
 }
 
 /** Whoever measures a label measures it in this. */
-export const LABEL_FONT = "600 11px system-ui, sans-serif";
+export const LABEL_FONT = `600 11px ${FACE}`;
 
 /**
  * Text that stays readable over lines.
@@ -212,7 +214,7 @@ function disc(ctx, x, y, radius, fill, edge, letter) {
   ctx.stroke();
   if (letter === "") return;
   ctx.fillStyle = "#000";
-  ctx.font = "700 11px system-ui, sans-serif";
+  ctx.font = `700 11px ${FACE}`;
   ctx.textAlign = "center";
   ctx.fillText(letter, x, y + 4);
 }

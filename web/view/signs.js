@@ -1,13 +1,9 @@
-// The signs of turning points in the page's text and legend.
+// The signs of the lanes and of turning points, in the page's text and in its legend.
 
+import { STROKES } from "./arrows.js";
 import { POINT_SIGNS, pathOf } from "./points.js";
 import { html, svg } from "../vendor/lit-html/lit-html.js";
-
-/** In the colour that it has on the strip. @param {string} kind @param {number} x @param {number} y */
-export function pointPicture(kind, x, y) {
-  const { colour, parts } = POINT_SIGNS[kind];
-  return parts.map((part) => svg`<path class="${part.filled ? "fill" : "stroke"} ${colour}" d=${pathOf(part, x, y)} />`);
-}
+import { words } from "../words.js";
 
 /** Beside words, in their colour. @param {string} kind */
 export function wordPicture(kind) {
@@ -18,3 +14,61 @@ export function wordPicture(kind) {
   );
   return html`<svg viewBox="-6 -6 12 12" width="12" height="12" aria-hidden="true">${pictures}</svg>`;
 }
+
+/** The signs of the space-time view, drawn as they are drawn there. */
+export function legend() {
+  const point = (/** @type {string} */ kind) =>
+    POINT_SIGNS[kind].parts.map((part) => svg`<path class=${kind === "violation" ? "bad" : part.filled ? "" : "stroke"} d=${pathOf(part, 17, 8)} />`);
+  return [
+    signList(words.legend, SIGNS.map(([name, picture]) => [picture, words.signs[name]])),
+    signList(words.legendOfStrip, Object.keys(POINT_SIGNS).map((kind) => [point(kind), words.points[kind]])),
+    signList(words.legendAfar, AFAR.map(([name, picture]) => [picture, words.signs[name]])),
+  ];
+}
+
+/** @param {string} kind of message @param {string} colour a class @returns {[string, unknown]} */
+function arrow(kind, colour) {
+  const { width, dash, filled } = STROKES[/** @type {keyof typeof STROKES} */ (kind)];
+  const line = svg`<path stroke-width=${width} stroke-dasharray=${dash.join(" ") || "none"} d="M1 8 H24" />`;
+  return [kind, svg`<g class=${colour}>${line}<path class=${filled ? "" : "hollow"} d="M32 8 l-8 -4 v8 z" /></g>`];
+}
+
+/** @param {string} name @param {[unknown, string][]} signs each with what it means */
+function signList(name, signs) {
+  return html`
+    <h3>${name}</h3>
+    <ul class="legend plain columns small" aria-label=${name}>
+      ${signs.map(([picture, text]) => html`<li><svg viewBox="0 0 34 16" width="34" height="16" aria-hidden="true">${picture}</svg> ${text}</li>`)}
+    </ul>
+  `;
+}
+
+/** @type {[string, unknown][]} */
+const SIGNS = [
+  ...["prepare", "promise", "nack"].map((kind) => arrow(kind, "")),
+  ...["accept", "accepted", "learn"].map((kind) => arrow(kind, "sv0")),
+  ["status", arrow("learned", "")[1]],
+  ["reported", svg`<path stroke-dasharray="6 4" d="M1 8 H33" /><rect class="v0" x="9" y="1" width="14" height="14" />`],
+  ["lost", svg`<path d="M1 8 H18" /><path class="bad thick" d="M15 4 l8 8 M23 4 l-8 8" />`],
+  ["small", svg`<path d="M5 5 l3 3 l-3 3 l-3 -3 z M14 5 l6 6 M20 5 l-6 6" /><circle cx="29" cy="8" r="2" />`],
+  ["promiseMark", svg`<path class="hollow" d="M9 2 l6 6 l-6 6 l-6 -6 z" /><path d="M25 2 l6 6 l-6 6 l-6 -6 z" />`],
+  ["acceptMark", svg`<rect class="hollow" x="3" y="2" width="12" height="12" /><rect class="v0" x="19" y="2" width="12" height="12" />`],
+  ["learnMark", svg`<rect class="v0" opacity="0.5" x="10" y="4" width="24" height="8" /><circle class="v0" cx="10" cy="8" r="6" />`],
+  ["wish", svg`<path class="v0" d="M2 3 h12 l-6 10 z" /><path class="v0" d="M20 13 h12 l-6 -10 z" />`],
+  ["stuck", svg`<circle class="hollow" cx="17" cy="8" r="6" /><path class="stroke" d="M17 4 V8 L20 9" />`],
+  ["down", svg`<path class="stroke" d="M3 3 l10 10 M13 3 l-10 10" /><path class="stroke" d="M30 6 a5 5 0 1 0 0 5" />`],
+  ["paused", svg`<path class="stroke thick" d="M14 3 V13 M20 3 V13" />`],
+  ["wall", svg`<path class="stroke" d="M1 13 l6 -10 M8 13 l6 -10 M15 13 l6 -10 M22 13 l6 -10" />`],
+  [
+    "meter",
+    svg`<circle class="hollow" cx="6" cy="8" r="4.5" /><circle class="hollow" cx="17" cy="8" r="4.5" /><path d="M17 3.5 a4.5 4.5 0 0 0 0 9 z" /><circle cx="28" cy="8" r="4.5" />`,
+  ],
+  ["chosen", svg`<path stroke-dasharray="5 3" d="M17 0 V16" />`],
+];
+
+/** How a run looks from far out. @type {[string, unknown][]} */
+const AFAR = [
+  ["openBallot", svg`<rect x="1" y="5.5" width="14" height="5" /><rect class="stroke" x="16" y="3" width="16" height="10" />`],
+  ["chosenBallot", svg`<rect x="1" y="5.5" width="14" height="5" /><rect class="sv0" x="15" y="2" width="18" height="12" />`],
+  ["density", svg`<path class="stroke" d="M3 3 V13 M6 1 V15 M9 5 V11" /><rect x="12" y="3" width="10" height="10" /><path stroke-dasharray="1.5 3" d="M27 1 V15 M31 3 V13" />`],
+];

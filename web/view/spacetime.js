@@ -1,6 +1,6 @@
 // Draws the space-time view on a canvas: a pure function of the page's state,
 // but for the pixels. layout.js says where things stand, palette.js in which
-// colours; the encodings (weight, dash, head, shape) are listed in legend.js.
+// colours; the encodings (weight, dash, head, shape) are listed in signs.js.
 
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {Geometry} from "./layout.js" */
@@ -12,6 +12,7 @@ import { ballots } from "./afar.js";
 import { choiceTicks, density } from "./density.js";
 import { FAINT, endX, split, visible } from "./time.js";
 import { SCALE_OF_BALLOTS, eachFlight, firstAt, xOf } from "./layout.js";
+import { FACE } from "./palette.js";
 import { choicesIn, spansOf } from "./seen.js";
 import { LABEL_FONT, cross, label, mark, square } from "./shapes.js";
 import { proofs, violationBands, violationNames, violationsShown } from "./violations.js";
@@ -35,7 +36,7 @@ import { words } from "../words.js";
 /** Of more arrows, or of so many lines, only their density can be seen. */
 const ARROWS_MOST = 4_000;
 const LINES_MOST = 40_000;
-const CHOICE_FONT = "600 12.5px system-ui, sans-serif";
+const CHOICE_FONT = `600 12.5px ${FACE}`;
 /** Fewer letters of a chapter tell nothing. */
 const CHAPTER_LEAST = 14;
 
@@ -115,7 +116,7 @@ const LABEL_ROOM = 110;
 /** @param {CanvasRenderingContext2D} ctx @param {Geometry} geo @param {Scene} scene @param {Palette} palette */
 function axis(ctx, geo, { timeline, cursor, future }, palette) {
   const y = geo.height - 8;
-  ctx.font = "11px system-ui, sans-serif";
+  ctx.font = `11px ${FACE}`;
   ctx.textAlign = "center";
   ctx.fillStyle = palette.muted;
   /** @type {{at: number, x: number}[]} */
@@ -145,7 +146,7 @@ function axis(ctx, geo, { timeline, cursor, future }, palette) {
  */
 function steps(ctx, geo, { timeline, cursor, future }, palette) {
   const { stepTexts, steps: places } = timeline;
-  ctx.font = "italic 12px system-ui, sans-serif";
+  ctx.font = `12.5px ${FACE}`;
   ctx.textAlign = "left";
   places.forEach((at, index) => {
     if (at > cursor && !future) return;
@@ -384,7 +385,7 @@ function caption(timeline, at) {
 /* --- over everything --------------------------------------------------------------------- */
 
 /** @param {CanvasRenderingContext2D} ctx @param {Geometry} geo @param {Palette} palette @param {number} now */
-function cursorLine(ctx, geo, palette, now) {
+export function cursorLine(ctx, geo, palette, now) {
   ctx.strokeStyle = palette.cursor;
   ctx.fillStyle = palette.cursor;
   ctx.lineWidth = 2;
@@ -402,7 +403,7 @@ function cursorLine(ctx, geo, palette, now) {
 /** @param {CanvasRenderingContext2D} ctx @param {Geometry} geo @param {Scene} scene @param {Palette} palette */
 function names(ctx, geo, { node: chosen }, palette) {
   ctx.textAlign = "left";
-  ctx.font = "600 14px system-ui, sans-serif";
+  ctx.font = `600 14px ${FACE}`;
   for (const [node, y] of geo.lane) {
     ctx.fillStyle = node === chosen ? palette.cursor : palette.ink;
     ctx.fillText(node, geo.gutter > 40 ? 14 : 6, y + 5);
