@@ -157,9 +157,10 @@ class TestTwins:
         with pytest.raises(ColumnsError):
             encode_columns(data, [], "events.jsonl")
 
-    def test_the_quick_check_of_lines_agrees_with_the_thorough_one(self) -> None:
+    def test_both_check_each_line(self) -> None:
         """It passes what is right, and what is wrong in one way fails it."""
-        assert page("checks", lines=[*samples(), *spoiled()]) == []
+        assert all(page("checks", lines=[*samples()]))
+        assert not any(page("checks", lines=[*spoiled()]))
         for line in spoiled():
             with pytest.raises(ColumnsError):
                 encode_columns(written([line]), [], "x")  # type: ignore[list-item]

@@ -2,7 +2,7 @@
 // Takes a request as JSON on standard input and answers it as JSON.
 import { readFileSync, writeFileSync } from "node:fs";
 import { POINTS, SHAPES, digestOf, samplePlaces } from "../web/log/columns.js";
-import { checker, equal, problem } from "../web/log/lines.js";
+import { checker, equal } from "../web/log/lines.js";
 import { LogReader } from "../web/log/reading.js";
 import { empty, fold } from "../web/log/reducer.js";
 import { buildTimeline, extended, stateAt } from "../web/log/timeline.js";
@@ -99,8 +99,8 @@ const answers = {
     await store.want(places);
     return { first, reads, lines: places.map((at) => store.line(at)), text: await store.text(500, 520) };
   },
-  /** Lines of which the quick check says something else than the thorough one. */
-  checks: ({ lines }) => lines.filter((line) => checker(catalogue)(line) !== problem(catalogue, line)),
+  /** Whether each line passes the check. */
+  checks: ({ lines }) => lines.map(checker(catalogue)).map((wrong) => wrong === null),
 };
 
 /** @param {import("../web/log/timeline.js").Timeline} timeline @param {any[]} lines @param {string[]} members */

@@ -32,7 +32,8 @@ globalThis.Worker = class {
 };
 if (request.worker === "none") delete globalThis.Worker;
 const { shelf } = await import("../web/log/shelf.js");
-const { MemoryLines, lineOf } = await import("../web/log/memory.js");
+const { lineOf } = await import("../web/log/lines.js");
+const { MemoryLines } = await import("../web/log/memory.js");
 const { LineStore } = await import("../web/log/store.js");
 
 const until = async (holds) => {

@@ -3,7 +3,7 @@
 // stands; or what arrived live, moment by moment ({at, lines}, at the end without
 // `at`), and answers with the lines that were shown at each.
 import { readFileSync } from "node:fs";
-import { lineOf } from "../web/log/memory.js";
+import { lineOf } from "../web/log/lines.js";
 import { merge } from "../web/log/order.js";
 import { CausalOrder } from "../web/live/order.js";
 

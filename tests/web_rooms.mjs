@@ -10,7 +10,7 @@ import { shared } from "../web/compare/view.js";
 import { formatQuery, parseQuery } from "../web/find/query.js";
 import { matches } from "../web/find/search.js";
 import { findWords } from "../web/find/words.js";
-import { lineOf } from "../web/log/memory.js";
+import { lineOf } from "../web/log/lines.js";
 import { openTexts } from "../web/log/open.js";
 import { buildTimeline, extended, withVerdict } from "../web/log/timeline.js";
 import { partsOf } from "../web/share/log.js";

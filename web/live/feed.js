@@ -7,7 +7,7 @@
 
 /** @import {Line} from "../log/types.d.ts" */
 
-import { lineOf } from "../log/memory.js";
+import { lineOf } from "../log/lines.js";
 import { CausalOrder } from "./order.js";
 
 const EVENTS = "live/events";

@@ -6,8 +6,7 @@
 
 /** @import {Catalogue, Line} from "./types.d.ts" */
 
-import { lineId, problem } from "./lines.js";
-import { lineOf } from "./memory.js";
+import { checker, lineId, lineOf } from "./lines.js";
 import { merge } from "./order.js";
 import { words } from "../words.js";
 
@@ -22,30 +21,26 @@ const NOT_A_LOG = new Set(["history.jsonl"]);
  * @param {Catalogue} catalogue @param {string} name @param {string} text
  * @returns {{lines: Line[], torn: boolean}} `torn`: an unfinished last line was left out
  */
-export function readLog(catalogue, name, text) {
+function readLog(catalogue, name, text) {
   const rows = text.split("\n");
-  // A line ends in a newline: what follows the last one was never finished.
-  const tail = rows.pop() ?? "";
+  const check = checker(catalogue);
   /** @type {Line[]} */
   const lines = [];
-  rows.forEach((row, index) => {
-    if (row.trim() === "") return;
+  for (const [index, row] of rows.entries()) {
+    if (row.trim() === "") continue;
     const line = parsed(row, lineOf);
-    const wrong = line === undefined ? words.notJson : problem(catalogue, line);
-    if (wrong !== null) throw new LogError(words.badLine(name, index + 1, wrong, index === 0));
-    lines.push(/** @type {Line} */ (line));
-  });
-  if (tail.trim() === "") return { lines, torn: false };
-  const last = parsed(tail, lineOf);
-  if (last === undefined || problem(catalogue, last) !== null) {
-    if (lines.length === 0) throw new LogError(words.badLine(name, 1, words.notJson, true));
-    return { lines, torn: true };
+    const wrong = line === undefined ? words.notJson : check(line);
+    if (wrong === null) lines.push(line);
+    else if (index < rows.length - 1) throw new LogError(words.badLine(name, index + 1, wrong, index === 0));
+    // A line ends in a newline: what follows the last one was never finished.
+    else if (lines.length > 0) return { lines, torn: true };
+    else throw new LogError(words.badLine(name, 1, words.notJson, true));
   }
-  return { lines: [...lines, last], torn: false };
+  return { lines, torn: false };
 }
 
 /** @param {string} row @param {(row: string) => any} [parse] @returns {any} undefined when it is no JSON */
-function parsed(row, parse = JSON.parse) {
+export function parsed(row, parse = JSON.parse) {
   try {
     return parse(row);
   } catch {

@@ -14,6 +14,30 @@ const LINE = /^(?:n[1-9][0-9]{0,15}|g[1-9]|orchestrator)\/[1-9][0-9]{0,15}\/[1-9
 export const NO_BALLOT = "0.n0";
 export const ORCHESTRATOR = "orchestrator";
 
+/** Where a line carries the text that it was read from. */
+const TEXT = Symbol("text");
+
+/**
+ * A line that remembers its text, so that nobody needs to write it anew.
+ * @param {string} row JSON, without a newline @returns {Line}
+ */
+export function lineOf(row) {
+  const line = JSON.parse(row);
+  if (isObject(line)) line[TEXT] = row;
+  return line;
+}
+
+/** @param {any} line @returns {string} with its newline */
+export function rowOf(line) {
+  return `${line[TEXT] ?? JSON.stringify(line)}\n`;
+}
+
+/** When a line was written, to the nanosecond: a number keeps too few digits of wall time. @param {Line} line */
+export function exactNs(line) {
+  if (Number.isSafeInteger(line.at_ns)) return BigInt(line.at_ns);
+  return BigInt(/"at_ns": *(-?\d+)/.exec(/** @type {any} */ (line)[TEXT] ?? "")?.[1] ?? line.at_ns);
+}
+
 /**
  * The name of a line, as other lines quote it in `cause`: `n1/2/417`.
  * @param {Line} line
@@ -155,89 +179,47 @@ const KINDS = {
   object: (field) => typeof field === "object" && field !== null,
 };
 
+/** @param {string} kind @returns {(field: any) => boolean} */
+function testOf(kind) {
+  const fits = KINDS[kind.replace("?", "")];
+  return kind.endsWith("?") ? (field) => field === null || fits(field) : fits;
+}
+
 /** Whether something is what the catalogue calls by this name. @param {string} kind @param {any} field */
-export function isOfKind(kind, field) {
-  return kind.endsWith("?") ? field === null || KINDS[kind.slice(0, -1)](field) : KINDS[kind](field);
-}
+export const isOfKind = (kind, field) => testOf(kind)(field);
 
 /**
- * The first thing that is wrong with a line by the catalogue, or null.
- * @param {Catalogue} catalogue
- * @param {any} line
- * @returns {string | null}
- */
-export function problem(catalogue, line) {
-  if (!isObject(line)) return format.noObject;
-  if (typeof line.event !== "string" || !Object.hasOwn(catalogue.events, line.event)) {
-    return format.noEvent(JSON.stringify(line.event));
-  }
-  const event = line.event;
-  for (const [name, kind] of Object.entries(catalogue.header)) {
-    if (!Object.hasOwn(line, name)) return format.lacks(event, name);
-    if (!isOfKind(kind, line[name])) return format.otherKind(event, name, kind);
-  }
-  if (line.v !== catalogue.version) return format.otherVersion(line.v, catalogue.version);
-  if (line.incarnation < 1 || line.seq < 1) return format.noCount(event);
-  const fields = catalogue.events[event].fields;
-  let known = Object.keys(catalogue.header).length;
-  for (const [field, kind] of Object.entries(fields)) {
-    const name = field.endsWith("?") ? field.slice(0, -1) : field;
-    if (!Object.hasOwn(line, name)) {
-      if (name === field) return format.lacks(event, name);
-      continue;
-    }
-    known += 1;
-    if (!isOfKind(kind, line[name])) return format.otherKind(event, name, kind);
-  }
-  if (known === Object.keys(line).length) return null;
-  const names = new Set([...Object.keys(catalogue.header), ...Object.keys(fields).map((name) => name.replace("?", ""))]);
-  return format.unknown(event, String(Object.keys(line).find((name) => !names.has(name))));
-}
-
-/**
- * The same question as `problem`, asked of many lines: a line that is right is
- * passed quickly, and of one that is not `problem` tells what is wrong.
- * @param {Catalogue} catalogue @returns {(line: any) => string | null}
+ * What checks lines by the catalogue; made once, because it is asked of each.
+ * @param {Catalogue} catalogue @returns {(line: any) => string | null} the first thing that is wrong with a line, or null
  */
 export function checker(catalogue) {
-  const good = { node: new Set(), ballot: new Set() };
-  /** @type {(known: Set<string>, kind: string) => (field: any) => boolean} */
-  const remembering = (known, kind) => (field) => {
-    if (known.has(field)) return true;
-    if (!KINDS[kind](field)) return false;
-    if (known.size < 10_000) known.add(field);
-    return true;
+  const header = fieldsOf(catalogue.header);
+  const events = new Map(Object.entries(catalogue.events).map(([event, { fields }]) => [event, fieldsOf(fields)]));
+  return (line) => {
+    if (!isObject(line)) return format.noObject;
+    const own = events.get(line.event);
+    if (own === undefined) return format.noEvent(JSON.stringify(line.event));
+    const wrong = misfit(line, header.list);
+    if (wrong !== null) return wrong;
+    if (line.v !== catalogue.version) return format.otherVersion(line.v, catalogue.version);
+    if (line.incarnation < 1 || line.seq < 1) return format.noCount(line.event);
+    const unknown = Object.keys(line).find((name) => !header.names.has(name) && !own.names.has(name));
+    return misfit(line, own.list) ?? (unknown === undefined ? null : format.unknown(line.event, unknown));
   };
-  /** @type {Record<string, (field: any) => boolean>} */
-  const quick = { ...KINDS, node: remembering(good.node, "node"), ballot: remembering(good.ballot, "ballot") };
-  const of = (/** @type {string} */ kind) => {
-    const plain = quick[kind.replace("?", "")];
-    return kind.endsWith("?") ? (/** @type {any} */ field) => field === null || plain(field) : plain;
-  };
-  const header = Object.entries(catalogue.header).map(([name, kind]) => /** @type {const} */ ([name, of(kind)]));
-  const fields = new Map(
-    Object.entries(catalogue.events).map(([event, entry]) => [
-      event,
-      Object.entries(entry.fields).map(([name, kind]) => /** @type {const} */ ([name.replace("?", ""), name.endsWith("?"), of(kind)])),
-    ]),
-  );
-  /** @param {any} line */
-  const passes = (line) => {
-    const wanted = fields.get(line?.event);
-    if (wanted === undefined || line.v !== catalogue.version || !(line.incarnation >= 1) || !(line.seq >= 1)) return false;
-    for (const [name, fits] of header) if (!fits(line[name])) return false;
-    let known = header.length;
-    for (const [name, optional, fits] of wanted) {
-      const field = line[name];
-      if (field === undefined) {
-        if (!optional) return false;
-        continue;
-      }
-      if (!fits(field)) return false;
-      known += 1;
-    }
-    for (const _ in line) known -= 1;
-    return known === 0;
-  };
-  return (line) => (passes(line) ? null : problem(catalogue, line));
+}
+
+/** Behind a name `?` says that the field may be missing, behind a kind that it may be null. @param {Record<string, string>} kinds by name */
+function fieldsOf(kinds) {
+  const list = Object.entries(kinds).map(([name, kind]) => ({ name: name.replace("?", ""), optional: name.endsWith("?"), kind, fits: testOf(kind) }));
+  return { list, names: new Set(list.map(({ name }) => name)) };
+}
+
+/** The first field that a line lacks or has of another kind. @param {Line} line @param {ReturnType<typeof fieldsOf>["list"]} fields */
+function misfit(line, fields) {
+  for (const { name, optional, kind, fits } of fields) {
+    const field = line[name];
+    if (field === undefined && !optional) return format.lacks(line.event, name);
+    if (field !== undefined && !fits(field)) return format.otherKind(line.event, name, kind);
+  }
+  return null;
 }

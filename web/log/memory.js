@@ -6,37 +6,13 @@
 /** @import {Line} from "./types.d.ts" */
 
 import { Chunks } from "./chunks.js";
+import { rowOf } from "./lines.js";
 import { shelf } from "./shelf.js";
 
 /** Lines per chunk; how many chunks stay, and how many of those that came back. */
 const CHUNK = 1_024;
 const NEWEST = 32;
 const LOOKED_AT = 24;
-
-/** Where a line carries the text that it was read from. */
-const TEXT = Symbol("text");
-
-/**
- * A line that remembers its text, so that nobody needs to write it anew.
- * @param {string} row JSON, without a newline @returns {Line}
- */
-export function lineOf(row) {
-  const line = JSON.parse(row);
-  if (typeof line === "object" && line !== null) line[TEXT] = row;
-  return line;
-}
-
-/** When a line was written, to the nanosecond: a number keeps too few digits of wall time. @param {Line} line */
-export function exactNs(line) {
-  if (Number.isSafeInteger(line.at_ns)) return BigInt(line.at_ns);
-  const digits = /"at_ns": *(-?\d+)/.exec(/** @type {any} */ (line)[TEXT] ?? "");
-  return digits === null ? BigInt(line.at_ns) : BigInt(digits[1]);
-}
-
-/** @param {any} line @returns {string} with its newline */
-function rowOf(line) {
-  return `${line[TEXT] ?? JSON.stringify(line)}\n`;
-}
 
 export class MemoryLines {
   /** @param {import("./shelf.js").Shelf} [old] where the text of old lines goes */

@@ -3,8 +3,7 @@
 
 /** @import {Line} from "./types.d.ts" */
 
-import { ORCHESTRATOR, isLineName, lineId, nodeKey } from "./lines.js";
-import { exactNs } from "./memory.js";
+import { ORCHESTRATOR, exactNs, isLineName, lineId, nodeKey } from "./lines.js";
 
 /** Up to which of its lines, that one included, a writer comes first. @typedef {[node: string, key: number]} Need */
 
