@@ -132,7 +132,7 @@ const answers = {
       x: Array.from({ length: timeline.length }, (_, at) => xOf(geo, at)),
       slots: [...geo.layout.x],
       shown: [...geo.layout.shown],
-      flights: request.flights === false ? [] : timeline.flights.map((flight) => ({ ...flight, way: wayOf(timeline, geo, flight) })),
+      flights: request.flights === false ? [] : Array.from({ length: timeline.flightCount }, (_, place) => timeline.flight(place)).map((flight) => ({ ...flight, way: wayOf(timeline, geo, flight) })),
       colours: Object.fromEntries([...timeline.values.values()].map(({ text, colour }) => [text, colour])),
     };
   },

@@ -38,8 +38,10 @@ Object.assign(palette, request.palette ?? {});
 
 const timelineOf = ({ lines, meta = null, verdict = null, why = null }) => buildTimeline(catalogue, { lines, meta, verdict, why });
 
+const flightsOf = (timeline) => Array.from({ length: timeline.flightCount }, (_, place) => timeline.flight(place));
+
 function viewOf(timeline, change) {
-  const first = { name: "run", timeline, cursor: timeline.lines.length - 1, future: true, node: null, selected: -1, axis: "order" };
+  const first = { name: "run", timeline, cursor: timeline.length - 1, future: true, node: null, selected: -1, axis: "order" };
   return { ...first, left: 0, scale: 17, width: 1000, instance: 0, ...change };
 }
 
@@ -61,13 +63,13 @@ function drawn(calls) {
 const answers = {
   picture: () => pictureOf(timelineOf(request), request),
   palette: () => palette,
-  flights: () => timelineOf(request).flights.map(({ kind, fate, sent, ended }) => ({ kind, fate, sent, ended })),
+  flights: () => flightsOf(timelineOf(request)).map(({ kind, fate, sent, ended }) => ({ kind, fate, sent, ended })),
   drawn: () => drawn(request.calls),
   /** Where lines stand on the axis, by time. */
   axis: () => [...layout(timelineOf(request), 0, "time").place],
   report() {
     const timeline = timelineOf(request);
-    const cursor = request.cursor ?? timeline.lines.length - 1;
+    const cursor = request.cursor ?? timeline.length - 1;
     const pictures = svgRows(viewOf(timeline, {}), REPORT_PALETTE, { ids: "picture-" });
     return reportOf({ name: request.name ?? "run", timeline, cursor, instance: timeline.instances[0] ?? 0, meta: request.meta ?? null, pictures, theme: "light" });
   },

@@ -55,7 +55,7 @@ function story(name) {
   const app = { timeline, instance: 0, mode: "story" };
   const turns = turnsOf(app);
   const ms = paceOf(timeline);
-  const flights = timeline.flights.filter(({ fate, source, to, holds }) => fate === "received" && source !== to && holds.length === 0);
+  const flights = Array.from({ length: timeline.flightCount }, (_, place) => timeline.flight(place)).filter(({ fate, source, to, holds }) => fate === "received" && source !== to && holds.length === 0);
   return {
     name,
     turns: turns.map((one) => turn(app, one)),

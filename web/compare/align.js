@@ -1,6 +1,7 @@
 // Puts the lines of two logs beside each other, and says where they differ.
 // Pure.
 
+import { addTo, countWhile } from "../log/lists.js";
 import { pace } from "../share/pace.js";
 
 /** Fields that tell when, how long it took, or in which run: they differ between any two runs in real time. */
@@ -128,11 +129,7 @@ export function matched(a, b) {
   for (; end > start && endB > start && a[end - 1] === b[endB - 1]; end -= 1) endB -= 1;
   /** Where each line stands in the second run, the last first: so a line has one partner in what rises. @type {Map<string, number[]>} */
   const places = new Map();
-  for (let at = endB - 1; at >= start; at -= 1) {
-    const known = places.get(b[at]);
-    if (known === undefined) places.set(b[at], [at]);
-    else known.push(at);
-  }
+  for (let at = endB - 1; at >= start; at -= 1) addTo(places, b[at], at);
   const between = a.slice(start, end).map((key) => places.get(key) ?? []);
   const isMany = between.reduce((sum, found) => sum + found.length, 0) > PAIRS_MOST;
   /** @type {[number, number][]} */
@@ -167,12 +164,7 @@ function rising(pairs) {
   const ends = [];
   const before = new Int32Array(pairs.length).fill(-1);
   pairs.forEach(([, value], index) => {
-    let [low, high] = [0, ends.length];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (pairs[ends[middle]][1] < value) low = middle + 1;
-      else high = middle;
-    }
+    const low = countWhile(ends.length, (place) => pairs[ends[place]][1] < value);
     before[index] = low === 0 ? -1 : ends[low - 1];
     ends[low] = index;
   });

@@ -8,7 +8,7 @@
 // every array with its type, count and place behind the text, and holds what is
 // small: names, values, walls. orchestrator/columns.py writes the same bytes.
 
-export const MAGIC = "PXLCOL01";
+const MAGIC = "PXLCOL01";
 /** As an end: it has not ended in this log. */
 export const OPEN = 0x7fffffff;
 /** How many messages share one entry of the tables by which drawing skips them. */
@@ -29,7 +29,6 @@ export const POINTS = /** @type {const} */ ([
 ]);
 
 /** @typedef {"u8" | "i32" | "u32" | "f64"} NumberType */
-/** @typedef {Uint8Array | Int32Array | Uint32Array | Float64Array} Numbers */
 
 const ARRAYS = { u8: Uint8Array, i32: Int32Array, u32: Uint32Array, f64: Float64Array };
 
@@ -77,11 +76,18 @@ export function roomier(room) {
   return Math.max(256, room < DOUBLED ? room * 2 : Math.ceil(room * 1.25));
 }
 
+/** The array, or a longer copy where it has no room for so many entries. @template {Uint8Array | Int32Array} T @param {T} array @param {number} count @returns {T} */
+export function withRoom(array, count) {
+  if (count <= array.length) return array;
+  const wider = new /** @type {any} */ (array.constructor)(Math.max(count, roomier(array.length)));
+  wider.set(array);
+  return wider;
+}
+
 /** A table of columns that grows at its end. */
 export class Table {
   /** @param {Record<string, NumberType>} types */
   constructor(types) {
-    this.types = types;
     this.count = 0;
     this.room = 0;
     /** @type {Record<string, any>} */
@@ -91,17 +97,18 @@ export class Table {
 
   /** Make room for one more entry, and return its place: the caller fills every column. */
   add() {
-    if (this.count === this.room) this.#grow();
+    if (this.count === this.room) {
+      this.room = roomier(this.room);
+      for (const name in this.columns) this.columns[name] = withRoom(this.columns[name], this.room);
+    }
     return this.count++;
   }
 
-  #grow() {
-    this.room = roomier(this.room);
-    for (const [name, type] of Object.entries(this.types)) {
-      const wider = new ARRAYS[type](this.room);
-      wider.set(this.columns[name]);
-      this.columns[name] = wider;
-    }
+  /** Add a whole entry, and return its place: too slow for what every line needs. @param {Record<string, number>} entry */
+  push(entry) {
+    const place = this.add();
+    for (const name in entry) this.columns[name][place] = entry[name];
+    return place;
   }
 
   /** One column, cut to what is filled. @param {string} name */
@@ -163,11 +170,6 @@ export function decodeColumns(buffer) {
     tables[table].count = tables[table].room = count;
   }
   return Object.keys(TABLES).every((name) => tables[name] !== undefined) ? { tables, small } : null;
-}
-
-/** Empty tables. @returns {Record<string, Table>} */
-export function emptyTables() {
-  return Object.fromEntries(Object.entries(TABLES).map(([name, types]) => [name, new Table(types)]));
 }
 
 /** @param {number} length */

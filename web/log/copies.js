@@ -7,6 +7,8 @@ import { NO_BALLOT, compareNodes } from "./lines.js";
 
 /** @type {Memory} */
 export const BLANK = { promised: NO_BALLOT, accepted: null };
+/** @type {NodeView} */
+const UNSEEN = { status: "unseen", incarnation: 1, ended_by: null, gate: [] };
 
 /**
  * The state before the first line.
@@ -45,16 +47,13 @@ export function withMembers(state, members) {
   const missing = members.filter((node) => !state.members.includes(node));
   if (missing.length === 0) return state;
   const all = [...state.members, ...missing].sort(compareNodes);
-  const unseen = { status: "unseen", incarnation: 1, ended_by: null, gate: [] };
-  const nodes = Object.fromEntries(all.map((node) => [node, state.nodes[node] ?? unseen]));
+  const nodes = Object.fromEntries(all.map((node) => [node, state.nodes[node] ?? UNSEEN]));
   return { ...state, members: all, nodes: { ...state.nodes, ...nodes } };
 }
 
 /** @param {State} state @param {string} node @param {Partial<NodeView>} change @returns {State} */
 export function withNode(state, node, change) {
-  /** @type {NodeView} */
-  const unseen = { status: "unseen", incarnation: 1, ended_by: null, gate: [] };
-  return { ...state, nodes: { ...state.nodes, [node]: { ...(state.nodes[node] ?? unseen), ...change } } };
+  return { ...state, nodes: { ...state.nodes, [node]: { ...(state.nodes[node] ?? UNSEEN), ...change } } };
 }
 
 /**

@@ -4,15 +4,15 @@
 /** @import {Catalogue, Line, Value} from "./types.d.ts" */
 /** @import {Table} from "./columns.js" */
 /** @import {BallotSpan, Choice, Flight, LearnedSpan, NodeSpan, Point, WallSpan} from "./timeline.js" */
-/** @import {ValueStyles} from "./values.js" */
 
-import { ENDS, FATES, KINDS, OPEN, POINTS, roomier } from "./columns.js";
+import { ENDS, FATES, KINDS, OPEN, POINTS, withRoom } from "./columns.js";
 import { Endings, States } from "./states.js";
+import { membersOf } from "./files.js";
 import { Names } from "./names.js";
 import { ValueColours } from "./values.js";
 
 /**
- * What an index knows beside its columns: see `small` in indexer.js.
+ * What an index knows beside its columns: an indexer itself, or what reading.js has written of one.
  * @typedef {object} Known
  * @property {Record<string, Table>} tables
  * @property {string[]} events
@@ -32,9 +32,9 @@ export class Core {
    * @param {Catalogue} catalogue
    * @param {Known} known grows in place
    * @param {(at: number) => Line | undefined} lineAt undefined while it is on its way
-   * @param {{members: string[], instances: any, cause: Line | null}} meta
+   * @param {any} meta what run.json says, or null
    */
-  constructor(catalogue, known, lineAt, { members, instances, cause }) {
+  constructor(catalogue, known, lineAt, meta) {
     this.catalogue = catalogue;
     this.known = known;
     this.tables = known.tables;
@@ -45,10 +45,10 @@ export class Core {
     this.trouble = null;
     /** Where the lines of a long run come from. @type {import("./store.js").LineStore | null} */
     this.store = null;
-    this.run = cause;
-    this.given = instances;
-    this.states = new States(members);
-    /** @type {Map<number, string>} */ this.instanceNames = namesOf(instances ?? cause?.instances);
+    /** @type {Line | null} */ this.run = null;
+    this.given = meta?.instances ?? null;
+    this.states = new States(membersOf(meta));
+    /** @type {Map<number, string>} */ this.instanceNames = namesOf(this.given);
     this.count = 0;
     /** How often times that were known have changed: clocks were found to differ. */
     this.timesChanged = 0;
@@ -64,19 +64,15 @@ export class Core {
     /** Messages that arrived though they were under way no more: since when. @type {Map<number, number>} */ this.late = new Map();
     this.lateCount = 0;
     this.colours = new ValueColours();
-    const { ended, fate, sent, hold } = lazily(this.tables.flights, ["ended", "fate", "sent", "hold"]);
-    const open = FATES.indexOf("open");
-    const received = FATES.indexOf("received");
-    const unsettled = (/** @type {number} */ place) => fate()[place] === open;
+    // A column is replaced as it grows: it is looked up when it is used.
+    const [flight, ballot] = [this.tables.flights.columns, this.tables.ballots.columns];
+    const unsettled = (/** @type {number} */ place) => FATES[flight.fate[place]] === "open";
+    const getsFar = (/** @type {number} */ place) => FATES[flight.fate[place]] === "received" || flight.hold[place] >= 0;
     /** By when messages have ended. */
-    this.endings = new Endings((place) => ended()[place], unsettled);
+    this.endings = new Endings((place) => flight.ended[place], unsettled);
     /** How far they are drawn: what never arrives ends near its beginning. */
-    this.reaches = new Endings(
-      (place) => (fate()[place] === received || hold()[place] >= 0 ? ended()[place] : sent()[place]),
-      (place) => unsettled(place),
-    );
-    const spans = lazily(this.tables.ballots, ["to", "end"]);
-    this.ballotEnds = new Endings((place) => spans.to()[place], (place) => spans.end()[place] === ENDS.indexOf("open"));
+    this.reaches = new Endings((place) => (getsFar(place) ? flight.ended[place] : flight.sent[place]), unsettled);
+    this.ballotEnds = new Endings((place) => ballot.to[place], (place) => ENDS[ballot.end[place]] === "open");
   }
 
   /** Lines that were asked for have come, or cannot be had. @param {string | null} trouble why not, as a sentence */
@@ -85,20 +81,13 @@ export class Core {
     this.onLoaded();
   }
 
-  /** @returns {ValueStyles} */
-  get values() {
-    return this.colours.styles;
-  }
-
   /** Take in what the columns have gained. */
   extend() {
     const { tables } = this;
     const count = tables.lines.count;
     this.run ??= this.#firstRun();
-    if (count > this.ours.length) {
-      this.ours = wider(this.ours, count);
-      this.current = wider(this.current, count);
-    }
+    this.ours = withRoom(this.ours, count);
+    this.current = withRoom(this.current, count);
     const of = tables.lines.columns.instance;
     const sorted = this.instances.length;
     for (let at = this.count; at < count; at += 1) {
@@ -132,20 +121,16 @@ export class Core {
   }
 
   #firstRun() {
-    const { at } = this.tables.shared.columns;
-    for (let place = 0; place < this.tables.shared.count; place += 1) {
-      if (this.eventAt(at[place]) !== "run_started") continue;
-      const run = this.lineAt(at[place]) ?? null;
-      if (run !== null && (this.given ?? null) === null) {
-        this.instanceNames = namesOf(run.instances);
-        // What came before it was not known to be another run's.
-        this.count = 0;
-        this.firstAt.clear();
-        this.instances.length = this.points.length = this.chosen.length = this.pointCount = this.choiceCount = 0;
-      }
-      return run;
+    const first = this.tables.shared.full("at").find((/** @type {number} */ at) => this.eventAt(at) === "run_started");
+    const run = first === undefined ? null : (this.lineAt(first) ?? null);
+    if (run !== null && this.given === null) {
+      this.instanceNames = namesOf(run.instances);
+      // What came before it was not known to be another run's.
+      this.count = 0;
+      this.firstAt.clear();
+      this.instances.length = this.points.length = this.chosen.length = this.pointCount = this.choiceCount = 0;
     }
-    return null;
+    return run;
   }
 
   #extendPoints() {
@@ -260,18 +245,6 @@ export class Core {
 function namesOf(instances) {
   const pairs = Object.entries(instances ?? {}).filter(([, number]) => Number.isInteger(number));
   return new Map(pairs.map(([name, number]) => [/** @type {number} */ (number), name]));
-}
-
-/** @template {Uint8Array | Int32Array} T @param {T} array @param {number} count @returns {T} */
-function wider(array, count) {
-  const grown = new /** @type {any} */ (array.constructor)(Math.max(count, roomier(array.length)));
-  grown.set(array);
-  return grown;
-}
-
-/** Columns are replaced as they grow: look them up when they are used. @param {Table} table @param {string[]} names @returns {Record<string, () => any>} */
-function lazily(table, names) {
-  return Object.fromEntries(names.map((name) => [name, () => table.columns[name]]));
 }
 
 /** The names of an index's lines. @param {Record<string, Table>} tables @param {string[]} nodes */

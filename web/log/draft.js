@@ -5,20 +5,47 @@
 
 /** @import {Catalogue, State, Value} from "./types.d.ts" */
 
-import { POINTS, SHAPES, codesOf, emptyTables } from "./columns.js";
-import { Codes } from "./codes.js";
-import { Names } from "./names.js";
+import { POINTS, SHAPES, TABLES, Table, codesOf } from "./columns.js";
 import { empty } from "./copies.js";
+import { NO_BALLOT, compareNodes, valueKey } from "./lines.js";
+import { Names } from "./names.js";
+import { logWords } from "./words.js";
 
 export const SHAPE = codesOf(SHAPES);
 const POINT = codesOf(POINTS);
+/** Nodes fit into 8 bits. */
+const NODE_LIMIT = 255;
 
-export class Draft extends Codes {
+/** A log that is of this format, but too large in some number. */
+export class TooLarge extends Error {}
+
+/** What numbers things in the order in which they appear, and lists them. @template T @param {T[]} list */
+function numbering(list) {
+  /** @type {Map<unknown, number>} */
+  const codes = new Map();
+  return (/** @type {T} */ thing, /** @type {unknown} */ key = thing) => {
+    let code = codes.get(key);
+    if (code === undefined) codes.set(key, (code = list.push(thing) - 1));
+    return code;
+  };
+}
+
+export class Draft {
+  /** @type {string[]} */ nodes = [];
+  /** @type {string[]} */ ballots = [];
+  /** @type {Value[]} */ values = [];
+  /** @type {string[][]} */ quorums = [];
+  ballotOf = numbering(this.ballots);
+  #nodeOf = numbering(this.nodes);
+  #textOf = numbering(this.values);
+  #longOf = numbering(this.values);
+  #quorumOf = numbering(this.quorums);
+
   /** @param {Catalogue} catalogue @param {string[]} members where something else than the log names them */
   constructor(catalogue, members) {
-    super();
+    this.ballotOf(NO_BALLOT);
     this.catalogue = catalogue;
-    this.tables = emptyTables();
+    this.tables = Object.fromEntries(Object.entries(TABLES).map(([name, types]) => [name, new Table(types)]));
     this.lines = this.tables.lines;
     this.flights = this.tables.flights;
     this.names = new Names();
@@ -27,8 +54,26 @@ export class Draft extends Codes {
     for (const node of this.world.members) this.nodeOf(node);
   }
 
-  quorum() {
-    return Math.floor(this.world.members.length / 2) + 1;
+  get members() {
+    return this.world.members;
+  }
+
+  /** @param {string} name */
+  nodeOf(name) {
+    const code = this.#nodeOf(name);
+    if (code >= NODE_LIMIT) throw new TooLarge(logWords.tooManyNodes(NODE_LIMIT));
+    return code;
+  }
+
+  /** @param {Value} value */
+  valueOf(value) {
+    return typeof value === "string" ? this.#textOf(value) : this.#longOf(value, valueKey(value));
+  }
+
+  /** @param {number[]} acceptors */
+  quorumOf(acceptors) {
+    const names = acceptors.map((node) => this.nodes[node]).sort(compareNodes);
+    return this.#quorumOf(names, names.join(" "));
   }
 
   /** @param {number} at @param {number} shape @param {Value | null | undefined} value */
@@ -39,10 +84,7 @@ export class Draft extends Codes {
 
   /** @param {number} at @param {string} kind @param {number} instance */
   point(at, kind, instance) {
-    const point = this.tables.points.add();
-    this.tables.points.columns.at[point] = at;
-    this.tables.points.columns.instance[point] = instance;
-    this.tables.points.columns.kind[point] = POINT[kind];
+    this.tables.points.push({ at, instance, kind: POINT[kind] });
   }
 
   /** The message that a line sent, -1 for none. @param {number} at */

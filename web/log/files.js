@@ -97,9 +97,7 @@ const MEMBER = /^n[1-9][0-9]{0,15}$/;
  */
 export function runTable(files) {
   const table = companion(files, TABLE);
-  const members = Array.isArray(table?.members) ? table.members : [];
-  const odd = members.find((/** @type {any} */ one) => typeof one !== "string" || !MEMBER.test(one));
-  if (odd !== undefined) throw new LogError(words.oddMembers(TABLE));
+  if (membersOf(table).some((one) => typeof one !== "string" || !MEMBER.test(one))) throw new LogError(words.oddMembers(TABLE));
   return table;
 }
 
@@ -114,3 +112,6 @@ export function companion(files, name) {
   if (typeof object !== "object" || object === null) throw new LogError(words.badCompanion(name));
   return object;
 }
+
+/** @param {any} table of a run, or null @returns {string[]} */
+export const membersOf = (table) => (Array.isArray(table?.members) ? table.members : []);

@@ -5,6 +5,7 @@
 /** @import {Draft} from "./draft.js" */
 
 import { FATES, KINDS, OPEN, codesOf } from "./columns.js";
+import { addTo } from "./lists.js";
 
 const KIND = codesOf(KINDS);
 const FATE = codesOf(FATES);
@@ -46,27 +47,20 @@ export class Flights {
     const cut = this.draft.isCut(place);
     if (cut || line.to.startsWith("g") || this.failedCalls.has(answers)) {
       flight.fate[place] = cut ? FATE.walled : FATE.died;
-      this.#countLost(at);
+      this.draft.tables.lost.push({ at });
       return;
     }
     flight.fate[place] = FATE.open;
     flight.ended[place] = OPEN;
     this.flying.set(place, answers);
-    if (answers === "") return;
-    const others = this.replies.get(answers);
-    if (others === undefined) this.replies.set(answers, [place]);
-    else others.push(place);
+    if (answers !== "") addTo(this.replies, answers, place);
   }
 
   /** A message has arrived. @param {number} place @param {number} at */
   arrive(place, at) {
     const flight = this.draft.flights.columns;
     // It may have been given up for lost, or be a copy: its arrival knows better.
-    if (!this.flying.has(place)) {
-      const late = this.draft.tables.late.add();
-      this.draft.tables.late.columns.flight[late] = place;
-      this.draft.tables.late.columns.at[late] = flight.ended[place];
-    }
+    if (!this.flying.has(place)) this.draft.tables.late.push({ flight: place, at: flight.ended[place] });
     this.#leave(place, at);
     flight.ended[place] = at;
     flight.fate[place] = FATE.received;
@@ -79,13 +73,7 @@ export class Flights {
     this.#leave(place, at);
     flight.ended[place] = at;
     flight.fate[place] = this.draft.isCut(place) ? FATE.walled : line.event === "message_dropped" ? FATE.dropped : line.event === "call_failed" ? FATE.failed : FATE.died;
-    this.#countLost(at);
-  }
-
-  /** @param {number} at */
-  #countLost(at) {
-    const loss = this.draft.tables.lost.add();
-    this.draft.tables.lost.columns.at[loss] = at;
+    this.draft.tables.lost.push({ at });
   }
 
   /** A message is under way no more. @param {number} place @param {number} at */
@@ -110,13 +98,8 @@ export class Flights {
   /** The gate of a node holds a message. @param {number} place @param {number} at @param {number} node */
   hold(place, at, node) {
     this.endHold(place, at);
-    const hold = this.draft.tables.holds.add();
-    const columns = this.draft.tables.holds.columns;
-    columns.flight[hold] = place;
-    columns.node[hold] = node;
-    columns.from[hold] = at;
-    columns.to[hold] = OPEN;
-    columns.next[hold] = -1;
+    const hold = this.draft.tables.holds.push({ flight: place, node, from: at, to: OPEN, next: -1 });
+    const { columns } = this.draft.tables.holds;
     this.held.set(place, hold);
     let last = this.draft.flights.columns.hold[place];
     if (last < 0) this.draft.flights.columns.hold[place] = hold;

@@ -17,29 +17,17 @@ import { ORCHESTRATOR } from "./lines.js";
  * @property {string[]} twice the names of lines that stand there again
  */
 
-/** @typedef {{node: string, count: number, first: string}} Gap how many lines a part lacks, and the first of them by name */
+/** How many lines a part lacks. @param {Part} part */
+const lacks = ({ first, last, count }) => last - first + 1 - count;
 
-/**
- * What a log lacks, in the order in which its parts begin.
- * @param {Timeline} timeline @param {Part[]} parts @returns {Gap[]}
- */
-function gapsOf(timeline, parts) {
-  return parts
-    .map((part) => ({ part, count: part.last - part.first + 1 - part.count }))
-    .filter(({ count }) => count > 0)
-    .map(({ part, count }) => ({ node: part.node, count, first: firstMissing(timeline, part) }));
-}
-
-/** Both as sentences; null where each line is there once. @param {Timeline} timeline of the whole log @returns {string | null} */
-export function gapNotice(timeline) {
+/** Both as sentences; none where each line is there once. @param {Timeline} timeline of the whole log @returns {string[]} */
+export function gapNotices(timeline) {
   const parts = [...partsOf(timeline).values()];
-  const gaps = gapsOf(timeline, parts);
+  const holed = parts.filter((part) => lacks(part) > 0);
+  const missing = holed.reduce((sum, part) => sum + lacks(part), 0);
   const twice = parts.flatMap((part) => part.twice);
-  const said = [
-    ...(gaps.length === 0 ? [] : [words.gap(gaps.reduce((sum, { count }) => sum + count, 0), [...new Set(gaps.map(({ node }) => node))], gaps[0].first)]),
-    ...(twice.length === 0 ? [] : [words.twice(twice.length, twice[0])]),
-  ];
-  return said.length === 0 ? null : said.join(" ");
+  const said = missing === 0 ? [] : [words.gap(missing, [...new Set(holed.map(({ node }) => node))], firstMissing(timeline, holed[0]))];
+  return twice.length === 0 ? said : [...said, words.twice(twice.length, twice[0])];
 }
 
 /** @param {Timeline} timeline @returns {Map<string, Part>} by the start's name */

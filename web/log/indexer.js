@@ -9,27 +9,18 @@
 
 /** @import {Catalogue, Line} from "./types.d.ts" */
 
-import { TooLarge } from "./codes.js";
 import { Clocks } from "./clocks.js";
 import { Cluster } from "./cluster.js";
-import { Draft, SHAPE } from "./draft.js";
+import { Draft, SHAPE, TooLarge } from "./draft.js";
 import { Flights } from "./flights.js";
 import { ORCHESTRATOR, isLineName } from "./lines.js";
 import { levelOf, sameFanOut } from "./narration.js";
 import { Notes } from "./notes.js";
+import { REPLIES } from "./reducer.js";
 
-const REPLIES = new Set(["promise", "accepted", "nack", "learned"]);
 const RANKS = { story: 0, detail: 1, quiet: 2 };
 /** Numbers of lines and instances fit into 32 bits. */
 const NUMBER_LIMIT = 0x7fffffff;
-
-/**
- * What an index knows beside its columns, ready for the file.
- * @param {Indexer} indexer @param {{size: number, digest: string, torn: boolean}} log
- */
-export function smallOf({ events, nodes, ballots, values, quorums, world, nodeSpans, walls, steps }, { size, digest, torn }) {
-  return { size, digest, torn, events, nodes, ballots, values, quorums, members: world.members, nodeSpans, walls, steps };
-}
 
 export class Indexer extends Draft {
   /** @param {Catalogue} catalogue @param {string[]} [members] where something else than the log names them */
@@ -82,7 +73,8 @@ export class Indexer extends Draft {
     columns.cause[at] = line.cause === undefined ? -1 : this.names.get(line.cause);
     columns.shape[at] = SHAPE.none;
     columns.value[at] = -1;
-    this.names.set(this.#startOf(line, node), line.seq, at);
+    if (this.lastOf[node]?.incarnation !== line.incarnation) this.starts[node] = `${line.node}/${line.incarnation}`;
+    this.names.set(this.starts[node], line.seq, at);
     this.#seeTime(line, at, node);
     if (typeof line.source === "string") this.nodeOf(line.source);
     if (typeof line.to === "string") this.nodeOf(line.to);
@@ -92,6 +84,7 @@ export class Indexer extends Draft {
     const sent = line.event.endsWith("_sent");
     this.#seeHead(line, at, node, sent);
     const shared = this.cluster.see(line, at, node);
+    if (shared) this.tables.shared.push({ at });
     if (sent) this.#onSent(line, at, node);
     else if (line.event.endsWith("_received")) this.#onReceived(line, at, node);
     else this.#onOther(line, at, node);
@@ -112,12 +105,6 @@ export class Indexer extends Draft {
       this.clocks.tie(place, at, true);
       if (line.event === "run_started") this.clocks.begin(place, at);
     }
-  }
-
-  /** @param {Line} line @param {number} node */
-  #startOf(line, node) {
-    if (this.lastOf[node]?.incarnation !== line.incarnation) this.starts[node] = `${line.node}/${line.incarnation}`;
-    return this.starts[node];
   }
 
   /** @param {Line} line @param {number} at @param {number} node @param {boolean} sent */

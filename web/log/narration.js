@@ -3,7 +3,7 @@
 
 /** @import {Line, Catalogue} from "./types.d.ts" */
 
-import { equal } from "./lines.js";
+import { equal, nodeKey } from "./lines.js";
 import { logWords } from "./words.js";
 
 const HOLE = /\{([a-z_.]+)\}/g;
@@ -79,7 +79,7 @@ export function bundled(catalogue, lines) {
     bundles.push({ first, count: next - first, text: sentence(catalogue, lines.slice(first, next)) });
     first = next;
   }
-  return lines.length === 0 ? [] : bundles;
+  return bundles;
 }
 
 /**
@@ -100,7 +100,7 @@ export function sameFanOut(catalogue, one, other) {
   const field = catalogue.events[one.event].bundle;
   if (field === undefined || one.event !== other.event) return false;
   // A fan-out goes up the node ids; whoever comes again begins another one.
-  if (order(one[field]) >= order(other[field])) return false;
+  if (nodeKey(one[field]) >= nodeKey(other[field])) return false;
   // `message` names the single line that each of them is about.
   const own = new Set([field, "seq", "at_ns", "message"]);
   const names = new Set([...Object.keys(one), ...Object.keys(other)]);
@@ -109,11 +109,6 @@ export function sameFanOut(catalogue, one, other) {
     if (Object.hasOwn(one, name) !== Object.hasOwn(other, name) || !equal(one[name], other[name])) return false;
   }
   return true;
-}
-
-/** The integer behind a node's name: guests come after members. @param {string} name */
-function order(name) {
-  return Number(name.slice(1)) + (name.startsWith("g") ? 100 : 0);
 }
 
 /** @param {any} line @param {string} path */

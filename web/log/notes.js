@@ -5,6 +5,7 @@
 /** @import {Draft} from "./draft.js" */
 
 import { ENDS, OPEN, codesOf } from "./columns.js";
+import { quorum } from "./copies.js";
 import { SHAPE } from "./draft.js";
 import { NO_BALLOT } from "./lines.js";
 
@@ -19,12 +20,11 @@ const END = codesOf(ENDS);
  * @property {Map<number, [boolean, number, number, number, number, number, number]>} acceptors
  * @property {Map<number, BallotNotes>} ballots
  * @property {Map<number, number>} learned by node: its open span
- * @property {number[]} learnedBy nodes, in the order in which each learned first
- * @property {number[]} learnedValues those that it learned
+ * @property {Map<number, number>} learnedFirst by node: the value that it learned first
  * @property {number[]} chosen values
  * @property {Map<number, string>} answering by node: the message that it took last
  */
-/** @typedef {{span: number, pushed: boolean, heard: string[], refused: number[], tallies: {value: number, acceptors: number[]}[]}} BallotNotes */
+/** @typedef {{span: number, pushed: boolean, heard: string[], refused: Set<number>, tallies: {value: number, acceptors: number[]}[]}} BallotNotes */
 
 export class Notes {
   /** @param {Draft} draft */
@@ -66,10 +66,8 @@ export class Notes {
   sent(line, at, node, kind) {
     const { instance, ballot } = line;
     if (kind === "prepare" || kind === "promise") this.#touch(instance, ballot, at);
-    else if (kind === "nack") {
-      const notes = this.#touch(instance, ballot, at);
-      if (!notes.refused.includes(node)) notes.refused.push(node);
-    } else if (kind === "accept") {
+    else if (kind === "nack") this.#touch(instance, ballot, at).refused.add(node);
+    else if (kind === "accept") {
       const notes = this.#touch(instance, ballot, at);
       if (!notes.pushed && line.wanted !== undefined) this.draft.point(at, "yield", instance);
       notes.pushed = true;
@@ -95,7 +93,7 @@ export class Notes {
     const notes = this.#touch(instance, ballot, at);
     const before = notes.heard.length;
     notes.heard = line.have ?? (notes.heard.includes(source) ? notes.heard : [...notes.heard, source]);
-    const need = line.quorum ?? this.draft.quorum();
+    const need = line.quorum ?? quorum(this.draft.world);
     if (before < need && notes.heard.length >= need) this.draft.point(at, "quorum", instance);
   }
 
@@ -149,25 +147,18 @@ export class Notes {
     const { instance } = line;
     const notes = this.#notesOf(instance);
     if (!notes.learned.has(node)) this.#openLearned(notes, node, line.value, at);
-    if (notes.learnedBy.includes(node)) return;
+    if (notes.learnedFirst.has(node)) return;
     const value = this.draft.valueOf(line.value);
-    notes.learnedBy.push(node);
-    notes.learnedValues.push(value);
-    const same = notes.learnedValues.every((one) => one === value) && (notes.chosen.length === 0 || notes.chosen.includes(value));
+    notes.learnedFirst.set(node, value);
+    const same = [...notes.learnedFirst.values()].every((one) => one === value) && (notes.chosen.length === 0 || notes.chosen.includes(value));
     if (!same) this.draft.point(at, "violation", instance);
-    else if (notes.learnedBy.length === 1) this.draft.point(at, "learned", instance);
-    else if (notes.learnedBy.length === this.draft.world.members.length) this.draft.point(at, "all_learned", instance);
+    else if (notes.learnedFirst.size === 1) this.draft.point(at, "learned", instance);
+    else if (notes.learnedFirst.size === this.draft.members.length) this.draft.point(at, "all_learned", instance);
   }
 
   /** @param {InstanceNotes} notes @param {number} node @param {Value} value @param {number} at */
   #openLearned(notes, node, value, at) {
-    const span = this.draft.tables.learned.add();
-    const columns = this.draft.tables.learned.columns;
-    columns.instance[span] = notes.instance;
-    columns.node[span] = node;
-    columns.value[span] = this.draft.valueOf(value);
-    columns.from[span] = at;
-    columns.to[span] = OPEN;
+    const span = this.draft.tables.learned.push({ instance: notes.instance, node, value: this.draft.valueOf(value), from: at, to: OPEN });
     notes.learned.set(node, span);
   }
 
@@ -189,8 +180,8 @@ export class Notes {
   /** @param {InstanceNotes} notes @param {number} node @param {string} ballot @param {Value} chosenValue @param {number} at */
   #accepted(notes, node, ballot, chosenValue, at) {
     const value = this.draft.valueOf(chosenValue);
-    const known = notes.ballots.get(this.draft.ballotOf(ballot));
-    let tally = known?.tallies.find((one) => one.value === value);
+    const code = this.draft.ballotOf(ballot);
+    let tally = notes.ballots.get(code)?.tallies.find((one) => one.value === value);
     if (tally?.acceptors.includes(node)) return;
     const { tallies } = this.#touch(notes.instance, ballot, at);
     if (tally === undefined) {
@@ -198,15 +189,9 @@ export class Notes {
       tallies.push(tally);
     }
     tally.acceptors.push(node);
-    if (tally.acceptors.length < this.draft.quorum() || notes.chosen.includes(value)) return;
+    if (tally.acceptors.length < quorum(this.draft.world) || notes.chosen.includes(value)) return;
     notes.chosen.push(value);
-    const choice = this.draft.tables.chosen.add();
-    const columns = this.draft.tables.chosen.columns;
-    columns.instance[choice] = notes.instance;
-    columns.ballot[choice] = this.draft.ballotOf(ballot);
-    columns.value[choice] = value;
-    columns.quorum[choice] = this.draft.quorumOf(tally.acceptors);
-    columns.at[choice] = at;
+    this.draft.tables.chosen.push({ instance: notes.instance, ballot: code, value, quorum: this.draft.quorumOf(tally.acceptors), at });
     this.draft.point(at, notes.chosen.length === 1 ? "chosen" : "violation", notes.instance);
   }
 
@@ -216,15 +201,9 @@ export class Notes {
     const code = this.draft.ballotOf(ballot);
     let notes = ballots.get(code);
     if (notes === undefined) {
-      const span = this.draft.tables.ballots.add();
-      const columns = this.draft.tables.ballots.columns;
-      columns.instance[span] = instance;
-      columns.ballot[span] = code;
-      columns.from[span] = columns.to[span] = at;
-      columns.quorumAt[span] = -1;
-      columns.proposer[span] = this.draft.nodeOf(ballot.slice(ballot.indexOf(".") + 1));
-      columns.end[span] = END.open;
-      notes = { span, pushed: false, heard: [], refused: [], tallies: [] };
+      const proposer = this.draft.nodeOf(ballot.slice(ballot.indexOf(".") + 1));
+      const span = this.draft.tables.ballots.push({ instance, ballot: code, from: at, to: at, quorumAt: -1, proposer, end: END.open });
+      notes = { span, pushed: false, heard: [], refused: new Set(), tallies: [] };
       ballots.set(code, notes);
     }
     this.touched.add(notes);
@@ -234,18 +213,18 @@ export class Notes {
   /** @param {BallotNotes} notes @param {number} at */
   #seeBallot({ span, heard, refused, tallies }, at) {
     const columns = this.draft.tables.ballots.columns;
-    const quorum = this.draft.quorum();
+    const need = quorum(this.draft.world);
     columns.to[span] = at;
-    if (columns.quorumAt[span] < 0 && heard.length >= quorum) columns.quorumAt[span] = at;
-    if (tallies.some((tally) => tally.acceptors.length >= quorum)) columns.end[span] = END.chosen;
-    else if (this.draft.world.members.length - refused.length < quorum) columns.end[span] = END.refused;
+    if (columns.quorumAt[span] < 0 && heard.length >= need) columns.quorumAt[span] = at;
+    if (tallies.some((tally) => tally.acceptors.length >= need)) columns.end[span] = END.chosen;
+    else if (this.draft.members.length - refused.size < need) columns.end[span] = END.refused;
   }
 
   /** @param {number} instance @returns {InstanceNotes} */
   #notesOf(instance) {
     let notes = this.all.get(instance);
     if (notes === undefined) {
-      notes = { instance, acceptors: new Map(), ballots: new Map(), learned: new Map(), learnedBy: [], learnedValues: [], chosen: [], answering: new Map() };
+      notes = { instance, acceptors: new Map(), ballots: new Map(), learned: new Map(), learnedFirst: new Map(), chosen: [], answering: new Map() };
       this.all.set(instance, notes);
     }
     return notes;

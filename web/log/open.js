@@ -12,7 +12,7 @@ import { Core, namesIn } from "./core.js";
 import { LogError, companion, openFiles, runTable } from "./files.js";
 import { plainFiles } from "./forms.js";
 import { LineStore } from "./store.js";
-import { gapNotice } from "./gaps.js";
+import { gapNotices } from "./gaps.js";
 import { buildTimeline, indexedTimeline } from "./timeline.js";
 import { decodeColumns } from "./columns.js";
 import { fetchFiles, get, readFiles } from "./source.js";
@@ -135,8 +135,7 @@ function withColumns(catalogue, buffer, given, name, read) {
   const { count, columns } = tables.lines;
   const store = new LineStore(columns.size, count, read, (trouble) => core.loaded(trouble));
   const shared = sharedLines(tables);
-  const members = Array.isArray(meta?.members) ? meta.members : [];
-  const core = new Core(catalogue, known, (at) => shared.get(at) ?? store.line(at), { members, instances: meta?.instances ?? null, cause: null });
+  const core = new Core(catalogue, known, (at) => shared.get(at) ?? store.line(at), meta);
   core.store = store;
   const timeline = indexedTimeline(core, companion(given, "verdict.json"), companion(given, "why.json"));
   return { name, timeline, notice: noticed(small.torn ? words.tornLog : null, timeline), meta };
@@ -175,7 +174,7 @@ function leadsNowhereElse(catalogue, { tables, small }) {
 
 /** What to say of a log that is not whole. @param {string | null} torn @param {Timeline} timeline @returns {string | null} */
 function noticed(torn, timeline) {
-  const found = [torn, gapNotice(timeline)].filter((sentence) => sentence !== null);
+  const found = [torn, ...gapNotices(timeline)].filter((sentence) => sentence !== null);
   return found.length === 0 ? null : found.join(" ");
 }
 

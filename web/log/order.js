@@ -4,6 +4,7 @@
 /** @import {Line} from "./types.d.ts" */
 
 import { ORCHESTRATOR, exactNs, isLineName, lineId, nodeKey } from "./lines.js";
+import { addTo } from "./lists.js";
 
 /** Up to which of its lines, that one included, a writer comes first. @typedef {[node: string, key: number]} Need */
 
@@ -29,11 +30,7 @@ function named(name) {
 function byWriter(lines) {
   /** @type {Map<string, Line[]>} */
   const writers = new Map();
-  for (const line of lines) {
-    const own = writers.get(line.node);
-    if (own === undefined) writers.set(line.node, [line]);
-    else own.push(line);
-  }
+  for (const line of lines) addTo(writers, line.node, line);
   for (const own of writers.values()) own.sort((one, other) => keyOf(one) - keyOf(other));
   return writers;
 }

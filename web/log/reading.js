@@ -3,9 +3,9 @@
 
 /** @import {Catalogue} from "./types.d.ts" */
 
-import { LogError } from "./files.js";
-import { Indexer, smallOf } from "./indexer.js";
-import { TooLarge } from "./codes.js";
+import { LogError, parsed } from "./files.js";
+import { Indexer } from "./indexer.js";
+import { TooLarge } from "./draft.js";
 import { checker } from "./lines.js";
 import { encodeColumns } from "./columns.js";
 import { words } from "../words.js";
@@ -20,46 +20,31 @@ export class LogReader {
     this.name = name;
     this.check = checker(catalogue);
     this.indexer = new Indexer(catalogue, members);
-    /** How many lines are in the index, and which of the file was read last. */
-    this.count = 0;
+    /** Which line of the file was read last. */
     this.number = 0;
     /** How many bytes of blank lines stand before the next one, to which they are counted. */
     this.blank = 0;
-    this.torn = false;
     /** What came behind the last newline. @type {Uint8Array} */
     this.rest = new Uint8Array(0);
-    /** The lines that concern everybody. @type {Uint8Array[]} */
-    this.shared = [];
     this.strict = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
   }
 
   /** @param {Uint8Array} bytes */
   take(bytes) {
     const end = bytes.lastIndexOf(NEWLINE) + 1;
-    if (end === 0) {
-      this.rest = joined(this.rest, bytes);
-      return;
-    }
-    this.#lines(joined(this.rest, bytes.subarray(0, end)));
-    this.rest = bytes.slice(end);
+    if (end > 0) this.#lines(joined(this.rest, bytes.subarray(0, end)));
+    this.rest = end > 0 ? bytes.slice(end) : joined(this.rest, bytes);
   }
 
   /** Whole lines. @param {Uint8Array} bytes */
   #lines(bytes) {
     const text = this.#decoded(bytes);
-    if (text !== null && text.length === bytes.length) {
-      // Only ASCII: every character is a byte.
-      let from = 0;
-      for (let to = text.indexOf("\n"); to >= 0; to = text.indexOf("\n", from)) {
-        this.#line(text.slice(from, to), to + 1 - from, () => bytes.slice(from, to + 1));
-        from = to + 1;
-      }
-      return;
-    }
-    let from = 0;
-    for (let to = bytes.indexOf(NEWLINE); to >= 0; to = bytes.indexOf(NEWLINE, from)) {
-      const row = bytes.subarray(from, to);
-      this.#line(this.#decoded(row), to + 1 - from, () => bytes.slice(from, to + 1));
+    // Where every character is a byte, a row is cut out of the text: that is quicker.
+    const isAscii = text?.length === bytes.length;
+    for (let from = 0; from < bytes.length; ) {
+      const to = isAscii ? text.indexOf("\n", from) : bytes.indexOf(NEWLINE, from);
+      const wrong = this.#line(isAscii ? text.slice(from, to) : this.#decoded(bytes.subarray(from, to)), to + 1 - from);
+      if (wrong !== null) throw new LogError(words.badLine(this.name, this.number, wrong, this.indexer.lines.count === 0));
       from = to + 1;
     }
   }
@@ -73,45 +58,26 @@ export class LogReader {
     }
   }
 
-  /** @param {string | null} row @param {number} size @param {() => Uint8Array} bytes */
-  #line(row, size, bytes) {
+  /** @param {string | null} row @param {number} size in bytes @returns {string | null} what is wrong with it; then it is not taken */
+  #line(row, size) {
     this.number += 1;
-    const [line, wrong] = this.#parsed(row);
-    if (wrong !== null && row !== null && row.trim() === "") {
+    const line = row === null ? undefined : parsed(row);
+    if (line === undefined) {
       this.blank += size;
-      return;
+      return row?.trim() === "" ? null : words.notJson;
     }
-    if (wrong !== null) throw new LogError(words.badLine(this.name, this.number, wrong, this.count === 0));
-    this.#add(line, size, bytes);
-  }
-
-  /** @param {any} line @param {number} size @param {() => Uint8Array} bytes */
-  #add(line, size, bytes) {
-    const { shared, lines } = this.indexer.tables;
+    const wrong = this.check(line);
+    if (wrong !== null) return wrong;
     try {
-      if (this.indexer.add(line, size + this.blank)) {
-        const place = shared.add();
-        shared.columns.at[place] = lines.count - 1;
-        this.shared.push(bytes());
-      }
+      const isShared = this.indexer.add(line, size + this.blank);
+      if (isShared) for (const byte of new TextEncoder().encode(`${row}\n`)) this.indexer.tables.sharedText.push({ byte });
     } catch (error) {
       if (error instanceof TooLarge) throw new LogError(words.badLine(this.name, this.number, error.message, false));
       // Lines that fit the format may still contradict each other.
       throw new LogError(logWords.contradicts(this.name, this.number));
     }
     this.blank = 0;
-    this.count += 1;
-  }
-
-  /** @param {string | null} row @returns {[any, string | null]} */
-  #parsed(row) {
-    let line;
-    try {
-      line = row === null ? undefined : JSON.parse(row);
-    } catch {
-      line = undefined;
-    }
-    return [line, line === undefined ? words.notJson : this.check(line)];
+    return null;
   }
 
   /**
@@ -120,24 +86,13 @@ export class LogReader {
    * @returns {ArrayBuffer}
    */
   end(size, digest) {
-    this.number += 1;
-    if (this.rest.some((byte) => byte > BLANK)) {
-      // A line ends in a newline: what follows the last one was never finished.
-      const [line, wrong] = this.#parsed(this.#decoded(this.rest));
-      if (wrong === null) this.#add(line, this.rest.length, () => joined(this.rest, new Uint8Array([NEWLINE])));
-      else if (this.count === 0) throw new LogError(words.badLine(this.name, 1, wrong, true));
-      else this.torn = true;
-    }
-    if (this.count === 0) throw new LogError(words.emptyLog(this.name));
-    this.indexer.clocks.settle();
-    const text = this.indexer.tables.sharedText;
-    for (const bytes of this.shared) {
-      for (const byte of bytes) {
-        const place = text.add();
-        text.columns.byte[place] = byte;
-      }
-    }
-    return encodeColumns(this.indexer.tables, smallOf(this.indexer, { size, digest, torn: this.torn }));
+    // A line ends in a newline: what follows the last one was never finished.
+    const wrong = this.rest.some((byte) => byte > BLANK) ? this.#line(this.#decoded(this.rest), this.rest.length) : null;
+    const torn = wrong !== null;
+    const { tables, clocks, events, nodes, ballots, values, quorums, members, nodeSpans, walls, steps } = this.indexer;
+    if (tables.lines.count === 0) throw new LogError(torn ? words.badLine(this.name, 1, wrong, true) : words.emptyLog(this.name));
+    clocks.settle();
+    return encodeColumns(tables, { size, digest, torn, events, nodes, ballots, values, quorums, members, nodeSpans, walls, steps });
   }
 }
 

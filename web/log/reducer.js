@@ -12,7 +12,7 @@
 //
 // How states are copied stands in copies.js, where walls are in walls.js.
 
-/** @import {InstanceView, Line, Message, NodeView, Proposal, State} from "./types.d.ts" */
+/** @import {Line, Message, NodeView, Proposal, State} from "./types.d.ts" */
 
 import {
   BLANK, acceptorOf, added, ballotOf, instanceOf, quorum, turned, withAcceptor, withBallot, withInstance, withMembers, withNode, without,
@@ -23,7 +23,7 @@ import { WALLS, lastFault, withCuts } from "./walls.js";
 export { empty, instanceOf, quorum } from "./copies.js";
 
 /** Kinds of message that answer another one. */
-const REPLIES = new Set(["promise", "accepted", "nack", "learned"]);
+export const REPLIES = new Set(["promise", "accepted", "nack", "learned"]);
 /** Faults that end a process. */
 const CRASHES = new Set(["kill", "stop", "power_loss"]);
 
@@ -373,16 +373,14 @@ function ended(state, node, how, id) {
 function lostWithProcess(state, node) {
   let next = state;
   for (const [instance, view] of Object.entries(state.instances)) {
-    /** @type {Partial<InstanceView>} */
-    const change = {};
     const acceptor = view.acceptors[node];
-    if (acceptor !== undefined && acceptor.memory !== null) {
-      change.acceptors = { ...view.acceptors, [node]: { ...acceptor, memory: null } };
-    }
-    if (Object.hasOwn(view.proposers, node)) change.proposers = without(view.proposers, node);
-    if (Object.hasOwn(view.learned, node)) change.learned = without(view.learned, node);
-    if (Object.hasOwn(view.answering, node)) change.answering = without(view.answering, node);
-    if (Object.keys(change).length > 0) next = withInstance(next, instance, change);
+    if (!acceptor?.memory && ![view.proposers, view.learned, view.answering].some((known) => node in known)) continue;
+    next = withInstance(next, instance, {
+      acceptors: acceptor === undefined ? view.acceptors : { ...view.acceptors, [node]: { ...acceptor, memory: null } },
+      proposers: without(view.proposers, node),
+      learned: without(view.learned, node),
+      answering: without(view.answering, node),
+    });
   }
   return lost(next, ({ to, held_at }) => held_at === node || (to === node && held_at === null));
 }

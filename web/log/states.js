@@ -11,6 +11,7 @@
 /** @import {Core} from "./core.js" */
 
 import { BLOCK, OPEN } from "./columns.js";
+import { countWhile } from "./lists.js";
 import { empty, fold } from "./reducer.js";
 
 /** Up to so many lines a log is folded whole. */
@@ -121,36 +122,20 @@ function scan(core, folded, length, instance) {
  * How many of ascending places are at most `at`.
  * @param {ArrayLike<number>} places @param {number} at @param {number} [count]
  */
-export function countUpTo(places, at, count = places.length) {
-  let [low, high] = [0, count];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (places[middle] <= at) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+function countUpTo(places, at, count = places.length) {
+  return countWhile(count, (place) => places[place] <= at);
 }
 
 /** What the columns know of the whole log at this moment. @param {Core} core @param {State} state @param {number} at @returns {State} */
 function completed(core, state, at) {
-  const messages = flying(core, at).map((place) => messageOf(core, place, at));
+  const { sent, ended } = core.tables.flights.columns;
+  /** Those under way. @type {Message[]} */
+  const messages = [];
+  core.endings.each(countUpTo(sent, at, core.tables.flights.count), at + 1, (place) => {
+    if (ended[place] > at && (core.late.get(place) ?? OPEN) > at) messages.push(messageOf(core, place, at));
+  });
   const lost_count = countUpTo(core.tables.lost.columns.at, at, core.tables.lost.count);
   return { ...state, line_count: at + 1, last: at < 0 ? null : core.nameOf(at), messages, lost_count };
-}
-
-/**
- * The messages under way after a line.
- * @param {Core} core @param {number} at @returns {number[]}
- */
-export function flying(core, at) {
-  const { sent, ended } = core.tables.flights.columns;
-  const count = countUpTo(sent, at, core.tables.flights.count);
-  /** @type {number[]} */
-  const found = [];
-  core.endings.each(count, at + 1, (place) => {
-    if (ended[place] > at && (core.late.get(place) ?? OPEN) > at) found.push(place);
-  });
-  return found;
 }
 
 /** @param {Core} core @param {number} place @param {number} at @returns {Message} */
@@ -171,17 +156,12 @@ export class Endings {
     this.end = end;
     this.unsettled = unsettled;
     this.count = 0;
-    this.blocks = new Float64Array(16);
+    /** @type {number[]} */ this.blocks = [];
     /** @type {Set<number>} */ this.open = new Set();
   }
 
   /** Look at what is new. @param {number} count @param {Iterable<number>} [changed] messages that ended anew */
   extend(count, changed = []) {
-    if (Math.ceil(count / BLOCK) > this.blocks.length) {
-      const wider = new Float64Array(Math.ceil(count / BLOCK) * 2);
-      wider.set(this.blocks);
-      this.blocks = wider;
-    }
     const again = [...this.open];
     for (const place of changed) again.push(Math.floor(place / BLOCK));
     for (const block of again) this.#look(block, count);

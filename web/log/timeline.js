@@ -11,6 +11,8 @@
 
 import { Core } from "./core.js";
 import { LEVELS, OPEN } from "./columns.js";
+import { membersOf } from "./files.js";
+import { countWhile } from "./lists.js";
 import { Indexer } from "./indexer.js";
 import { MemoryLines } from "./memory.js";
 import { compareNodes } from "./lines.js";
@@ -18,7 +20,6 @@ import { SHORT } from "./states.js";
 import { asJudged, readVerdict } from "./verdict.js";
 import { readWhys } from "./why.js";
 
-export { OPEN };
 export { causality, neighbours } from "./causes.js";
 
 /**
@@ -47,7 +48,7 @@ export { causality, neighbours } from "./causes.js";
 
 export class Timeline {
   /**
-   * @param {Core} core @param {{verdict: Verdict | null, judged: number, why: Map<number, Why[]>, rawVerdict: any, rawWhy: any}} said
+   * @param {Core} core @param {{verdict: Verdict | null, judged: number, why: Map<number, Why[]>}} said
    * @param {{indexer: Indexer, kept: MemoryLines} | null} growing
    */
   constructor(core, said, growing) {
@@ -73,7 +74,7 @@ export class Timeline {
     this.nodeSpans = core.known.nodeSpans;
     this.walls = core.known.walls;
     this.chosen = core.chosen;
-    this.values = core.values;
+    this.values = core.colours.styles;
     /** Where steps of the scenario begin, and what each says. */
     this.steps = core.known.steps.map((step) => step.at);
     this.stepTexts = core.known.steps.map(({ say }) => say);
@@ -92,11 +93,6 @@ export class Timeline {
     /** The own instance that was spoken of last at each line; 0 before the first. */
     this.current = core.current.subarray(0, this.length);
     this.flightCount = core.tables.flights.count;
-    /** From a line's name to its place. @type {{get(name: string): number | undefined, has(name: string): boolean}} */
-    this.index = {
-      get: (name) => (this.at(name) < 0 ? undefined : this.at(name)),
-      has: (name) => this.at(name) >= 0,
-    };
   }
 
   /** The place of a line, by its name; -1 for none. @param {string} name */
@@ -162,33 +158,11 @@ export class Timeline {
     return this.core.run;
   }
 
-  /* --- slower views of the same, one object per entry ------------------------------- */
-
-  /** @returns {Line[]} */
-  get lines() {
-    return arrayLike(this.length, (at) => this.line(at));
-  }
-
-  /** @returns {Flight[]} */
-  get flights() {
-    return arrayLike(this.flightCount, (place) => this.flight(place));
-  }
-
   /** @returns {BallotSpan[]} */
   get ballots() {
     const { core } = this;
     const all = Array.from({ length: core.tables.ballots.count }, (_, place) => core.ballotOf(place));
     return all.filter((span) => core.isMine(span.instance));
-  }
-
-  /** @returns {LearnedSpan[]} */
-  get learned() {
-    return Array.from({ length: this.core.tables.learned.count }, (_, place) => this.core.learnedOf(place));
-  }
-
-  /** @returns {Level[]} */
-  get levels() {
-    return arrayLike(this.length, (at) => this.level(at));
   }
 }
 
@@ -199,13 +173,11 @@ export class Timeline {
  * @returns {Timeline}
  */
 export function buildTimeline(catalogue, { lines, meta, verdict, why }) {
-  const members = Array.isArray(meta?.members) ? meta.members : [];
-  const indexer = new Indexer(catalogue, members);
-  const kept = new MemoryLines();
-  const known = knownOf(indexer);
-  const core = new Core(catalogue, known, (at) => kept.get(at), { members, instances: meta?.instances ?? null, cause: null });
-  kept.changed = (trouble) => core.loaded(trouble);
-  return grown(core, { indexer, kept }, lines, verdict, why ?? null);
+  const growing = { indexer: new Indexer(catalogue, membersOf(meta)), kept: new MemoryLines() };
+  const core = new Core(catalogue, growing.indexer, (at) => growing.kept.get(at), meta);
+  growing.kept.changed = (trouble) => core.loaded(trouble);
+  grow(core, growing, lines);
+  return new Timeline(core, readSaid(core, verdict, why), growing);
 }
 
 /**
@@ -214,30 +186,17 @@ export function buildTimeline(catalogue, { lines, meta, verdict, why }) {
  * @param {Timeline} timeline of lines in memory; not to be used any more @param {Line[]} lines
  * @returns {Timeline}
  */
-export function extended(timeline, lines) {
-  const { core, growing, said } = timeline;
+export function extended({ core, growing, said }, lines) {
   if (growing === null) throw new Error("a run that was read from an index does not grow");
-  return grown(core, growing, lines, said.rawVerdict, said.rawWhy, said);
+  grow(core, growing, lines);
+  return new Timeline(core, said, growing);
 }
 
-/**
- * @param {Core} core @param {{indexer: Indexer, kept: MemoryLines}} growing @param {Line[]} lines
- * @param {any} verdict @param {any} why @param {Timeline["said"]} [said] as far as it is known
- */
-function grown(core, growing, lines, verdict, why, said) {
-  for (const line of lines) {
-    const at = growing.kept.length;
-    const isShared = growing.indexer.add(line);
-    if (isShared) {
-      const place = core.tables.shared.add();
-      core.tables.shared.columns.at[place] = at;
-    }
-    growing.kept.push(line, isShared);
-  }
-  if (growing.indexer.clocks.settle()) core.timesChanged += 1;
-  core.known.members = growing.indexer.world.members;
+/** @param {Core} core @param {{indexer: Indexer, kept: MemoryLines}} growing @param {Line[]} lines */
+function grow(core, { indexer, kept }, lines) {
+  for (const line of lines) kept.push(line, indexer.add(line));
+  if (indexer.clocks.settle()) core.timesChanged += 1;
   core.extend();
-  return new Timeline(core, said ?? readSaid(core, verdict, why), growing);
 }
 
 /**
@@ -249,40 +208,28 @@ export function indexedTimeline(core, verdict, why) {
   return new Timeline(core, readSaid(core, verdict, why), null);
 }
 
-/** @param {Indexer} indexer @returns {import("./core.js").Known} */
-function knownOf(indexer) {
-  const { tables, events, nodes, ballots, values, quorums, nodeSpans, walls, steps, names } = indexer;
-  return { tables, events, nodes, ballots, values, quorums, nodeSpans, walls, steps, names, members: indexer.world.members };
-}
-
 /**
  * The same run with another verdict.
  * @param {Timeline} timeline @param {any} verdict verdict.json's content, or null
  */
-export function withVerdict(timeline, verdict) {
-  const { core, growing, said } = timeline;
-  return new Timeline(core, { ...readSaid(core, verdict, null), why: said.why, rawWhy: said.rawWhy }, growing);
+export function withVerdict({ core, growing, said }, verdict) {
+  return new Timeline(core, { ...readSaid(core, verdict, null), why: said.why }, growing);
 }
 
 /**
  * The same run with other answers to why.
  * @param {Timeline} timeline @param {any} why why.json's content, or null
  */
-export function withWhy(timeline, why) {
-  const { core, growing, said } = timeline;
-  return new Timeline(core, { ...said, why: readWhys(why, core.known.names), rawWhy: why }, growing);
+export function withWhy({ core, growing, said }, why) {
+  return new Timeline(core, { ...said, why: readWhys(why, core.known.names) }, growing);
 }
 
 /** @param {Core} core @param {any} verdict @param {any} why @returns {Timeline["said"]} */
 function readSaid(core, verdict, why) {
   const { names } = core.known;
-  const index = {
-    get: (/** @type {string} */ name) => (names.get(name) < 0 ? undefined : names.get(name)),
-    has: (/** @type {string} */ name) => names.get(name) >= 0,
-  };
-  const read = verdict === null || verdict === undefined ? null : readVerdict(verdict, index);
+  const read = verdict === null || verdict === undefined ? null : readVerdict(verdict, names);
   const judged = read === null ? 0 : (read.lines ?? core.count);
-  return { verdict: read, judged, why: readWhys(why, names), rawVerdict: verdict ?? null, rawWhy: why ?? null };
+  return { verdict: read, judged, why: readWhys(why, names) };
 }
 
 /**
@@ -366,13 +313,7 @@ export function pointAfter({ points }, at, instance, direction) {
 
 /** How many points are at or before a line. @param {{at: number}[]} points @param {number} at */
 export function pointsUpTo(points, at) {
-  let [low, high] = [0, points.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (points[middle].at <= at) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return countWhile(points.length, (place) => points[place].at <= at);
 }
 
 /**
@@ -389,21 +330,6 @@ function judgedPoints(points, { verdict, judged }, groundless) {
     .filter(({ at }) => !kept.slice(pointsUpTo(kept, at - 1), pointsUpTo(kept, at)).some(({ kind }) => kind === "violation"))
     .map(({ at, instance }) => ({ at, kind: "violation", instance }));
   return more.length === 0 ? kept : [...kept, ...more].sort((one, other) => one.at - other.at);
-}
-
-/**
- * An array that makes its entries when they are asked for.
- * @template T @param {number} length @param {(place: number) => T} make @returns {T[]}
- */
-function arrayLike(length, make) {
-  return new Proxy(/** @type {T[]} */ ([]), {
-    get: (target, name) => {
-      if (name === "length") return length;
-      if (typeof name === "string" && /^\d+$/.test(name)) return Number(name) < length ? make(Number(name)) : undefined;
-      return Reflect.get(target, name);
-    },
-    has: (target, name) => (typeof name === "string" && /^\d+$/.test(name) ? Number(name) < length : Reflect.has(target, name)),
-  });
 }
 
 /**
@@ -430,4 +356,3 @@ export function sidesOf(members, cuts) {
   }
   return sides.sort((one, other) => other.length - one.length || compareNodes(one[0], other[0]));
 }
-

@@ -1,5 +1,6 @@
 // What the checker said (verdict.json), made safe to show.
 
+/** @import {Names} from "./names.js" */
 /** @import {Line} from "./types.d.ts" */
 
 /** @typedef {{name: string, at: number}} Quoted a line that proves something; -1 when it is not in this log */
@@ -28,7 +29,7 @@
 /**
  * Read `verdict.json` of whatever shape, taking nothing of it on trust.
  * @param {any} raw
- * @param {{get(name: string): number | undefined, has(name: string): boolean}} index from a line's name to its place
+ * @param {Names} index from a line's name to its place
  * @returns {Verdict}
  */
 export function readVerdict(raw, index) {
@@ -57,18 +58,18 @@ export function readVerdict(raw, index) {
 }
 
 /**
- * @param {any} entry @param {{get(name: string): number | undefined, has(name: string): boolean}} index
+ * @param {any} entry @param {Names} index
  * @returns {Violation}
  */
 function violation(entry, index) {
   const events = list(entry?.events).map((event) => quoted(event, index));
   // The checker names the breach. Where a verdict does not, the last event is the one that completed the proof.
-  const named = typeof entry?.at === "string" ? index.get(entry.at) : undefined;
+  const named = typeof entry?.at === "string" ? index.get(entry.at) : -1;
   return {
     rule: text(entry?.rule),
     instance: Number.isInteger(entry?.instance) ? entry.instance : null,
     text: text(entry?.sentence),
-    at: named ?? events.reduce((latest, event) => Math.max(latest, event.at), -1),
+    at: named >= 0 ? named : events.reduce((latest, event) => Math.max(latest, event.at), -1),
     events,
     request: requestOf(list(entry?.events).find((event) => nameOf(event) === entry?.at)),
   };
@@ -102,10 +103,10 @@ export function asJudged(line, verdict) {
   return { ...line, reported_by: null, reported_ballot: null, wanted: null };
 }
 
-/** @param {any} event a line, or its name @param {{get(name: string): number | undefined, has(name: string): boolean}} index @returns {Quoted} */
+/** @param {any} event a line, or its name @param {Names} index @returns {Quoted} */
 function quoted(event, index) {
   const name = nameOf(event);
-  return { name, at: index.get(name) ?? -1 };
+  return { name, at: index.get(name) };
 }
 
 /** @param {any} event a line, or its name @returns {string} */
@@ -115,11 +116,11 @@ function nameOf(event) {
 
 /**
  * A text, with the lines that it names picked out.
- * @param {string} evidence @param {{get(name: string): number | undefined, has(name: string): boolean}} index
+ * @param {string} evidence @param {Names} index
  */
 function evidenceOf(evidence, index) {
   const parts = evidence.split(/((?:n\d+|g\d|orchestrator)\/\d+\/\d+)/);
-  return parts.filter((part) => part !== "").map((part) => (index.has(part) ? quoted(part, index) : part));
+  return parts.filter((part) => part !== "").map((part) => (index.get(part) >= 0 ? quoted(part, index) : part));
 }
 
 /** @param {any} value @returns {any[]} */
