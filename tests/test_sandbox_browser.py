@@ -28,7 +28,7 @@ async () => {
 ASK = """
 async ([verb, args]) => {
   try {
-    const { bytes, ...result } = await globalThis.engine[verb](...args);
+    const result = await globalThis.engine[verb](...args);
     return { result };
   } catch (error) {
     return { error: error.message, cancelled: error.cancelled };

@@ -98,7 +98,7 @@ const answers = {
       }
       return new Response(body.subarray(Number(range[1]), Number(range[2]) + 1), { status: 206 });
     };
-    const { timeline } = await openAt(catalogue, "runs/x", ["events.jsonl"], "x", {}, bytes.length);
+    const { timeline } = await openAt(catalogue, "runs/x", ["events.jsonl"], "x", () => {}, bytes.length);
     const events = Array.from({ length: 60 }, (_, at) => timeline.eventOf(at) ?? null);
     return { events, count: timeline.length, chosen: timeline.chosen.length, same: (await timeline.text()) === bytes.toString(), whole };
   },

@@ -139,7 +139,7 @@ const answers = {
     const timeline = timelineOf(request);
     const branches = request.branches.map(({ id, name }) => ({ id, name, timeline }));
     const app = { timeline, name: "run", meta: null, source: request.source, sandbox: { branches, current: request.current } };
-    const { kind, name, title } = await shownSide({ get: () => app, texts: async () => new Map() });
+    const { kind, name, title } = await shownSide({ get: () => app });
     return { kind, name, title };
   },
   figures: () => figuresOf(timelineOf(request)),

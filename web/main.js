@@ -13,7 +13,7 @@ import { left } from "./learn/state.js";
 import { drawn } from "./field.js";
 import { makeLive } from "./live/room.js";
 import { LogError } from "./log/files.js";
-import { getJson, listRuns } from "./log/source.js";
+import { getJson } from "./log/source.js";
 import { IN_DETAILS, ON_STAGE } from "./keys.js";
 import { keep, kept } from "./kept.js";
 import { takeToken } from "./link.js";
@@ -24,7 +24,7 @@ import { canvasActs, paintCanvases } from "./shell/canvas.js";
 import { makeCommands } from "./shell/commands.js";
 import { listenToKeys, listenToFiles } from "./shell/input.js";
 import { makeAddress } from "./shell/address.js";
-import { makeOpener, shownTexts } from "./shell/open.js";
+import { makeOpener } from "./shell/open.js";
 import { page } from "./shell/page.js";
 import { CHANGES, STEPS, makePlayer } from "./shell/playing.js";
 import { makePanels } from "./shell/panels.js";
@@ -50,7 +50,6 @@ const opener = makeOpener(store, () => catalogue);
 const base = {
   ...plainActs(store),
   ...opener,
-  texts: () => shownTexts(get()),
   go: (/** @type {number} */ at) => {
     live.look();
     update((now) => change.moved({ ...touched(now), playing: false }, at));
@@ -222,7 +221,7 @@ async function begin() {
 /** What there is to choose from. Stories may take a moment: what is opened first does not wait for them. */
 function fetchOffers() {
   const offers = {
-    runs: listRuns().then((found) => update((now) => ({ ...now, runs: found }))),
+    runs: getJson("runs.json").then((found) => update((now) => ({ ...now, runs: found.runs }))),
     stories: getJson("stories.json").then((found) => update((now) => ({ ...now, stories: found.stories }))),
   };
   // Whoever waits for one is told of its failure; that nobody waits yet is none.

@@ -6,6 +6,7 @@
 /** @import {Branch} from "../sandbox/state.js" */
 /** @import {Side} from "./state.js" */
 
+import { MERGED } from "../log/files.js";
 import { openDropped, openTexts } from "../log/open.js";
 import { partsOf } from "../share/log.js";
 import { currentBranch } from "../sandbox/state.js";
@@ -45,8 +46,8 @@ export async function sideOf(choice, acts) {
     if (branch === undefined) throw new ShareError(words.noBranch);
     return branchSide(branch);
   }
-  const { timeline, meta } = await acts.load(/** @type {"run" | "story"} */ (kind), name);
-  return { kind: /** @type {"run" | "story"} */ (kind), name, title: titleOf({ timeline, name, meta }), timeline, rows: await rowsOf(timeline) };
+  const served = /** @type {"run" | "story"} */ (kind);
+  return side(served, await acts.load(served, name));
 }
 
 /** What the page shows. @param {Acts} acts @returns {Promise<Side>} */
@@ -57,12 +58,10 @@ export async function shownSide(acts) {
   const name = app.source?.name ?? app.name;
   const branch = shownBranch(app);
   if (branch !== null) return branchSide({ ...branch, timeline });
-  if (kind === "live") {
-    // It grows, and grown it is another timeline: what is compared is the log so far.
-    const copy = openTexts(timeline.catalogue, await acts.texts(), name);
-    return { kind, name, title: titleOf(copy), timeline: copy.timeline, rows: await rowsOf(copy.timeline) };
-  }
-  return { kind, name, title: titleOf(app), timeline, rows: await rowsOf(timeline) };
+  if (kind !== "live") return side(kind, { timeline, name, meta: app.meta });
+  // It grows, and grown it is another timeline: what is compared is the log so far.
+  const files = new Map([[MERGED, await timeline.text()], ["run.json", JSON.stringify(app.meta)]]);
+  return side(kind, openTexts(timeline.catalogue, files, name));
 }
 
 /** The branch of the sandbox that is shown; all of them are titled alike. @param {App} app */
@@ -72,22 +71,18 @@ function shownBranch(app) {
 
 /** A branch of the sandbox. @param {Pick<Branch, "name" | "timeline"> & {id?: number}} branch @returns {Promise<Side>} */
 export async function branchSide({ id, name, timeline }) {
-  return { kind: "branch", name: String(id ?? name), title: name, timeline, rows: await rowsOf(timeline) };
+  return side("branch", { name: String(id ?? name), timeline }, name);
 }
 
 /** @param {Catalogue} catalogue @param {File[]} files @returns {Promise<Side>} */
 export async function fileSide(catalogue, files) {
   const name = files.map((file) => file.name).join(", ");
-  const { timeline, meta } = await openDropped(catalogue, files, name);
-  return { kind: "file", name, title: titleOf({ timeline, name, meta }), timeline, rows: await rowsOf(timeline) };
+  return side("file", await openDropped(catalogue, files, name));
 }
 
-/**
- * A log, a line each, as it was read.
- * @param {import("../log/timeline.js").Timeline} timeline
- * @returns {Promise<string[]>}
- */
-async function rowsOf(timeline) {
+/** @param {Side["kind"]} kind @param {Pick<Side, "name" | "timeline"> & {meta?: any}} run @returns {Promise<Side>} */
+async function side(kind, { name, timeline, meta }, title = titleOf({ name, timeline, meta })) {
   // Nothing is read that is not compared.
-  return timeline.length > LINES_MOST ? [] : (await partsOf(timeline)).join("").split("\n").slice(0, -1);
+  const rows = timeline.length > LINES_MOST ? [] : (await partsOf(timeline)).join("").split("\n").slice(0, -1);
+  return { kind, name, title, timeline, rows };
 }

@@ -45,6 +45,8 @@ export class Core {
     this.trouble = null;
     /** Where the lines of a long run come from. @type {import("./store.js").LineStore | null} */
     this.store = null;
+    /** Of a short run the merged log as it came, a torn end included: that is what is judged. @type {string | undefined} */
+    this.merged = undefined;
     /** @type {Line | null} */ this.run = null;
     this.given = meta?.instances ?? null;
     this.states = new States(membersOf(meta));

@@ -13,8 +13,15 @@ import { words } from "../words.js";
 /** A file that cannot be shown; the text says what, where, and what to do. */
 export class LogError extends Error {}
 
-/** What is not a log of a node, though it ends in .jsonl. */
-const NOT_A_LOG = new Set(["history.jsonl"]);
+export const MERGED = "events.jsonl";
+/** What may stand beside a log. */
+export const COMPANIONS = ["run.json", "verdict.json", "why.json"];
+
+/** Which of a run's files are read as its log: the merged one, else each writer's own. @param {string[]} files */
+export function logsAmong(files) {
+  // The history is no log of a node, though it ends like one.
+  return files.includes(MERGED) ? [MERGED] : files.filter((file) => file.endsWith(".jsonl") && file !== "history.jsonl").sort();
+}
 
 /**
  * Read the text of one log file.
@@ -55,19 +62,15 @@ export function parsed(row, parse = JSON.parse) {
  * @param {string} name how the run is called when no file says so
  */
 export function openFiles(catalogue, files, name) {
-  const logs = [...files.keys()].filter((file) => file.endsWith(".jsonl") && !NOT_A_LOG.has(file)).sort();
+  const logs = logsAmong([...files.keys()]);
   if (logs.length === 0) throw new LogError(words.noLog(name));
-  const merged = logs.find((file) => file === "events.jsonl") ?? (logs.length === 1 ? logs[0] : undefined);
-  const read = (merged === undefined ? logs : [merged]).map((file) =>
-    readLog(catalogue, file, /** @type {string} */ (files.get(file))),
-  );
+  const read = logs.map((file) => readLog(catalogue, file, /** @type {string} */ (files.get(file))));
   const all = read.flatMap((log) => log.lines);
-  const lines = merged === undefined || isJumbled(all) ? merge(all) : all;
+  const lines = logs.length > 1 || isJumbled(all) ? merge(all) : all;
   if (lines.length === 0) throw new LogError(words.emptyLog(name));
   return {
-    name,
     lines,
-    notice: read.some((log) => log.torn) ? words.tornLog : null,
+    torn: read.some((log) => log.torn),
     meta: runTable(files),
     verdict: companion(files, "verdict.json"),
     why: companion(files, "why.json"),

@@ -3,13 +3,14 @@
 // where it stood. The twin of paxos/checker/sources.py, which says more.
 
 import { LogError } from "./files.js";
+import { bytesOf } from "./packing.js";
 import { logWords } from "./words.js";
 import { words } from "../words.js";
 
 /** What a browser offers of a folder where a log is to be picked. */
 export const PICKED = ".jsonl,.json,.gz,.log,.txt";
 /** More than this is no run of this lab, and would only stall the page. */
-export const FILE_LIMIT_BYTES = 300_000_000;
+const FILE_LIMIT_BYTES = 300_000_000;
 /** Up to so many bytes every line is looked at; of a larger file the first one says what it is. */
 const LOOKED_AT_BYTES = 5_000_000;
 /** By so many bytes a file is known. */
@@ -31,6 +32,11 @@ const COLOUR = /\x1b\[[0-9;]*m/g;
 const PREFIX = /^\s*(?:[\w.-]+ *\| ?)?(?:\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:?\d\d) )?\s*$/;
 /** A container's complaints, and what compose itself says, are no lines of the log. */
 const SAID_BESIDE = /^(?:[\w.-]+ *\| ?|[\w.-]+ exited with code |Attaching to )/;
+
+/** @param {number} size in bytes */
+export function refuseTooLarge(size) {
+  if (size > FILE_LIMIT_BYTES) throw new LogError(words.tooLarge(size));
+}
 
 const isLog = (/** @type {string} */ name) => /\.jsonl(\.gz)?$/.test(name);
 const isTable = (/** @type {string} */ name) => name.endsWith(".json");
@@ -70,7 +76,7 @@ async function plainFile(file) {
   if (!isPlain || found.size <= LOOKED_AT_BYTES) {
     const packed = PACKED.find(([mark]) => begin.startsWith(mark))?.[1] ?? (begin.startsWith("ustar", TAR_MARK_AT) ? "tar" : undefined);
     if (packed !== undefined) throw new LogError(logWords.packed(file.name, packed));
-    if (found.size > FILE_LIMIT_BYTES) throw new LogError(words.tooLarge(found.size));
+    refuseTooLarge(found.size);
     const text = await found.text();
     const rows = text.split("\n").map((row) => (row.startsWith('{"') ? row : unwrapped(row)));
     const other = otherForm(rows.find((row) => row !== "") ?? "");
@@ -94,19 +100,23 @@ async function beginOf(file) {
  * @param {File} file @returns {Promise<Blob>}
  */
 async function unpacked(file) {
-  if (file.size > FILE_LIMIT_BYTES) throw new LogError(words.tooLarge(file.size));
+  refuseTooLarge(file.size);
   const bytes = new Uint8Array(await file.arrayBuffer());
-  /** @type {Blob[]} */
+  /** @type {ArrayBuffer[]} */
   const parts = [];
   let size = 0;
   let from = 0;
   for (const to of endsOfMembers(bytes)) {
-    const part = await unpackedMember(file.slice(from, to), FILE_LIMIT_BYTES - size);
-    // These bytes only looked like the beginning of the next one.
-    if (part === null) continue;
-    parts.push(part);
-    size += part.size;
-    from = to;
+    const member = file.slice(from, to).stream().pipeThrough(new DecompressionStream("gzip"));
+    try {
+      const part = await bytesOf(member, (count) => refuseTooLarge(size + count));
+      parts.push(part);
+      size += part.byteLength;
+      from = to;
+    } catch (error) {
+      // Else it is no whole member: these bytes only looked like the beginning of the next one.
+      if (error instanceof LogError) throw error;
+    }
   }
   if (from < bytes.length) throw new LogError(logWords.badlyPacked(file.name));
   return new Blob(parts);
@@ -118,25 +128,6 @@ function* endsOfMembers(bytes) {
     if (MEMBER.every((byte, place) => bytes[at + place] === byte) && bytes[at + MEMBER.length] < RESERVED_FLAGS) yield at;
   }
   yield bytes.length;
-}
-
-/** @param {Blob} member @param {number} most how large it may get @returns {Promise<Blob | null>} null where it is no whole one */
-async function unpackedMember(member, most) {
-  const reader = member.stream().pipeThrough(/** @type {any} */ (new DecompressionStream("gzip"))).getReader();
-  /** @type {BlobPart[]} */
-  const parts = [];
-  let size = 0;
-  for (;;) {
-    const next = await reader.read().catch(() => null);
-    if (next === null) return null;
-    if (next.done) return new Blob(parts);
-    size += next.value.length;
-    if (size > most) {
-      await reader.cancel();
-      throw new LogError(words.tooLarge(FILE_LIMIT_BYTES - most + size));
-    }
-    parts.push(next.value);
-  }
 }
 
 /** A line without what others put before it; nothing if it is none of the log's. @param {string} row */

@@ -13,9 +13,7 @@ const PIECE_BYTES = 4 << 20;
 addEventListener("message", (event) => {
   indexed(event.data).then(
     (columns) => postMessage({ columns }, { transfer: [columns] }),
-    (error) => {
-      postMessage({ trouble: error instanceof LogError ? error.message : `${error}` });
-    },
+    (error) => postMessage({ trouble: error instanceof LogError ? error.message : `${error}` }),
   );
 });
 

@@ -4,12 +4,11 @@
 // is made here, by a worker.
 
 /** @import {Catalogue, Line} from "./types.d.ts" */
-/** @import {RunEntry} from "../state.js" */
 /** @import {Reader} from "./store.js" */
 /** @import {Timeline} from "./timeline.js" */
 
 import { Core, namesIn } from "./core.js";
-import { LogError, companion, openFiles, runTable } from "./files.js";
+import { COMPANIONS, LogError, MERGED, companion, logsAmong, membersOf, openFiles, runTable } from "./files.js";
 import { plainFiles } from "./forms.js";
 import { LineStore } from "./store.js";
 import { gapNotices } from "./gaps.js";
@@ -18,63 +17,50 @@ import { decodeColumns } from "./columns.js";
 import { fetchFiles, get, readFiles } from "./source.js";
 import { logWords } from "./words.js";
 import { words } from "../words.js";
-import { workerUrl } from "./trusted.js";
+import { bytesOf } from "./packing.js";
+import { workerAt } from "./trusted.js";
 
 /** Up to so many bytes a log is kept in memory. */
-const MEMORY_BYTES = 5_000_000;
-const MERGED = "events.jsonl";
-const COMPANIONS = ["run.json", "verdict.json", "why.json"];
+export const MEMORY_BYTES = 5_000_000;
 
-/** @typedef {{progress?: (part: number) => void, signal?: AbortSignal}} Hooks `progress` from 0 to 1 */
+/** @typedef {(part: number) => void} Progress from 0 to 1 */
 /** @typedef {{name: string, timeline: Timeline, notice: string | null, meta: any}} Opened */
-
-/**
- * A run that the server offers.
- * @param {Catalogue} catalogue @param {RunEntry & {bytes?: number}} entry @param {Hooks} [hooks]
- * @returns {Promise<Opened>}
- */
-export function openRun(catalogue, entry, hooks) {
-  return openAt(catalogue, `runs/${encodeURIComponent(entry.run)}`, entry.files, entry.run, hooks, entry.bytes);
-}
+/** @typedef {NonNullable<ReturnType<typeof decodeColumns>>} Index */
 
 /**
  * The run in any folder of the server.
  * @param {Catalogue} catalogue @param {string} address relative to the page
- * @param {string[]} files in it @param {string} name @param {Hooks} [hooks] @param {number} [bytes] of the merged log, where known
+ * @param {string[]} files in it @param {string} name @param {Progress} [progress] @param {number} [bytes] of the merged log, where known
  * @returns {Promise<Opened>}
  */
-export async function openAt(catalogue, address, files, name, hooks = {}, bytes = 0) {
+export async function openAt(catalogue, address, files, name, progress = () => {}, bytes = 0) {
   if (bytes <= MEMORY_BYTES || !files.includes(MERGED)) return openTexts(catalogue, await fetchFiles(address, files), name);
   const given = await fetchFiles(address, files.filter((file) => COMPANIONS.includes(file)));
   const log = `${address}/${MERGED}`;
-  const columns = await servedIndex(`${address}/columns.bin`, bytes, hooks);
-  const indexed = columns === null ? null : servedRun(catalogue, columns, given, name, rangesOf(log, bytes));
-  if (indexed !== null) return indexed;
-  // No index is to be had, or a damaged one: make it here.
-  const blob = await (await get(log, { signal: hooks.signal })).blob();
-  return openBlob(catalogue, blob, MERGED, given, name, hooks);
+  const columns = await servedIndex(`${address}/columns.bin`, progress);
+  try {
+    const index = columns === null ? null : decodeColumns(columns);
+    if (index?.small.size === bytes) return withColumns(catalogue, index, given, name, rangesOf(log, bytes));
+  } catch (error) {
+    // What is wrong with a file beside the log, no other index mends.
+    if (error instanceof LogError) throw error;
+    console.warn(error);
+  }
+  // No index is to be had, or a damaged one, or that of another log: make it here.
+  return openLong(catalogue, new File([await (await get(log)).blob()], MERGED), given, name, progress);
 }
 
 /**
  * Files that were dropped or picked.
- * @param {Catalogue} catalogue @param {File[]} files @param {string} name @param {Hooks} [hooks]
+ * @param {Catalogue} catalogue @param {File[]} dropped @param {string} name @param {Progress} [progress]
  * @returns {Promise<Opened>}
  */
-export async function openDropped(catalogue, files, name, hooks = {}) {
-  return openPlain(catalogue, await plainFiles(files), name, hooks);
-}
-
-/**
- * The same of files whose logs are plain.
- * @param {Catalogue} catalogue @param {File[]} files @param {string} name @param {Hooks} hooks
- * @returns {Promise<Opened>}
- */
-export async function openPlain(catalogue, files, name, hooks) {
-  const logs = files.filter((file) => file.name.endsWith(".jsonl") && file.name !== "history.jsonl");
-  const log = logs.find((file) => file.name === MERGED) ?? (logs.length === 1 ? logs[0] : undefined);
-  if (log === undefined || log.size <= MEMORY_BYTES) return openTexts(catalogue, await readFiles(files), name);
-  const given = await readFiles(files.filter((file) => COMPANIONS.includes(file.name)), true);
-  return openBlob(catalogue, log, log.name, given, name, hooks);
+export async function openDropped(catalogue, dropped, name, progress = () => {}) {
+  const files = await plainFiles(dropped);
+  const logs = logsAmong(files.map((file) => file.name));
+  const long = files.find((file) => logs.length === 1 && file.name === logs[0] && file.size > MEMORY_BYTES);
+  if (long === undefined) return openTexts(catalogue, await readFiles(files), name);
+  return openLong(catalogue, long, await readFiles(files.filter((file) => COMPANIONS.includes(file.name))), name, progress);
 }
 
 /**
@@ -86,7 +72,8 @@ export function openTexts(catalogue, texts, name) {
   const run = openFiles(catalogue, texts, name);
   try {
     const timeline = buildTimeline(catalogue, run);
-    return { name, timeline, notice: noticed(run.notice, timeline), meta: run.meta };
+    timeline.core.merged = texts.get(MERGED);
+    return { name, timeline, notice: noticed(run.torn, timeline), meta: run.meta };
   } catch (error) {
     // Lines that fit the format may still contradict each other: say so, and
     // leave the details to whoever opens the console.
@@ -95,41 +82,38 @@ export function openTexts(catalogue, texts, name) {
   }
 }
 
-/** @param {Catalogue} catalogue @param {Blob} blob @param {string} file @param {Map<string, string>} given @param {string} name @param {Hooks} hooks */
-async function openBlob(catalogue, blob, file, given, name, hooks) {
-  const members = runTable(given)?.members;
-  const columns = await madeIndex({ blob, name: file, catalogue, members: Array.isArray(members) ? members : [] }, hooks);
-  return withColumns(catalogue, columns, given, name, (from, to) => blob.slice(from, to).text());
+/** @param {Catalogue} catalogue @param {File} log @param {Map<string, string>} given @param {string} name @param {Progress} progress */
+async function openLong(catalogue, log, given, name, progress) {
+  const index = decodeColumns(await madeIndex({ blob: log, name: log.name, catalogue, members: membersOf(runTable(given)) }, progress));
+  if (index === null) throw new LogError(logWords.notIndexed);
+  return withColumns(catalogue, index, given, name, (from, to) => log.slice(from, to).text());
 }
 
 /**
- * @param {{blob: Blob, name: string, catalogue: Catalogue, members: string[]}} request @param {Hooks} hooks
+ * @param {{blob: Blob, name: string, catalogue: Catalogue, members: string[]}} request @param {Progress} progress
  * @returns {Promise<ArrayBuffer>}
  */
-function madeIndex(request, { progress, signal }) {
-  const worker = new Worker(/** @type {any} */ (workerUrl(new URL("./index_worker.js", import.meta.url))), { type: "module" });
+function madeIndex(request, progress) {
+  const worker = workerAt(new URL("./index_worker.js", import.meta.url));
   const made = new Promise((resolve, reject) => {
     worker.onmessage = ({ data }) => {
       if (data.columns !== undefined) resolve(data.columns);
       else if (data.trouble !== undefined) reject(new LogError(data.trouble));
-      else progress?.(data.part);
+      else progress(data.part);
     };
     worker.onerror = () => reject(new LogError(logWords.workerFailed));
-    signal?.addEventListener("abort", () => reject(signal.reason));
     worker.postMessage(request);
   });
   return made.finally(() => worker.terminate());
 }
 
 /**
- * @param {Catalogue} catalogue @param {ArrayBuffer} buffer @param {Map<string, string>} given @param {string} name @param {Reader} read
+ * @param {Catalogue} catalogue @param {Index} index @param {Map<string, string>} given @param {string} name @param {Reader} read
  * @returns {Opened}
  */
-function withColumns(catalogue, buffer, given, name, read) {
-  const decoded = decodeColumns(buffer);
-  if (decoded === null) throw new LogError(logWords.notIndexed);
-  const { tables, small } = decoded;
-  if (!leadsNowhereElse(catalogue, decoded)) throw new Error("the index leads out of its tables");
+function withColumns(catalogue, index, given, name, read) {
+  const { tables, small } = index;
+  if (!leadsNowhereElse(catalogue, index)) throw new Error("the index leads out of its tables");
   const meta = runTable(given);
   const known = /** @type {import("./core.js").Known} */ ({ ...small, tables, names: namesIn(tables, small.nodes) });
   const { count, columns } = tables.lines;
@@ -138,29 +122,13 @@ function withColumns(catalogue, buffer, given, name, read) {
   const core = new Core(catalogue, known, (at) => shared.get(at) ?? store.line(at), meta);
   core.store = store;
   const timeline = indexedTimeline(core, companion(given, "verdict.json"), companion(given, "why.json"));
-  return { name, timeline, notice: noticed(small.torn ? words.tornLog : null, timeline), meta };
-}
-
-/**
- * A run by the index that the server has; null where that index is damaged, for
- * the log itself says the same.
- * @param {Catalogue} catalogue @param {ArrayBuffer} buffer @param {Map<string, string>} given @param {string} name @param {Reader} read
- */
-function servedRun(catalogue, buffer, given, name, read) {
-  try {
-    return withColumns(catalogue, buffer, given, name, read);
-  } catch (error) {
-    // What is wrong with a file beside the log, no other index mends.
-    if (error instanceof LogError) throw error;
-    console.warn(error);
-    return null;
-  }
+  return { name, timeline, notice: noticed(small.torn, timeline), meta };
 }
 
 /**
  * Whether what every line of an index leads to is there: a damaged one would
  * break the page later, at whatever moment somebody steps there.
- * @param {Catalogue} catalogue @param {NonNullable<ReturnType<typeof decodeColumns>>} index
+ * @param {Catalogue} catalogue @param {Index} index
  */
 function leadsNowhereElse(catalogue, { tables, small }) {
   const { event, node, head, flight } = tables.lines.columns;
@@ -172,10 +140,9 @@ function leadsNowhereElse(catalogue, { tables, small }) {
   return known;
 }
 
-/** What to say of a log that is not whole. @param {string | null} torn @param {Timeline} timeline @returns {string | null} */
+/** What to say of a log that is not whole. @param {boolean} torn @param {Timeline} timeline @returns {string | null} */
 function noticed(torn, timeline) {
-  const found = [torn, ...gapNotices(timeline)].filter((sentence) => sentence !== null);
-  return found.length === 0 ? null : found.join(" ");
+  return [...(torn ? [words.tornLog] : []), ...gapNotices(timeline)].join(" ") || null;
 }
 
 /** The lines that concern every instance: an index holds them. @param {Record<string, import("./columns.js").Table>} tables */
@@ -187,50 +154,13 @@ function sharedLines({ shared, sharedText }) {
   return lines;
 }
 
-/**
- * The index that the server has or makes; null where there is none, or not of this log.
- * @param {string} address @param {number} size of the log in bytes @param {Hooks} hooks
- */
-async function servedIndex(address, size, { progress, signal }) {
-  const response = await get(address, { signal }, [404]);
-  if (response.status === 404) return null;
-  const total = Number(response.headers.get("Content-Length"));
-  const buffer = total > 0 && response.body !== null ? await filled(response.body, total, progress) : await response.arrayBuffer();
-  return isIndexOf(buffer, size) ? buffer : null;
-}
-
-/** Whether it is an index that can be read, and of a log of this size. @param {ArrayBuffer} buffer @param {number} size */
-function isIndexOf(buffer, size) {
-  try {
-    return decodeColumns(buffer)?.small.size === size;
-  } catch (error) {
-    console.warn(error);
-    return false;
-  }
-}
-
-/**
- * @param {ReadableStream<Uint8Array>} body
- * @param {number} total about how many bytes will come: where a host packs them, it tells how many these are then
- * @param {((part: number) => void) | undefined} progress
- */
-async function filled(body, total, progress) {
-  let bytes = new Uint8Array(total);
-  let count = 0;
-  const reader = body.getReader();
-  for (;;) {
-    const { done, value } = await reader.read();
-    if (done) break;
-    if (count + value.length > bytes.length) {
-      const wider = new Uint8Array(Math.max(bytes.length * 2, count + value.length));
-      wider.set(bytes);
-      bytes = wider;
-    }
-    bytes.set(value, count);
-    count += value.length;
-    progress?.(Math.min(count / total, 1));
-  }
-  return count === bytes.length ? bytes.buffer : bytes.buffer.slice(0, count);
+/** The index that the server has or makes; null where there is none. @param {string} address @param {Progress} progress */
+async function servedIndex(address, progress) {
+  const { status, headers, body } = await get(address, {}, [404]);
+  if (status === 404 || body === null) return null;
+  // Where a host packs the bytes, this is how many they are then.
+  const total = Number(headers.get("Content-Length"));
+  return bytesOf(body, (count) => progress(total > 0 ? Math.min(count / total, 1) : 0), total);
 }
 
 /** Bytes of a served log. @param {string} address @param {number} size @returns {Reader} */

@@ -1,16 +1,37 @@
-// Text of lines, packed: about a sixteenth of its size.
+// Text, packed: that of lines to about a sixteenth of its size.
+
+import { withRoom } from "./columns.js";
 
 /** @param {string} text @returns {Promise<ArrayBuffer>} */
 export function packed(text) {
-  return through(text, new CompressionStream("deflate-raw"));
+  return bytesOf(new Blob([text]).stream().pipeThrough(new CompressionStream("deflate-raw")));
 }
 
-/** Fails where the bytes are not what `packed` has made. @param {ArrayBuffer} bytes @returns {Promise<string>} */
-export async function unpacked(bytes) {
-  return new TextDecoder().decode(await through(bytes, new DecompressionStream("deflate-raw")));
+/**
+ * Fails where the bytes are not what `packed` has made, or grow beyond `most`.
+ * @param {BlobPart} bytes @param {number} [most] @returns {Promise<string>}
+ */
+export async function unpacked(bytes, most = Infinity) {
+  const plain = await bytesOf(new Blob([bytes]).stream().pipeThrough(new DecompressionStream("deflate-raw")), (count) => {
+    if (count > most) throw new Error("too much");
+  });
+  return new TextDecoder("utf-8", { fatal: true }).decode(plain);
 }
 
-/** @param {string | ArrayBuffer} content @param {CompressionStream | DecompressionStream} way @returns {Promise<ArrayBuffer>} */
-function through(content, way) {
-  return new Response(new Blob([content]).stream().pipeThrough(/** @type {any} */ (way))).arrayBuffer();
+/**
+ * All that a stream brings.
+ * @param {ReadableStream<Uint8Array>} stream
+ * @param {(count: number) => void} [counted] told how many bytes have come; where it throws, no more are read
+ * @param {number} [expected] about how many will come
+ */
+export async function bytesOf(stream, counted, expected = 0) {
+  let [bytes, count] = [new Uint8Array(expected), 0];
+  const write = (/** @type {Uint8Array} */ piece) => {
+    counted?.(count + piece.length);
+    bytes = withRoom(bytes, count + piece.length);
+    bytes.set(piece, count);
+    count += piece.length;
+  };
+  await stream.pipeTo(new WritableStream({ write }));
+  return count === bytes.length ? bytes.buffer : bytes.buffer.slice(0, count);
 }

@@ -5,7 +5,7 @@
 
 import { LogError } from "./files.js";
 import { packed, unpacked } from "./packing.js";
-import { workerUrl } from "./trusted.js";
+import { workerAt } from "./trusted.js";
 import { logWords } from "./words.js";
 
 /**
@@ -25,26 +25,23 @@ let dead = typeof Worker === "undefined";
 
 /** A shelf of its own for one run; the worker begins with the first text. @returns {Shelf} */
 export function shelf() {
-  /** Texts that are not packed yet. @type {Map<number, string>} */
-  const waiting = new Map();
-  /** @type {Map<number, ArrayBuffer>} */
+  /** Each as it is until it is packed. @type {Map<number, string | ArrayBuffer>} */
   const kept = new Map();
   return {
     put(number, text) {
-      waiting.set(number, text);
+      kept.set(number, text);
       // What cannot be packed stays as it is.
-      packedAside(text).then((bytes) => (kept.set(number, bytes), waiting.delete(number)), console.warn);
+      packedAside(text).then((bytes) => kept.set(number, bytes), console.warn);
     },
     async get(number) {
-      const text = waiting.get(number);
-      if (text !== undefined) return text;
-      const bytes = kept.get(number);
-      if (bytes === undefined) throw new Error(`no text ${number} was put on this shelf`);
-      return unpacked(bytes).catch((error) => {
+      const found = kept.get(number);
+      if (found === undefined) throw new Error(`no text ${number} was put on this shelf`);
+      if (typeof found === "string") return found;
+      return unpacked(found).catch((error) => {
         throw new LogError(logWords.notUnpacked, { cause: error });
       });
     },
-    waitingCount: () => waiting.size,
+    waitingCount: () => [...kept.values()].filter((found) => typeof found === "string").length,
   };
 }
 
@@ -62,7 +59,7 @@ function packedAside(text) {
 /** The worker; null where there is none. */
 function begun() {
   if (worker !== null || dead) return worker;
-  worker = new Worker(/** @type {any} */ (workerUrl(new URL("./shelf_worker.js", import.meta.url))), { type: "module" });
+  worker = workerAt(new URL("./shelf_worker.js", import.meta.url));
   worker.onmessage = ({ data: { job, bytes } }) => {
     const asked = jobs.get(job);
     jobs.delete(job);

@@ -1,10 +1,8 @@
 // Where runs come from: the server that serves this page, or files that were
-// dropped on it. A live feed would be a third one.
+// dropped on it.
 
-/** @import {RunEntry} from "../state.js" */
-
-import { LogError } from "./files.js";
-import { FILE_LIMIT_BYTES } from "./forms.js";
+import { COMPANIONS, LogError, logsAmong } from "./files.js";
+import { refuseTooLarge } from "./forms.js";
 import { words } from "../words.js";
 
 /** How often a request is tried, and how long to wait before the next. */
@@ -21,8 +19,7 @@ export async function get(path, request, allowed = []) {
   for (let left = TRIES - 1; response === undefined; left -= 1) {
     try {
       response = await fetch(path, request);
-    } catch (error) {
-      if (request?.signal?.aborted) throw error;
+    } catch {
       // A browser drops what is under way when the machine's networks change,
       // as they do while containers start: ask again.
       if (left === 0) throw new LogError(words.noServer);
@@ -40,10 +37,14 @@ export async function getJson(path) {
   return (await get(path)).json();
 }
 
-/** @returns {Promise<RunEntry[]>} */
-export async function listRuns() {
-  return (await getJson("runs.json")).runs;
+/** What may be missing. @param {string} path @returns {Promise<Response | null>} */
+export async function getIfThere(path) {
+  const response = await fetch(path);
+  return response.ok ? response : null;
 }
+
+/** Where the server has the files of a run or a story. @param {"run" | "story"} kind @param {string} name */
+export const folderOf = (kind, name) => `${kind === "run" ? "runs" : "stories"}/${encodeURIComponent(name)}`;
 
 /**
  * The files of a run in a folder of the server: the merged log where there is
@@ -52,30 +53,20 @@ export async function listRuns() {
  * @returns {Promise<Map<string, string>>}
  */
 export async function fetchFiles(address, files) {
-  const logs = files.includes("events.jsonl") ? ["events.jsonl"] : files.filter((file) => file.endsWith(".jsonl"));
-  const wanted = [...logs, ...files.filter((file) => ["run.json", "verdict.json", "why.json"].includes(file))];
+  const wanted = [...logsAmong(files), ...files.filter((file) => COMPANIONS.includes(file))];
   const texts = await Promise.all(wanted.map(async (file) => (await get(`${address}/${file}`)).text()));
   return new Map(wanted.map((file, index) => [file, texts[index]]));
 }
 
-/** The files of a run that is offered. @param {{run: string, files: string[]}} entry */
-export function fetchRun(entry) {
-  return fetchFiles(`runs/${encodeURIComponent(entry.run)}`, entry.files);
+/** The texts of dropped or picked files, by name. @param {File[]} files */
+export async function readFiles(files) {
+  refuseTooLarge(files.reduce((sum, file) => sum + file.size, 0));
+  const texts = await Promise.all(files.map((file) => file.text()));
+  return new Map(files.map((file, index) => [file.name, texts[index]]));
 }
 
-/**
- * The texts of dropped or picked files.
- * @param {File[]} files @param {boolean} [maybeNone]
- * @returns {Promise<Map<string, string>>}
- */
-export async function readFiles(files, maybeNone = false) {
-  const wanted = files.filter((file) => /\.jsonl?$/.test(file.name));
-  if (wanted.length === 0 && !maybeNone) throw new LogError(words.noLog(files[0]?.name ?? ""));
-  const total = wanted.reduce((sum, file) => sum + file.size, 0);
-  if (total > FILE_LIMIT_BYTES) throw new LogError(words.tooLarge(total));
-  const texts = await Promise.all(wanted.map((file) => file.text()));
-  return new Map(wanted.map((file, index) => [file.name, texts[index]]));
-}
+/** Files, and what they are called together. @param {File[]} files */
+export const named = (files) => ({ files, name: files.length === 1 ? files[0].name : words.droppedLogs(files.length) });
 
 /**
  * What was dropped, folders opened one level deep.
@@ -85,12 +76,7 @@ export async function readFiles(files, maybeNone = false) {
 export async function droppedFiles(transfer) {
   const entries = [...transfer.items].map((item) => item.webkitGetAsEntry?.() ?? null);
   const folder = entries.find((entry) => entry?.isDirectory);
-  if (folder) {
-    const files = await filesIn(/** @type {FileSystemDirectoryEntry} */ (folder));
-    return { files, name: folder.name };
-  }
-  const files = [...transfer.files];
-  return { files, name: files.length === 1 ? files[0].name : words.droppedLogs(files.length) };
+  return folder ? { files: await filesIn(/** @type {FileSystemDirectoryEntry} */ (folder)), name: folder.name } : named([...transfer.files]);
 }
 
 /** @param {FileSystemDirectoryEntry} folder @returns {Promise<File[]>} */

@@ -13,13 +13,8 @@ function own(address) {
   return url.href;
 }
 
-/**
- * The address of a worker, in the form that `new Worker` takes.
- * @param {string | URL} address absolute
- */
-export function workerUrl(address) {
-  const factory = /** @type {any} */ (window).trustedTypes;
-  if (factory === undefined) return own(String(address));
-  policy ??= /** @type {NonNullable<typeof policy>} */ (factory.createPolicy(NAME, { createScriptURL: own }));
-  return policy.createScriptURL(String(address));
+/** Start a worker. @param {URL} address */
+export function workerAt({ href }) {
+  policy ??= /** @type {any} */ (window).trustedTypes?.createPolicy(NAME, { createScriptURL: own });
+  return new Worker(policy?.createScriptURL(href) ?? own(href), { type: "module" });
 }

@@ -11,5 +11,4 @@ export const ENGINE_WORDS = {
   broke: (why) => `The sandbox broke down and was started anew: ${why}`,
   cancelled: "Cancelled.",
   noClose: "this worker is not to be closed",
-  closed: "The sandbox is closed.",
 };

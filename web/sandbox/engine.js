@@ -6,19 +6,18 @@
 // A start that fails is tried again, at once and with the next request: a browser
 // drops what it loads when the machine's networks change, as containers make them.
 
-import { workerUrl } from "../log/trusted.js";
+import { workerAt } from "../log/trusted.js";
 import { ENGINE_WORDS as WORDS } from "./engine-words.js";
 
 /**
  * @typedef {{stage: "pyodide" | "core" | "python" | "ready", loaded: number, total: number}} Progress
  *   How far the start is; `loaded` and `total` in bytes, `total` 0 where unknown.
- * @typedef {{commands?: {after: number, do: object}[]} & Record<string, unknown>} Recipe
- * @typedef {Record<string, any> & {lines: string, bytes: Uint8Array}} Run
- *   What paxos/sandbox/running.py tells of a run; `bytes` are the UTF-8 of `lines`.
+ * @typedef {{id: number, request: string, spends: boolean, resolve: (result: any) => void, reject: (error: unknown) => void}} Asked
+ *   A request, in JSON, that waits for its answer; `spends`: the worker is not to be used again after it.
  */
 
 /** What the sandbox says instead of an answer: `message` is a sentence for a person. */
-export class EngineError extends Error {
+class EngineError extends Error {
   /** @param {string} sentence @param {boolean} [cancelled] */
   constructor(sentence, cancelled = false) {
     super(sentence);
@@ -30,42 +29,36 @@ export class EngineError extends Error {
 /** How often a start is tried before it is said to have failed. */
 const TRIES = 3;
 
-/** One request that waits for its answer, and what became of it. */
-class Asked {
-  /** @param {number} id @param {string} request JSON @param {boolean} spends */
-  constructor(id, request, spends) {
-    this.id = id;
-    this.request = request;
-    /** Whether the worker is not to be used again after it. */
-    this.spends = spends;
-    /** @type {(result: any) => void} */
-    this.resolve = () => {};
-    /** @type {(error: Error) => void} */
-    this.reject = () => {};
-    this.promise = new Promise((resolve, reject) => {
-      this.resolve = resolve;
-      this.reject = reject;
-    });
+/** A worker that is ready to be asked. @param {(progress: Progress) => void} onProgress @returns {Promise<Worker>} */
+async function started(onProgress, tries = TRIES) {
+  /** @type {Worker} */
+  let worker;
+  try {
+    worker = workerAt(new URL("worker.js", import.meta.url));
+  } catch {
+    throw new EngineError(WORDS.noWorker);
   }
+  const { kind, sentence } = await new Promise((ended) => {
+    worker.onmessage = ({ data }) => (data.kind === "progress" ? onProgress(data) : ended(data));
+    worker.onerror = (event) => {
+      event.preventDefault();
+      ended({ kind: "failed", sentence: WORDS.notLoaded("sandbox/worker.js", event.message ?? "") });
+    };
+  });
+  if (kind === "ready") return worker;
+  worker.terminate();
+  if (tries === 1) throw new EngineError(sentence);
+  return started(onProgress, tries - 1);
 }
 
 export class Engine {
-  /** @type {Worker | null} */
+  /** Null while none is ready. @type {Worker | null} */
   #worker = null;
-  #ready = false;
-  #closed = false;
-  #tries = 0;
+  #isStarting = false;
   #count = 0;
-  /** @type {Asked[]} those that wait, the one under way first */
+  /** Where a worker is ready, the first is under way. @type {Asked[]} */
   #queue = [];
-  /** @type {Asked | null} */
-  #underWay = null;
-  /** @type {(progress: Progress) => void} */
   #onProgress;
-  /** @type {(() => void) | null} */
-  #started = null;
-  /** @type {((error: Error) => void) | null} */
-  #notStarted = null;
 
   /** @param {(progress: Progress) => void} onProgress */
   constructor(onProgress) {
@@ -84,16 +77,11 @@ export class Engine {
     return engine;
   }
 
-  /** Whether a request is under way or waits. */
-  get busy() {
-    return this.#underWay !== null || this.#queue.length > 0;
-  }
-
   /**
    * Play a recipe.
    *
-   * @param {Recipe} recipe
-   * @returns {Promise<Run>}
+   * @param {import("./state.js").Recipe} recipe
+   * @returns {Promise<Record<string, any> & {lines: string}>} what paxos/sandbox/running.py tells of its run
    */
   run(recipe) {
     return this.#ask({ do: "run", recipe });
@@ -139,150 +127,73 @@ export class Engine {
     return this.#ask({ do: "repair", variant, source }, true, signal);
   }
 
-  /** End the request that is under way, and start the worker anew; the others wait for it. */
+  /** End the request whose turn it is, and start the worker anew; the others wait for it. */
   cancel() {
-    const ended = this.#underWay;
-    if (ended === null) return;
-    this.#underWay = null;
-    this.#restart();
-    ended.reject(new EngineError(WORDS.cancelled, true));
+    if (this.#queue.length > 0) this.#callOff(this.#queue[0]);
   }
 
-  /** End the worker, and with it whatever was asked. */
-  close() {
-    this.#closed = true;
+  /** Start a worker in the place of the last one; where that fails, so does all that waits. */
+  async #begin() {
     this.#worker?.terminate();
     this.#worker = null;
-    this.#rejectAll(new EngineError(WORDS.closed, true));
-  }
-
-  /** @returns {Promise<void>} */
-  #begin() {
-    return new Promise((resolve, reject) => {
-      this.#started = resolve;
-      this.#notStarted = reject;
-      this.#tries = 0;
-      this.#load();
-    });
-  }
-
-  #load() {
-    this.#tries += 1;
+    this.#isStarting = true;
     try {
-      const address = workerUrl(new URL("worker.js", import.meta.url));
-      this.#worker = new Worker(address, { type: "module" });
-    } catch {
-      this.#fail(new EngineError(WORDS.noWorker));
-      return;
+      this.#worker = await started(this.#onProgress);
+    } catch (error) {
+      for (const asked of this.#queue.splice(0)) asked.reject(error);
+      throw error;
+    } finally {
+      this.#isStarting = false;
     }
-    this.#worker.onmessage = (event) => this.#take(event.data);
+    this.#worker.onmessage = ({ data }) => this.#answered(data);
     this.#worker.onerror = (event) => {
       event.preventDefault();
-      this.#broke(event.message ?? "");
+      this.#queue.shift()?.reject(new EngineError(WORDS.broke(event.message ?? "")));
+      this.#restart();
     };
+    this.#onProgress({ stage: "ready", loaded: 0, total: 0 });
+    this.#sendFirst();
   }
 
   #restart() {
-    this.#worker?.terminate();
-    this.#ready = false;
     // Whoever waits for an answer is told; nobody waits for the start itself.
-    this.#begin().catch(() => {});
+    if (!this.#isStarting) this.#begin().catch(() => {});
   }
 
-  /** @param {string} why */
-  #broke(why) {
-    if (!this.#ready) {
-      this.#fail(new EngineError(WORDS.notLoaded("sandbox/worker.js", why)));
-      return;
-    }
-    const ended = this.#underWay;
-    this.#underWay = null;
-    this.#restart();
-    ended?.reject(new EngineError(WORDS.broke(why)));
-  }
-
-  /** @param {EngineError} error why there is no start; after the last try, all that waits for it has failed, too */
-  #fail(error) {
-    this.#worker?.terminate();
-    this.#worker = null;
-    if (this.#tries < TRIES) return this.#load();
-    this.#notStarted?.(error);
-    this.#rejectAll(error);
-  }
-
-  /** @param {Error} error */
-  #rejectAll(error) {
-    const ended = this.#underWay === null ? this.#queue : [this.#underWay, ...this.#queue];
-    this.#underWay = null;
-    this.#queue = [];
-    for (const asked of ended) asked.reject(error);
-  }
-
-  /** @param {{kind: string} & Record<string, any>} message of the worker */
-  #take(message) {
-    switch (message.kind) {
-      case "progress":
-        this.#onProgress({ stage: message.stage, loaded: message.loaded, total: message.total });
-        break;
-      case "ready":
-        this.#ready = true;
-        this.#onProgress({ stage: "ready", loaded: 0, total: 0 });
-        this.#started?.();
-        this.#next();
-        break;
-      case "failed":
-        this.#fail(new EngineError(message.sentence));
-        break;
-      default:
-        this.#answered(/** @type {any} */ (message));
-    }
+  #sendFirst() {
+    const [first] = this.#queue;
+    if (first !== undefined) this.#worker?.postMessage({ id: first.id, request: first.request });
   }
 
   /** @param {{id: number, answer: string, lines: ArrayBuffer}} message */
   #answered({ id, answer, lines }) {
-    const asked = this.#underWay;
-    if (asked === null || asked.id !== id) return;
-    this.#underWay = null;
+    const [asked] = this.#queue;
+    if (asked === undefined || asked.id !== id) return;
+    this.#queue.shift();
     if (asked.spends) this.#restart();
-    const told = JSON.parse(answer);
-    if (!told.ok) {
-      asked.reject(new EngineError(told.error));
-    } else if (lines.byteLength > 0) {
-      const bytes = new Uint8Array(lines);
-      asked.resolve({ ...told.result, bytes, lines: new TextDecoder().decode(bytes) });
-    } else {
-      asked.resolve(told.result);
-    }
-    this.#next();
+    else this.#sendFirst();
+    const { ok, result, error } = JSON.parse(answer);
+    if (ok) asked.resolve(lines.byteLength === 0 ? result : { ...result, lines: new TextDecoder().decode(lines) });
+    else asked.reject(new EngineError(error));
   }
 
-  /**
-   * @param {Record<string, unknown>} request
-   * @param {boolean} [spends]
-   * @param {AbortSignal} [signal]
-   * @returns {Promise<any>}
-   */
+  /** @param {Record<string, unknown>} request @param {boolean} [spends] @param {AbortSignal} [signal] @returns {Promise<any>} */
   #ask(request, spends = false, signal) {
-    if (this.#closed || signal?.aborted) return Promise.reject(new EngineError(this.#closed ? WORDS.closed : WORDS.cancelled, true));
-    this.#count += 1;
-    const asked = new Asked(this.#count, JSON.stringify(request), spends);
-    this.#queue.push(asked);
-    signal?.addEventListener("abort", () => this.#callOff(asked), { once: true });
-    this.#next();
-    return asked.promise;
+    return new Promise((resolve, reject) => {
+      this.#count += 1;
+      const asked = { id: this.#count, request: JSON.stringify(request), spends, resolve, reject };
+      if (signal?.aborted) return this.#callOff(asked);
+      signal?.addEventListener("abort", () => this.#callOff(asked), { once: true });
+      this.#queue.push(asked);
+      if (this.#worker === null) this.#restart();
+      else if (this.#queue.length === 1) this.#sendFirst();
+    });
   }
 
   /** End one request and no other, whether it is under way or waits. @param {Asked} asked */
   #callOff(asked) {
-    if (asked === this.#underWay) return this.cancel();
+    if (asked === this.#queue[0]) this.#restart();
     this.#queue = this.#queue.filter((one) => one !== asked);
     asked.reject(new EngineError(WORDS.cancelled, true));
-  }
-
-  #next() {
-    if (this.#worker === null && this.#queue.length > 0) return this.#restart();
-    if (!this.#ready || this.#underWay !== null || this.#queue.length === 0) return;
-    this.#underWay = /** @type {Asked} */ (this.#queue.shift());
-    this.#worker?.postMessage({ id: this.#underWay.id, request: this.#underWay.request });
   }
 }

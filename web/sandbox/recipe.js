@@ -5,6 +5,7 @@
 /** @import {Step} from "../command/state.js" */
 /** @import {Recipe} from "./state.js" */
 
+import { packed, unpacked } from "../log/packing.js";
 import { sandbox as said } from "./words.js";
 
 /** Longer links are cut off by the programs that people send them with. */
@@ -20,9 +21,7 @@ const DEPTH_LIMIT = 20;
  * @throws {Error} it is too long; the message says so
  */
 export async function packRecipe(recipe) {
-  const bytes = new TextEncoder().encode(JSON.stringify(recipe));
-  const packed = await through(bytes, new CompressionStream("deflate-raw"));
-  const text = toLetters(packed);
+  const text = toLetters(new Uint8Array(await packed(JSON.stringify(recipe))));
   if (text.length > LINK_LIMIT) throw new Error(said.tooLong(recipe.commands.length));
   return text;
 }
@@ -35,8 +34,7 @@ export async function packRecipe(recipe) {
 export async function unpackRecipe(text) {
   try {
     if (text.length > LINK_LIMIT) throw new Error("too long");
-    const bytes = await through(fromLetters(text), new DecompressionStream("deflate-raw"), TEXT_LIMIT);
-    return checked(JSON.parse(new TextDecoder("utf-8", { fatal: true }).decode(bytes)));
+    return checked(JSON.parse(await unpacked(fromLetters(text), TEXT_LIMIT)));
   } catch {
     throw new Error(said.noRecipe);
   }
@@ -55,23 +53,6 @@ function checked(raw) {
 function isShallow(value, most) {
   if (typeof value !== "object" || value === null) return true;
   return most > 0 && Object.values(value).every((inner) => isShallow(inner, most - 1));
-}
-
-/** @param {Uint8Array<ArrayBuffer>} bytes @param {CompressionStream | DecompressionStream} way @param {number} [most] */
-async function through(bytes, way, most = Infinity) {
-  const stream = new Blob([bytes]).stream().pipeThrough(way);
-  const reader = stream.getReader();
-  /** @type {Uint8Array[]} */
-  const parts = [];
-  let length = 0;
-  for (;;) {
-    const { done, value } = await reader.read();
-    if (done) break;
-    length += value.length;
-    if (length > most) throw new Error("too much");
-    parts.push(value);
-  }
-  return Uint8Array.from(parts.flatMap((part) => [...part]));
 }
 
 /** @param {Uint8Array} bytes */

@@ -9,7 +9,7 @@
 /** @import {Branch, Recipe, Sandbox} from "./state.js" */
 
 import { restOf, withVerdict, withWhy } from "../log/timeline.js";
-import { readRun } from "../shell/open.js";
+import { openTexts } from "../log/open.js";
 import { sentenceOf } from "../shell/acts.js";
 import { compareWith } from "../compare/acts.js";
 import { readVariants } from "../learn/list.js";
@@ -58,7 +58,7 @@ export function makeSandbox(store, acts, catalogue) {
       const result = await (await engine()).run(recipe);
       const files = new Map([["events.jsonl", result.lines]]);
       for (const part of ["run", "verdict", "why"]) if (result[part]) files.set(`${part}.json`, JSON.stringify(result[part]));
-      const read = readRun(catalogue(), files, name);
+      const read = openTexts(catalogue(), files, name);
       const old = get().sandbox.branches.find((one) => one.id === parent);
       nextId += 1;
       const branch = {
@@ -305,7 +305,7 @@ export function makeSandbox(store, acts, catalogue) {
     if (timeline === null) return;
     set({ busy: said.judging });
     try {
-      const lines = /** @type {string} */ ((await acts.texts()).get("events.jsonl"));
+      const lines = timeline.core.merged ?? (await timeline.text());
       const { verdict, why } = await (await engine()).judge(lines, meta);
       // Whatever is shown by now, this belongs to what was asked about.
       update((now) => (now.timeline === timeline ? { ...now, timeline: withWhy(withVerdict(timeline, verdict), why) } : now));

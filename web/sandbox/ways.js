@@ -16,18 +16,17 @@ import { sandbox as said } from "./words.js";
  * @property {(recipe: Recipe) => Promise<void>} open
  */
 
-/** @param {Pick<Acts, "get" | "texts" | "trouble" | "engine"> & RoomActs} act */
-export function makeWays({ get, texts, trouble, engine, set, turn, open }) {
+/** @param {Pick<Acts, "get" | "trouble" | "engine"> & RoomActs} act */
+export function makeWays({ get, trouble, engine, set, turn, open }) {
   async function explore() {
     const app = get();
     const branch = currentBranch(app.sandbox);
     if (app.timeline === null) return;
     set({ busy: said.exploring, whatif: null });
     try {
-      const lines = (await texts()).get("events.jsonl");
       const at = app.cursor + 1;
       const bounds = Object.fromEntries(BOUNDS.map(([name, usual]) => [name, Number(app.sandbox.form[name] ?? usual[0])]));
-      const request = { ...(app.recipe === null ? { jsonl: lines, run: app.meta } : { recipe: app.recipe }), at, ...bounds };
+      const request = { ...(app.recipe === null ? { jsonl: app.timeline.core.merged ?? (await app.timeline.text()), run: app.meta } : { recipe: app.recipe }), at, ...bounds };
       const answer = await (await engine()).whatif(request);
       set({ busy: null, whatif: { at: app.cursor, branch: branch?.id ?? -1, answer } });
       showAnswer();

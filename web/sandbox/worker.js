@@ -24,11 +24,6 @@ import { ENGINE_WORDS as WORDS } from "./engine-words.js";
  * }} Python
  */
 
-const port =
-  /** @type {{postMessage(message: unknown, transfer?: Transferable[]): void, onmessage: unknown}} */ (
-    /** @type {unknown} */ (globalThis)
-  );
-
 /** The smallest WebAssembly module: whether any may be compiled here at all. */
 const SMALLEST = new Uint8Array([0, 97, 115, 109, 1, 0, 0, 0]);
 
@@ -37,7 +32,7 @@ const LARGE = /\/(?:pyodide\.asm\.wasm|python_stdlib\.zip)$/;
 
 /** @param {string} stage @param {number} loaded @param {number} total in bytes; 0 where unknown */
 function progress(stage, loaded = 0, total = 0) {
-  port.postMessage({ kind: "progress", stage, loaded, total });
+  postMessage({ kind: "progress", stage, loaded, total });
 }
 
 class NotLoaded extends Error {}
@@ -99,7 +94,6 @@ function watchFetch(lose) {
  * @returns {Promise<Border>}
  */
 async function start() {
-  if (!WebAssembly.validate(SMALLEST)) throw new NotLoaded(WORDS.noWasm);
   try {
     new WebAssembly.Module(SMALLEST);
   } catch {
@@ -119,20 +113,16 @@ async function start() {
   const archive = await Promise.race([core.then((response) => response.arrayBuffer()), lost]);
   python.unpackArchive(archive, "zip");
   progress("python");
-  const border = python.pyimport("paxos.sandbox.border");
-  return /** @type {Border} */ (border);
+  return python.pyimport("paxos.sandbox.border");
 }
 
 /** @param {Promise<Uint8Array | undefined>} memory @returns {Promise<Python>} */
 async function loadPython(memory) {
   const folder = new URL("../pyodide/", import.meta.url).href;
   /** @type {{loadPyodide(options: {indexURL: string, _loadSnapshot?: Uint8Array}): Promise<Python>}} */
-  let pyodide;
-  try {
-    pyodide = await import(`${folder}pyodide.mjs`);
-  } catch (error) {
+  const pyodide = await import(`${folder}pyodide.mjs`).catch((error) => {
     throw new NotLoaded(WORDS.notLoaded("pyodide/pyodide.mjs", reason(error)));
-  }
+  });
   const started = await memory;
   if (started !== undefined) {
     try {
@@ -159,7 +149,7 @@ function answer(border, { id, request }) {
   bytes.destroy();
   const text = /** @type {string} */ (pair.get(0));
   pair.destroy();
-  port.postMessage({ kind: "answer", id, answer: text, lines: lines.buffer }, [lines.buffer]);
+  postMessage({ kind: "answer", id, answer: text, lines: lines.buffer }, { transfer: [lines.buffer] });
 }
 
 // An edited handler is a person's own code, and Python lends it what this worker
@@ -172,9 +162,9 @@ Object.defineProperty(globalThis, "close", {
 
 try {
   const border = await start();
-  port.onmessage = (/** @type {MessageEvent} */ event) => answer(border, event.data);
-  port.postMessage({ kind: "ready" });
+  globalThis.onmessage = (event) => answer(border, event.data);
+  postMessage({ kind: "ready" });
 } catch (error) {
   const sentence = error instanceof NotLoaded ? error.message : WORDS.notStarted(reason(error));
-  port.postMessage({ kind: "failed", sentence });
+  postMessage({ kind: "failed", sentence });
 }
