@@ -18,69 +18,54 @@ import { ShareError } from "./pace.js";
 import { WIDTH_MOST, framed, pngPicture, screenMeasure, svgPicture, svgRows } from "./picture.js";
 import { reportOf } from "./report.js";
 import { REPORT_PALETTE } from "./report_style.js";
-import { hasNoScenario, jsonOrNull, scenarioFile } from "./scenario.js";
+import { hasNoScenario, scenarioFile } from "./scenario.js";
 import { shivizLog } from "./shiviz.js";
 import { traceParts } from "./trace.js";
 import { shareWords as words } from "./words.js";
 
-/** @typedef {{name: string, type: string, content: string | Blob}} Made */
-/** @typedef {(app: App, acts: Acts) => Promise<Made>} Maker */
+/** @typedef {App & {timeline: Timeline}} Shown */
 
 /** @param {Partial<Share>} part @returns {(app: App) => App} */
 const changed = (part) => (app) => ({ ...app, share: { ...app.share, ...part } });
 
 /* --- what can be made -------------------------------------------------------------------- */
 
-/** What is spoken of, and what is lit, as on the screen. @param {App} app */
+/** What is spoken of, and what is lit, as on the screen. @param {Shown} app */
 function litNow(app) {
-  const timeline = /** @type {Timeline} */ (app.timeline);
-  const related = app.causes ? causality(timeline, app.cursor) : findMask(app);
-  return { instance: currentInstance(app), related };
+  return { instance: currentInstance(app), related: app.causes ? causality(app.timeline, app.cursor) : findMask(app) };
 }
 
-/** @type {Record<string, Maker>} */
-const MAKERS = {
-  async svg(app) {
-    const picture = svgPicture(app, litNow(app), readPalette(), { whole: app.share.whole, measure: screenMeasure() });
-    return { name: fileName(app, "svg"), type: "image/svg+xml", content: picture };
-  },
-  async png(app) {
-    const content = await pngPicture(app, litNow(app), readPalette(), app.share.whole);
-    return { name: fileName(app, "png"), type: "image/png", content };
-  },
-  async report(app) {
-    const lit = litNow(app);
-    const { name, cursor, meta, theme } = app;
-    const timeline = /** @type {Timeline} */ (app.timeline);
-    // Seen from its end nothing of the run is still to come.
-    const past = { ...app, cursor: timeline.length - 1, selected: -1 };
-    const pictures = svgRows(past, REPORT_PALETTE, { measure: screenMeasure(), ids: "picture-" });
-    const content = await reportOf({ name, timeline, cursor, instance: lit.instance, meta, pictures, theme });
-    return { name: fileName(app, "html"), type: "text/html", content };
-  },
-  async shiviz(app) {
-    return { name: fileName(app, "shiviz.log", true), type: "text/plain", content: await shivizLog(/** @type {Timeline} */ (app.timeline)) };
-  },
-  async trace(app) {
-    const parts = await traceParts(/** @type {Timeline} */ (app.timeline), { title: titleOf(app) });
-    return { name: fileName(app, "trace.json", true), type: "application/json", content: new Blob(parts, { type: "application/json" }) };
-  },
-  async scenario(app) {
-    return { name: fileName(app, "yaml", true), type: "application/yaml", content: await scenarioFile(app, jsonOrNull) };
-  },
-  async log(app) {
-    const blob = async (/** @type {string} */ path) => {
-      try {
-        const response = await fetch(path);
-        return response.ok ? await response.blob() : null;
-      } catch {
-        // The lines are asked for one by one then, which says in a sentence what is missing.
-        return null;
-      }
-    };
-    return { name: fileName(app, "jsonl", true), type: "application/x-ndjson", content: await logOf(app, blob) };
-  },
+/** @param {Shown} app */
+function report(app) {
+  // Seen from its end nothing of the run is still to come.
+  const past = { ...app, cursor: app.timeline.length - 1, selected: -1 };
+  const pictures = svgRows(past, REPORT_PALETTE, { measure: screenMeasure(), ids: "picture-" });
+  return reportOf({ ...app, instance: currentInstance(app), pictures });
+}
+
+/**
+ * `ofRun`: the file is the same whatever the moment.
+ * @type {Record<string, {ending: string, type: string, ofRun?: boolean, content: (app: Shown) => string | Promise<BlobPart | BlobPart[]>}>}
+ */
+const FILES = {
+  svg: { ending: "svg", type: "image/svg+xml", content: (app) => svgPicture(app, litNow(app), readPalette(), { whole: app.share.whole, measure: screenMeasure() }) },
+  png: { ending: "png", type: "image/png", content: (app) => pngPicture(app, litNow(app), readPalette(), app.share.whole) },
+  report: { ending: "html", type: "text/html", content: report },
+  shiviz: { ending: "shiviz.log", type: "text/plain", ofRun: true, content: (app) => shivizLog(app.timeline) },
+  trace: { ending: "trace.json", type: "application/json", ofRun: true, content: (app) => traceParts(app.timeline, { title: titleOf(app) }) },
+  scenario: { ending: "yaml", type: "application/yaml", ofRun: true, content: scenarioFile },
+  log: { ending: "jsonl", type: "application/x-ndjson", ofRun: true, content: (app) => logOf(app.source, app.timeline) },
 };
+
+/** Hand a file to the person. @param {File} file */
+function download(file) {
+  const link = document.createElement("a");
+  link.href = URL.createObjectURL(file);
+  link.download = file.name;
+  link.click();
+  // The browser has taken hold of the file once the click has been handled.
+  setTimeout(() => URL.revokeObjectURL(link.href), 10_000);
+}
 
 /**
  * Make a file and hand it over; say what became of it.
@@ -93,10 +78,10 @@ async function make(what, acts) {
   // Let the page say that it is at work before the work begins.
   await new Promise((drawn) => requestAnimationFrame(() => setTimeout(drawn)));
   try {
-    const { name, type, content } = await MAKERS[what](app, acts);
-    acts.download(name, type, content);
-    const bytes = typeof content === "string" ? new Blob([content]).size : content.size;
-    acts.update(changed({ busy: null, done: words.made(name, bytes) }));
+    const { ending, type, ofRun, content } = FILES[what];
+    const file = new File([await content(/** @type {Shown} */ (app))].flat(), fileName(app, ending, ofRun), { type });
+    download(file);
+    acts.update(changed({ busy: null, done: words.made(file.name, file.size) }));
   } catch (error) {
     // What a log cannot give is a sentence already; anything else is a fault of the page.
     const said = error instanceof ShareError || error instanceof LogError;
@@ -142,9 +127,7 @@ async function copyLink(event, acts) {
 
 /** @param {App} app @param {Acts} acts @returns {unknown} */
 export function shareMenu(app, acts) {
-  const { timeline } = app;
-  /** @type {Share} */
-  const share = app.share;
+  const { timeline, share } = app;
   if (timeline === null) return html`<p class="muted">${words.nothingOpen}</p>`;
   return html`
     <div class="share">

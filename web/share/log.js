@@ -3,26 +3,20 @@
 /** @import {App} from "../state.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 
-import { ShareError, pace } from "./pace.js";
-import { shareWords as words } from "./words.js";
+import { MERGED } from "../log/files.js";
+import { folderOf, getIfThere } from "../log/source.js";
+import { pace } from "./pace.js";
 
 /** A long log is read in parts of so many lines. */
 const PART = 20_480;
 
-/**
- * @param {Pick<App, "source" | "timeline">} app
- * @param {(path: string) => Promise<Blob | null>} load
- * @returns {Promise<Blob>}
- */
-export async function logOf({ source, timeline }, load) {
-  if (timeline === null) throw new ShareError(words.noLogHere);
+/** @param {App["source"]} source @param {Timeline} timeline @returns {Promise<BlobPart[]>} */
+export async function logOf(source, timeline) {
+  if (timeline.core.store === null || (source?.kind !== "run" && source?.kind !== "story")) return partsOf(timeline);
   // Of a long run the index is in memory, and the log is where it came from.
-  if (timeline.core.store !== null && (source?.kind === "run" || source?.kind === "story")) {
-    const folder = source.kind === "run" ? "runs" : "stories";
-    const served = await load(`${folder}/${encodeURIComponent(source.name)}/events.jsonl`);
-    if (served !== null) return served;
-  }
-  return new Blob(await partsOf(timeline), { type: "application/x-ndjson" });
+  const served = await getIfThere(`${folderOf(source.kind, source.name)}/${MERGED}`).then((response) => response?.blob()).catch(() => null);
+  // Else the lines are asked for one by one, which says in a sentence what is missing.
+  return served ? [served] : partsOf(timeline);
 }
 
 /**

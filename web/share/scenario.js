@@ -2,6 +2,7 @@
 
 /** @import {App} from "../state.js" */
 
+import { folderOf, getIfThere } from "../log/source.js";
 import { currentBranch } from "../sandbox/state.js";
 import { ShareError } from "./pace.js";
 import { toYaml } from "./yaml.js";
@@ -13,14 +14,14 @@ import { shareWords as words } from "./words.js";
  * @param {(path: string) => Promise<any>} load JSON from the page's own origin; null where there is none
  * @returns {Promise<string>}
  */
-export async function scenarioFile({ source, timeline, sandbox }, load) {
+export async function scenarioFile({ source, timeline, sandbox }, load = jsonOrNull) {
   if (source?.kind === "sandbox") {
     const branch = currentBranch(sandbox);
     if (branch?.scenario) return toYaml(branch.scenario);
     throw new ShareError(branch?.scenarioWhy ? words.noScenarioOf(branch.scenarioWhy) : words.noScenario);
   }
   if (source?.kind === "story") {
-    const own = await load(`stories/${encodeURIComponent(source.name)}/scenario.json`);
+    const own = await load(`${folderOf("story", source.name)}/scenario.json`);
     if (own !== null) return toYaml(own);
   }
   const name = timeline?.run?.scenario;
@@ -41,7 +42,4 @@ export function hasNoScenario({ source, timeline }) {
 }
 
 /** @param {string} path @returns {Promise<any>} */
-export async function jsonOrNull(path) {
-  const response = await fetch(path);
-  return response.ok ? response.json() : null;
-}
+const jsonOrNull = async (path) => (await getIfThere(path))?.json() ?? null;

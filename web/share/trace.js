@@ -28,7 +28,7 @@ import { ShareError, lineOf, pace } from "./pace.js";
 import { shareWords as words } from "./words.js";
 
 /** More than this and the file has hundreds of megabytes. */
-export const TRACE_MOST = 300_000;
+const TRACE_MOST = 300_000;
 const SLICE_US = 1;
 /** Numbers of processes are so far apart, and threads have those between. */
 const THREADS_MOST = 10;
@@ -36,7 +36,7 @@ const THREADS_MOST = 10;
 /** @typedef {{timeline: Timeline, pids: Map<string, number>, starts: Float64Array, tids: Uint8Array}} Placed where each line's slice is */
 
 /** The threads of a node, in the order in which they are shown. */
-export const THREADS = ["process", "proposer", "acceptor", "learner"];
+const THREADS = ["process", "proposer", "acceptor", "learner"];
 const PROPOSERS = THREADS.indexOf("proposer");
 const PROPOSER = new Set(["propose_received", "propose_answered", "prepare_sent", "promise_received", "accept_sent", "nack_received"]);
 const ACCEPTOR = new Set(["prepare_received", "promise_sent", "accept_received", "accepted_sent", "nack_sent"]);
@@ -54,7 +54,7 @@ const LEARNER = new Set([
 const LEARNERS_TIMERS = new Set(["resend", "ask"]);
 
 /** The role that a line concerns. @param {Line} line @returns {string} */
-export function threadOf(line) {
+function threadOf(line) {
   if (PROPOSER.has(line.event)) return "proposer";
   if (ACCEPTOR.has(line.event)) return "acceptor";
   if (LEARNER.has(line.event)) return "learner";
@@ -63,27 +63,24 @@ export function threadOf(line) {
   return "process";
 }
 
-/**
- * @param {Timeline} timeline
- * @param {{title: string}} about
- * @returns {Promise<{traceEvents: any[], displayTimeUnit: string, otherData: any}>}
- */
-export async function traceOf(timeline, { title }) {
+/** @param {Timeline} timeline @returns {Promise<any[]>} */
+async function eventsOf(timeline) {
   const count = timeline.length;
   if (count > TRACE_MOST) throw new ShareError(words.tooManyFor(words.formats.trace, count, TRACE_MOST));
   const breathe = pace();
-  const pids = processesOf(timeline);
-  const starts = await startsOf(timeline, breathe);
-  const tids = new Uint8Array(count);
-  /** @type {Placed} */
-  const placed = { timeline, pids, starts, tids };
+  const placed = { timeline, pids: processesOf(timeline), starts: new Float64Array(count), tids: new Uint8Array(count) };
+  const { pids, starts, tids } = placed;
+  /** @type {Map<string, number>} when the last slice of a node ends */
+  const free = new Map();
   /** @type {any[]} */
   const events = [...pids].flatMap(([node, pid]) => named(node, pid));
   for (let at = 0; at < count; at += 1) {
     const line = await lineOf(timeline, at);
+    starts[at] = Math.max(earliest(placed, at), free.get(line.node) ?? 0);
+    free.set(line.node, starts[at] + SLICE_US);
     tids[at] = line.node === ORCHESTRATOR ? 0 : THREADS.indexOf(threadOf(line));
     const slice = { ...spot(placed, at), name: nameOf(line), cat: line.event };
-    const args = { line: lineId(line), tells: narrate(timeline.catalogue, line), ...(line.cause === undefined ? {} : { cause: line.cause }) };
+    const args = { line: lineId(line), tells: narrate(timeline.catalogue, line), cause: line.cause };
     events.push({ ph: "X", ...slice, dur: SLICE_US, args });
     if (line.event === "fault_applied" || line.event === "fault_undone") events.push(instant(line.event, args.tells, slice, "g"));
     if (line.event === "value_learned") events.push(instant("learned", args.tells, slice, "p"));
@@ -95,8 +92,15 @@ export async function traceOf(timeline, { title }) {
   }
   events.push(...choicesOf(placed), ...ballotsOf(placed), ...absencesOf(placed));
   // Readers take events as they come; in order of time, metadata first, none has to sort.
-  events.sort((one, other) => (one.ts ?? -1) - (other.ts ?? -1) || ORDER[one.ph] - ORDER[other.ph]);
-  return { traceEvents: events, displayTimeUnit: "ms", otherData: { title, order: words.traceOrder } };
+  return events.sort((one, other) => (one.ts ?? -1) - (other.ts ?? -1) || ORDER[one.ph] - ORDER[other.ph]);
+}
+
+/** When a line's slice may begin, by its time and by what it receives. @param {Placed} placed @param {number} at */
+function earliest({ timeline, starts }, at) {
+  const flight = timeline.flightAt[at] < 0 ? null : timeline.flight(timeline.flightAt[at]);
+  const sent = flight?.fate === "received" && flight.ended === at ? starts[flight.sent] + SLICE_US : 0;
+  // Whole microseconds: sums of them are exact.
+  return Math.max(Math.round(timeline.ms[at] * 1000), sent);
 }
 
 /** So many events are written down at once. */
@@ -107,10 +111,10 @@ const PIECE = 1000;
  * @param {Timeline} timeline @param {{title: string}} about
  * @returns {Promise<string[]>}
  */
-export async function traceParts(timeline, about) {
-  const { traceEvents, ...rest } = await traceOf(timeline, about);
+export async function traceParts(timeline, { title }) {
+  const traceEvents = await eventsOf(timeline);
   const breathe = pace();
-  const parts = [`{${JSON.stringify(rest).slice(1, -1)},"traceEvents":[`];
+  const parts = [`{"displayTimeUnit":"ms","otherData":${JSON.stringify({ title, order: words.traceOrder })},"traceEvents":[`];
   for (let at = 0; at < traceEvents.length; at += PIECE) {
     parts.push(at === 0 ? "\n" : ",\n", JSON.stringify(traceEvents.slice(at, at + PIECE)).slice(1, -1));
     await breathe();
@@ -140,27 +144,6 @@ function named(node, pid) {
       { ...about, tid: pid + place, name: "thread_sort_index", args: { sort_index: place } },
     ]),
   ];
-}
-
-/**
- * When each line's slice begins, in microseconds since the first line.
- * @param {Timeline} timeline @param {() => Promise<void> | undefined} breathe
- */
-async function startsOf(timeline, breathe) {
-  const starts = new Float64Array(timeline.length);
-  /** @type {Map<string, number>} when the last slice of a node ends */
-  const free = new Map();
-  for (let at = 0; at < starts.length; at += 1) {
-    const node = timeline.nodeOf(at);
-    const place = timeline.flightAt[at];
-    const flight = place < 0 ? null : timeline.flight(place);
-    const sent = flight !== null && flight.fate === "received" && flight.ended === at ? starts[flight.sent] + SLICE_US : 0;
-    // Whole microseconds: sums of them are exact.
-    starts[at] = Math.max(Math.round(timeline.ms[at] * 1000), free.get(node) ?? 0, sent);
-    free.set(node, starts[at] + SLICE_US);
-    await breathe();
-  }
-  return starts;
 }
 
 /** A line in two or three words. @param {Line} line */
@@ -206,11 +189,7 @@ function ballotsOf({ timeline, pids, starts }) {
   return timeline.ballots.flatMap((span, place) => {
     const pid = /** @type {number} */ (pids.get(span.proposer));
     const about = { pid, tid: pid + PROPOSERS, cat: "ballot", id: `ballot ${place + 1}`, name: words.ballotSlice(span.ballot, span.end) };
-    const [from, to] = reach(starts, span);
-    return [
-      { ph: "b", ts: from, ...about, args: { instance: span.instance } },
-      { ph: "e", ts: to, ...about },
-    ];
+    return lasting(starts, span, about, { instance: span.instance });
   });
 }
 
@@ -221,15 +200,15 @@ function absencesOf({ timeline, pids, starts }) {
     .flatMap((span, place) => {
       const pid = pids.get(span.node);
       const about = { pid, tid: pid, cat: "node", id: `absence ${place + 1}`, name: words.absence(span.status, span.how) };
-      const [from, to] = reach(starts, span);
-      return [
-        { ph: "b", ts: from, ...about },
-        { ph: "e", ts: to, ...about },
-      ];
+      return lasting(starts, span, about);
     });
 }
 
-/** From when to when; what is still so when the log ends lasts until then. @param {Float64Array} starts @param {{from: number, to: number}} span */
-function reach(starts, span) {
-  return [starts[span.from], Math.max(starts[Math.min(span.to, starts.length - 1)], starts[span.from]) + SLICE_US];
+/**
+ * A beginning and an end; what is still so when the log ends lasts until then.
+ * @param {Float64Array} starts @param {{from: number, to: number}} span @param {object} about @param {object} [args]
+ */
+function lasting(starts, { from, to }, about, args) {
+  const end = Math.max(starts[Math.min(to, starts.length - 1)], starts[from]) + SLICE_US;
+  return [{ ph: "b", ts: starts[from], ...about, args }, { ph: "e", ts: end, ...about }];
 }

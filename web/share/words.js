@@ -55,7 +55,6 @@ export const shareWords = {
   noScenarioOf: (why) => `No scenario says the same as this run: ${why}`,
   liveScenario: "What was commanded in a live run stands in its folder, as scenario.yaml, once it has ended.",
   noScenario: "No scenario stands behind what is shown: it is a log alone. A run of the sandbox has one, and so has a story.",
-  noLogHere: "The log of what is shown is not in this tab any more.",
   /** @param {string} reason */
   failed: (reason) => `That went wrong, and nothing was made: ${reason}.`,
   noPicture: "The browser made no picture of this. Try the SVG, or a smaller part.",

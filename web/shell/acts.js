@@ -21,7 +21,6 @@ import { words } from "../words.js";
  * @property {(step?: Step) => Promise<void>} fork bring what is shown into the sandbox, and command something at the cursor
  * @property {() => Promise<any>} engine the sandbox's engine, started if need be; an Error's message is a sentence
  * @property {() => void} judge let the engine judge what is shown, where nobody has
- * @property {(name: string, type: string, content: string | Blob) => void} download
  * @property {(text: string) => void} announce say something to everyone: a screen reader hears it, others see it
  * @property {(sentence: string) => void} trouble
  * @property {(panel: Panel) => void} panel open a side panel
@@ -34,21 +33,6 @@ import { words } from "../words.js";
 const TOAST_MS = 6000;
 
 /**
- * Hand something to the person as a file.
- * @param {string} name @param {string} type @param {string | Blob} content
- */
-export function download(name, type, content) {
-  const blob = typeof content === "string" ? new Blob([content], { type }) : content;
-  const address = URL.createObjectURL(blob);
-  const link = document.createElement("a");
-  link.href = address;
-  link.download = name;
-  link.click();
-  // The browser has taken hold of the blob once the click has been handled.
-  setTimeout(() => URL.revokeObjectURL(address), 10_000);
-}
-
-/**
  * The acts that need nothing but the state.
  * @param {Store} store
  */
@@ -58,7 +42,6 @@ export function plainActs({ get, update }) {
   return {
     get,
     update,
-    download,
     /** @param {string} text */
     announce(text) {
       update((now) => ({ ...now, toast: text }));
