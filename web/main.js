@@ -56,11 +56,11 @@ const base = {
   },
 };
 const player = makePlayer(store);
-const live = makeLive(store, base, () => catalogue);
-const sandbox = makeSandbox(store, { ...base, playOn: player.on }, () => catalogue);
-const address = makeAddress(store, () => acts, live, { runs: () => offers.runs, stories: () => offers.stories }, () => welcome(store, player.on));
+const live = makeLive(base, () => catalogue);
+const sandbox = makeSandbox({ ...base, playOn: player.on }, () => catalogue, (step, cursor) => void commands.give(step, cursor));
 /** @type {import("./shell/acts.js").Acts} */
-const acts = { ...base, engine: sandbox.engine, fork: sandbox.fork, openSandbox: sandbox.open, judge: () => void sandbox.judge(), link: address.link };
+const acts = { ...base, engine: sandbox.engine, fork: sandbox.fork, openSandbox: sandbox.open, judge: () => void sandbox.judge(), link: () => address.link() };
+const address = makeAddress(acts, live, () => offers, () => welcome(store, player.on));
 const commands = makeCommands(acts, live, sandbox);
 const show = makeStage(store, acts, player, { ...commands, delivers: sandbox.delivers, waits: sandbox.waits });
 
@@ -178,7 +178,7 @@ function showDetails(details) {
 function mode(tab) {
   update((now) => ({ ...change.modeChanged(change.tabOf(now.mode) === tab ? now : left(now), tab), sheet: null, menu: false }));
   live.modeChanged(tab === "live");
-  if (tab === "sandbox") void sandbox.enter();
+  if (tab === "sandbox") sandbox.enter();
   if (tab === "replay" && get().timeline === null) void address.showFirst();
 }
 

@@ -5,7 +5,6 @@
 /** @import {Catalogue, Line} from "../log/types.d.ts" */
 /** @import {Acts} from "../shell/acts.js" */
 /** @import {Timeline} from "../log/timeline.js" */
-/** @import {Store} from "../shell/store.js" */
 /** @import {Step} from "../command/state.js" */
 /** @import {Answer} from "./api.js" */
 /** @import {Live, LiveInfo} from "./state.js" */
@@ -22,10 +21,10 @@ import { live as said } from "./words.js";
 const calm = matchMedia("(prefers-reduced-motion: reduce)");
 
 /**
- * @param {Store} store @param {Pick<Acts, "announce" | "trouble" | "openRun">} acts @param {() => Catalogue} catalogue
+ * @param {Pick<Acts, "get" | "update" | "announce" | "trouble" | "openRun">} acts @param {() => Catalogue} catalogue
  */
-export function makeLive(store, acts, catalogue) {
-  const { get, update } = store;
+export function makeLive(acts, catalogue) {
+  const { get, update } = acts;
   /** What has been told before the first line gave it something to belong to. @type {Record<string, any>} */
   let early = {};
 

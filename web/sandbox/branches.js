@@ -13,10 +13,10 @@ const HEIGHT = 22;
 
 /**
  * @typedef {object} BranchActs
- * @property {(id: number) => void} show
+ * @property {(branch: Branch) => void} show
  * @property {(id: number) => void} drop
  * @property {(id: number, name: string) => void} rename
- * @property {(id: number) => void} compare
+ * @property {(branch: Branch) => void} compare
  * @property {(at: number) => void} go
  * @property {(id: number | null) => void} naming
  */
@@ -51,12 +51,12 @@ function row(app, branch, depth, most, act) {
   return html`
     <li class=${current ? "current" : ""}>
       <span class="branch-name depth-${Math.min(depth, 4)}">
-        ${sandbox.naming === branch.id ? naming(branch, act) : html`<button class="link" aria-current=${current} title=${said.show(branch.name, branch.timeline.length)} @click=${() => act.show(branch.id)}>${branch.name}</button>`}
+        ${sandbox.naming === branch.id ? naming(branch, act) : html`<button class="link" aria-current=${current} title=${said.show(branch.name, branch.timeline.length)} @click=${() => act.show(branch)}>${branch.name}</button>`}
       </span>
       ${picture(app, branch, most, current)}
       <span class="branch-acts">
         <button class="small-button" aria-label=${said.renameOne(branch.name)} title=${said.rename} @click=${() => act.naming(branch.id)}>✎</button>
-        ${current ? nothing : html`<button class="small-button" aria-label=${said.compareOne(branch.name)} title=${said.compare} @click=${() => act.compare(branch.id)}>⇄</button>`}
+        ${current ? nothing : html`<button class="small-button" aria-label=${said.compareOne(branch.name)} title=${said.compare} @click=${() => act.compare(branch)}>⇄</button>`}
         <button class="small-button" aria-label=${said.dropOne(branch.name)} title=${said.drop} @click=${() => act.drop(branch.id)}>✕</button>
       </span>
       ${current && parent !== undefined ? origin(branch, parent, act) : nothing}

@@ -81,11 +81,6 @@ function headline({ verdict, complete, ballots_searched: searched }) {
   return said.verdicts[verdict] ?? verdict;
 }
 
-/** Have the answer in sight: it opens below the button, and the panel may end there. */
-export function showAnswer() {
-  requestAnimationFrame(() => requestAnimationFrame(() => document.querySelector(".explore .answer")?.scrollIntoView({ block: "nearest" })));
-}
-
 /** The shortest way to what goes wrong. @param {any} found @param {ExploreActs} act */
 function way(found, act) {
   if (!Array.isArray(found.way) || found.way.length === 0) return nothing;

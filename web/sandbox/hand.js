@@ -8,7 +8,7 @@ import { stateAt } from "../log/timeline.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { isByHand, isByHandAt } from "./recipe.js";
 import { recipeOf } from "./recipes.js";
-import { atEnd, currentBranch } from "./state.js";
+import { atEnd, currentBranch, shownBranch } from "./state.js";
 import { sandbox as said } from "./words.js";
 
 const DELAY_MS = 50;
@@ -76,7 +76,7 @@ function past(branch, act) {
 
 /** What lets a message go that waits for a hand; nothing where none does. @param {App} app @param {number} place @returns {Step | null} */
 export function deliveryOf(app, place) {
-  const branch = app.mode === "sandbox" ? currentBranch(app.sandbox) : null;
+  const branch = shownBranch(app);
   if (branch === null || app.timeline === null || !atEnd(app) || !isByHandAt(branch, app.cursor + 1)) return null;
   const { id } = app.timeline.flight(place);
   return branch.held.find((one) => one.line === id && one.step)?.step ?? null;
@@ -87,7 +87,7 @@ export function deliveryOf(app, place) {
  * @param {App} app @param {number} place @param {(step: Step, cursor?: number) => void} give
  */
 export function messageSteps(app, place, give) {
-  const branch = app.mode === "sandbox" ? currentBranch(app.sandbox) : null;
+  const branch = shownBranch(app);
   if (app.timeline === null || (branch === null && recipeOf(app) === null)) return nothing;
   const flight = app.timeline.flight(place);
   if (branch !== null && isByHandAt(branch, app.cursor + 1)) {

@@ -4,7 +4,6 @@
 /** @import {App} from "../state.js" */
 /** @import {Catalogue} from "../log/types.d.ts" */
 /** @import {Acts} from "../shell/acts.js" */
-/** @import {Store} from "../shell/store.js" */
 /** @import {Step} from "../command/state.js" */
 /** @import {Branch, Recipe, Sandbox} from "./state.js" */
 
@@ -21,7 +20,7 @@ import { deliveryOf, heldList, messageSteps } from "./hand.js";
 import { afterOf, firstMoment, lengthOf, seenAt } from "./places.js";
 import { forked, isByHand, rewound } from "./recipe.js";
 import { recipeOf } from "./recipes.js";
-import { atEnd, broughtBack, currentBranch, divergence, dropped, goesOn, grown, inRest, inTurn, joined, replaced, sharedLines } from "./state.js";
+import { atEnd, broughtBack, currentBranch, divergence, dropped, goesOn, inRest, inTurn, replaced, sharedLines, shownBranch } from "./state.js";
 import { sandboxBeside, sandboxStage } from "./view.js";
 import { makeWays } from "./ways.js";
 import { sandbox as said } from "./words.js";
@@ -30,11 +29,11 @@ import { sandbox as said } from "./words.js";
 const MOST_BRANCHES = 12;
 
 /**
- * @param {Store} store @param {Omit<Acts, "engine" | "fork" | "openSandbox" | "judge" | "link"> & {playOn: (to: number) => void}} acts @param {() => Catalogue} catalogue
+ * @param {Omit<Acts, "engine" | "fork" | "openSandbox" | "judge" | "link"> & {playOn: (to: number) => void}} acts @param {() => Catalogue} catalogue
+ * @param {(step: Step, cursor?: number) => void} give commands are given by the panel, which tells what became of them
  */
-export function makeSandbox(store, acts, catalogue) {
-  const { get, update } = store;
-  const { engine, offered } = makeEngine(store);
+export function makeSandbox(acts, catalogue, give) {
+  const { get, update } = acts;
   let nextId = 0;
   /** Counts the runs that were asked for. */
   let latest = 0;
@@ -45,6 +44,8 @@ export function makeSandbox(store, acts, catalogue) {
 
   /** @param {Partial<Sandbox>} part */
   const set = (part) => update((now) => ({ ...now, sandbox: { ...now.sandbox, ...part } }));
+  const branchOf = (/** @type {number | null} */ id) => get().sandbox.branches.find((one) => one.id === id);
+  const { engine, offered } = makeEngine(set);
 
   /**
    * Let the engine make a run.
@@ -59,16 +60,15 @@ export function makeSandbox(store, acts, catalogue) {
       const files = new Map([["events.jsonl", result.lines]]);
       for (const part of ["run", "verdict", "why"]) if (result[part]) files.set(`${part}.json`, JSON.stringify(result[part]));
       const read = openTexts(catalogue(), files, name);
-      const old = get().sandbox.branches.find((one) => one.id === parent);
+      const old = branchOf(parent);
+      const { lines: text, stopped_why: stopped, held, closing, scenario, faults, given, stood, refused } = result;
       nextId += 1;
       const branch = {
-        ...{ id: nextId, name, title: name, parent, at, recipe, timeline: read.timeline, text: result.lines, meta: read.meta },
-        divergence: old === undefined ? -1 : divergence(old.text, result.lines),
-        ...{ verdict: result.verdict, why: result.why, held: result.held ?? [], stopped: result.stopped_why ?? "", ended: result.stopped ?? "" },
-        ...{ closing: result.closing ?? 0, sha256: result.sha256, scenario: result.scenario ?? null, scenarioWhy: result.scenario_why ?? "" },
-        ...{ faults: result.faults ?? [], given: result.given ?? [], stood: result.stood ?? [] },
+        ...{ id: nextId, name, parent, at, recipe, timeline: read.timeline, meta: read.meta },
+        ...{ text, stopped, held, closing, scenario, faults, given, stood, scenarioWhy: result.scenario_why ?? "" },
+        divergence: old === undefined ? -1 : divergence(old.text, text),
       };
-      return { branch, refused: result.refused ?? [] };
+      return { branch, refused };
     } finally {
       set({ busy: null });
     }
@@ -124,7 +124,7 @@ export function makeSandbox(store, acts, catalogue) {
       if (ticket !== latest) return;
       const { mode } = get();
       const left = mode === "sandbox" ? get().cursor : (get().parked.sandbox?.cursor ?? 0);
-      update((now) => ({ ...now, sandbox: replaced(now.sandbox, branch, left) }));
+      set(replaced(get().sandbox, branch, left));
       const place = typeof at === "string" ? Math.max(branch.timeline.at(at), 0) : at;
       const cursor = place ?? firstMoment(branch);
       if (mode !== "sandbox") return void arrive(branch, cursor, branch.id);
@@ -143,7 +143,7 @@ export function makeSandbox(store, acts, catalogue) {
     const next = broughtBack(sandbox, cursor);
     const branch = currentBranch(next);
     if (branch === null) return;
-    update((now) => ({ ...now, sandbox: next }));
+    set(next);
     show(branch, sandbox.before?.cursor ?? 0);
   }
 
@@ -188,7 +188,7 @@ export function makeSandbox(store, acts, catalogue) {
   async function carriedOut(step, order) {
     const { branches } = get().sandbox;
     const { parent: id, after: wanted, last, joins } = placeOf(order);
-    const parent = branches.find((one) => one.id === id);
+    const parent = branchOf(id);
     if (parent === undefined) return { ok: false, sentence: said.gone };
     const after = last ? lengthOf(parent) : wanted;
     const same = last || joins;
@@ -200,7 +200,7 @@ export function makeSandbox(store, acts, catalogue) {
     const { branch, refused } = await made(recipe, same ? said.running : said.forking, place);
     const no = refused.find((one) => one.command === recipe.commands.length - 1);
     if (no !== undefined) return { ok: false, sentence: no.sentence };
-    if (!get().sandbox.branches.some((one) => one.id === parent.id)) return { ok: false, sentence: said.gone };
+    if (branchOf(parent.id) === undefined) return { ok: false, sentence: said.gone };
     const result = same ? { ...branch, id: parent.id } : branch;
     // Where the command shows first: what was under way at that moment comes before it.
     const shows = same ? divergence(parent.text, branch.text) : branch.divergence;
@@ -208,7 +208,9 @@ export function makeSandbox(store, acts, catalogue) {
     const byHand = isByHand(recipe);
     const seen = byHand ? lengthOf(branch) - 1 : seenAt(branch.timeline, Math.max(after, shows));
     const lookedBack = last && hasLookedBack(order.cursor);
-    update((now) => ({ ...now, sandbox: same ? grown(now.sandbox, result) : joined(now.sandbox, result) }));
+    // At its end a run goes on, and is no other branch.
+    const all = get().sandbox.branches;
+    set({ branches: same ? all.map((one) => (one.id === result.id ? result : one)) : [...all, result] });
     if (!last) tookTurn(result, seen, parent.id, order);
     // A run that only went on leaves alone who has begun to look back meanwhile.
     else if (lookedBack) arrive(result, get().cursor, parent.id);
@@ -233,9 +235,9 @@ export function makeSandbox(store, acts, catalogue) {
    * @param {Order} order @returns {{parent: number, after: number, last: boolean, joins: boolean}}
    */
   function placeOf({ parent, cursor, after, joins }) {
-    const { turn, branches } = get().sandbox;
+    const { turn } = get().sandbox;
     const last = after === Infinity;
-    const taken = turn !== null && turn.from === parent && turn.given === cursor ? branches.find((one) => one.id === turn.branch) : undefined;
+    const taken = turn !== null && turn.from === parent && turn.given === cursor ? branchOf(turn.branch) : undefined;
     if (last || turn === null || taken === undefined) return { parent, after, last, joins };
     return { parent: turn.branch, after: afterOf(taken, turn.cursor), last, joins: true };
   }
@@ -246,9 +248,7 @@ export function makeSandbox(store, acts, catalogue) {
    * @param {Branch} branch @param {number} cursor @param {number} from @param {Order} order
    */
   function tookTurn(branch, cursor, from, { parent, cursor: given }) {
-    if (!arrive(branch, cursor, from)) return;
-    const turn = { branch: branch.id, cursor: get().cursor, from: parent, given };
-    update((now) => ({ ...now, sandbox: { ...now.sandbox, turn } }));
+    if (arrive(branch, cursor, from)) set({ turn: { branch: branch.id, cursor: get().cursor, from: parent, given } });
   }
 
   /** Whether the person, and not this room, has left the end for another moment. @param {number} cursor as it stood */
@@ -280,9 +280,9 @@ export function makeSandbox(store, acts, catalogue) {
     if (get().sandbox.branches.length >= MOST_BRANCHES) return acts.trouble(said.tooManyBranches);
     try {
       const { branch, refused } = await made(recipe, said.forking, { parent: parent.id, at: after - 1, name });
-      if (!get().sandbox.branches.some((one) => one.id === parent.id)) return;
+      if (branchOf(parent.id) === undefined) return;
       if (refused.length > 0) acts.announce(refused[0].sentence);
-      update((now) => ({ ...now, sandbox: joined(now.sandbox, branch) }));
+      set({ branches: [...get().sandbox.branches, branch] });
       arrive(branch, seen(branch), parent.id);
     } catch (error) {
       acts.trouble(sentenceOf(error));
@@ -316,51 +316,36 @@ export function makeSandbox(store, acts, catalogue) {
     }
   }
 
-  /** @param {number} id */
-  function switchTo(id) {
-    const branch = get().sandbox.branches.find((one) => one.id === id);
-    if (branch === undefined) return;
-    show(branch, Math.min(get().cursor, branch.timeline.length - 1), true);
-  }
+  /** @param {Branch} branch */
+  const switchTo = (branch) => show(branch, get().cursor, true);
 
   /** @param {number} id */
   function drop(id) {
-    update((now) => ({ ...now, sandbox: dropped(now.sandbox, id) }));
+    set(dropped(get().sandbox, id));
     const branch = currentBranch(get().sandbox);
-    if (branch !== null && branch.timeline !== get().timeline) switchTo(branch.id);
+    if (branch !== null && branch.timeline !== get().timeline) switchTo(branch);
   }
 
   /** @param {number} id @param {string} name */
   function rename(id, name) {
-    const renamed = (/** @type {Branch} */ one) => (one.id === id && name.trim() !== "" ? { ...one, name: name.trim(), title: name.trim() } : one);
-    update((now) => ({ ...now, sandbox: { ...now.sandbox, naming: null, branches: now.sandbox.branches.map(renamed) } }));
+    const renamed = (/** @type {Branch} */ one) => (one.id === id && name.trim() !== "" ? { ...one, name: name.trim() } : one);
+    set({ naming: null, branches: get().sandbox.branches.map(renamed) });
   }
 
-  /** @param {number} id */
-  function compare(id) {
-    const branch = get().sandbox.branches.find((one) => one.id === id);
-    if (branch === undefined) return;
-    void compareWith(/** @type {any} */ (acts), branch);
-    acts.sheet("compare");
-  }
+  /** @param {Branch} branch */
+  const compare = (branch) => void compareWith(/** @type {any} */ (acts), branch);
 
   const viewActs = {
     start: () => void engine().catch(() => {}),
     open: (/** @type {Recipe} */ recipe) => void open(recipe),
     making() {
       void readVariants(/** @type {any} */ (acts));
-      update((now) => ({ ...now, sandbox: { ...now.sandbox, making: !now.sandbox.making } }));
+      set({ making: !get().sandbox.making });
     },
     back: bringBack,
-    fill: (/** @type {string} */ name, /** @type {string} */ value) =>
-      update((now) => ({ ...now, sandbox: { ...now.sandbox, form: { ...now.sandbox.form, [name]: value } } })),
+    fill: (/** @type {string} */ name, /** @type {string} */ value) => set({ form: { ...get().sandbox.form, [name]: value } }),
   };
   const branchActs = { show: switchTo, drop, rename, compare, go: acts.go, naming: (/** @type {number | null} */ naming) => set({ naming }) };
-
-  /** @param {Step} step @param {number} [cursor] */
-  const give = (step, cursor) => void giver(step, cursor);
-  /** Commands are given by the panel, which tells what became of them. @type {(step: Step, cursor?: number) => void} */
-  let giver = () => {};
 
   return {
     engine,
@@ -373,25 +358,18 @@ export function makeSandbox(store, acts, catalogue) {
       const { sandbox, timeline } = get();
       if (sandbox.engine === "ready" && timeline !== null && timeline.verdict === null) void judge();
     },
-    /** @param {(step: Step, cursor?: number) => void} by */
-    givenBy(by) {
-      giver = by;
-    },
     /** After each drawing: whoever has gone on from where a command put them has left that turn, and that rest. @param {App} app */
     drawn(app) {
       if (app.mode === "sandbox" && app.sandbox.rest !== null && !inRest(app)) set({ rest: null });
       if (app.mode === "sandbox" && app.sandbox.turn !== null && !inTurn(app)) set({ turn: null });
     },
     /** Sandbox mode has been chosen. */
-    async enter() {
+    enter() {
       void readVariants(/** @type {any} */ (acts));
-      const { sandbox } = get();
-      if (sandbox.engine === "off" || sandbox.engine === "failed") await engine().catch(() => {});
+      if (["off", "failed"].includes(get().sandbox.engine)) viewActs.start();
     },
     /** Say early where there is none. */
-    async prepare() {
-      await offered();
-    },
+    prepare: offered,
     /** @param {App} app */
     beside: (app) => sandboxBeside(app, viewActs),
     /** @param {App} app */
@@ -406,7 +384,7 @@ export function makeSandbox(store, acts, catalogue) {
     waits: (flight) => deliveryOf(get(), flight) !== null,
     /** What one does where messages wait for a hand; nothing elsewhere. @param {App} app */
     hint(app) {
-      const branch = app.mode === "sandbox" ? currentBranch(app.sandbox) : null;
+      const branch = shownBranch(app);
       if (branch === null || !isByHand(branch.recipe)) return "";
       return atEnd(app) ? said.clickToDeliver : said.heldPast;
     },
@@ -417,11 +395,6 @@ export function makeSandbox(store, acts, catalogue) {
       return step !== null;
     },
     /** @param {App} app */
-    exploration: (app) => exploration(app, {
-        explore: () => void ways.explore(),
-        take: ways.take,
-        fill: viewActs.fill,
-        cancel: () => void engine().then((one) => one.cancel()),
-      }),
+    exploration: (app) => exploration(app, { ...ways, fill: viewActs.fill }),
   };
 }

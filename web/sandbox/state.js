@@ -27,37 +27,14 @@
  * @property {Timeline} timeline
  * @property {string} text its log
  * @property {any} meta
- * @property {any} verdict
- * @property {any} why
  * @property {any[]} held what waits to be delivered or fired
- * @property {string} title the same as its name
  * @property {string} stopped why the run went no further
  * @property {{name: string, verb: string, text: string}[]} faults of the network, in force at its end
- * @property {string} ended "rest", "waits", "lines" or "time"
  * @property {number[]} given for each command, how many lines there were when it was given
  * @property {number[]} stood for each command, how many lines stand before the first that it may have changed
  * @property {number} closing how many of its last lines only close the log
  * @property {string} scenarioWhy why there is no scenario that says the same; empty where there is one
- * @property {string} sha256 of its log
  * @property {any} scenario the recipe as a scenario
- */
-
-/**
- * @typedef {object} Sandbox
- * @property {"off" | "starting" | "ready" | "missing" | "failed"} engine
- * @property {number} progress from 0 to 1, while it starts
- * @property {string} stage what it is doing, or why it cannot
- * @property {string | null} busy what the engine is computing
- * @property {Branch[]} branches
- * @property {number} current the id of the branch that is shown; -1 for none
- * @property {boolean} making whether the form for a new run is open
- * @property {Recipe | null} opening the run that is being made, to be shown instead of what is
- * @property {{branches: Branch[], current: number, cursor: number} | null} before the run that this one has replaced, to come back to
- * @property {Record<string, string>} form
- * @property {{at: number, branch: number, answer: any} | null} whatif
- * @property {number | null} naming the branch whose name is being written
- * @property {Turn | null} turn the turn that was taken last, while one still stands where it put one
- * @property {{branch: number, cursor: number} | null} rest where a command at the end has put one, while one stands there still: nothing that follows is worth a stop
  */
 
 /**
@@ -68,23 +45,23 @@
  * @property {number} given where the cursor stood there
  */
 
-/** @type {Sandbox} */
 export const SANDBOX_FIRST = {
-  engine: "off",
-  progress: 0,
-  stage: "",
-  busy: null,
-  branches: [],
-  current: -1,
-  making: false,
-  opening: null,
-  before: null,
-  form: {},
-  whatif: null,
-  naming: null,
-  turn: null,
-  rest: null,
+  /** @type {"off" | "starting" | "ready" | "missing" | "failed"} */ engine: "off",
+  progress: 0, // from 0 to 1, while it starts
+  stage: "", // what it is doing, or why it cannot
+  /** @type {string | null} */ busy: null, // what the engine is computing
+  /** @type {Branch[]} */ branches: [],
+  current: -1, // the id of the branch that is shown; -1 for none
+  making: false, // whether the form for a new run is open
+  /** @type {Recipe | null} */ opening: null, // the run that is being made, to be shown instead of what is
+  /** @type {{branches: Branch[], current: number, cursor: number} | null} */ before: null, // the run that this one has replaced, to come back to
+  /** @type {Record<string, string>} */ form: {},
+  /** @type {{at: number, branch: number, answer: any} | null} */ whatif: null,
+  /** @type {number | null} */ naming: null, // the branch whose name is being written
+  /** @type {Turn | null} */ turn: null, // the turn that was taken last, while one still stands where it put one
+  /** @type {{branch: number, cursor: number} | null} */ rest: null, // where a command at the end has put one, while one stands there still: nothing that follows is worth a stop
 };
+/** @typedef {typeof SANDBOX_FIRST} Sandbox */
 
 /** Whether the page plays a run on to its end by itself, because of a command. @param {App} app */
 export function goesOn({ mode, playing, playTo }) {
@@ -112,6 +89,9 @@ export function currentBranch(now) {
   return now.branches.find((branch) => branch.id === now.current) ?? null;
 }
 
+/** Null in any other mode. @param {App} app */
+export const shownBranch = (app) => (app.mode === "sandbox" ? currentBranch(app.sandbox) : null);
+
 /**
  * The first line in which two logs differ, counted from 0; -1 where they are equal.
  * @param {string} one @param {string} other
@@ -131,16 +111,6 @@ export function divergence(one, other) {
 export function sharedLines(one, other, most) {
   const first = divergence(one, other);
   return first < 0 ? most : Math.min(first, most);
-}
-
-/** A further branch, beside those that are there. @param {Sandbox} now @param {Branch} branch @returns {Sandbox} */
-export function joined(now, branch) {
-  return { ...now, branches: [...now.branches, branch] };
-}
-
-/** At its end a run goes on, and is no other branch. @param {Sandbox} now @param {Branch} longer it has the id of the one that it replaces @returns {Sandbox} */
-export function grown(now, longer) {
-  return { ...now, branches: now.branches.map((one) => (one.id === longer.id ? longer : one)) };
 }
 
 /**

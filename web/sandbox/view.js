@@ -69,7 +69,7 @@ function opening(app, { seed, nodes, commands, scenario }, act) {
 }
 
 /** @param {App} app @param {SandboxActs} act */
-export function engineState({ sandbox }, act) {
+function engineState({ sandbox }, act) {
   switch (sandbox.engine) {
     case "starting":
       return html`<p class="engine" role="status">
@@ -128,7 +128,7 @@ function variants(app) {
 }
 
 /** What a broken variant does, in a sentence; "" where that is not known. @param {App} app @param {string} variant @returns {string} */
-export function doingOf({ learn }, variant) {
+function doingOf({ learn }, variant) {
   const found = /** @type {{name: string, change: string}[]} */ (learn.variants ?? []).find(({ name }) => name === variant);
   return found?.change ?? "";
 }

@@ -4,8 +4,9 @@
 /** @import {Acts} from "../shell/acts.js" */
 /** @import {Branch, Recipe, Sandbox} from "./state.js" */
 
+import { drawn } from "../field.js";
 import { sentenceOf } from "../shell/acts.js";
-import { BOUNDS, showAnswer } from "./explore.js";
+import { BOUNDS } from "./explore.js";
 import { currentBranch } from "./state.js";
 import { sandbox as said } from "./words.js";
 
@@ -29,7 +30,8 @@ export function makeWays({ get, trouble, engine, set, turn, open }) {
       const request = { ...(app.recipe === null ? { jsonl: app.timeline.core.merged ?? (await app.timeline.text()), run: app.meta } : { recipe: app.recipe }), at, ...bounds };
       const answer = await (await engine()).whatif(request);
       set({ busy: null, whatif: { at: app.cursor, branch: branch?.id ?? -1, answer } });
-      showAnswer();
+      // The answer opens below the button, and the panel may end there.
+      void drawn().then(() => document.querySelector(".explore .answer")?.scrollIntoView({ block: "nearest" }));
     } catch (error) {
       set({ busy: null });
       if (!(/** @type {any} */ (error).cancelled)) trouble(sentenceOf(error));
@@ -47,5 +49,5 @@ export function makeWays({ get, trouble, engine, set, turn, open }) {
     void turn(parent, way.recipe, way.after, { name: said.wayName, seen: (branch) => Math.min(way.after, branch.timeline.length - 1) });
   }
 
-  return { explore, take };
+  return { explore, take, cancel: () => void engine().then((one) => one.cancel()) };
 }

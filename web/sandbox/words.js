@@ -16,7 +16,6 @@ export const sandbox = {
     python: "Starting Python",
     ready: "Ready",
   }),
-  ready: "ready",
   startNow: "Start the sandbox",
   missing: "The sandbox is not offered here.",
   progress: "How far the sandbox has started",
@@ -60,7 +59,6 @@ export const sandbox = {
   /** @param {string} name */
   dropOne: (name) => `Drop ${name}`,
   name: "Name of the branch",
-  differs: "first difference",
   compare: "Compare",
   /** @param {string} name */
   compareOne: (name) => `Compare ${name} with what is shown`,
@@ -137,7 +135,6 @@ export const sandbox = {
   /** @param {number} commands */
   tooLong: (commands) => `A link cannot hold ${counted(commands, "command")}: it would be too long. Export the scenario file instead.`,
   noRecipe: "This link to a sandbox is damaged: what it holds is no recipe of a run. Ask for it again, or start a new run.",
-  judge: "Judge it in this tab",
   judging: "Judging…",
   gone: "The run that this was meant for is no longer open.",
   wantsSandbox: "In the sandbox every fault is possible, and nothing real is hit.",

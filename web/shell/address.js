@@ -1,7 +1,6 @@
 // The address: what it names is opened, and it follows what is shown.
 
 /** @import {App} from "../state.js" */
-/** @import {Store} from "./store.js" */
 /** @import {Acts} from "./acts.js" */
 
 import { compareFollow, compareHash } from "../compare/acts.js";
@@ -34,13 +33,13 @@ function placeOf(hash) {
 }
 
 /**
- * @param {Store} store @param {() => Acts} acts
+ * @param {Acts} acts
  * @param {ReturnType<typeof import("../live/room.js").makeLive>} live
- * @param {{runs: () => Promise<void>, stories: () => Promise<void>}} lists done when each has come
+ * @param {() => {runs: Promise<void>, stories: Promise<void>}} lists done when each has come
  * @param {() => void} welcome what to do once the first story is shown because nothing else was asked for
  */
-export function makeAddress(store, acts, live, lists, welcome) {
-  const { get, update } = store;
+export function makeAddress(acts, live, lists, welcome) {
+  const { get, update } = acts;
   /** The sandbox's hash is made apart, because packing takes a moment. */
   let packed = { recipe: /** @type {unknown} */ (null), text: "" };
   /** Counts what was followed; what is followed last is what counts. */
@@ -78,15 +77,15 @@ export function makeAddress(store, acts, live, lists, welcome) {
     // A sheet belongs to what was shown; a link to a comparison opens its own.
     update((now) => ({ ...now, sheet: null }));
     // What is compared may be any run that is offered.
-    if (fields.has("compare")) await lists.runs();
+    if (fields.has("compare")) await lists().runs;
     if (!wanting()) return;
-    if ((await learnFollow(fields, acts())) || compareFollow(fields, acts())) return wanting() ? standBehind(wanting) : undefined;
+    if ((await learnFollow(fields, acts)) || compareFollow(fields, acts)) return wanting() ? standBehind(wanting) : undefined;
     if (!wanting()) return;
     const recipe = fields.get("sandbox");
-    if (recipe === "") return acts().openSandbox(recipeOfForm({}));
+    if (recipe === "") return acts.openSandbox(recipeOfForm({}));
     if (recipe !== null) {
       const unpacked = await unpackRecipe(recipe);
-      return wanting() ? acts().openSandbox(unpacked, at) : undefined;
+      return wanting() ? acts.openSandbox(unpacked, at) : undefined;
     }
     if (fields.has("live")) return live.enter();
     if (kind === null) {
@@ -96,13 +95,13 @@ export function makeAddress(store, acts, live, lists, welcome) {
     const { source, timeline } = get();
     if (source?.kind === kind && source.name === name && timeline !== null) {
       const place = at === undefined ? 0 : Math.max(timeline.at(at), 0);
-      acts().stay();
+      acts.stay();
       // What was wrong with the last address is not wrong with this one.
       return update((now) => change.moved(change.narrowed({ ...now, trouble: null }, instance ?? 0), place));
     }
-    if (kind === "run") await lists.runs();
+    if (kind === "run") await lists().runs;
     if (!wanting()) return;
-    const open = kind === "run" ? acts().openRun : acts().openStory;
+    const open = kind === "run" ? acts.openRun : acts.openStory;
     await open(name, at, instance);
     if (!wanting()) return;
     const shown = get();
@@ -127,17 +126,17 @@ export function makeAddress(store, acts, live, lists, welcome) {
    */
   async function showFirst(wanting = () => true, greet = welcome) {
     const { trouble } = get();
-    await acts().openStory(FIRST_STORY);
+    await acts.openStory(FIRST_STORY);
     // Whoever has gone to another mode meanwhile finds it on coming back.
     if (change.tabOf(get().mode) !== "replay") return;
-    if (wanting() && get().timeline === null) await Promise.all([lists.runs(), lists.stories()]);
+    if (wanting() && get().timeline === null) await Promise.all([lists().runs, lists().stories]);
     if (!wanting()) return;
     const { runs, stories } = get();
     if (get().timeline !== null) {
       update((now) => ({ ...now, trouble }));
       if (get().source?.name === FIRST_STORY) greet();
-    } else if (stories !== null && stories.length > 0) await acts().openStory(stories[0].name);
-    else if (runs !== null && runs.length > 0) await acts().openRun(runs[0].run);
+    } else if (stories !== null && stories.length > 0) await acts.openStory(stories[0].name);
+    else if (runs !== null && runs.length > 0) await acts.openRun(runs[0].run);
     else update((now) => ({ ...now, sheet: "runs" }));
   }
 

@@ -18,7 +18,7 @@ import { narrate } from "../log/narration.js";
 import { stateAt } from "../log/timeline.js";
 import { isByHandAt } from "../sandbox/recipe.js";
 import { recipeOf } from "../sandbox/recipes.js";
-import { atEnd, currentBranch, goesOn, inRest, inTurn } from "../sandbox/state.js";
+import { atEnd, currentBranch, goesOn, inRest, inTurn, shownBranch } from "../sandbox/state.js";
 import { sandbox as sandboxSaid } from "../sandbox/words.js";
 import * as change from "../state.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
@@ -60,11 +60,10 @@ export function makeCommands(acts, live, sandbox) {
       void drawn().then(() => document.querySelector(".commands > .sent")?.scrollIntoView({ block: "nearest" }));
     }
   }
-  sandbox.givenBy((step, cursor) => void give(step, cursor));
 
   const act = {
     now: get,
-    give: (/** @type {Step} */ step) => void give(step),
+    give,
     ask(/** @type {Step} */ step) {
       set((now) => ({ ...now, asking: { step, text: said.said(step) }, form: null }));
       update((now) => ({ ...now, panel: "do" }));
@@ -83,7 +82,7 @@ export function makeCommands(acts, live, sandbox) {
   };
 
   /** Whoever commands something in a recorded run takes it into the sandbox, from this moment on. */
-  const forking = { ...act, give: (/** @type {Step} */ step) => void acts.fork(step) };
+  const forking = { ...act, give: (/** @type {Step} */ step) => acts.fork(step) };
 
   /** What can be commanded, and who carries it out; null where nothing can. @param {App} app @returns {{world: World, by: typeof act} | null} */
   function commanded(app) {
@@ -130,6 +129,7 @@ export function makeCommands(acts, live, sandbox) {
   }
 
   return {
+    give,
     obey,
     menu,
     split: {
@@ -158,7 +158,7 @@ function statusOf(app, node) {
 }
 
 /** What can be commanded now; null where nothing can. @param {App} app @returns {World | null} */
-export function worldOf(app) {
+function worldOf(app) {
   if (app.mode === "live") {
     const { info, token, ended } = app.live;
     if (!info?.run || !token || ended !== null) return null;
@@ -169,7 +169,7 @@ export function worldOf(app) {
       faults: faults.map(asFault),
     };
   }
-  const branch = app.mode === "sandbox" ? currentBranch(app.sandbox) : null;
+  const branch = shownBranch(app);
   if (branch === null || app.timeline === null) return null;
   const manual = isByHandAt(branch, atEnd(app) ? Infinity : app.cursor + 1);
   return {
