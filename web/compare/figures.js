@@ -2,12 +2,11 @@
 
 /** @import {Timeline} from "../log/timeline.js" */
 
+import { KINDS } from "../log/columns.js";
 import { restOf } from "../log/timeline.js";
 import { shortText } from "../log/values.js";
 import { words as base } from "../words.js";
 import { compareWords as words } from "./words.js";
-
-const KINDS = ["prepare", "promise", "accept", "accepted", "nack", "learn", "learned", "status"];
 
 /**
  * @param {Timeline} timeline
@@ -15,14 +14,15 @@ const KINDS = ["prepare", "promise", "accept", "accepted", "nack", "learn", "lea
  */
 export function figuresOf(timeline) {
   const count = timeline.length;
-  const kinds = new Map(KINDS.map((kind) => [kind, 0]));
+  const kinds = new Map();
   let lost = 0;
   for (let place = 0; place < timeline.flightCount; place += 1) {
     const { kind, fate } = timeline.flight(place);
     kinds.set(kind, (kinds.get(kind) ?? 0) + 1);
     if (fate !== "received" && fate !== "open") lost += 1;
   }
-  const wish = firstWish(timeline);
+  // The time to the choice runs from when a client first wished for anything.
+  const wish = timeline.points.find(({ kind }) => kind === "propose")?.at ?? -1;
   const choice = timeline.chosen[0];
   const { verdict } = timeline;
   return [
@@ -43,12 +43,4 @@ export function figuresOf(timeline) {
 function chosenText({ chosen }) {
   const told = chosen.slice(0, 3).map(({ value, ballot }) => words.chosenAt(shortText(value), ballot));
   return chosen.length > 3 ? `${told.join("; ")}; ${words.andMore(chosen.length - 3)}` : told.join("; ");
-}
-
-/** When a client first wished for anything, from where the time to the choice runs. @param {Timeline} timeline */
-function firstWish(timeline) {
-  for (let at = 0; at < timeline.length; at += 1) {
-    if (timeline.ours[at] && timeline.eventOf(at) === "propose_received") return at;
-  }
-  return -1;
 }

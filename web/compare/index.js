@@ -8,6 +8,7 @@
 import { grabbed, wheeled } from "../canvas.js";
 import { typed } from "../field.js";
 import { PICKED } from "../log/forms.js";
+import { remembering } from "../log/lists.js";
 import { sentence } from "../log/narration.js";
 import { apartAt } from "../log/timeline.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
@@ -263,19 +264,11 @@ function view(now, which, title, diff, acts) {
 
 /* --- figures ----------------------------------------------------------------------------------- */
 
-/** @type {WeakMap<object, [string, string][]>} */
-const known = new WeakMap();
-
-/** @param {Side} side */
-function figuresFor({ timeline }) {
-  const found = known.get(timeline) ?? figuresOf(timeline);
-  known.set(timeline, found);
-  return found;
-}
+const figuresFor = remembering(figuresOf);
 
 /** @param {{a: Side, b: Side}} sides */
 function figures({ a, b }) {
-  const [own, other] = [figuresFor(a), figuresFor(b)];
+  const [own, other] = [figuresFor(a.timeline), figuresFor(b.timeline)];
   return html`
     <div class="scroll-x" role="region" tabindex="0" aria-label=${words.figures}>
       <table class="compare-figures">

@@ -6,6 +6,7 @@
 /** @import {Op, Query, Shape, Term, Wrong} from "./query.js" */
 
 import { compareBallots, sameValue } from "../log/lines.js";
+import { addTo, remembering } from "../log/lists.js";
 import { valueText } from "../log/values.js";
 import { firstAt } from "../view/layout.js";
 import { FIELDS, parseQuery } from "./query.js";
@@ -20,7 +21,7 @@ import { FIELDS, parseQuery } from "./query.js";
  */
 
 /** How many messages a search looks at before it gives up: about a second. */
-export const LOOKS_MOST = 2_000_000;
+const LOOKS_MOST = 2_000_000;
 /** A search that took longer is not made anew for every new line of a live run. */
 const SLOW_MS = 6;
 const AGAIN_MS = 1000;
@@ -85,7 +86,6 @@ class Search {
     this.timeline = timeline;
     this.query = query;
     this.looks = 0;
-    this.quoted = quotedIn(timeline, query);
   }
 
   /**
@@ -176,7 +176,7 @@ const IS_SO = {
   held: ({ holds }, wanted) => holds.length > 0 === (wanted === "yes"),
   answer: (_flight, kind, place, search) => search.isAnswered(place, kind),
   instance: ({ instance }, name, _place, { timeline }) => String(instance) === name || timeline.instanceNames.get(instance ?? -1) === name,
-  rule: (_flight, rule, place, { quoted }) => quoted.get(rule.toLowerCase())?.has(place) === true,
+  rule: (_flight, rule, place, { timeline }) => rulesQuoting(timeline).get(place)?.some((one) => [one, "any"].includes(rule.toLowerCase())) === true,
   why: (flight, word, _place, search) => search.isExplained(flight, word.toLowerCase()),
 };
 
@@ -234,46 +234,29 @@ function hasFate({ fate: is }, fate) {
   return is === (fate === "wall" ? "walled" : fate);
 }
 
-/** Per rule, the messages that its violations quote. @param {Timeline} timeline @param {Query} query */
-function quotedIn({ verdict, flightAt: flightOf }, query) {
-  /** @type {Map<string, Set<number>>} */
-  const quoted = new Map();
-  if (!query.shapes.some((shape) => shape.terms.some((term) => term.field === "rule"))) return quoted;
+/** Per message, the rules whose violations quote it. */
+const rulesQuoting = remembering((/** @type {Timeline} */ { verdict, flightAt }) => {
+  /** @type {Map<number, string[]>} */
+  const rules = new Map();
   for (const { rule, events } of verdict?.violations ?? []) {
-    for (const { at } of events) {
-      if (at < 0 || flightOf[at] < 0) continue;
-      for (const name of [rule.toLowerCase(), "any"]) {
-        const places = quoted.get(name) ?? new Set();
-        places.add(flightOf[at]);
-        quoted.set(name, places);
-      }
-    }
+    for (const { at } of events) if (at >= 0) addTo(rules, flightAt[at], rule.toLowerCase());
   }
-  return quoted;
-}
+  return rules;
+});
 
 /* --- what answers what ------------------------------------------------------------------------ */
 
-/** @type {WeakMap<Timeline, Map<string, number[]>>} */
-const places = new WeakMap();
-
-/** Where messages are, in the order in which they were sent: by instance, and by instance and sender. @param {Timeline} timeline */
-function placesOf(timeline) {
-  const known = places.get(timeline);
-  if (known !== undefined) return known;
+/** Where messages are, in the order in which they were sent: by instance, and by instance and sender. */
+const placesOf = remembering((/** @type {Timeline} */ timeline) => {
   /** @type {Map<string, number[]>} */
   const found = new Map();
   for (let place = 0; place < timeline.flightCount; place += 1) {
     const { instance, source } = timeline.flight(place);
-    for (const name of [`${instance}`, `${instance} ${source}`]) {
-      const list = found.get(name);
-      if (list === undefined) found.set(name, [place]);
-      else list.push(place);
-    }
+    addTo(found, `${instance}`, place);
+    addTo(found, `${instance} ${source}`, place);
   }
-  places.set(timeline, found);
   return found;
-}
+});
 
 /** What answers each kind of request. @type {Record<string, string[]>} */
 const ANSWERED_BY = {
@@ -288,17 +271,11 @@ function isAnswer({ kind, to }, request) {
   return to === request.source && ANSWERED_BY[request.kind]?.includes(kind);
 }
 
-/** @type {WeakMap<Timeline, Map<number, number[]>>} */
-const replies = new WeakMap();
-
 /**
  * Per request its replies: a node has answered one message before it takes the
  * next of the same instance.
- * @param {Timeline} timeline
  */
-function repliesOf(timeline) {
-  const known = replies.get(timeline);
-  if (known !== undefined) return known;
+const repliesOf = remembering((/** @type {Timeline} */ timeline) => {
   /** @type {Map<number, number[]>} */
   const found = new Map();
   /** The line at which each node took a message last, by instance. @type {Map<string, number>} */
@@ -312,9 +289,8 @@ function repliesOf(timeline) {
       // A Status may ask about all instances; what it is told is told of one.
       const last = Math.max(takenAt(flight.source, flight.instance), takenAt(flight.source, null));
       const request = last < 0 ? -1 : timeline.flightAt[last];
-      if (request >= 0 && isAnswer(flight, timeline.flight(request))) found.set(request, [...(found.get(request) ?? []), place]);
+      if (request >= 0 && isAnswer(flight, timeline.flight(request))) addTo(found, request, place);
     } else if (flight.ended === at && flight.fate === "received") taken.set(`${flight.to} ${flight.instance}`, at);
   }
-  replies.set(timeline, found);
   return found;
-}
+});

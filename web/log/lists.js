@@ -1,4 +1,4 @@
-// Two things that are often done with lists, and that the language has no word for.
+// What is often done with lists and maps, and what the language has no word for.
 
 /** Add to the list that stands under a key. @template K, T @param {Map<K, T[]>} lists @param {K} key @param {T} item */
 export function addTo(lists, key, item) {
@@ -16,4 +16,10 @@ export function countWhile(count, holds) {
     else high = middle;
   }
   return low;
+}
+
+/** The same function, worked out once for each object. @template {object} K @template T @param {(key: K) => T} make @returns {(key: K) => T} */
+export function remembering(make) {
+  const known = new WeakMap();
+  return (key) => known.get(key) ?? known.set(key, make(key)).get(key);
 }

@@ -4,10 +4,8 @@
 
 /**
  * @typedef {object} Why
- * @property {string} line the one that it is about
  * @property {string} kind
  * @property {string | null} rule
- * @property {number | null} instance
  * @property {string} sentence
  * @property {string[]} events the names of the lines that prove it
  * @property {boolean} ok false where a rule is broken
@@ -23,10 +21,8 @@ export function readWhys(raw, names) {
   for (const entry of Array.isArray(raw?.whys) ? raw.whys : []) {
     if (typeof entry?.line !== "string" || typeof entry.sentence !== "string") continue;
     const why = {
-      line: entry.line,
       kind: String(entry.kind ?? ""),
       rule: typeof entry.rule === "string" ? entry.rule : null,
-      instance: Number.isInteger(entry.instance) ? entry.instance : null,
       sentence: entry.sentence,
       events: texts(entry.events),
       ok: entry.ok !== false,
