@@ -2,7 +2,7 @@
 // Takes a request as JSON on standard input and answers it as JSON.
 import { readFileSync, writeFileSync } from "node:fs";
 import { POINTS, SHAPES, digestOf, samplePlaces } from "../web/log/columns.js";
-import { checker, equal } from "../web/log/lines.js";
+import { equal, problem } from "../web/log/lines.js";
 import { LogReader } from "../web/log/reading.js";
 import { empty, fold } from "../web/log/reducer.js";
 import { buildTimeline, extended, stateAt } from "../web/log/timeline.js";
@@ -100,7 +100,7 @@ const answers = {
     return { first, reads, lines: places.map((at) => store.line(at)), text: await store.text(500, 520) };
   },
   /** Whether each line passes the check. */
-  checks: ({ lines }) => lines.map(checker(catalogue)).map((wrong) => wrong === null),
+  checks: ({ lines }) => lines.map((line) => problem(catalogue, line) === null),
 };
 
 /** @param {import("../web/log/timeline.js").Timeline} timeline @param {any[]} lines @param {string[]} members */

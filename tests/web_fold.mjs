@@ -1,7 +1,7 @@
 // What the page makes of logs, for the tests that compare it with Python.
 // Takes a request as JSON on standard input and answers it as JSON.
 import { readFileSync } from "node:fs";
-import { checker } from "../web/log/lines.js";
+import { problem } from "../web/log/lines.js";
 import { bundled, levelOf, narrate } from "../web/log/narration.js";
 import { empty, fold } from "../web/log/reducer.js";
 
@@ -22,7 +22,7 @@ const answers = {
   },
   narrate: () => lines.map((line) => [levelOf(catalogue, line), narrate(catalogue, line)]),
   bundled: () => bundled(catalogue, lines).map(({ count, text }) => [count, text]),
-  problem: () => lines.map(checker(catalogue)),
+  problem: () => lines.map((line) => problem(catalogue, line)),
 };
 
 process.stdout.write(JSON.stringify(answers[request.ask]()));

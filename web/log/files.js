@@ -6,7 +6,7 @@
 
 /** @import {Catalogue, Line} from "./types.d.ts" */
 
-import { checker, lineId, lineOf } from "./lines.js";
+import { lineId, lineOf, problem } from "./lines.js";
 import { merge } from "./order.js";
 import { words } from "../words.js";
 
@@ -30,13 +30,12 @@ export function logsAmong(files) {
  */
 function readLog(catalogue, name, text) {
   const rows = text.split("\n");
-  const check = checker(catalogue);
   /** @type {Line[]} */
   const lines = [];
   for (const [index, row] of rows.entries()) {
     if (row.trim() === "") continue;
     const line = parsed(row, lineOf);
-    const wrong = line === undefined ? words.notJson : check(line);
+    const wrong = line === undefined ? words.notJson : problem(catalogue, line);
     if (wrong === null) lines.push(line);
     else if (index < rows.length - 1) throw new LogError(words.badLine(name, index + 1, wrong, index === 0));
     // A line ends in a newline: what follows the last one was never finished.

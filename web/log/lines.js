@@ -3,6 +3,7 @@
 
 /** @import {Line, Value, Catalogue} from "./types.d.ts" */
 
+import { remembering } from "./lists.js";
 import { logWords } from "./words.js";
 
 const { format } = logWords;
@@ -189,24 +190,27 @@ function testOf(kind) {
 export const isOfKind = (kind, field) => testOf(kind)(field);
 
 /**
- * What checks lines by the catalogue; made once, because it is asked of each.
- * @param {Catalogue} catalogue @returns {(line: any) => string | null} the first thing that is wrong with a line, or null
+ * The first thing that is wrong with a line by the catalogue, or null.
+ * @param {Catalogue} catalogue @param {any} line @returns {string | null}
  */
-export function checker(catalogue) {
-  const header = fieldsOf(catalogue.header);
-  const events = new Map(Object.entries(catalogue.events).map(([event, { fields }]) => [event, fieldsOf(fields)]));
-  return (line) => {
-    if (!isObject(line)) return format.noObject;
-    const own = events.get(line.event);
-    if (own === undefined) return format.noEvent(JSON.stringify(line.event));
-    const wrong = misfit(line, header.list);
-    if (wrong !== null) return wrong;
-    if (line.v !== catalogue.version) return format.otherVersion(line.v, catalogue.version);
-    if (line.incarnation < 1 || line.seq < 1) return format.noCount(line.event);
-    const unknown = Object.keys(line).find((name) => !header.names.has(name) && !own.names.has(name));
-    return misfit(line, own.list) ?? (unknown === undefined ? null : format.unknown(line.event, unknown));
-  };
+export function problem(catalogue, line) {
+  if (!isObject(line)) return format.noObject;
+  const { header, events } = allFieldsOf(catalogue);
+  const own = events.get(line.event);
+  if (own === undefined) return format.noEvent(JSON.stringify(line.event));
+  const wrong = misfit(line, header.list);
+  if (wrong !== null) return wrong;
+  if (line.v !== catalogue.version) return format.otherVersion(line.v, catalogue.version);
+  if (line.incarnation < 1 || line.seq < 1) return format.noCount(line.event);
+  const unknown = Object.keys(line).find((name) => !header.names.has(name) && !own.names.has(name));
+  return misfit(line, own.list) ?? (unknown === undefined ? null : format.unknown(line.event, unknown));
 }
+
+/** Taken apart once, because a million lines may ask. */
+const allFieldsOf = remembering((/** @type {Catalogue} */ { header, events }) => ({
+  header: fieldsOf(header),
+  events: new Map(Object.entries(events).map(([event, { fields }]) => [event, fieldsOf(fields)])),
+}));
 
 /** Behind a name `?` says that the field may be missing, behind a kind that it may be null. @param {Record<string, string>} kinds by name */
 function fieldsOf(kinds) {

@@ -6,7 +6,7 @@
 import { LogError, parsed } from "./files.js";
 import { Indexer } from "./indexer.js";
 import { TooLarge } from "./draft.js";
-import { checker } from "./lines.js";
+import { problem } from "./lines.js";
 import { encodeColumns } from "./columns.js";
 import { words } from "../words.js";
 import { logWords } from "./words.js";
@@ -18,7 +18,6 @@ export class LogReader {
   /** @param {Catalogue} catalogue @param {string} name of the file @param {string[]} members */
   constructor(catalogue, name, members) {
     this.name = name;
-    this.check = checker(catalogue);
     this.indexer = new Indexer(catalogue, members);
     /** Which line of the file was read last. */
     this.number = 0;
@@ -66,7 +65,7 @@ export class LogReader {
       this.blank += size;
       return row?.trim() === "" ? null : words.notJson;
     }
-    const wrong = this.check(line);
+    const wrong = problem(this.indexer.catalogue, line);
     if (wrong !== null) return wrong;
     try {
       const isShared = this.indexer.add(line, size + this.blank);
