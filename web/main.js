@@ -13,7 +13,7 @@ import { left } from "./learn/state.js";
 import { drawn } from "./field.js";
 import { makeLive } from "./live/room.js";
 import { LogError } from "./log/files.js";
-import { getJson, listRuns } from "./log/source.js";
+import { getJson } from "./log/source.js";
 import { IN_DETAILS, ON_STAGE } from "./keys.js";
 import { keep, kept } from "./kept.js";
 import { takeToken } from "./link.js";
@@ -24,7 +24,7 @@ import { canvasActs, paintCanvases } from "./shell/canvas.js";
 import { makeCommands } from "./shell/commands.js";
 import { listenToKeys, listenToFiles } from "./shell/input.js";
 import { makeAddress } from "./shell/address.js";
-import { makeOpener, shownTexts } from "./shell/open.js";
+import { makeOpener } from "./shell/open.js";
 import { page } from "./shell/page.js";
 import { CHANGES, STEPS, makePlayer } from "./shell/playing.js";
 import { makePanels } from "./shell/panels.js";
@@ -50,18 +50,17 @@ const opener = makeOpener(store, () => catalogue);
 const base = {
   ...plainActs(store),
   ...opener,
-  texts: () => shownTexts(get()),
   go: (/** @type {number} */ at) => {
     live.look();
     update((now) => change.moved({ ...touched(now), playing: false }, at));
   },
 };
 const player = makePlayer(store);
-const live = makeLive(store, base, () => catalogue);
-const sandbox = makeSandbox(store, { ...base, playOn: player.on }, () => catalogue);
-const address = makeAddress(store, () => acts, live, { runs: () => offers.runs, stories: () => offers.stories }, () => welcome(store, player.on));
+const live = makeLive(base, () => catalogue);
+const sandbox = makeSandbox({ ...base, playOn: player.on }, () => catalogue, (step, cursor) => void commands.give(step, cursor));
 /** @type {import("./shell/acts.js").Acts} */
-const acts = { ...base, engine: sandbox.engine, fork: sandbox.fork, openSandbox: sandbox.open, judge: () => void sandbox.judge(), link: address.link };
+const acts = { ...base, engine: sandbox.engine, fork: sandbox.fork, openSandbox: sandbox.open, judge: () => void sandbox.judge(), link: () => address.link() };
+const address = makeAddress(acts, live, () => offers, () => welcome(store, player.on));
 const commands = makeCommands(acts, live, sandbox);
 const show = makeStage(store, acts, player, { ...commands, delivers: sandbox.delivers, waits: sandbox.waits });
 
@@ -179,7 +178,7 @@ function showDetails(details) {
 function mode(tab) {
   update((now) => ({ ...change.modeChanged(change.tabOf(now.mode) === tab ? now : left(now), tab), sheet: null, menu: false }));
   live.modeChanged(tab === "live");
-  if (tab === "sandbox") void sandbox.enter();
+  if (tab === "sandbox") sandbox.enter();
   if (tab === "replay" && get().timeline === null) void address.showFirst();
 }
 
@@ -222,7 +221,7 @@ async function begin() {
 /** What there is to choose from. Stories may take a moment: what is opened first does not wait for them. */
 function fetchOffers() {
   const offers = {
-    runs: listRuns().then((found) => update((now) => ({ ...now, runs: found }))),
+    runs: getJson("runs.json").then((found) => update((now) => ({ ...now, runs: found.runs }))),
     stories: getJson("stories.json").then((found) => update((now) => ({ ...now, stories: found.stories }))),
   };
   // Whoever waits for one is told of its failure; that nobody waits yet is none.

@@ -6,46 +6,47 @@
 
 /** @import {Catalogue, Line} from "./types.d.ts" */
 
-import { lineId, problem } from "./lines.js";
-import { lineOf } from "./memory.js";
+import { lineId, lineOf, problem } from "./lines.js";
 import { merge } from "./order.js";
 import { words } from "../words.js";
 
 /** A file that cannot be shown; the text says what, where, and what to do. */
 export class LogError extends Error {}
 
-/** What is not a log of a node, though it ends in .jsonl. */
-const NOT_A_LOG = new Set(["history.jsonl"]);
+export const MERGED = "events.jsonl";
+/** What may stand beside a log. */
+export const COMPANIONS = ["run.json", "verdict.json", "why.json"];
+
+/** Which of a run's files are read as its log: the merged one, else each writer's own. @param {string[]} files */
+export function logsAmong(files) {
+  // The history is no log of a node, though it ends like one.
+  return files.includes(MERGED) ? [MERGED] : files.filter((file) => file.endsWith(".jsonl") && file !== "history.jsonl").sort();
+}
 
 /**
  * Read the text of one log file.
  * @param {Catalogue} catalogue @param {string} name @param {string} text
  * @returns {{lines: Line[], torn: boolean}} `torn`: an unfinished last line was left out
  */
-export function readLog(catalogue, name, text) {
+function readLog(catalogue, name, text) {
   const rows = text.split("\n");
-  // A line ends in a newline: what follows the last one was never finished.
-  const tail = rows.pop() ?? "";
   /** @type {Line[]} */
   const lines = [];
-  rows.forEach((row, index) => {
-    if (row.trim() === "") return;
+  for (const [index, row] of rows.entries()) {
+    if (row.trim() === "") continue;
     const line = parsed(row, lineOf);
     const wrong = line === undefined ? words.notJson : problem(catalogue, line);
-    if (wrong !== null) throw new LogError(words.badLine(name, index + 1, wrong, index === 0));
-    lines.push(/** @type {Line} */ (line));
-  });
-  if (tail.trim() === "") return { lines, torn: false };
-  const last = parsed(tail, lineOf);
-  if (last === undefined || problem(catalogue, last) !== null) {
-    if (lines.length === 0) throw new LogError(words.badLine(name, 1, words.notJson, true));
-    return { lines, torn: true };
+    if (wrong === null) lines.push(line);
+    else if (index < rows.length - 1) throw new LogError(words.badLine(name, index + 1, wrong, index === 0));
+    // A line ends in a newline: what follows the last one was never finished.
+    else if (lines.length > 0) return { lines, torn: true };
+    else throw new LogError(words.badLine(name, 1, words.notJson, true));
   }
-  return { lines: [...lines, last], torn: false };
+  return { lines, torn: false };
 }
 
 /** @param {string} row @param {(row: string) => any} [parse] @returns {any} undefined when it is no JSON */
-function parsed(row, parse = JSON.parse) {
+export function parsed(row, parse = JSON.parse) {
   try {
     return parse(row);
   } catch {
@@ -60,19 +61,15 @@ function parsed(row, parse = JSON.parse) {
  * @param {string} name how the run is called when no file says so
  */
 export function openFiles(catalogue, files, name) {
-  const logs = [...files.keys()].filter((file) => file.endsWith(".jsonl") && !NOT_A_LOG.has(file)).sort();
+  const logs = logsAmong([...files.keys()]);
   if (logs.length === 0) throw new LogError(words.noLog(name));
-  const merged = logs.find((file) => file === "events.jsonl") ?? (logs.length === 1 ? logs[0] : undefined);
-  const read = (merged === undefined ? logs : [merged]).map((file) =>
-    readLog(catalogue, file, /** @type {string} */ (files.get(file))),
-  );
+  const read = logs.map((file) => readLog(catalogue, file, /** @type {string} */ (files.get(file))));
   const all = read.flatMap((log) => log.lines);
-  const lines = merged === undefined || isJumbled(all) ? merge(all) : all;
+  const lines = logs.length > 1 || isJumbled(all) ? merge(all) : all;
   if (lines.length === 0) throw new LogError(words.emptyLog(name));
   return {
-    name,
     lines,
-    notice: read.some((log) => log.torn) ? words.tornLog : null,
+    torn: read.some((log) => log.torn),
     meta: runTable(files),
     verdict: companion(files, "verdict.json"),
     why: companion(files, "why.json"),
@@ -102,9 +99,7 @@ const MEMBER = /^n[1-9][0-9]{0,15}$/;
  */
 export function runTable(files) {
   const table = companion(files, TABLE);
-  const members = Array.isArray(table?.members) ? table.members : [];
-  const odd = members.find((/** @type {any} */ one) => typeof one !== "string" || !MEMBER.test(one));
-  if (odd !== undefined) throw new LogError(words.oddMembers(TABLE));
+  if (membersOf(table).some((one) => typeof one !== "string" || !MEMBER.test(one))) throw new LogError(words.oddMembers(TABLE));
   return table;
 }
 
@@ -119,3 +114,6 @@ export function companion(files, name) {
   if (typeof object !== "object" || object === null) throw new LogError(words.badCompanion(name));
   return object;
 }
+
+/** @param {any} table of a run, or null @returns {string[]} */
+export const membersOf = (table) => (Array.isArray(table?.members) ? table.members : []);

@@ -4,8 +4,9 @@
 /** @import {Acts} from "../shell/acts.js" */
 /** @import {Branch, Recipe, Sandbox} from "./state.js" */
 
+import { drawn } from "../field.js";
 import { sentenceOf } from "../shell/acts.js";
-import { BOUNDS, showAnswer } from "./explore.js";
+import { BOUNDS } from "./explore.js";
 import { currentBranch } from "./state.js";
 import { sandbox as said } from "./words.js";
 
@@ -16,21 +17,21 @@ import { sandbox as said } from "./words.js";
  * @property {(recipe: Recipe) => Promise<void>} open
  */
 
-/** @param {Pick<Acts, "get" | "texts" | "trouble" | "engine"> & RoomActs} act */
-export function makeWays({ get, texts, trouble, engine, set, turn, open }) {
+/** @param {Pick<Acts, "get" | "trouble" | "engine"> & RoomActs} act */
+export function makeWays({ get, trouble, engine, set, turn, open }) {
   async function explore() {
     const app = get();
     const branch = currentBranch(app.sandbox);
     if (app.timeline === null) return;
     set({ busy: said.exploring, whatif: null });
     try {
-      const lines = (await texts()).get("events.jsonl");
       const at = app.cursor + 1;
       const bounds = Object.fromEntries(BOUNDS.map(([name, usual]) => [name, Number(app.sandbox.form[name] ?? usual[0])]));
-      const request = { ...(app.recipe === null ? { jsonl: lines, run: app.meta } : { recipe: app.recipe }), at, ...bounds };
+      const request = { ...(app.recipe === null ? { jsonl: app.timeline.core.merged ?? (await app.timeline.text()), run: app.meta } : { recipe: app.recipe }), at, ...bounds };
       const answer = await (await engine()).whatif(request);
       set({ busy: null, whatif: { at: app.cursor, branch: branch?.id ?? -1, answer } });
-      showAnswer();
+      // The answer opens below the button, and the panel may end there.
+      void drawn().then(() => document.querySelector(".explore .answer")?.scrollIntoView({ block: "nearest" }));
     } catch (error) {
       set({ busy: null });
       if (!(/** @type {any} */ (error).cancelled)) trouble(sentenceOf(error));
@@ -48,5 +49,5 @@ export function makeWays({ get, texts, trouble, engine, set, turn, open }) {
     void turn(parent, way.recipe, way.after, { name: said.wayName, seen: (branch) => Math.min(way.after, branch.timeline.length - 1) });
   }
 
-  return { explore, take };
+  return { explore, take, cancel: () => void engine().then((one) => one.cancel()) };
 }
