@@ -5,33 +5,20 @@
 
 import { typed } from "../field.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
-import { order } from "./panel.js";
-import { DISK_FAULTS, FAILPOINTS, MESSAGE_KINDS, RULES, SETTINGS, configureStep, cutStep, freeName, partitionStep, proposeStep, ruleStep } from "./steps.js";
+import { DISK_FAULTS, FAILPOINTS, MESSAGE_KINDS, RULES, SETTINGS, configureStep, cutStep, freeName, order, partitionStep, proposeStep, ruleStep } from "./steps.js";
 import { command as said } from "./words.js";
 
-/** @param {App} app @param {World} world @param {string | null} node @param {CommandActs} act @returns {unknown} */
-export function forms(app, world, node, act) {
-  switch (app.command.form) {
-    case "propose":
-      return node === null ? html`<p class="muted small">${said.chooseNode}</p>` : propose(app, world, node, act);
-    case "partition":
-      return partition(app, world, act);
-    case "cut":
-      return cut(app, world, act);
-    case "rule":
-      return rule(app, world, act);
-    case "release":
-      return release(world, act);
-    case "disk":
-      return node === null ? nothing : disk(world, node, act);
-    case "configure":
-      return configure(app, act);
-    case "failpoint":
-      return node === null ? nothing : failpoint(app, node, act);
-    default:
-      return nothing;
-  }
+/** The form that is open, if it is one of these. @param {string[]} names @param {App} app @param {World} world @param {string | null} node @param {CommandActs} act @returns {unknown} */
+export function forms(names, app, world, node, act) {
+  const name = app.command.form ?? "";
+  if (!names.includes(name)) return nothing;
+  const ofAll = { partition, cut, rule, release, configure }[name];
+  if (ofAll !== undefined) return ofAll(app, world, act);
+  return node === null ? html`<p class="muted small">${said.chooseNode}</p>` : { propose, disk, failpoint }[name]?.(app, world, node, act);
 }
+
+/** Options that are called what they are. @param {string[]} names @returns {[string, string][]} */
+const plain = (names) => names.map((name) => [name, name]);
 
 /** @param {() => void} submit it asks for what is filled in by then, for the last of it may not be drawn yet @param {unknown} body */
 function form(submit, body) {
@@ -63,15 +50,10 @@ function select(app, act, name, label, options) {
 
 /** @param {App} app @param {CommandActs} act @param {string} name @param {string} label @param {string} usual */
 function number(app, act, name, label, usual) {
-  return html`<span class="field">
+  return html`<span class="field" title=${said.settingHints[name] ?? nothing}>
     <label class="muted" for="command-${name}">${label}</label>
-    <input
-      id="command-${name}"
-      type="number"
-      min="1"
-      .value=${app.command.fields[name] ?? usual}
-      @input=${(/** @type {Event} */ event) => act.fill(name, typed(event))}
-    />
+    <input id="command-${name}" type="number" min="1" placeholder=${usual || said.asItIs}
+      .value=${app.command.fields[name] ?? usual} @input=${(/** @type {Event} */ event) => act.fill(name, typed(event))} />
   </span>`;
 }
 
@@ -94,7 +76,7 @@ function propose(app, world, node, act) {
         : select(app, act, "instance", said.instance, [
             ["", said.instanceCurrent],
             ["new", said.instanceNew],
-            ...world.instances.map((name) => /** @type {[string, string]} */ ([name, name])),
+            ...plain(world.instances),
           ])}
       <button class="primary">${said.give}</button>
     `,
@@ -147,7 +129,7 @@ function rule(app, world, act) {
   const rules = RULES.filter((verb) => world.knows(verb));
   const verbOf = (/** @type {Record<string, string | undefined>} */ filled) => rules.find((one) => one === filled.rule) ?? rules[0];
   const verb = verbOf(fields);
-  const nodes = world.members.map((node) => /** @type {[string, string]} */ ([node, node]));
+  const nodes = plain(world.members);
   return form(
     () => {
       const filled = act.now().command.fields;
@@ -156,7 +138,7 @@ function rule(app, world, act) {
     },
     html`
       ${select(app, act, "rule", said.what, rules.map((one) => [one, said.rules[one]]))}
-      ${select(app, act, "kinds", said.kinds, [["", said.anyKind], ...MESSAGE_KINDS.map((kind) => /** @type {[string, string]} */ ([kind, kind]))])}
+      ${select(app, act, "kinds", said.kinds, [["", said.anyKind], ...plain(MESSAGE_KINDS)])}
       ${select(app, act, "from", said.from, [["", said.anyone], ...nodes])} ${select(app, act, "to", said.to, [["", said.anyone], ...nodes])}
       ${["drop", "duplicate", "reorder"].includes(verb) ? number(app, act, "percent", said.percent, "100") : nothing}
       ${["delay", "reorder"].includes(verb) ? number(app, act, "delay_ms", said.delay, "50") : nothing}
@@ -165,8 +147,8 @@ function rule(app, world, act) {
   );
 }
 
-/** @param {World} world @param {CommandActs} act */
-function release(world, act) {
+/** @param {App} _app @param {World} world @param {CommandActs} act */
+function release(_app, world, act) {
   if (world.faults.length === 0) return html`<p class="small muted">${said.nothingInForce}</p>`;
   return html`
     <ul class="plain form">
@@ -181,8 +163,8 @@ function release(world, act) {
   `;
 }
 
-/** @param {World} world @param {string} node @param {CommandActs} act */
-function disk(world, node, act) {
+/** @param {App} _app @param {World} world @param {string} node @param {CommandActs} act */
+function disk(_app, world, node, act) {
   return html`
     <ul class="plain form">
       ${DISK_FAULTS.map(
@@ -195,8 +177,8 @@ function disk(world, node, act) {
   `;
 }
 
-/** Settings, each as it is unless it is filled in. @param {App} app @param {CommandActs} act */
-function configure(app, act) {
+/** Settings, each as it is unless it is filled in. @param {App} app @param {World} _world @param {CommandActs} act */
+function configure(app, _world, act) {
   const send = () => {
     const step = configureStep(act.now().command.fields);
     if (step === null) return;
@@ -210,17 +192,7 @@ function configure(app, act) {
       <p class="small muted wide">${said.configureHow}</p>
       ${SETTINGS.map(([name, options]) =>
         options === "number"
-          ? html`<span class="field" title=${said.settingHints[name]}>
-              <label class="muted" for="command-${name}">${said.settings[name]}</label>
-              <input
-                id="command-${name}"
-                type="number"
-                min="1"
-                placeholder=${said.asItIs}
-                .value=${app.command.fields[name] ?? ""}
-                @input=${(/** @type {Event} */ event) => act.fill(name, typed(event))}
-              />
-            </span>`
+          ? number(app, act, name, said.settings[name], "")
           : select(app, act, name, said.settings[name], [["", said.asItIs], ...options.map((one) => /** @type {[string, string]} */ ([one, said.settingOptions[one]]))]),
       )}
       <button class="primary" ?disabled=${configureStep(app.command.fields) === null}>${said.give}</button>
@@ -228,8 +200,8 @@ function configure(app, act) {
   );
 }
 
-/** @param {App} app @param {string} node @param {CommandActs} act */
-function failpoint(app, node, act) {
+/** @param {App} app @param {World} _world @param {string} node @param {CommandActs} act */
+function failpoint(app, _world, node, act) {
   return form(
     () => {
       const { point = FAILPOINTS[0], kind, crash } = act.now().command.fields;
@@ -237,7 +209,7 @@ function failpoint(app, node, act) {
     },
     html`
       ${select(app, act, "point", said.point, FAILPOINTS.map((point) => [point, said.failpoints[point]]))}
-      ${select(app, act, "kind", said.kinds, [["", said.anyKind], ...MESSAGE_KINDS.map((kind) => /** @type {[string, string]} */ ([kind, kind]))])}
+      ${select(app, act, "kind", said.kinds, [["", said.anyKind], ...plain(MESSAGE_KINDS)])}
       ${select(app, act, "crash", said.crash, [["kill", said.crashes.kill], ["power", said.crashes.power]])}
       <button class="primary">${said.give}</button>
     `,

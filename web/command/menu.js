@@ -22,11 +22,11 @@ export function nodeMenu(app, state, world, node, act, held) {
     <div class="node-menu" role="group" aria-label=${said.titleTo(node)}>
       ${asking(app, world, act)}
       <div class="buttons">${of(true)}</div>
-      ${app.command.form === "propose" ? forms(app, world, node, act) : nothing}
+      ${forms(["propose"], app, world, node, act)}
       <details ?open=${["disk", "failpoint"].includes(app.command.form ?? "")}>
         <summary>${said.more}</summary>
         <div class="buttons">${of(false)}</div>
-        ${["disk", "failpoint"].includes(app.command.form ?? "") ? forms(app, world, node, act) : nothing}
+        ${forms(["disk", "failpoint"], app, world, node, act)}
       </details>
       ${held}
     </div>

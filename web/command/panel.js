@@ -8,7 +8,7 @@
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { prose } from "../shell/prose.js";
 import { forms } from "./forms.js";
-import { isDestructive, targetsOf } from "./steps.js";
+import { order, targetsOf } from "./steps.js";
 import { command as said } from "./words.js";
 
 /**
@@ -35,24 +35,20 @@ import { command as said } from "./words.js";
  * @property {(node: string) => void} mark put it on the other side
  */
 
-/** Forms that stand below the buttons of a node; the others stand below those of the network. */
-const NODE_FORMS = new Set(["propose", "disk", "failpoint"]);
-
 /**
  * @param {App} app @param {State | null} state @param {World} world @param {CommandActs} act
  * @param {unknown} [held] what waits for a hand, where that is what one does: it stands above all else
  */
 export function commandPanel(app, state, world, act, held = nothing) {
   const node = app.node !== null && world.members.includes(app.node) ? app.node : null;
-  const below = new Set([...NODE_FORMS, "configure"]);
+  const form = (/** @type {string[]} */ ...names) => forms(names, app, world, node, act);
   return html`
     <div class="commands">
       <h3>${node === null ? said.title : said.titleTo(node)}</h3>
       ${world.manual ? nothing : picker(app, world, act)} ${node === null && !world.manual ? html`<p class="small muted">${said.chooseFirst}</p>` : nothing}
       ${answers(app)} ${asking(app, world, act)} ${held} ${world.manual ? picker(app, world, act) : nothing} ${node === null ? nothing : html`<div class="buttons">${nodeButtons(app, state, world, node, act).map(({ button }) => button)}</div>`}
-      ${NODE_FORMS.has(app.command.form ?? "") ? forms(app, world, node, act) : nothing} ${world.manual ? nothing : toNetwork(app, world, act)}
-      ${below.has(app.command.form ?? "") ? nothing : forms(app, world, node, act)} ${toAll(app, world, act)}
-      ${app.command.form === "configure" ? forms(app, world, node, act) : nothing}
+      ${form("propose", "disk", "failpoint")} ${world.manual ? nothing : toNetwork(app, world, act)}
+      ${form("partition", "cut", "rule", "release")} ${toAll(app, world, act)} ${form("configure")}
     </div>
   `;
 }
@@ -126,12 +122,6 @@ function toAll(app, world, act) {
       ${world.kind !== "sandbox" || world.manual ? nothing : html`<button title=${said.hints.by_hand} @click=${() => act.give({ by_hand: true })}>${said.byHand}</button>`}
     </div>
   `;
-}
-
-/** Do it, or ask first when it would hit something real. @param {Step} step @param {World} world @param {CommandActs} act */
-export function order(step, world, act) {
-  if (world.real && isDestructive(step)) act.ask(step);
-  else act.give(step);
 }
 
 /** @param {App} app @param {World} world @param {CommandActs} act */

@@ -1,14 +1,13 @@
 // Commands as steps of a scenario (docs/scenarios.md), made of what a form
-// holds. Pure: the live server and the sandbox read the very same steps.
+// holds. The live server and the sandbox read the very same steps.
 
+/** @import {CommandActs, World} from "./panel.js" */
 /** @import {Step} from "./state.js" */
 
 export const MESSAGE_KINDS = ["prepare", "promise", "accept", "accepted", "nack", "learn"];
 export const RULES = /** @type {const} */ (["drop", "delay", "duplicate", "reorder", "hold", "cut_one_way"]);
 export const DISK_FAULTS = /** @type {const} */ (["fail_sync", "tear", "corrupt", "lose"]);
 export const FAILPOINTS = /** @type {const} */ (["before_write", "before_sync", "after_sync", "between_sends", "after_reply"]);
-/** A damaged disk is one of a node that is down. */
-export const FOR_NODES_THAT_ARE_DOWN = new Set(["corrupt", "lose"]);
 /** What ends a process or touches its disk: on real containers it is done only after a yes. */
 const DESTRUCTIVE = new Set(["kill", "stop", "restart", "power_loss", "disk_fault"]);
 
@@ -17,9 +16,10 @@ export function verbOf(step) {
   return Object.keys(step).find((name) => name !== "say" && name !== "limit_s") ?? "";
 }
 
-/** @param {Step} step */
-export function isDestructive(step) {
-  return DESTRUCTIVE.has(verbOf(step));
+/** Do it, or ask first when it would hit something real. @param {Step} step @param {World} world @param {CommandActs} act */
+export function order(step, world, act) {
+  if (world.real && DESTRUCTIVE.has(verbOf(step))) act.ask(step);
+  else act.give(step);
 }
 
 /** The nodes that a step acts on, as far as it names any. @param {Step} step @returns {string[]} */

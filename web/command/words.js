@@ -64,7 +64,6 @@ export const command = {
   chooseFirst: "Choose a node, and what can be done to it stands here.",
   chooseNode: "Choose a node, here or on the ring:",
   toCluster: "To the network",
-  toNode: "To a node",
   toAll: "To every node",
   configure: "Settings…",
   byHand: "By hand",

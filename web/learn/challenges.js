@@ -6,7 +6,6 @@
 
 import { equal } from "../log/lines.js";
 import { placesOf } from "./guides.js";
-import { learnOf } from "./state.js";
 
 /**
  * @typedef {object} Challenge what a guide sets at its end, to be tried in the sandbox
@@ -38,7 +37,7 @@ const BEGINNING = /** @type {const} */ (["seed", "nodes", "variant", "manual", "
  * @param {App} app
  */
 export function shownChallenge(app) {
-  const challenge = challengeOf(learnOf(app).challenge);
+  const challenge = challengeOf(app.learn.challenge);
   if (challenge === undefined || app.mode !== "sandbox") return undefined;
   const { opening, branches } = app.sandbox;
   const recipes = opening === null ? branches.map((branch) => branch.recipe) : [opening];

@@ -6,7 +6,7 @@
 
 import { framed, isShown, refitted, staged } from "./scenes.js";
 import { find } from "./moments.js";
-import { learnOf, learned, sceneOf } from "./state.js";
+import { learned, sceneOf } from "./state.js";
 import { storyOf, variantOf } from "./variants.js";
 import { words } from "./words.js";
 
@@ -29,7 +29,7 @@ let fitted = 0;
  * @param {App} app @param {Acts} acts
  */
 export function learnDrawn(app, acts) {
-  const { room, arrived } = learnOf(app);
+  const { room, arrived } = app.learn;
   const place = room === null ? "" : room === "tour" || room === "exhibit" ? "guide" : "sheet";
   if (document.body.dataset.learn !== place) document.body.dataset.learn = place;
   if (room === null) {
@@ -75,7 +75,7 @@ function open(acts, story, key) {
     .then((trouble) => {
       opening = "";
       // A story that does not come is not asked for again and again.
-      acts.update((now) => (trouble === null || learnOf(now).room === null ? learned(now, {}) : learned(now, { arrived: key, trouble })));
+      acts.update((now) => (trouble === null || now.learn.room === null ? learned(now, {}) : learned(now, { arrived: key, trouble })));
     });
 }
 
@@ -91,7 +91,7 @@ function glide(acts, key, from, to) {
   let last = from;
   const step = (/** @type {number} */ now) => {
     const app = acts.get();
-    if (learnOf(app).arrived !== key || app.cursor !== last) return;
+    if (app.learn.arrived !== key || app.cursor !== last) return;
     const part = calm.matches ? 1 : Math.min((now - begun) / whole, 1);
     last = Math.round(from + (to - from) * Math.max(part, 0));
     const at = last;
@@ -103,7 +103,7 @@ function glide(acts, key, from, to) {
 
 /** A variant that has been opened is shown at its violation. @param {App} app @param {Acts} acts */
 function showVariant(app, acts) {
-  const { arrived, variant } = learnOf(app);
+  const { arrived, variant } = app.learn;
   const story = storyOf(app);
   const key = `variant/${variant}/${story ?? ""}`;
   if (arrived === key || opening !== "" || variantOf(app) === undefined || story === null) return;

@@ -10,7 +10,7 @@ import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { durable } from "./figure.js";
 import { exhibitAfter, placesOf } from "./guides.js";
 import { openVariant } from "./list.js";
-import { guided, learnOf, learned, left, mayGoOn, placeOf, predicted, turned, wentOn } from "./state.js";
+import { guided, learned, left, mayGoOn, placeOf, predicted, turned, wentOn } from "./state.js";
 import { TOUR } from "./tour.js";
 import { words } from "./words.js";
 
@@ -20,8 +20,8 @@ const LETTERS = ["A", "B", "C", "D"];
 export function guide(app, acts) {
   const here = placeOf(app);
   if (here === null) return nothing;
-  const { room } = learnOf(app);
-  const answered = here.beat.question === undefined ? undefined : learnOf(app).answers[here.key];
+  const { room } = app.learn;
+  const answered = here.beat.question === undefined ? undefined : app.learn.answers[here.key];
   const text = wordsOf(room, here);
   // Once it has been answered, what was asked about is no longer so.
   const [headline, caption] = saidOf(answered === undefined ? text.beats[here.beatNumber - 1] : (text.question?.then ?? ""));
@@ -86,7 +86,7 @@ function steps(acts, here) {
 
 /** @param {App} app @param {Acts} acts @param {Place} here @param {import("./tour_words.js").Asked} asked */
 function question(app, acts, here, asked) {
-  const answer = learnOf(app).answers[here.key];
+  const answer = app.learn.answers[here.key];
   const right = /** @type {import("./scenes.js").Question} */ (here.beat.question).right;
   return html`
     <fieldset class="question">
@@ -124,13 +124,13 @@ function revealed(here, text, answer) {
 
 /** What is wrong with the scene, if anything. @param {App} app */
 function trouble(app) {
-  const { trouble: sentence } = learnOf(app);
+  const { trouble: sentence } = app.learn;
   return sentence === null ? nothing : html`<p class="reveal warn">${sentence}</p>`;
 }
 
 /** Which rules are broken at this moment. @param {App} app */
 function brokenSoFar(app) {
-  if (app.timeline === null || learnOf(app).arrived === "") return nothing;
+  if (app.timeline === null || app.learn.arrived === "") return nothing;
   const titles = new Map(app.timeline.verdict?.rules.map(({ rule, title }) => [rule, title]));
   const broken = [...new Set(violationsUpTo(app.timeline, app.cursor).map(({ rule }) => `${rule} ${titles.get(rule) ?? ""}`))];
   if (broken.length === 0) return nothing;
@@ -165,7 +165,7 @@ function whole(acts, story) {
  * @param {Acts} acts @param {any} recipe @param {string} [challenge] of which guide it is
  */
 export async function intoSandbox(acts, recipe, challenge = "") {
-  const before = learnOf(acts.get());
+  const before = acts.get().learn;
   acts.update((now) => learned(left(now), { challenge }));
   try {
     await acts.openSandbox(recipe);
@@ -177,7 +177,7 @@ export async function intoSandbox(acts, recipe, challenge = "") {
 
 /** @param {App} app @param {Acts} acts @param {Place} here */
 function ways(app, acts, here) {
-  const { room, exhibit } = learnOf(app);
+  const { room, exhibit } = app.learn;
   const places = placesOf(room ?? "", exhibit);
   const at = places.indexOf(here);
   const next = places[at + 1];

@@ -9,13 +9,13 @@ import { challengeCard } from "./challenge.js";
 import { guide } from "./guide.js";
 import { list, readVariants } from "./list.js";
 import { placesOf } from "./guides.js";
-import { followed, guided, learnOf, learned, left, predicted, mayGoOn, turned } from "./state.js";
+import { followed, guided, learned, left, predicted, mayGoOn, turned } from "./state.js";
 import { variantStage } from "./variant.js";
 import { storyOf } from "./variants.js";
 
 /** What stands across the page: a caption, the list of variants, one of them, or a challenge. @param {App} app @param {Acts} acts */
 export function learnStage(app, acts) {
-  switch (learnOf(app).room) {
+  switch (app.learn.room) {
     case "tour":
     case "exhibit":
       return guide(app, acts);
@@ -30,7 +30,7 @@ export function learnStage(app, acts) {
 
 /** Begin the tour, or go on where it was left. @param {App} app @returns {App} */
 export function startTour(app) {
-  const { room, place, exhibit } = learnOf(app);
+  const { room, place, exhibit } = app.learn;
   const goesOn = room === null && exhibit === "" && place > 0 && place < placesOf("tour", "").length - 1;
   return guided({ ...app, sheet: null }, "tour", "", goesOn ? place : 0);
 }
@@ -43,18 +43,18 @@ export function startTour(app) {
  */
 export async function follow(fields, acts) {
   if (followed(acts.get(), fields) === null) {
-    if (learnOf(acts.get()).room !== null) acts.update(left);
+    if (acts.get().learn.room !== null) acts.update(left);
     if (fields.has("sandbox")) acts.update((now) => learned(now, { challenge: fields.get("challenge") ?? "" }));
     return false;
   }
   acts.update((now) => followed(now, fields) ?? now);
-  if (["variants", "variant"].includes(learnOf(acts.get()).room ?? "")) await readVariants(acts);
+  if (["variants", "variant"].includes(acts.get().learn.room ?? "")) await readVariants(acts);
   return true;
 }
 
 /** Whether the room that is open brings no run of its own: something else has to stand behind it. @param {App} app */
 export function bare(app) {
-  const { room } = learnOf(app);
+  const { room } = app.learn;
   return room === "variants" || (room === "variant" && storyOf(app) === null);
 }
 
@@ -64,7 +64,7 @@ export function bare(app) {
  * @returns {boolean} whether the key was taken
  */
 export function learnKey(app, acts, event) {
-  const { room } = learnOf(app);
+  const { room } = app.learn;
   if (room === null || event.ctrlKey || event.metaKey || event.altKey) return false;
   const target = /** @type {HTMLElement} */ (event.target);
   if (belongsTo(target, event)) return false;

@@ -7,7 +7,7 @@
 import { typed } from "../field.js";
 import { getJson } from "../log/source.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
-import { learnOf, learned, left } from "./state.js";
+import { learned, left } from "./state.js";
 import { filtered } from "./variants.js";
 import { words } from "./words.js";
 
@@ -19,7 +19,7 @@ export function openVariants(acts) {
 
 /** Read the variants once. @param {Acts} acts */
 export async function readVariants(acts) {
-  if (learnOf(acts.get()).variants !== null) return;
+  if (acts.get().learn.variants !== null) return;
   try {
     const table = await getJson("variants.json");
     const found = /** @type {unknown} */ (table?.variants);
@@ -34,7 +34,7 @@ export async function readVariants(acts) {
 /** Open one of them. @param {Acts} acts @param {string} variant @param {string} [story] */
 export function openVariant(acts, variant, story = "") {
   acts.update((now) => {
-    const { repair } = learnOf(now);
+    const { repair } = now.learn;
     return learned(now, { room: "variant", variant, story, arrived: "", trouble: null, repair: { ...repair, answer: null, error: null } });
   });
   // It stands above what led here.
@@ -44,7 +44,7 @@ export function openVariant(acts, variant, story = "") {
 
 /** @param {App} app @param {Acts} acts */
 export function list(app, acts) {
-  const { variants, filter, trouble } = learnOf(app);
+  const { variants, filter, trouble } = app.learn;
   const shown = variants === null ? [] : filtered(variants, filter);
   return html`
     <section class="card stage variants" aria-labelledby="guide-title">
@@ -70,9 +70,9 @@ export function list(app, acts) {
 
 /** @param {App} app @param {Acts} acts @param {Variant[]} variants */
 function filters(app, acts, variants) {
-  const { filter } = learnOf(app);
+  const { filter } = app.learn;
   const set = (/** @type {Partial<typeof filter>} */ part) =>
-    acts.update((now) => learned(now, { filter: { ...learnOf(now).filter, ...part } }));
+    acts.update((now) => learned(now, { filter: { ...now.learn.filter, ...part } }));
   const choices = (/** @type {"breaks" | "insight"} */ field) => [...new Set(variants.map((one) => one[field]))];
   return html`
     <div class="variant-filter">

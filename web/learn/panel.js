@@ -6,14 +6,14 @@
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { EXHIBITS } from "./exhibits.js";
 import { placesOf } from "./guides.js";
-import { guided, learnOf, placeOf } from "./state.js";
+import { guided, placeOf } from "./state.js";
 import { TOUR } from "./tour.js";
 import { openVariants } from "./list.js";
 import { words } from "./words.js";
 
 /** @param {App} app @param {Acts} acts */
 export function learnPanel(app, acts) {
-  const { room, exhibit, answers } = learnOf(app);
+  const { room, exhibit, answers } = app.learn;
   const here = room === "tour" ? placeOf(app) : null;
   const go = (/** @type {"tour" | "exhibit"} */ to, /** @type {string} */ id, /** @type {number} */ at) => () =>
     acts.update((now) => guided(now, to, id, at));

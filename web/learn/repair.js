@@ -8,7 +8,7 @@
 
 import { typed } from "../field.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
-import { learnOf, learned } from "./state.js";
+import { learned } from "./state.js";
 import { brokenSource, correctSource, isSetting, repairable } from "./variants.js";
 import { words } from "./words.js";
 
@@ -17,7 +17,7 @@ const INDENT = "    ";
 /** @param {Acts} acts @param {(repair: Repair) => Partial<Repair>} step */
 function change(acts, step) {
   acts.update((now) => {
-    const { repair: was } = learnOf(now);
+    const { repair: was } = now.learn;
     return learned(now, { repair: { ...was, ...step(was) } });
   });
 }
@@ -25,7 +25,7 @@ function change(acts, step) {
 /** @param {App} app @param {Acts} acts @param {Variant} variant */
 export function repairButton(app, acts, variant) {
   if (!repairable(variant)) return html`<p class="small muted">${words.noRepair}</p>`;
-  const { open } = learnOf(app).repair;
+  const { open } = app.learn.repair;
   const toggle = () => {
     change(acts, (was) => ({ open: !was.open, answer: null, error: null }));
     if (!open) inSight(".repair");
@@ -39,7 +39,7 @@ export function repairButton(app, acts, variant) {
 
 /** @param {App} app @param {Acts} acts @param {Variant} variant */
 export function repair(app, acts, variant) {
-  const { repair: now } = learnOf(app);
+  const { repair: now } = app.learn;
   if (!now.open || !repairable(variant)) return nothing;
   const source = now.sources[variant.name] ?? brokenSource(variant);
   const setting = isSetting(variant);
@@ -145,7 +145,7 @@ async function run(acts, variant, source) {
  */
 function told(acts, variant, source, what) {
   acts.update((now) => {
-    const { repair: was, variant: open } = learnOf(now);
+    const { repair: was, variant: open } = now.learn;
     const about = open === variant.name && (was.sources[open] ?? brokenSource(variant)) === source;
     return learned(now, { repair: { ...was, running: false, progress: "", ...(about ? what : {}) } });
   });

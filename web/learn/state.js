@@ -50,11 +50,6 @@ export const LEARN_FIRST = {
   repair: { open: false, sources: {}, running: false, progress: "", answer: null, error: null },
 };
 
-/** @param {App} app @returns {Learn} */
-export function learnOf(app) {
-  return app.learn;
-}
-
 /** @param {App} app @param {Partial<Learn>} part @returns {App} */
 export function learned(app, part) {
   return { ...app, learn: { ...app.learn, ...part } };
@@ -62,7 +57,7 @@ export function learned(app, part) {
 
 /** Open a guide at a place. @param {App} app @param {"tour" | "exhibit"} room @param {string} exhibit @param {number} place @returns {App} */
 export function guided(app, room, exhibit, place) {
-  const was = learnOf(app);
+  const was = app.learn;
   const to = Math.min(Math.max(place, 0), placesOf(room, exhibit).length - 1);
   // Who asks for the place where they are wants to see its scene again.
   const here = was.room === room && was.exhibit === exhibit && was.place === to;
@@ -76,14 +71,14 @@ export function left(app) {
 
 /** From the end of a guide to the next exhibit; from the last one out. @param {App} app @returns {App} */
 export function wentOn(app) {
-  const { room, exhibit } = learnOf(app);
+  const { room, exhibit } = app.learn;
   const after = exhibitAfter(room, exhibit);
   return after === undefined ? left(app) : guided(app, "exhibit", after.id, 0);
 }
 
 /** Go to the guide's next or previous place; from its last one on, as its button does. @param {App} app @param {1 | -1} direction @returns {App} */
 export function turned(app, direction) {
-  const { room, exhibit, place } = learnOf(app);
+  const { room, exhibit, place } = app.learn;
   if (room !== "tour" && room !== "exhibit") return app;
   if (direction > 0 && !mayGoOn(app)) return app;
   if (direction > 0 && place + 1 >= placesOf(room, exhibit).length) return wentOn(app);
@@ -93,13 +88,13 @@ export function turned(app, direction) {
 /** Whether the question at this place, if there is one, has been answered. @param {App} app */
 export function mayGoOn(app) {
   const here = placeOf(app);
-  return here === null || here.beat.question === undefined || learnOf(app).answers[here.key] !== undefined;
+  return here === null || here.beat.question === undefined || app.learn.answers[here.key] !== undefined;
 }
 
 /** Predict; -1 would rather be shown. Only the first answer counts. @param {App} app @param {number} answer @returns {App} */
 export function predicted(app, answer) {
   const here = placeOf(app);
-  const { answers } = learnOf(app);
+  const { answers } = app.learn;
   if (here === null || here.beat.question === undefined || answers[here.key] !== undefined) return app;
   if (answer >= here.beat.question.answers) return app;
   return learned(app, { answers: { ...answers, [here.key]: answer } });
@@ -107,7 +102,7 @@ export function predicted(app, answer) {
 
 /** Where the guide that is open stands. @param {App} app */
 export function placeOf(app) {
-  const { room, exhibit, place } = learnOf(app);
+  const { room, exhibit, place } = app.learn;
   if (room !== "tour" && room !== "exhibit") return null;
   return placesOf(room, exhibit)[place] ?? null;
 }
@@ -121,7 +116,7 @@ export function sceneOf(app) {
   const here = placeOf(app);
   if (here === null) return null;
   const { question } = here.beat;
-  const answered = question !== undefined && learnOf(app).answers[here.key] !== undefined;
+  const answered = question !== undefined && app.learn.answers[here.key] !== undefined;
   if (answered && question.then !== undefined) return { key: `${here.key}!`, scene: { ...here.beat, ...question.then } };
   return { key: here.key, scene: here.beat };
 }
@@ -133,7 +128,7 @@ export function hidesFuture(app) {
 
 /** What a link to the open room says; empty when none is open. @param {App} app */
 export function learnHash(app) {
-  const { room, exhibit, variant } = learnOf(app);
+  const { room, exhibit, variant } = app.learn;
   if (room === "variants") return "variants";
   if (room === "variant") return `variant=${variant}`;
   const here = placeOf(app);
@@ -160,6 +155,6 @@ export function followed(app, fields) {
   const variant = fields.get("variant");
   if (variant === null) return null;
   // What was found out about one variant is said of no other.
-  const repair = { ...learnOf(app).repair, answer: null, error: null };
+  const repair = { ...app.learn.repair, answer: null, error: null };
   return learned(app, { room: "variant", variant, story: "", arrived: "", trouble: null, repair });
 }

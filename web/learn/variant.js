@@ -11,13 +11,13 @@ import { intoSandbox } from "./guide.js";
 import { offered, openVariant, openVariants, stepsOf } from "./list.js";
 import { repair, repairButton } from "./repair.js";
 import { isShown } from "./scenes.js";
-import { learnOf, left } from "./state.js";
+import { left } from "./state.js";
 import { storyOf, variantOf } from "./variants.js";
 import { words } from "./words.js";
 
 /** @param {App} app @param {Acts} acts */
 export function variantStage(app, acts) {
-  const { variants, variant: name, trouble } = learnOf(app);
+  const { variants, variant: name, trouble } = app.learn;
   const variant = variantOf(app);
   return html`
     <section class="card stage variant-stage" aria-labelledby="guide-title">

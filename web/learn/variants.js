@@ -2,7 +2,6 @@
 
 /** @import {App} from "../state.js" */
 
-import { learnOf } from "./state.js";
 
 /** @typedef {["same" | "add" | "del", string]} DiffRow */
 /** @typedef {{nodes: number, proposing: number, values: number, ballots: number, crashes: number, disk_faults: number}} Bounds */
@@ -30,13 +29,13 @@ import { learnOf } from "./state.js";
 
 /** The variant that is open; undefined until the list is there, or when there is none of that name. @param {App} app */
 export function variantOf(app) {
-  const { variants, variant } = learnOf(app);
+  const { variants, variant } = app.learn;
   return variants?.find((one) => one.name === variant);
 }
 
 /** Which story of it is to be shown; null when it has none. @param {App} app @returns {string | null} */
 export function storyOf(app) {
-  const { story } = learnOf(app);
+  const { story } = app.learn;
   const stories = variantOf(app)?.stories ?? [];
   return stories.includes(story) ? story : (best(stories) ?? null);
 }

@@ -9,8 +9,8 @@
 
 import { answered, filled, formToggled, given } from "../command/state.js";
 import { nodeMenu } from "../command/menu.js";
-import { commandPanel, order } from "../command/panel.js";
-import { partitionStep } from "../command/steps.js";
+import { commandPanel } from "../command/panel.js";
+import { order, partitionStep } from "../command/steps.js";
 import { command as said } from "../command/words.js";
 import { live as liveSaid } from "../live/words.js";
 import { drawn } from "../field.js";

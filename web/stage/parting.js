@@ -34,28 +34,18 @@ export function drawLine(event, geo, members, act) {
   const ring = /** @type {SVGSVGElement} */ (event.currentTarget);
   if (/** @type {Element} */ (event.target).closest(".node, .flight") !== null) return;
   const from = placeOn(ring, event);
-  /** @type {Line | null} */
-  let line = null;
-  const move = (/** @type {PointerEvent} */ moved) => {
-    const to = placeOn(ring, moved);
-    line = { from, to, side: sideOf({ from, to }, geo, members) };
-    act.line(line);
-  };
-  const end = () => {
-    ring.removeEventListener("pointermove", move);
-    ring.removeEventListener("pointerup", up);
-    ring.removeEventListener("pointercancel", end);
-    act.line(null);
-  };
-  const up = () => {
-    const side = line?.side ?? [];
-    end();
-    if (side.length > 0 && side.length < members.length) act.done(side);
+  const lineTo = (/** @type {PointerEvent} */ pointer) => {
+    const to = placeOn(ring, pointer);
+    return { from, to, side: sideOf({ from, to }, geo, members) };
   };
   ring.setPointerCapture(event.pointerId);
-  ring.addEventListener("pointermove", move);
-  ring.addEventListener("pointerup", up);
-  ring.addEventListener("pointercancel", end);
+  ring.onpointermove = (moved) => act.line(lineTo(moved));
+  ring.onpointerup = ring.onpointercancel = (last) => {
+    ring.onpointermove = ring.onpointerup = ring.onpointercancel = null;
+    act.line(null);
+    const { side } = lineTo(last);
+    if (last.type === "pointerup" && side.length > 0 && side.length < members.length) act.done(side);
+  };
 }
 
 /** @param {SVGSVGElement} ring @param {PointerEvent} event @returns {[number, number]} */

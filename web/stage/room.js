@@ -16,7 +16,6 @@ import { breachAt, pinsOf } from "./proofs.js";
 import { ring } from "./ring.js";
 import { drawLine, sides } from "./parting.js";
 import { inTheAir } from "./scene.js";
-import { typefaceChanged } from "./text.js";
 import { makeTime } from "./time.js";
 import { turnAt, turnsOf } from "./turns.js";
 import { wishesOf } from "./wishes.js";
@@ -35,14 +34,12 @@ export function makeStage(store, acts, player, commands) {
   let geo = null;
 
   const time = makeTime(store, paint);
+  const redraw = () => update((now) => ({ ...now }));
   // The ring is as large as its place allows.
-  const sizes = new ResizeObserver(() => update((now) => ({ ...now })));
+  const sizes = new ResizeObserver(redraw);
   /** @type {Element | null} */
   let watched = null;
-  void document.fonts.ready.then(() => {
-    typefaceChanged();
-    update((now) => ({ ...now }));
-  });
+  void document.fonts.ready.then(redraw);
 
   const ringActs = {
     node: (/** @type {string} */ node) => update((now) => change.nodePicked({ ...now, selected: -1, playing: false }, node)),
@@ -62,7 +59,7 @@ export function makeStage(store, acts, player, commands) {
     const { clientWidth: width, clientHeight: height } = element;
     // Its place is made with the first drawing, and found by the second.
     if (Math.min(width, height) < LEAST_PX) return;
-    if (geo === null || geo.width !== width || geo.height !== height || [...geo.spots.keys()].join() !== timeline.lanes.join()) geo = geometry(width, height, timeline.lanes);
+    geo = geometry(width, height, timeline.lanes);
     element.setAttribute("viewBox", `0 0 ${width} ${height}`);
     const instance = change.currentInstance(app);
     const state = stateAt(timeline, app.cursor, instance);

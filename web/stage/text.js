@@ -4,11 +4,6 @@ const context = /** @type {CanvasRenderingContext2D} */ (document.createElement(
 const WEIGHT = 650;
 let family = "";
 
-/** The page's typeface has come: what was measured before is out of date. */
-export function typefaceChanged() {
-  family = "";
-}
-
 /** @param {string} text @param {number} size in pixels */
 export function widthOf(text, size) {
   family ||= getComputedStyle(document.body).fontFamily;
