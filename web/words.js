@@ -308,6 +308,8 @@ export const words = {
     ["tinted", "this node knows what is chosen"],
     ["arc, thick arc", "promised, accepted at the latest number"],
     ["waits, faint", "a message that is held; one that will be refused"],
+    ["✕, ‖, ribbed line", "a node that is down; one that is paused; a wall, which a click heals"],
+    ["grey dot", "a message for whose words there is no room"],
     ["○ ● ●", "answers that a proposer has heard, of those that it needs"],
   ]),
   legend: "Signs on the lanes",

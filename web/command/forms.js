@@ -13,8 +13,9 @@ export function forms(names, app, world, node, act) {
   const name = app.command.form ?? "";
   if (!names.includes(name)) return nothing;
   const ofAll = { partition, cut, rule, release, configure }[name];
+  const ofNode = { propose, disk, failpoint }[name];
   if (ofAll !== undefined) return ofAll(app, world, act);
-  return node === null ? html`<p class="muted small">${said.chooseNode}</p>` : { propose, disk, failpoint }[name]?.(app, world, node, act);
+  return node === null ? html`<p class="muted small">${said.chooseNode}</p>` : ofNode?.(app, world, node, act);
 }
 
 /** Options that are called what they are. @param {string[]} names @returns {[string, string][]} */
@@ -59,8 +60,7 @@ function number(app, act, name, label, usual) {
 
 /** @param {App} app @param {World} world @param {string} node @param {CommandActs} act */
 function propose(app, world, node, act) {
-  const { fields } = app.command;
-  const value = fields.value ?? said.valueHint;
+  const value = app.command.fields.value ?? said.valueHint;
   return form(
     () => {
       const { value: wish = said.valueHint, instance } = act.now().command.fields;
@@ -69,7 +69,8 @@ function propose(app, world, node, act) {
     html`
       <span class="field wide">
         <label class="muted" for="command-value">${said.value}</label>
-        <input id="command-value" type="text" maxlength="200" autocomplete="off" required pattern=".*\\S.*" title=${said.valueNeeded} .value=${value} @input=${(/** @type {Event} */ event) => act.fill("value", typed(event))} />
+        <input id="command-value" type="text" maxlength="200" autocomplete="off" aria-invalid=${value.trim() === ""} .value=${value}
+          @focus=${(/** @type {Event} */ event) => /** @type {HTMLInputElement} */ (event.target).select()} @input=${(/** @type {Event} */ event) => act.fill("value", typed(event))} />
       </span>
       ${world.kind === "sandbox"
         ? nothing
@@ -79,6 +80,7 @@ function propose(app, world, node, act) {
             ...plain(world.instances),
           ])}
       <button class="primary">${said.give}</button>
+      ${value.trim() === "" ? html`<p class="small wide" role="alert">${said.valueNeeded}</p>` : nothing}
     `,
   );
 }

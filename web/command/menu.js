@@ -4,7 +4,7 @@
 /** @import {State} from "../log/types.d.ts" */
 /** @import {CommandActs, World} from "./panel.js" */
 
-import { html, nothing } from "../vendor/lit-html/lit-html.js";
+import { html } from "../vendor/lit-html/lit-html.js";
 import { forms } from "./forms.js";
 import { asking, nodeButtons } from "./panel.js";
 import { command as said } from "./words.js";

@@ -104,7 +104,7 @@ export const command = {
   leave: "Leave it",
   value: "Value",
   valueHint: "pear",
-  valueNeeded: "A value needs at least one letter or sign",
+  valueNeeded: "A value needs at least one letter or sign.",
   instance: "Instance",
   instanceCurrent: "the current one",
   instanceNew: "a new one",
@@ -119,6 +119,7 @@ export const command = {
   sides: "Choose who stands on one side. Or drag a line across the ring.",
   /** @param {string[]} one @param {string[]} other */
   sidesAre: (one, other) => (one.length === 0 || other.length === 0 ? "Both sides need a node." : `${one.join(" ")} | ${other.join(" ")}`),
+  markFirst: "Mark the nodes of one side first, with Shift and their numbers.",
   split: "Part them",
   ends: "Choose the two nodes at its ends.",
   /** @param {string[]} ends */

@@ -54,7 +54,7 @@ export function learnDrawn(app, acts) {
     return;
   }
   fitted = app.width;
-  const from = arrived !== "" && app.cursor < cursor && shown.instance === app.instance ? app.cursor : cursor;
+  const from = !calm.matches && arrived !== "" && app.cursor < cursor && shown.instance === app.instance ? app.cursor : cursor;
   acts.update((now) => learned({ ...staged(now, scene).app, cursor: from }, { arrived: key, trouble: null }));
   if (from !== cursor) glide(acts, key, from, cursor);
   if (key.endsWith("!")) requestAnimationFrame(reveal);
@@ -92,10 +92,10 @@ function glide(acts, key, from, to) {
   const step = (/** @type {number} */ now) => {
     const app = acts.get();
     if (app.learn.arrived !== key || app.cursor !== last) return;
-    const part = calm.matches ? 1 : Math.min((now - begun) / whole, 1);
+    const part = Math.min((now - begun) / whole, 1);
     last = Math.round(from + (to - from) * Math.max(part, 0));
     const at = last;
-    acts.update((current) => ({ ...current, cursor: at, selected: at === to ? current.selected : -1 }));
+    acts.update((current) => ({ ...current, cursor: at, selected: -1 }));
     if (at < to) gliding = requestAnimationFrame(step);
   };
   gliding = requestAnimationFrame(step);

@@ -10,7 +10,7 @@ import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { durable } from "./figure.js";
 import { exhibitAfter, placesOf } from "./guides.js";
 import { openVariant } from "./list.js";
-import { guided, learned, left, mayGoOn, placeOf, predicted, turned, wentOn } from "./state.js";
+import { guided, learned, left, mayGoOn, placeOf, predicted, sceneOf, turned, wentOn } from "./state.js";
 import { TOUR } from "./tour.js";
 import { words } from "./words.js";
 
@@ -26,7 +26,7 @@ export function guide(app, acts) {
   // Once it has been answered, what was asked about is no longer so.
   const [headline, caption] = saidOf(answered === undefined ? text.beats[here.beatNumber - 1] : (text.question?.then ?? ""));
   return html`
-    <section class="stage guide" aria-labelledby="guide-title">
+    <section class="stage guide" aria-labelledby="guide-title" data-place=${here.key} ?data-arrived=${app.learn.arrived === sceneOf(app)?.key}>
       <div class="guide-head">
         ${room === "tour" ? steps(acts, here) : html`<span class="muted">${words.exhibit}</span>`}
         <span class="guide-name">${text.title}</span>

@@ -69,6 +69,8 @@ export function learnKey(app, acts, event) {
   const target = /** @type {HTMLElement} */ (event.target);
   if (belongsTo(target, event)) return false;
   if (event.key === " " && target.closest("button, a, summary") !== null) return false;
+  // What lies over the room is closed before the room is left.
+  if (event.key === "Escape" && document.querySelector("#at, .line .menu") !== null) return false;
   const step = keyOf(event.key, room === "tour" || room === "exhibit", isStaged(app));
   if (step === null) return false;
   event.preventDefault();

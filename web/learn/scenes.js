@@ -13,7 +13,6 @@ import { find, numberOf } from "./moments.js";
  * @property {string} [instance] by name; all of them when not given
  * @property {Moment} at the cursor
  * @property {[Moment, Moment]} [window] what the space-time view shows; all when not given
- * @property {boolean} [message] whether the message of the cursor's line is opened
  */
 
 /**
@@ -54,8 +53,7 @@ export function staged(app, scene) {
   const instance = scene.instance === undefined ? 0 : numberOf(timeline, scene.instance);
   const shown = { ...app, instance, node: null, selected: -1, hover: -1, causes: false, playing: false };
   const picked = { ...shown, axis: /** @type {const} */ ("order"), filter: { ...app.filter, node: "", text: "" } };
-  const message = scene.message ? timeline.flightAt[cursor] : -1;
-  return { app: framed({ ...picked, selected: message }, windowOf(app, scene, cursor)), cursor };
+  return { app: framed(picked, windowOf(app, scene, cursor)), cursor };
 }
 
 /** The page with a scene's window fitted anew, and nothing else changed. @param {App} app its story is shown @param {Scene} scene @returns {App} */

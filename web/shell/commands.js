@@ -104,6 +104,7 @@ export function makeCommands(acts, live, sandbox) {
     if (key === "split") {
       // Without marks it asks who stands where.
       const step = partitionStep(app.picked, world.members);
+      if (step === null && change.isStaged(app)) return acts.announce(said.markFirst);
       return step === null ? by.open("partition") : by.give(step);
     }
     if (app.node === null || !world.members.includes(app.node)) return acts.announce(said.chooseNode);
@@ -132,6 +133,7 @@ export function makeCommands(acts, live, sandbox) {
   return {
     obey,
     menu,
+    heal: () => commanded(get())?.by.give({ heal: "all" }),
     split: {
       line: (/** @type {App["command"]["line"]} */ line) => set((now) => ({ ...now, line })),
       done: (/** @type {string[]} */ side) => {

@@ -32,7 +32,6 @@ function sideOf({ from, to }, { spots }, members) {
  */
 export function drawLine(event, geo, members, act) {
   const ring = /** @type {SVGSVGElement} */ (event.currentTarget);
-  if (/** @type {Element} */ (event.target).closest(".node, .flight") !== null) return;
   const from = placeOn(ring, event);
   const lineTo = (/** @type {PointerEvent} */ pointer) => {
     const to = placeOn(ring, pointer);
@@ -50,8 +49,9 @@ export function drawLine(event, geo, members, act) {
 
 /** @param {SVGSVGElement} ring @param {PointerEvent} event @returns {[number, number]} */
 function placeOn(ring, event) {
-  const { left, top } = ring.getBoundingClientRect();
-  return [event.clientX - left, event.clientY - top];
+  const { left, top, width } = ring.getBoundingClientRect();
+  const zoom = width / ring.clientWidth;
+  return [(event.clientX - left) / zoom, (event.clientY - top) / zoom];
 }
 
 /** The line that is being drawn, and the side that it would make; or the nodes that are marked. @param {App} app @param {Geometry} geo */

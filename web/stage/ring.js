@@ -18,7 +18,7 @@ import { fitting, widthOf } from "./text.js";
 import { walls } from "./walls.js";
 import { stage as said } from "./words.js";
 
-/** @typedef {{node: (name: string) => void, message: (place: number) => void}} RingActs */
+/** @typedef {{node: (name: string) => void, message: (place: number) => void, heal: (() => void) | null}} RingActs `heal`: null where the network cannot be commanded */
 /** @typedef {{app: App, state: State, instance: number, geo: Geometry, notes: Note[], losses: Loss[], wishes: Wish[], pins: {node: string, number: number}[], still: boolean}} Scene `pins`: which node gives which proof that a rule is broken; "" for the middle */
 
 /** @param {Scene} scene @param {RingActs} act */
@@ -30,13 +30,18 @@ export function ring(scene, act) {
   return svg`
     <circle class="rim" cx=${geo.cx} cy=${geo.cy} r=${geo.outer} stroke-width=${geo.r * 0.035} />
     ${state.members.map((node) => share(timeline, view, node, latest, state.members.length, geo))}
-    ${middle(timeline, view, geo, scene.pins)} ${walls(timeline, state, geo)}
-    <g class=${scene.pins.length === 0 ? "" : "faded"}>${notes.map((note) => path(timeline, note, geo))}</g>
+    ${state.cuts.length === 0 ? nothing : healing(walls(timeline, state, geo), act)} ${middle(timeline, view, geo, scene.pins)}
+    <g pointer-events="none" class=${scene.pins.length === 0 ? "" : "faded"}>${notes.map((note) => path(timeline, note, geo))}</g>
     ${timeline.lanes.map((node) => circle(scene, view, node, act))}
     ${scene.wishes.map(wish)}
     ${notes.map((note) => message(app, timeline, note, geo, act, scene.still))}
     ${losses.map(({ x, y, age }) => cross(x, y, geo.r * 0.16, 1 - age ** 2))}
   `;
+}
+
+/** @param {unknown} walls @param {RingActs} act */
+function healing(walls, { heal }) {
+  return heal === null ? walls : svg`<g class="walls" role="button" tabindex="0" @click=${heal}><title>${said.heal}</title>${walls}</g>`;
 }
 
 /* --- the majority --------------------------------------------------------------------- */
@@ -121,8 +126,7 @@ function circle({ app, state, geo, pins }, view, node, act) {
       aria-pressed=${app.node === node}
       aria-label=${labelOf(node, status, memory, known)}
       data-node=${node}
-      @click=${() => act.node(node)}
-      @keydown=${(/** @type {KeyboardEvent} */ event) => pressed(event, () => act.node(node))}>
+      @click=${() => act.node(node)}>
       <circle class="body" cx=${x} cy=${y} r=${r} />
       <g class="inside">
         ${known === null ? nothing : svg`<path class="knows v${styleOf(timeline.values, known).index}" d=${segment(spot, r * 0.1, "above")} />`}
@@ -196,11 +200,10 @@ function message(app, timeline, note, { font, small }, act, still) {
   const { way: { x, y }, width, height, words, value, report, held, dot, late, flight, place } = note;
   const label = said.messageLabel(flight, held);
   const colour = value === null ? "plain-pill" : `v${styleOf(timeline.values, value).index}`;
-  const open = () => act.message(place);
   const round = report === null ? height / 2 : font * 0.62;
   return svg`
     <g class="flight ${flight.kind} ${dot ? "bare" : ""} ${late ? "late" : ""} ${held === null ? "" : "held"} ${app.selected === place ? "picked" : ""}" role="button" tabindex=${still ? 0 : -1} aria-label=${label}
-      @click=${open} @keydown=${(/** @type {KeyboardEvent} */ event) => pressed(event, open)}>
+      @click=${() => act.message(place)}>
       <title>${label}</title>
       ${
         dot
@@ -233,12 +236,4 @@ function cross(x, y, size, opacity) {
 /** @param {number} x @param {number} y @param {number} number @param {number} r */
 function badge(x, y, number, r) {
   return svg`<g class="pin"><circle cx=${x} cy=${y} r=${r} stroke-width=${r * 0.16} /><text x=${x} y=${y} font-size=${r * 1.15}>${number}</text></g>`;
-}
-
-/** @param {KeyboardEvent} event @param {() => void} act */
-function pressed(event, act) {
-  if (event.key !== "Enter" && event.key !== " ") return;
-  event.preventDefault();
-  event.stopPropagation();
-  act();
 }

@@ -11,11 +11,13 @@ import { stateAt } from "../log/timeline.js";
 import { CHANGES } from "../shell/playing.js";
 import * as change from "../state.js";
 import { render } from "../vendor/lit-html/lit-html.js";
+import { keepFocus } from "./focus.js";
 import { geometry } from "./geometry.js";
 import { breachAt, pinsOf } from "./proofs.js";
 import { ring } from "./ring.js";
 import { drawLine, sides } from "./parting.js";
 import { inTheAir } from "./scene.js";
+import { fitScreen } from "./screen.js";
 import { makeTime } from "./time.js";
 import { turnAt, turnsOf } from "./turns.js";
 import { wishesOf } from "./wishes.js";
@@ -26,7 +28,7 @@ const LEAST_PX = 60;
 /**
  * @param {Store} store @param {Acts} acts
  * @param {{on: (to: number) => void, toggle: () => void}} player
- * @param {{splits: (app: App) => boolean, split: SplitActs, delivers: (flight: number) => boolean, waits: (flight: number) => boolean}} commands
+ * @param {{splits: (app: App) => boolean, split: SplitActs, heal: () => void, delivers: (flight: number) => boolean, waits: (flight: number) => boolean}} commands
  */
 export function makeStage(store, acts, player, commands) {
   const { get, update } = store;
@@ -40,6 +42,7 @@ export function makeStage(store, acts, player, commands) {
   /** @type {Element | null} */
   let watched = null;
   void document.fonts.ready.then(redraw);
+  document.addEventListener("fullscreenchange", redraw);
 
   const ringActs = {
     node: (/** @type {string} */ node) => update((now) => change.nodePicked({ ...now, selected: -1, playing: false }, node)),
@@ -68,9 +71,12 @@ export function makeStage(store, acts, player, commands) {
     const pins = [...pinsOf(app)].map(([at, number]) => ({ node: isShared ? "" : timeline.nodeOf(at), number }));
     const wishes = wishesOf(state, instance, geo);
     const scene = { app, state, instance, geo, wishes, ...inTheAir(app, state, instance, geo, ms, now, wishes, commands.waits), pins, still: !app.playing };
-    render([sides(app, geo), ring(scene, ringActs)], /** @type {any} */ (element));
+    const hadFocus = element.contains(document.activeElement);
+    const heal = state.cuts.length > 0 && commands.splits(app) ? commands.heal : null;
+    render([sides(app, geo), ring(scene, { ...ringActs, heal })], /** @type {any} */ (element));
     const note = scene.notes.find(({ place }) => place === app.selected);
     beside(geo, note === undefined ? geo.spots.get(app.node ?? "") : { ...note.way, r: note.height / 2 });
+    if (change.isStaged(app)) keepFocus(app, element, hadFocus);
   }
 
   /** Put the menu beside what it is about. @param {Geometry} geo @param {{x: number, y: number, r: number} | undefined} spot */
@@ -98,7 +104,10 @@ export function makeStage(store, acts, player, commands) {
   }
 
   return {
-    drawn: time.drawn,
+    drawn(/** @type {App} */ app) {
+      fitScreen();
+      time.drawn(app);
+    },
     turned,
     /** @type {import("./view.js").StageActs} */
     acts: {
@@ -112,9 +121,11 @@ export function makeStage(store, acts, player, commands) {
       next: () => turned(1),
       play: () => player.toggle(),
       why: () => update(/** @type {(app: App) => App} */ (CHANGES.why)),
-      close: () => update((now) => ({ ...now, node: null, selected: -1 })),
+      heals: (app) => change.tabOf(app.mode) !== "replay" && app.timeline !== null && stateAt(app.timeline, app.cursor).cuts.length > 0 && commands.splits(app),
       down(event) {
         const app = get();
+        if (/** @type {Element} */ (event.target).closest("[role=button]") !== null) return;
+        if (document.getElementById("at") !== null) update(change.closed);
         if (geo !== null && app.timeline !== null && commands.splits(app)) drawLine(event, geo, app.timeline.members, commands.split);
       },
     },

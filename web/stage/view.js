@@ -23,7 +23,7 @@ import { stage as said } from "./words.js";
  * @property {() => void} next
  * @property {() => void} play
  * @property {() => void} why
- * @property {() => void} close the menu at a node or a message
+ * @property {(app: App) => boolean} heals whether a wall stands in a cluster of one's own
  * @property {(event: PointerEvent) => void} down a pointer on the ring
  */
 
@@ -37,13 +37,18 @@ export function stage(app, act, { aside, menu, hint, beside }) {
   return html`
     <section class="show" aria-label=${said.label}>
       <div class="ring">
-        <svg id="ring" role="group" aria-label=${words.ringLabel} @pointerdown=${act.down}></svg>
-        ${menu === nothing ? nothing : html`<div id="at" class="at">${menu}</div>`}
+        <svg id="ring" role="group" aria-label=${words.ringLabel} @pointerdown=${act.down} @keydown=${entered}></svg>
+        ${menu === nothing ? nothing : html`<div id="at" class="at" role="dialog" aria-label=${said.commands} tabindex="-1">${menu}</div>`}
       </div>
-      <div class="says">${aside === nothing ? sentence(app, act, hint) : aside} <div class="beside">${beside}</div></div>
+      <div class="says">${aside === nothing ? sentence(app, act, hint || (act.heals(app) ? said.healHow : "")) : aside} <div class="beside">${beside}</div></div>
       ${strip(app, act)}
     </section>
   `;
+}
+
+/** Enter clicks what has the focus on the ring; Space plays, as everywhere. @param {KeyboardEvent} event */
+function entered({ key, target }) {
+  if (key === "Enter") target?.dispatchEvent(new MouseEvent("click"));
 }
 
 /** @param {App} app @param {StageActs} act @param {string} hint */

@@ -13,7 +13,6 @@ const STUB = 0.55;
 
 /** @param {Timeline} timeline @param {State} state @param {Geometry} geo */
 export function walls(timeline, state, geo) {
-  if (state.cuts.length === 0) return nothing;
   const ringed = timeline.lanes.filter((node) => state.members.includes(node));
   const sides = sidesOf(ringed, state.cuts);
   const sideOf = (/** @type {string} */ node) => sides.findIndex((side) => side.includes(node));
@@ -35,9 +34,10 @@ function gap({ cx, cy, outer, spots }, one, other) {
   return [cx + outer * Math.cos(angle), cy + outer * Math.sin(angle)];
 }
 
-/** @param {[number, number]} from @param {[number, number]} to @param {Geometry} geo */
+/** With room around it to be clicked. @param {[number, number]} from @param {[number, number]} to @param {Geometry} geo */
 function wall([x, y], [u, v], { r }) {
-  return svg`<path class="wall" stroke-width=${r * 0.2} stroke-dasharray="${r * 0.06} ${r * 0.09}" d="M${x} ${y}L${u} ${v}" />`;
+  return svg`<rect fill="transparent" y=${-r / 4} width=${Math.hypot(u - x, v - y)} height=${r / 2} transform="translate(${x} ${y}) rotate(${(Math.atan2(v - y, u - x) * 180) / Math.PI})" />
+    <path class="wall" stroke-width=${r * 0.2} stroke-dasharray="${r * 0.06} ${r * 0.09}" d="M${x} ${y}L${u} ${v}" />`;
 }
 
 /** @param {string} cut @param {string[]} cuts @param {Geometry} geo */

@@ -9,6 +9,9 @@ export const stage = {
   nothingChosen: ["nothing", "chosen yet"],
   chosen: "chosen",
   held: "waits",
+  heal: "Heal the network",
+  healHow: "Click the wall to heal the network.",
+  commands: "What can be done to it",
   /** @param {string} value */
   wants: (value) => `wants ${value}`,
   /** @param {string} value */
