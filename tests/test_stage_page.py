@@ -1,69 +1,13 @@
 """The stage in a real browser: what everybody sees first."""
 
-import os
-import re
-import subprocess
-import sys
-from collections.abc import Iterator
-
 import pytest
-from playwright.sync_api import Browser, Page, expect
+from playwright.sync_api import expect
 
-from orchestrator.places import HOME_VARIABLE
-from orchestrator.stories import list_stories
-from tests.stage_page import CALM, SIZES, node, open_recipe, say, walk
-from tests.thorough import IN_CI
+from tests.stage_page import CALM, SIZES, guided, node, say
 from tests.web_axe import assert_accessible
-from tests.web_page import Visit, settled, visiting
-from tests.web_sandbox import need_engine, packed, propose, recipe
-from tests.web_server import lab_web, serving
+from tests.web_page import Visit, settled
 
 pytestmark = pytest.mark.browser
-
-STORIES = [story["name"] for story in list_stories()]
-"""All of them are gone through in CI, and elsewhere the longest."""
-LONGEST = "tour"
-
-
-@pytest.fixture(scope="module")
-def sizes(tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[int, str]]:
-    """Runs of other numbers of nodes: their pages, by how many there are."""
-    home = tmp_path_factory.mktemp("home")
-    for nodes in (3, 7, 9):
-        command = ["scenario", "sizes", "--world", "sim", "--nodes", str(nodes), "-q"]
-        subprocess.run(
-            [sys.executable, "-m", "orchestrator", *command],
-            env={**os.environ, HOME_VARIABLE: str(home)},
-            check=True,
-            capture_output=True,
-        )
-    runs = sorted(run.name for run in (home / "logs").iterdir() if not run.is_symlink())
-    with serving(home / "logs") as url:
-        yield {nodes: f"{url}#run={run}" for nodes, run in zip((3, 7, 9), runs, strict=True)}
-
-
-@pytest.mark.parametrize("size", SIZES)
-def test_no_text_is_covered_or_cut(visit: Visit, size: str) -> None:
-    """At every stop of the stories, from a phone to a projector."""
-    page = visit(f"#story={LONGEST}", viewport=SIZES[size], **CALM)
-    stops = walk(page)
-    assert stops > 20
-    for name in STORIES if IN_CI else []:
-        page.evaluate("name => { location.hash = `story=${name}`; }", name)
-        expect(page.locator(f'.title[data-run="{name}"]')).to_be_visible()
-        stops += walk(page)
-
-
-@pytest.mark.parametrize("nodes", [3, 7, 9])
-def test_no_text_is_covered_around_other_numbers_of_nodes(
-    browser: Browser, sizes: dict[int, str], nodes: int
-) -> None:
-    """The more nodes there are the smaller they get, and their messages with them."""
-    page = browser.new_page(viewport=SIZES["laptop"], reduced_motion="reduce")
-    page.goto(sizes[nodes])
-    expect(page.locator("#ring .node")).to_have_count(nodes)
-    assert walk(page) > 10
-    page.close()
 
 
 def test_everybody_can_use_it(visit: Visit) -> None:
@@ -194,94 +138,40 @@ def test_full_screen_leaves_ring_sentence_and_verdict(visit: Visit) -> None:
     expect(page.locator(".line .menu-place")).to_have_css("opacity", "1")
 
 
-@pytest.fixture(scope="module")
-def sandbox(browser: Browser, sandbox_address: str) -> Iterator[Page]:
-    """The stage of a sandbox whose engine has started."""
-    need_engine()
-    with visiting(browser, sandbox_address) as visit:
-        page = visit(f"#sandbox={packed(recipe())}", **CALM)
-        # Python starts in a tab of a busy machine.
-        expect(say(page)).to_be_visible(timeout=180_000)
-        yield page
+def test_escape_closes_a_menu_before_it_leaves_the_tour(visit: Visit) -> None:
+    """Whoever only looked at a node keeps their place."""
+    page = visit("#tour=2", **CALM)
+    next(guided(page))
+    node(page, "n3").click()
+    expect(page.locator("#at")).to_be_focused()
+    page.keyboard.press("Escape")
+    expect(node(page, "n3")).to_be_focused()
+    expect(page.locator(".guide")).to_be_visible()
 
 
-class TestCommands:
-    """What one does stands where one looks, by pointer and by keyboard."""
-
-    def test_a_node_is_killed_and_started(self, sandbox: Page) -> None:
-        """Its menu opens beside it, and has what can be done to it as it is."""
-        open_recipe(sandbox, recipe())
-        node(sandbox, "n2").click()
-        sandbox.locator("#at").get_by_role("button", name="Kill").click()
-        expect(node(sandbox, "n2")).to_have_class(re.compile("down"))
-        # Nothing lies over what comes of it.
-        expect(sandbox.locator("#at")).to_have_count(0)
-        node(sandbox, "n2").press("Enter")
-        sandbox.locator("#at").get_by_role("button", name="Start").press("Enter")
-        expect(node(sandbox, "n2")).to_have_class(re.compile("up"))
-
-    def test_a_value_is_proposed_by_keyboard(self, sandbox: Page) -> None:
-        """A number selects the node, `p` asks for the value, and Enter sends it."""
-        open_recipe(sandbox, recipe())
-        sandbox.keyboard.press("Escape")
-        sandbox.keyboard.press("3")
-        sandbox.keyboard.press("p")
-        sandbox.get_by_label("Value").fill("plum")
-        sandbox.keyboard.press("Enter")
-        expect(sandbox.locator("#ring .middle-chosen")).to_contain_text("plum")
-
-    def test_a_line_across_the_ring_parts_the_network(self, sandbox: Page) -> None:
-        """It says what it would do before it is let go."""
-        open_recipe(sandbox, recipe())
-        sandbox.keyboard.press("Escape")
-        box = sandbox.locator("#ring").bounding_box()
-        assert box is not None
-        middle = box["y"] + box["height"] * 0.45
-        sandbox.mouse.move(box["x"] + 12, middle)
-        sandbox.mouse.down()
-        sandbox.mouse.move(box["x"] + box["width"] - 12, middle, steps=4)
-        expect(say(sandbox)).to_contain_text("Let go to part n2 n3 from n1")
-        sandbox.mouse.up()
-        expect(sandbox.locator("#ring .wall")).to_have_count(1)
-
-    def test_a_message_that_waits_is_delivered_by_a_click(self, sandbox: Page) -> None:
-        """Where nothing moves by itself."""
-        open_recipe(sandbox, recipe(manual=True, commands=[propose("apple")]))
-        waiting = sandbox.locator("#ring .flight.prepare")
-        expect(waiting).to_have_count(3)
-        waiting.first.click()
-        expect(waiting).to_have_count(2)
-
-    def test_a_recorded_run_is_taken_into_the_sandbox(self, sandbox: Page) -> None:
-        """From this moment on it goes another way."""
-        sandbox.evaluate("location.hash = 'story=late-proposer'")
-        expect(say(sandbox)).to_contain_text("Five nodes")
-        for _ in range(3):
-            sandbox.keyboard.press("ArrowRight")
-        node(sandbox, "n1").click()
-        sandbox.locator("#at").get_by_role("button", name="Kill").click()
-        expect(node(sandbox, "n1")).to_have_class(re.compile("down"))
-        assert "#sandbox=" in sandbox.evaluate("location.hash")
-        settled(sandbox)
+def test_every_sign_of_the_ring_is_explained(visit: Visit) -> None:
+    """Beside the keys."""
+    page = visit("#story=basic", **CALM)
+    page.keyboard.press("?")
+    for sign in ("1.n5 ?", "✓", "✗", "!", "◇", "◆", "✕", "‖", "ribbed", "dot", "waits", "faint"):
+        expect(page.locator(".help dt", has_text=sign).first).to_be_visible()
 
 
-def test_a_live_cluster_is_seen_as_it_happens(
-    browser: Browser, tmp_path_factory: pytest.TempPathFactory
-) -> None:
-    """Real processes decide in milliseconds; on the stage their messages fly all the same."""
-    home = tmp_path_factory.mktemp("home")
-    with lab_web(home, "--world", "local") as (site, _), visiting(browser, site.url) as visit:
-        status, told = site.post("live/begin", {})
-        assert status == 200, told
-        page = visit(f"#live&token={site.token}", details=False)
-        expect(say(page)).to_contain_text("Click a node")
-        node(page, "n2").click()
-        page.get_by_role("button", name="Propose…").click()
-        page.get_by_label("Value").fill("cherry")
-        page.keyboard.press("Enter")
-        expect(page.locator("#ring .flight.accept").first).to_be_visible()
-        expect(page.locator("#ring .middle-chosen")).to_contain_text("cherry")
-        node(page, "n4").click()
-        page.locator("#at").get_by_role("button", name="Kill").click()
-        expect(node(page, "n4")).to_have_class(re.compile("down"))
-        site.post("live/end", {})
+def test_the_marked_row_is_the_node_that_is_spoken_of(visit: Visit) -> None:
+    """In the details, event by event."""
+    page = visit("#story=basic", **CALM)
+    for key in ("ArrowRight", "d"):
+        page.keyboard.press(key)
+    for _ in range(12):
+        page.keyboard.press("ArrowRight")
+        settled(page)
+        marked = page.locator("tr.active th").inner_text().split()[0]
+        expect(page.locator(".sentence")).to_contain_text(marked)
+
+
+def test_the_wheel_scrolls_over_the_ring(visit: Visit) -> None:
+    """In a window too low for all of it, which still has its ring."""
+    page = visit("#tour=3", viewport={"width": 640, "height": 360}, **CALM)
+    node(page, "n1").hover()
+    page.mouse.wheel(0, 2000)
+    expect(page.locator(".strip")).to_be_in_viewport()

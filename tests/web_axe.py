@@ -41,7 +41,8 @@ def assert_accessible(page: Page) -> None:
 
 def assert_clean(page: Page, theme: str) -> None:
     """What axe has to say of a page that wears a theme: in dark, of its colours alone."""
-    page.evaluate(AXE_SCRIPT)
+    if page.evaluate("window.axe === undefined"):
+        page.evaluate(AXE_SCRIPT)
     options = {"resultTypes": ["violations"], **_RULES[theme]}
     findings = AxeResults(page.evaluate(_RUN, [options, IN_CI]))
     assert findings.violations_count == 0, f"in {theme}: {findings.generate_report()}"

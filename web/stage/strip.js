@@ -5,7 +5,7 @@
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {Turn} from "./turns.js" */
 
-import { styleOf } from "../log/values.js";
+import { shortText, styleOf } from "../log/values.js";
 import { html, nothing, svg } from "../vendor/lit-html/lit-html.js";
 import { pinsOf } from "./proofs.js";
 import { toldOf, turnAt, turnsOf } from "./turns.js";
@@ -75,5 +75,5 @@ function point(app, turn, place, now, act) {
 
 /** @param {import("./turns.js").Part[]} parts */
 export function text(parts) {
-  return parts.map((part) => (typeof part === "string" ? part : typeof part.value === "string" ? part.value : "…")).join("");
+  return parts.map((part) => (typeof part === "string" ? part : shortText(part.value))).join("");
 }
