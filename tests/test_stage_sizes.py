@@ -22,7 +22,7 @@ pytestmark = pytest.mark.browser
 
 STORIES = [story["name"] for story in list_stories()] if IN_CI else ["tour"]
 """All of them are gone through in CI, and elsewhere the longest."""
-SHARES = min(len(STORIES), 10)
+SHARES = min(len(STORIES), 19)
 """So many tests share them, so that none is long."""
 LONG = ("W" * 200, "a wish of very many words " * 7)
 
