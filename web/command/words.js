@@ -64,7 +64,6 @@ export const command = {
   chooseFirst: "Choose a node, and what can be done to it stands here.",
   chooseNode: "Choose a node, here or on the ring:",
   toCluster: "To the network",
-  toNode: "To a node",
   toAll: "To every node",
   configure: "Settings…",
   byHand: "By hand",
@@ -105,7 +104,7 @@ export const command = {
   leave: "Leave it",
   value: "Value",
   valueHint: "pear",
-  valueNeeded: "A value needs at least one letter or sign",
+  valueNeeded: "A value needs at least one letter or sign.",
   instance: "Instance",
   instanceCurrent: "the current one",
   instanceNew: "a new one",
@@ -120,6 +119,7 @@ export const command = {
   sides: "Choose who stands on one side. Or drag a line across the ring.",
   /** @param {string[]} one @param {string[]} other */
   sidesAre: (one, other) => (one.length === 0 || other.length === 0 ? "Both sides need a node." : `${one.join(" ")} | ${other.join(" ")}`),
+  markFirst: "Mark the nodes of one side first, with Shift and their numbers.",
   split: "Part them",
   ends: "Choose the two nodes at its ends.",
   /** @param {string[]} ends */

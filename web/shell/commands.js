@@ -9,8 +9,8 @@
 
 import { answered, filled, formToggled, given } from "../command/state.js";
 import { nodeMenu } from "../command/menu.js";
-import { commandPanel, order } from "../command/panel.js";
-import { partitionStep } from "../command/steps.js";
+import { commandPanel } from "../command/panel.js";
+import { order, partitionStep } from "../command/steps.js";
 import { command as said } from "../command/words.js";
 import { live as liveSaid } from "../live/words.js";
 import { drawn } from "../field.js";
@@ -103,6 +103,7 @@ export function makeCommands(acts, live, sandbox) {
     if (key === "split") {
       // Without marks it asks who stands where.
       const step = partitionStep(app.picked, world.members);
+      if (step === null && change.isStaged(app)) return acts.announce(said.markFirst);
       return step === null ? by.open("partition") : by.give(step);
     }
     if (app.node === null || !world.members.includes(app.node)) return acts.announce(said.chooseNode);
@@ -132,6 +133,7 @@ export function makeCommands(acts, live, sandbox) {
     give,
     obey,
     menu,
+    heal: () => commanded(get())?.by.give({ heal: "all" }),
     split: {
       line: (/** @type {App["command"]["line"]} */ line) => set((now) => ({ ...now, line })),
       done: (/** @type {string[]} */ side) => {
