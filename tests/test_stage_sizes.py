@@ -114,6 +114,13 @@ def test_the_duel_shows_its_messages_on_a_phone(visit: Visit) -> None:
     assert "apple ?" in outbid
 
 
+def test_a_phone_shows_what_the_tour_counts(visit: Visit) -> None:
+    """All five have apple: only numbers and dots tell why n5 waits."""
+    page = visit("#tour=4.3", viewport=SIZES["phone"], **CALM)
+    expect(node(page, "n3")).to_contain_text("2.n1")
+    expect(page.locator("#ring .wish .heard")).to_have_count(2)
+
+
 GUIDES = [("tour=1", zoom) for zoom in ([0.5, 1, 2] if IN_CI else [2])]
 if IN_CI:
     GUIDES += [(f"exhibit={name}", 3) for name in EXHIBITS]

@@ -72,7 +72,7 @@ class TestMessages:
         dots, gaps = drawing.about(nack)[0]["dash"]
         assert dots < 2 < gaps
         (told,) = drawing.of("text", "nack")
-        assert told["text"] == "1.n3 ✗"
+        assert told["text"] == "no: 1.n3"
         (x0, y0), (x1, y1) = nack["way"]["points"]
         assert x0 <= told["x"] <= x1
         assert min(y0, y1) < told["y"] < max(y0, y1)

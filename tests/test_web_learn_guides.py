@@ -428,6 +428,7 @@ def test_the_tour_is_taken_with_the_keyboard_alone(visit: Callable[..., Page]) -
     page = visit("")
     page.locator(".line .title").focus()
     page.keyboard.press("Enter")
+    expect(page.locator(".menu")).to_be_visible()
     page.keyboard.press("Tab")
     page.keyboard.press("Enter")
     at_step(page, 1)

@@ -115,7 +115,7 @@ export const words = {
     exit: "ended",
   }),
   /** @param {string} ballot */
-  refusedFor: (ballot) => `${ballot} ✗`,
+  refusedFor: (ballot) => `no: ${ballot}`,
   kinds: /** @type {Record<string, string>} */ ({
     prepare: "Prepare",
     promise: "Promise",
@@ -299,7 +299,7 @@ export const words = {
     ["1.n5 ?", "a question: promise this number"],
     ["apple ?", "a question: accept this value"],
     ["1.n5 ✓, apple ✓", "yes; a value below it was accepted earlier"],
-    ["1.n5 ✗", "no: that number is promised"],
+    ["no: 1.n5", "a refusal: that higher number is promised"],
     ["apple !", "the news of what is chosen"],
     ["◇ ◆", "a promise: in memory, on disk"],
     ["dashed, filled", "an accepted value: in memory, on disk"],
@@ -421,7 +421,7 @@ export const words = {
     reported: "a Promise that reports an accepted value",
     accept: "Accept: solid, thick, in its value’s colour",
     accepted: "Accepted: dashed, thick, in its value’s colour",
-    nack: "Nack: dotted, with the higher ballot and ✗",
+    nack: "Nack: dotted, with the higher ballot behind “no:”",
     learn: "Learn: dash and dot, in its value’s colour",
     status: "Status and Learned: hairlines",
     small: "small: a round on disk, a refusal, any other event",

@@ -58,6 +58,8 @@ export function learnDrawn(app, acts) {
   acts.update((now) => learned({ ...staged(now, scene).app, cursor: from }, { arrived: key, trouble: null }));
   if (from !== cursor) glide(acts, key, from, cursor);
   if (key.endsWith("!")) requestAnimationFrame(reveal);
+  // On a phone an answer has scrolled the ring out of sight.
+  else if (!app.details) window.scrollTo(0, 0);
 }
 
 /** Scroll to the answer. */

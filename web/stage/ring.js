@@ -130,7 +130,7 @@ function circle({ app, state, geo, pins }, view, node, act) {
       <circle class="body" cx=${x} cy=${y} r=${r} />
       <g class="inside">
         ${known === null ? nothing : svg`<path class="knows v${styleOf(timeline.values, known).index}" d=${segment(spot, r * 0.1, "above")} />`}
-        ${isGuest ? nothing : accepted(timeline, spot, memory.accepted, disk.accepted, geo.small)}
+        ${isGuest ? nothing : accepted(timeline, spot, memory.accepted, disk.accepted)}
         <text class="name" x=${x} y=${y - r * (memory.promised === NO_BALLOT ? 0.34 : 0.5)} font-size=${r * 0.4}>${node}</text>
         ${memory.promised === NO_BALLOT ? nothing : promise(spot, memory.promised, memory.promised === disk.promised)}
       </g>
@@ -159,9 +159,13 @@ function promise({ x, y, r }, ballot, saved) {
 
 /** @typedef {import("../log/types.d.ts").Proposal} Proposal */
 
-/** What a node has accepted: dashed in memory, filled once it is on disk. @param {Timeline} timeline @param {Spot} spot @param {Proposal | null} memory @param {Proposal | null} disk @param {boolean} small */
-function accepted(timeline, spot, memory, disk, small) {
+/** A node of this radius has room for the number at which it accepted. */
+const NUMBERED_PX = 40;
+
+/** What a node has accepted: dashed in memory, filled once it is on disk. @param {Timeline} timeline @param {Spot} spot @param {Proposal | null} memory @param {Proposal | null} disk */
+function accepted(timeline, spot, memory, disk) {
   const { x, y, r } = spot;
+  const small = r < NUMBERED_PX;
   const chord = r * 0.1;
   if (memory === null && disk === null) return svg`<path class="chord" d="M${x - r} ${y + chord}h${2 * r}" />`;
   const shown = /** @type {Proposal} */ (disk ?? memory);
@@ -170,8 +174,8 @@ function accepted(timeline, spot, memory, disk, small) {
   return svg`
     ${disk === null ? nothing : svg`<path class="lower v${styleOf(timeline.values, disk.value).index}" d=${segment(spot, chord, "below")} />`}
     ${unsaved ? svg`<path class="unsaved sv${styleOf(timeline.values, memory.value).index}" stroke-width=${r * 0.075} stroke-dasharray="${r * 0.1} ${r * 0.07}" d=${segment({ ...spot, r: r * 0.95 }, chord, "below")} />` : nothing}
-    <text class="value ${disk === null ? "" : "on-value"}" x=${x} y=${y + r * (small ? 0.44 : 0.38)} font-size=${fitting(text, Math.max(r * 0.3, 12.5), r * 1.62)}>${text}</text>
-    ${small || disk === null ? nothing : svg`<text class="on-value" x=${x} y=${y + r * 0.68} font-size=${Math.max(r * 0.2, 10)}>${shown.ballot}</text>`}`;
+    <text class="value ${disk === null ? "" : "on-value"}" x=${x} y=${y + r * (small ? 0.44 : 0.36)} font-size=${fitting(text, Math.max(r * 0.3, 12.5), r * 1.62)}>${text}</text>
+    ${small || disk === null ? nothing : svg`<text class="on-value" x=${x} y=${y + r * 0.7} font-size=${Math.max(r * 0.2, 10)}>${shown.ballot}</text>`}`;
 }
 
 /** @param {Wish} wish */

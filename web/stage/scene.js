@@ -10,6 +10,7 @@ import { compareBallots } from "../log/lines.js";
 import { instanceOf } from "../log/reducer.js";
 import { shortText } from "../log/values.js";
 import { flightsNow, lostAt } from "../view/fates.js";
+import { words as said } from "../words.js";
 import { way } from "./geometry.js";
 import { FLIGHT_MS } from "./pace.js";
 import { breachAt } from "./proofs.js";
@@ -95,12 +96,12 @@ function eased(part) {
 /** @param {Flight} flight */
 const lostPart = ({ fate }) => (fate === "walled" ? LOST_PARTS.walled : LOST_PARTS.others);
 
-const MARKS = { learned: " ✓", status: " ?", prepare: " ?", promise: " ✓", accept: " ?", accepted: " ✓", learn: " !", nack: " ✗" };
+const MARKS = { learned: " ✓", status: " ?", prepare: " ?", promise: " ✓", accept: " ?", accepted: " ✓", learn: " !" };
 
 /** @param {Flight} flight @returns {Pick<Note, "words" | "value" | "report">} */
 function saying({ kind, ballot, value, accepted, promised }) {
   const mark = MARKS[/** @type {keyof typeof MARKS} */ (kind)];
-  if (kind === "nack") return { words: `${promised ?? ballot ?? ""}${mark}`, value: null, report: null };
+  if (kind === "nack") return { words: said.refusedFor(promised ?? ballot ?? ""), value: null, report: null };
   if (value !== null && kind !== "prepare" && kind !== "promise") return { words: shortText(value, VALUE_LETTERS) + mark, value, report: null };
   return { words: (ballot ?? "") + mark, value: null, report: accepted?.value ?? null };
 }

@@ -24,7 +24,7 @@ export function wishesOf(state, instance, geo) {
     const { promises_heard = undefined, accepts_heard = undefined, value = null } = view.ballots[ballot] ?? {};
     // Until it has asked for a value, promises are what it has heard.
     const heard = { preparing: promises_heard, accepting: value === null ? promises_heard : accepts_heard }[phase];
-    const need = heard === undefined || geo.small || geo.spots.size > ROOMY ? 0 : quorum(state);
+    const need = heard === undefined || geo.spots.size > ROOMY ? 0 : quorum(state);
     const size = geo.font * 0.96;
     const letters = geo.small ? 8 : 14;
     const text = phase === "accepting" && value !== null ? said.asksFor(shortText(value, letters)) : said.wants(shortText(wanted, letters));
