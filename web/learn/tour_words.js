@@ -24,8 +24,8 @@ export const tour = {
     title: "One proposer, two phases",
     beats: [
       "Five nodes must agree on one value, though any of them may fail. Paxos is how they do it. What is once chosen must never change, though messages are lost or late. A client asks n2 to propose lemon.",
-      "n2 has heard three of five promise: a majority, and enough. In phase 1 it asked all, itself too, to promise its number 1.n2: round 1, by n2. A promise says: I will refuse lower numbers, and this is what I have accepted so far. The dots count the answers that n2 has heard.",
-      "Three disks have lemon: it is chosen, and nobody knows it yet. In phase 2 n2 asked them to accept lemon at 1.n2. A node writes to its own disk before it answers: ◆ is a written promise, a filled lower half a written value. Chosen means accepted by a majority at one number.",
+      "n2 has heard three of five promise: a majority, and enough. In phase 1 it asked all, itself too, to promise its number 1.n2: round 1, by n2. A promise says: I will refuse lower numbers, and this is what I have accepted so far. The dots count the answers that n2 has heard; the others' are still to come.",
+      "Three disks have lemon: it is chosen, and nobody knows it yet. In phase 2 n2 asked them to accept lemon at 1.n2. A node writes to its own disk before it answers: ◇ is a promise in memory, ◆ a written one, a filled lower half a written value. Chosen means accepted by a majority at one number.",
       "Now everyone knows that lemon is chosen. n2 heard of three acceptances, was the first to know, and told the others. A tinted upper half means: this node knows. Chosen comes first, learned comes later.",
     ],
   },
@@ -35,7 +35,7 @@ export const tour = {
       "A second decision: n1 wants apple, and asks everyone to accept it. Lemon stays chosen for the first; each decision has its own promises. n1 has a majority for 1.n1. But its requests wait in the network: none has arrived.",
       "n5 has outbid n1, and asks everyone to accept pear. Its number, 1.n5, is above 1.n1: in the same round the higher name wins. So the same nodes promised again. None of them had accepted a value, so n5 is free to ask for its own.",
       "n1's requests come too late, and are refused. Each refusal names the higher number that was promised since, 1.n5. Next n1 will try 2.n1. Such a duel can put the choice off for ever, but never make it wrong.",
-      "This time n1 is in time: apple is chosen, and nobody has noticed. Its requests reached n1, n2 and n3 before n5 could outbid it. The answers are still under way.",
+      "This time n1 is in time: apple is chosen, and nobody has noticed. Its requests reached n1, n2 and n3 before n5 could outbid it. The answers are still under way. And a request at a higher number could still overwrite those disks.",
     ],
   },
   "must-push": {
@@ -80,7 +80,7 @@ export const tour = {
     title: "Now break it",
     beats: [
       "One rule is taken away: a proposer need not heed what promises tell it. We are back at step 3, where n3 told n5 of apple. Look at what n5 asks for.",
-      "Two values are chosen, and two clients will be told different things. Apple was on n1, n2 and n3; now pear is on n3, n4 and n5, for a higher number overwrites. Every promise was kept. The rule that was taken away was all that had prevented this.",
+      "Two values are chosen, and two clients will be told different things. Apple was on n1, n2 and n3; now pear is on n3, n4 and n5. Every promise was kept. The rule that was taken away was all that had prevented this.",
     ],
     challenge: "Take the run into the sandbox: put faults where you like, or go back to the unbroken protocol and try to get two values chosen.",
   },
