@@ -11,6 +11,7 @@ import dataclasses
 import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
+from ipaddress import IPv4Network, IPv6Network, ip_network
 from typing import Any, Final, NoReturn
 
 from node.codec import NUMBER_LIMIT
@@ -118,6 +119,13 @@ def _addresses(text: str) -> tuple[Address, ...]:
     return tuple(_address(part) for part in text.split(","))
 
 
+def _networks(text: str) -> tuple[IPv4Network | IPv6Network, ...]:
+    try:
+        return tuple(ip_network(part.strip()) for part in text.split(",") if text.strip())
+    except ValueError as error:
+        raise BadConfiguration("must be addresses or networks: 10.0.0.2,10.0.1.0/24") from error
+
+
 def _peers(text: str) -> tuple[tuple[NodeId, Address], ...]:
     peers: dict[NodeId, Address] = {}
     for part in text.split(",") if text.strip() else ():
@@ -169,6 +177,12 @@ class Config:
     control_listen: Address = _setting(  # noqa: RUF009 - it is a field
         _address,
         "Where the orchestrator reaches it; no peer should be able to. Clients can use it too.",
+    )
+    control_refuses: tuple[IPv4Network | IPv6Network, ...] = _setting(
+        _networks,
+        "The addresses and networks of peers, whom the Control service refuses: "
+        "10.0.0.2,10.0.1.0/24,…",
+        default=(),
     )
     peers: tuple[tuple[NodeId, Address], ...] = _setting(
         _peers, "Where this node reaches each other member: n2=host:port,…", default=()

@@ -1,6 +1,6 @@
 """The Control service: how the orchestrator steers this node.
 
-It is served on the control address only. Whoever reaches it can kill the node.
+It is served on the control address only. Whoever it answers can kill the node.
 """
 
 import asyncio
@@ -11,6 +11,7 @@ from typing import Any, Final
 
 import grpc
 
+from node.callers import closed_to
 from node.codec import NUMBER_LIMIT, WireError
 from node.config import Config
 from node.driver import Driver
@@ -106,7 +107,7 @@ class ControlService:
 
     def behaviours(self) -> dict[str, Behaviour]:
         """What each method does."""
-        return {
+        methods: dict[str, Behaviour] = {
             "Info": self.info,
             "SetGate": self.set_gate,
             "Held": self.held,
@@ -122,6 +123,8 @@ class ControlService:
             "Deliver": self.deliver,
             "Fire": self.fire,
         }
+        peers = self._config.control_refuses
+        return {name: closed_to(peers, behaviour) for name, behaviour in methods.items()}
 
     async def info(self, request: wire.InfoRequest, _context: Context) -> wire.InfoReply:
         """Who this is, and what is in force."""

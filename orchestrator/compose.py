@@ -49,6 +49,7 @@ HEALTH_FILE: Final = "/run/paxos/healthy"
 
 _PROJECT: Final = re.compile(r"[a-z][a-z0-9-]{0,30}[a-z0-9]")
 _CABLE_PREFIX_BITS: Final = 29
+_ALL_CABLES_PREFIX_BITS: Final = 23
 _CONTROL_PREFIX_BITS: Final = 28
 _PORT_LIMIT: Final = 65_535
 _UNSAFE_PORTS_ABOVE: Final = 10_000
@@ -218,6 +219,15 @@ class Layout:
     def control_address(self, node_id: int) -> IPv4Address:
         """Where a node is on the control network."""
         return self.control_subnet[_FIRST_HOST + node_id - 1]
+
+    def peer_sources(self, node_id: int) -> tuple[IPv4Network | IPv4Address, ...]:
+        """Wherever a call of one of a node's peers can come from.
+
+        The lab's own address can't be named instead: that is the bridge's, a proxy's
+        or the node's own, from engine to engine.
+        """
+        cables = self._cable_subnet(0).supernet(new_prefix=_ALL_CABLES_PREFIX_BITS)
+        return cables, *(self.control_address(peer) for peer in self.node_ids if peer != node_id)
 
     def control_port(self, node_id: int) -> int:
         """The port of the host that leads to a node's control service."""
@@ -480,6 +490,7 @@ def _node_service(layout: Layout, node_id: int) -> Iterator[str]:
     yield "      PAXOS_STATE_DIR: /state"
     yield f"      PAXOS_LISTEN: {listen}"
     yield f"      PAXOS_CONTROL_LISTEN: {control}:{CONTROL_PORT}"
+    yield f"      PAXOS_CONTROL_REFUSES: {','.join(map(str, layout.peer_sources(node_id)))}"
     yield f"      PAXOS_PEERS: {peers}"
     yield f"      PAXOS_HEALTH_FILE: {HEALTH_FILE}"
     for name, text in layout.unsafe:

@@ -13,6 +13,7 @@ from typing import Any
 import pytest
 from ruamel.yaml import YAML
 
+from node.callers import is_within
 from orchestrator.compose import (
     DEFAULT_SETTINGS,
     NODE_COUNTS,
@@ -140,6 +141,31 @@ def test_the_control_service_listens_on_the_control_network_only(
         if name != "format":
             address = body["networks"]["control"]["ipv4_address"]
             assert body["environment"]["PAXOS_CONTROL_LISTEN"] == f"{address}:7000"
+
+
+def test_control_refuses_every_address_of_every_peer_and_not_the_lab(
+    layout: Layout, document: dict[str, Any]
+) -> None:
+    """The lab comes from the bridge, or on some rootless engines from the node's own address."""
+    nodes = [document["services"][f"n{number}"] for number in layout.node_ids]
+    for node, peer in itertools.permutations(nodes, 2):
+        refused = list(map(IPv4Network, node["environment"]["PAXOS_CONTROL_REFUSES"].split(",")))
+        for place in peer["networks"].values():
+            assert is_within(f"ipv4:{place['ipv4_address']}:1", refused)
+            assert is_within(f"ipv6:%5B::ffff:{place['ipv4_address']}%5D:1", refused)
+        for lab in (layout.control_subnet[1], node["networks"]["control"]["ipv4_address"]):
+            assert not is_within(f"ipv4:{lab}:1", refused)
+
+
+def test_state_is_on_named_volumes_only(document: dict[str, Any]) -> None:
+    """The folders that Docker Desktop shares with its host don't lock reliably."""
+    for name, body in document["services"].items():
+        mounts = dict(mount.split(":") for mount in body["volumes"])
+        assert mounts.keys() <= document["volumes"].keys()
+        if name != "format":
+            assert mounts == {name: body["environment"]["PAXOS_STATE_DIR"]}
+    # A driver's options could make a shared folder of a named volume.
+    assert all(body.keys() == {"name", "labels"} for body in document["volumes"].values())
 
 
 def test_ports_are_published_on_loopback_only(document: dict[str, Any]) -> None:

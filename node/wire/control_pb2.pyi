@@ -3,7 +3,8 @@
 isort:skip_file
 How the orchestrator steers one node: its gate, its failpoints, its settings;
 and on a node that is marked unsafe, every message and every timer.
-Served on the control address only, which no peer can reach.
+Served on the control address only. A call from a peer's address
+(PAXOS_CONTROL_REFUSES) ends with PERMISSION_DENIED.
 """
 
 from collections import abc as _abc
