@@ -84,6 +84,10 @@ up: setup ## Start a cluster of containers and wait until it is healthy (NODES=5
 down: setup ## Stop the containers; what acceptors promised stays in the volumes
 	@$(LAB) down $(nodes)
 
+.PHONY: recover
+recover: setup ## Bring back a node that lost its disk, voteless (NODE=n3)
+	@$(LAB) recover $(if $(NODE),'$(NODE)') $(world) $(nodes)
+
 .PHONY: clean
 clean: setup ## Remove containers, volumes and local state, after asking (FORCE=1)
 	@$(LAB) clean $(nodes) $(force)

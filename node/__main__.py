@@ -26,7 +26,6 @@ from node.config import (
 from node.directories import format_all, format_one, make_ready, read_directory
 from node.ending import EXIT_BUG, EXIT_CONFIGURATION, EXIT_STATE_REFUSED
 from node.replacement import INCARNATION_LIMIT, replace_disk
-from node.serve import serve
 from node.survey import survey
 from paxos.protocol import NodeId
 from paxos.storage import StorageError
@@ -88,6 +87,8 @@ def _command(arguments: list[str]) -> int:
 
 
 def _serve(arguments: list[str]) -> int:
+    from node.serve import serve  # noqa: PLC0415 - gRPC is slow to load, and a survey waited for
+
     config = read_config(arguments, os.environ)
     played = unsafe.played_by(config)
     config = config.with_core(played.settings)

@@ -70,11 +70,11 @@ def replace_disk(
         StorageError: the node runs, or its directory can't be written.
     """
     folder = root / node_name(node_id)
-    _need_replacement(survey(root, cluster, members), node_id)
+    need_replacement(survey(root, cluster, members), node_id)
     with owned(folder) as files:
         # Only what is seen under the lock counts; the first look made no directory in vain.
         found = survey(root, cluster, members)
-        _need_replacement(found, node_id)
+        need_replacement(found, node_id)
         starts = max(above, starts_of(files))
         record = FormatRecord(cluster, node_id, members, found.identity, votes=False, starts=starts)
         make_segment(files, RECOVERING, first_line(record))
@@ -84,7 +84,12 @@ def replace_disk(
     return Replacement(starts + 1, aside, tuple(found.voters))
 
 
-def _need_replacement(found: Survey, node_id: NodeId) -> None:
+def need_replacement(found: Survey, node_id: NodeId) -> None:
+    """See that a disk may be replaced.
+
+    Raises:
+        NotReplaced: it may not.
+    """
     name = node_name(node_id)
     refusals = {
         Health.SOUND: "is sound, and there is nothing to recover: start the node",

@@ -9,7 +9,7 @@ from collections import Counter
 from dataclasses import dataclass, replace
 from enum import StrEnum
 from pathlib import Path
-from typing import Final
+from typing import Any, Final, Self
 
 from node.files import RealFiles
 from paxos.protocol import NodeId, majority, node_name
@@ -64,6 +64,12 @@ class Survey:
 
     identity: str
     findings: tuple[Finding, ...]
+
+    @classmethod
+    def from_json(cls, printed: dict[str, Any]) -> Self:
+        """Read what ``python -m node survey`` prints."""
+        found = (Finding(**one | {"health": Health(one["health"])}) for one in printed["findings"])
+        return cls(printed["identity"], tuple(found))
 
     def having(self, *healths: Health) -> list[NodeId]:
         """The nodes whose disks are so."""

@@ -80,6 +80,10 @@ def decision_times(
     Raises:
         LabError: the cluster is not whole, or a proposal did not succeed.
     """
+    roster = cluster.muster()
+    if not roster.is_whole:
+        lacks = " ".join([*roster.sentences(), roster.way_to_whole()])
+        raise LabError(f"only a whole cluster is measured. {lacks}")
     await_serving(cluster, clients, cluster.members, _LINKS_LIMIT_S)
     await_links(cluster, clients, (), _LINKS_LIMIT_S)
     asked = cluster.members[0]

@@ -1,6 +1,6 @@
 """The cables of a cluster of containers: a network for each pair, unplugged and plugged for real."""
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from functools import cached_property
 from ipaddress import IPv4Network
 
@@ -22,15 +22,19 @@ class DockerCables:
     Args:
         api: the engine.
         layout: the cluster.
+        removed: the nodes that have no container, and so no end of any cable.
     """
 
-    def __init__(self, api: docker.APIClient, layout: Layout) -> None:
+    def __init__(
+        self, api: docker.APIClient, layout: Layout, removed: Collection[str] = ()
+    ) -> None:
+        self._removed = removed
         self._api = api
         self._layout = layout
 
     def unplug(self, pairs: Iterable[Pair]) -> None:
         """Take these links away; one that is away stays away."""
-        at_once(self._disconnect, pairs)
+        at_once(self._disconnect, [pair for pair in pairs if pair[1] not in self._removed])
 
     def plug(self, pairs: Iterable[Pair]) -> None:
         """Give these links back, with the addresses that they had; one that is there stays."""
@@ -66,13 +70,15 @@ class DockerCables:
 
     def _loose_ends(self) -> list[tuple[Pair, str]]:
         """Every end of a cable at which its node is not plugged in, whether it runs or not."""
-        nodes = [f"n{number}" for number in self._layout.node_ids]
+        nodes = [
+            f"n{number}" for number in self._layout.node_ids if f"n{number}" not in self._removed
+        ]
         plugged = dict(zip(nodes, at_once(self._networks_of, nodes), strict=True))
         return [
             (pair, end)
             for pair, cable in self._cables.items()
             for end in pair
-            if self._layout.network_name(cable) not in plugged[end]
+            if end in plugged and self._layout.network_name(cable) not in plugged[end]
         ]
 
     def _networks_of(self, node: str) -> set[str]:

@@ -243,18 +243,29 @@ class Clients:
             NodeSilent: it did not answer in time.
         """
         found: list[paxos_pb2.InstanceStatus] = []
-        call = self._call(self._paxos_stub(node).Status)
         after = 0
         while True:
-            request = paxos_pb2.StatusRequest(instance=instance, after=after)
-            try:
-                reply: paxos_pb2.StatusReply = call(request, timeout=CALL_TIMEOUT_S)
-            except grpc.RpcError as error:
-                raise NodeSilent(f"{node} did not answer Status: {_code(error)}") from error
+            reply = self._status(node, paxos_pb2.StatusRequest(instance=instance, after=after))
             found.extend(reply.instances)
             if not reply.more or not reply.instances:
                 return found
             after = reply.instances[-1].instance
+
+    def greet(self, node: str) -> paxos_pb2.StatusReply:
+        """Of which cluster a node is, and whether it votes.
+
+        Raises:
+            NodeSilent: it does not answer now.
+        """
+        return self._status(node, paxos_pb2.StatusRequest(instance=NUMBER_LIMIT))
+
+    def _status(self, node: str, request: paxos_pb2.StatusRequest) -> paxos_pb2.StatusReply:
+        call = self._call(self._paxos_stub(node).Status)
+        try:
+            reply: paxos_pb2.StatusReply = call(request, timeout=CALL_TIMEOUT_S)
+        except grpc.RpcError as error:
+            raise NodeSilent(f"{node} did not answer Status: {_code(error)}") from error
+        return reply
 
     def _control(
         self,

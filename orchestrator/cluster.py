@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any, Protocol
 
 from orchestrator.lab_error import LabError as LabError  # noqa: PLC0414 - it belongs to a world, too
+from orchestrator.roster import Roster
 from paxos.events import Line
 from paxos.scenario import Scenario
 from paxos.scenario.model import DiskFault
@@ -132,6 +133,7 @@ class Cluster(Protocol):
     Attributes:
         world: ``local`` or ``docker``.
         members: its nodes, in order.
+        roster: who of them takes part and votes, as :meth:`muster` found last.
         outlives_run: whether it runs on when the lab ends, so that a node that
             was killed must be started again before.
         cables: real links, or ``None`` where only the gate can cut.
@@ -141,10 +143,14 @@ class Cluster(Protocol):
 
     world: str
     members: tuple[str, ...]
+    roster: Roster
     outlives_run: bool
     cables: Cables | None
     state_place: str
     process_mechanism: str
+
+    def muster(self) -> Roster:
+        """Find out who may be started, and who votes; nothing is changed."""
 
     def endpoints(self, node: str) -> Endpoints:
         """Where a node is asked."""

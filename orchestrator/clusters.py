@@ -1,6 +1,7 @@
 """Clusters of containers as a whole: brought up, taken down, and removed with all they left."""
 
 import contextlib
+import os
 import re
 import shutil
 import socket
@@ -12,8 +13,8 @@ from pathlib import Path
 from typing import Any, Final
 
 import docker
-from docker.errors import APIError
 
+from node.survey import Health, Survey
 from orchestrator.base_image import (
     IMAGE_OF_TARGET,
     ImageError,
@@ -24,6 +25,7 @@ from orchestrator.base_image import (
 from orchestrator.clients import Clients, at_once
 from orchestrator.cluster import LabError, Unsafe
 from orchestrator.compose import (
+    IDENTITY_VARIABLE,
     PORT_BASE_VARIABLE,
     SUBNET_PREFIX_VARIABLE,
     Layout,
@@ -46,7 +48,9 @@ from orchestrator.engine import (
 from orchestrator.inside import in_use
 from orchestrator.owner import claim, has_note, need_own, note_of, other_owner, release
 from orchestrator.places import PROJECT, Places
+from orchestrator.roster import Roster
 from orchestrator.runner import make_whole
+from orchestrator.volumes import answer_of
 
 _COMPOSE_LIMIT_S: Final = 300.0
 _ASK_LIMIT_S: Final = 20.0
@@ -58,7 +62,7 @@ _COMPOSE_SINCE: Final = (1, 29)
 _REPLACES_SINCE: Final = (2, 0)
 
 # Of what refuses to make disks, what only disks made anew can help.
-_LOST: Final = ("lost the disk", "format all nodes of the cluster anew")
+_LOST: Final = "format all nodes of the cluster anew"
 
 _PLUGIN: Final = "install Docker's plugin `docker compose`"
 _OTHER_PORTS: Final = f"choose other ports: set {PORT_BASE_VARIABLE}=9000 for `make up`"
@@ -77,9 +81,12 @@ _HINTS: Final = {
 Say = Callable[[str], None]
 """Takes a sentence for the person who waits."""
 
+_Compose = tuple[list[str], tuple[int, int]]
+"""The words that begin a command of Compose, and its version."""
 
-def bring_up(places: Places, node_count: int, say: Say) -> Layout:
-    """Bring a cluster up; returns when every node is healthy and every link is ready.
+
+def bring_up(places: Places, node_count: int, say: Say) -> Roster:
+    """Start the nodes whose disks are sound; returns when they are healthy, and their links ready.
 
     Args:
         places: where the lock is kept.
@@ -87,39 +94,58 @@ def bring_up(places: Places, node_count: int, say: Say) -> Layout:
         say: told one sentence about each step, as it begins.
 
     Raises:
-        LabError: there is no engine or no image, a disk is lost, or a node
+        LabError: there is no engine or no image, too many disks are lost, or a node
             does not come up. What is there stays, to be looked at, unless
             Compose refused to make a cluster of which nothing was there.
     """
     layout = layout_of(node_count)
     with contextlib.closing(own(places, layout)), contextlib.closing(connect()) as api:
-        try:
-            build_images(PROJECT, say)
-        except ImageError as error:
-            raise LabError(str(error)) from error
-        # Compose can start what has ended, but not what is frozen.
-        for name, container in containers_of(api, layout).items():
-            if container["State"] == "paused":
-                say(f"{name} was paused and goes on")
-                with doing(f"resuming {name}"):
-                    api.unpause(name)
-        _start(api, places, layout, say)
-        say("waiting until every link is ready")
-        cluster = DockerCluster(places, node_count, only_look=True)
-        with contextlib.closing(cluster), contextlib.closing(Clients(cluster)) as clients:
-            for done in make_whole(cluster, clients):
-                say(done)
-    return layout
+        build(layout, say)
+        return start_cluster(api, places, layout, say)
+
+
+def build(layout: Layout, say: Say) -> None:
+    """Build the image of a cluster's nodes.
+
+    Raises:
+        LabError: that failed.
+    """
+    try:
+        build_images(PROJECT, say, [layout.target])
+    except ImageError as error:
+        raise LabError(str(error)) from error
+
+
+def start_cluster(api: docker.APIClient, places: Places, layout: Layout, say: Say) -> Roster:
+    """:func:`bring_up`, for who holds the lock and has built the image."""
+    # Compose can start what has ended, but not what is frozen.
+    for name, container in containers_of(api, layout).items():
+        if container["State"] == "paused":
+            say(f"{name} was paused and goes on")
+            with doing(f"resuming {name}"):
+                api.unpause(name)
+    _start(api, places, layout, say)
+    say("waiting until every link is ready")
+    cluster = DockerCluster(places, layout.node_count, only_look=True)
+    with contextlib.closing(cluster), contextlib.closing(Clients(cluster)) as clients:
+        for done in make_whole(cluster, clients):
+            say(done)
+    return cluster.roster
 
 
 def _start(api: docker.APIClient, places: Places, layout: Layout, say: Say) -> None:
     _need_ports(api, layout)
-    compose, version = _find_compose()
+    compose = _find_compose()
     is_new = not containers_of(api, layout) and not volumes_of(api, layout)
     claim(api, places, layout)
-    say(f"starting {layout.node_count} nodes, {len(layout.cables)} cables and a control network")
     try:
-        _compose_up(api, layout, compose, version)
+        say("looking at the disks")
+        disks = make_disks_ready(api, layout, compose)
+        sound, out = disks.having(Health.SOUND), [found.node_id for found in disks.out]
+        say(f"starting {len(sound)} nodes, {len(layout.cables)} cables and a control network")
+        # All, for Compose 1 gives a container its networks only as it starts it. Told the
+        # identity, a node refuses every disk that is not sound before it serves.
+        _compose_up(api, layout, compose, [f"n{n}" for n in layout.node_ids], disks.identity)
     except BaseException:
         # Also after Ctrl-C: of a cluster that never was nothing may keep others off.
         if is_new:
@@ -128,8 +154,45 @@ def _start(api: docker.APIClient, places: Places, layout: Layout, say: Say) -> N
                 release(api, layout)
         raise
     say("waiting until Docker calls every node healthy")
-    _await_healthy(api, layout)
-    need_answer("n1", f"127.0.0.1:{layout.control_port(1)}")
+    _await_healthy(api, [layout.container_name(number) for number in sound])
+    # One may still run on what it had read before the damage.
+    stop_nodes(api, layout, out)
+    need_answer(f"n{sound[0]}", f"127.0.0.1:{layout.control_port(sound[0])}")
+
+
+def make_disks_ready(
+    api: docker.APIClient, layout: Layout, compose: _Compose | None = None
+) -> Survey:
+    """Make the volumes that are missing, and format a new cluster; no node is started.
+
+    Raises:
+        LabError: no majority of the disks is sound, or they can't be written.
+    """
+    maker = f"{layout.project}_format"
+    # A container that has ended can't start again on a network that is made anew.
+    is_pruned = len(networks_of(api, layout)) <= len(layout.cables)
+    for name, container in containers_of(api, layout).items():
+        if name == maker or (is_pruned and container["State"] == "exited"):
+            _remove_container(api, name)
+    _compose_up(api, layout, compose or _find_compose(), [])
+    try:
+        return Survey.from_json(answer_of(api, maker))
+    except LabError as error:
+        if _LOST in str(error):
+            clean = f"make clean NODES={layout.node_count}"
+            raise LabError(f"{error}. `{clean}` gives up all of them") from error
+        raise LabError(f"the disks of {layout.project} can't be made ready: {error}") from error
+
+
+def stop_nodes(api: docker.APIClient, layout: Layout, numbers: Sequence[int]) -> None:
+    """End those of these nodes that run.
+
+    Raises:
+        LabError: the engine refused.
+    """
+    for name in containers_of(api, layout).keys() & map(layout.container_name, numbers):
+        with doing(f"stopping {name}"):
+            _stop_container(api, name)
 
 
 def _need_ports(api: docker.APIClient, layout: Layout) -> None:
@@ -180,10 +243,7 @@ class UnsafeDockerCluster(DockerCluster):
         self._places = places
         self._held = own(places, layout)
         try:
-            try:
-                build_images(PROJECT, say, [layout.target])
-            except ImageError as error:
-                raise LabError(str(error)) from error
+            build(layout, say)
             with contextlib.closing(connect()) as api:
                 need_own(api, places, layout)
                 _remove_with_disks(api, layout)
@@ -215,44 +275,46 @@ def _remove_with_disks(api: docker.APIClient, layout: Layout) -> None:
 
 
 def _compose_up(
-    api: docker.APIClient, layout: Layout, compose: Sequence[str], version: tuple[int, int]
+    api: docker.APIClient,
+    layout: Layout,
+    compose: _Compose,
+    nodes: Sequence[str],
+    identity: str = "",
 ) -> None:
+    """Make the containers of these nodes; without any, the one that sees to the disks."""
+    program, version = compose
     file = compose_file(PROJECT, layout, missing_limits(api))
-    command = [*compose, "-p", layout.project, "-f", str(file)]
-    _remove_old(api, layout, command if version < _REPLACES_SINCE else None)
-    done = _run([*command, "up", "--detach", "--no-build"], _COMPOSE_LIMIT_S)
+    command = [*program, "-p", layout.project, "-f", str(file)]
+    told = {**os.environ, IDENTITY_VARIABLE: identity}
+    wanted = {}
+    there = containers_of(api, layout)
+    if version < _REPLACES_SINCE and any(f"{layout.project}_{node}" in there for node in nodes):
+        rows = _run([*command, "config", "--hash", "*"], _ASK_LIMIT_S, told).stdout.splitlines()
+        hashes = {row.split()[0]: row.split()[-1] for row in rows if row}
+        wanted = {f"{layout.project}_{node}": hashes[node] for node in nodes if node in hashes}
+    _remove_old(api, layout, wanted)
+    words = ["up", "--detach", "--no-build", "--no-deps", *(nodes or ["format"])]
+    done = _run([*command, *words], _COMPOSE_LIMIT_S, told)
     if done.returncode == 0:
         return
-    refusal = _refusal(api, f"{layout.project}_format")
-    if refusal:
-        if any(words in refusal for words in _LOST):
-            raise LabError(f"{refusal}. `make clean` gives up all of them")
-        raise LabError(f"the disks of {layout.project} can't be made ready: {refusal}")
     said = (done.stderr + done.stdout).strip()
     hint = next((f"; {hint}" for words, hint in _HINTS.items() if words in said.lower()), "")
     last = "\n".join(said.splitlines()[-8:])
-    raise LabError(f"`{' '.join(compose)} … up` ended with code {done.returncode}{hint}:\n{last}")
+    raise LabError(f"`{' '.join(program)} … up` ended with code {done.returncode}{hint}:\n{last}")
 
 
-def _remove_old(api: docker.APIClient, layout: Layout, compose: Sequence[str] | None) -> None:
+def _remove_old(api: docker.APIClient, layout: Layout, wanted: Mapping[str, str]) -> None:
     """Remove containers that an earlier start was about to replace, and those to be replaced now.
 
     Args:
         api: the engine.
         layout: the cluster.
-        compose: begins a command of Compose 1, which can't replace a container on
-            newer engines; ``None`` for one that can.
+        wanted: the hash that each container should have, for Compose 1, which can't
+            replace one on newer engines.
     """
     there = containers_of(api, layout)
     old = [name for name in there if not name.startswith(f"{layout.project}_")]
-    if compose is not None:
-        told = _run([*compose, "config", "--hash", "*"], _ASK_LIMIT_S).stdout.splitlines()
-        wanted = {f"{layout.project}_{row.split()[0]}": row.split()[-1] for row in told if row}
-        same = [name for name in wanted if name in there and _hash(there[name]) == wanted[name]]
-        if len(same) < len(wanted):
-            # Those that don't run would be made anew with any other one.
-            kept = [name for name in same if there[name]["State"] == "running"]
-            old += [name for name in wanted if name in there and name not in kept]
+    old += [name for name in wanted if name in there and _hash(there[name]) != wanted[name]]
     at_once(lambda name: _remove_container(api, name), old)
 
 
@@ -261,19 +323,7 @@ def _hash(container: Mapping[str, Any]) -> str:
     return str(container["Labels"].get("com.docker.compose.config-hash"))
 
 
-def _refusal(api: docker.APIClient, container: str) -> str:
-    """Why the service that makes the disks would not; empty when it did, or never ran."""
-    try:
-        state = api.inspect_container(container)["State"]
-        if state["Status"] != "exited" or state["ExitCode"] == 0:
-            return ""
-        said = api.logs(container, stdout=False, stderr=True, tail=1)
-    except APIError:
-        return ""
-    return said.decode("utf-8", errors="replace").strip().removeprefix("error: ").rstrip(".")
-
-
-def _find_compose() -> tuple[list[str], tuple[int, int]]:
+def _find_compose() -> _Compose:
     """Compose as Docker's plugin, or as the program that it was before; and its version.
 
     Raises:
@@ -299,10 +349,13 @@ def _find_compose() -> tuple[list[str], tuple[int, int]]:
     )
 
 
-def _run(command: Sequence[str], limit_s: float) -> subprocess.CompletedProcess[str]:
+def _run(
+    command: Sequence[str], limit_s: float, environment: Mapping[str, str] | None = None
+) -> subprocess.CompletedProcess[str]:
     try:
         return subprocess.run(
             command,
+            env=environment,
             stdin=subprocess.DEVNULL,
             capture_output=True,
             text=True,
@@ -317,9 +370,8 @@ def _run(command: Sequence[str], limit_s: float) -> subprocess.CompletedProcess[
         ) from None
 
 
-def _await_healthy(api: docker.APIClient, layout: Layout) -> None:
+def _await_healthy(api: docker.APIClient, names: Sequence[str]) -> None:
     deadline = time.monotonic() + _HEALTHY_LIMIT_S
-    names = [layout.container_name(number) for number in layout.node_ids]
 
     def health(name: str) -> str:
         with doing(f"looking at {name}"):
@@ -449,13 +501,17 @@ def _take_down(api: docker.APIClient, layout: Layout, say: Say) -> tuple[list[st
 
 def _remove_container(api: docker.APIClient, name: str) -> None:
     with doing(f"removing {name}"):
-        state = api.inspect_container(name)["State"]
-        if state["Paused"]:
-            # A frozen process hears no signal.
-            api.unpause(name)
-        if state["Running"]:
-            api.stop(name, timeout=_STOP_LIMIT_S)
+        _stop_container(api, name)
         api.remove_container(name, force=True)
+
+
+def _stop_container(api: docker.APIClient, name: str) -> None:
+    state = api.inspect_container(name)["State"]
+    if state["Paused"]:
+        # A frozen process hears no signal.
+        api.unpause(name)
+    if state["Running"]:
+        api.stop(name, timeout=_STOP_LIMIT_S)
 
 
 def _remove_network(api: docker.APIClient, name: str) -> None:

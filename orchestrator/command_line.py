@@ -315,6 +315,11 @@ _LATER: Final = (
         "orchestrator.containers:clean",
         "Remove containers, networks, volumes, images and local state, after asking.",
     ),
+    (
+        "recover",
+        "orchestrator.containers:recover",
+        "Bring back a node that lost or damaged its disk; it never votes again.",
+    ),
     ("status", "orchestrator.containers:status", "Show nodes, links and the faults in force."),
     (
         "state",

@@ -44,8 +44,7 @@ def run_demo(names: Sequence[str], node_count: int, detail: int) -> int:
         "real signals. Each sentence below follows from a log."
     )
     with interruptible(), contextlib.closing(session):
-        for scenario in found:
-            session.play(scenario, "local", node_count)
+        session.play_all([(scenario, "local", node_count) for scenario in found])
         return show_end(session)
 
 
@@ -107,8 +106,7 @@ def run_scenarios(
     if left_out:
         session.say(f"Left out, for they need another number of nodes: {', '.join(left_out)}.")
     with interruptible(), contextlib.closing(session):
-        for play in plays:
-            session.play(*play)
+        session.play_all(plays)
         again = None if seed is None else _replay(names, counts, variant, seed)
         code = show_end(session, again)
     if as_json:

@@ -44,6 +44,11 @@ PROJECT_VARIABLE: Final = "PAXOS_LAB_PROJECT"
 SUBNET_PREFIX_VARIABLE: Final = "PAXOS_LAB_SUBNET_PREFIX"
 PORT_BASE_VARIABLE: Final = "PAXOS_LAB_PORT_BASE"
 TAKE_OVER_VARIABLE: Final = "PAXOS_LAB_TAKE_OVER"
+IDENTITY_VARIABLE: Final = "PAXOS_LAB_IDENTITY"
+"""By which `make up` tells Compose the identity that most disks have."""
+
+STATES_FOLDER: Final = "/states"
+"""Where a container that sees to all disks has their volumes."""
 
 HEALTH_FILE: Final = "/run/paxos/healthy"
 
@@ -197,6 +202,12 @@ class Layout:
     def node_ids(self) -> range:
         """The ids of the nodes, from 1."""
         return range(1, self.node_count + 1)
+
+    @property
+    def disk_flags(self) -> tuple[str, ...]:
+        """What tells a command of the node which disks there are."""
+        members = ",".join(f"n{node_id}" for node_id in self.node_ids)
+        return "--cluster", self.project, "--members", members, "--root", STATES_FOLDER
 
     @property
     def cables(self) -> tuple[Cable, ...]:
@@ -447,7 +458,6 @@ x-node: &node
 
 
 def _format_service(layout: Layout) -> Iterator[str]:
-    members = ",".join(f"n{node_id}" for node_id in layout.node_ids)
     yield "  # Makes all state directories together, once: a node never makes its own."
     yield "  format:"
     yield "    <<: *common"
@@ -455,16 +465,11 @@ def _format_service(layout: Layout) -> Iterator[str]:
     yield f"    labels: {_labels(layout)}"
     yield "    network_mode: none"
     yield "    command:"
-    yield "      - format-all"
-    yield "      - --cluster"
-    yield f"      - {layout.project}"
-    yield "      - --members"
-    yield f"      - {members}"
-    yield "      - --root"
-    yield "      - /states"
+    for word in ("format-all", "--majority", *layout.disk_flags):
+        yield f"      - {word}"
     yield "    volumes:"
     for node_id in layout.node_ids:
-        yield f'      - "n{node_id}:/states/n{node_id}"'
+        yield f'      - "n{node_id}:{STATES_FOLDER}/n{node_id}"'
 
 
 def _node_service(layout: Layout, node_id: int) -> Iterator[str]:
@@ -487,6 +492,7 @@ def _node_service(layout: Layout, node_id: int) -> Iterator[str]:
     yield f"      PAXOS_NODE: n{node_id}"
     yield f"      PAXOS_MEMBERS: {members}"
     yield f"      PAXOS_CLUSTER: {layout.project}"
+    yield f"      PAXOS_IDENTITY: ${{{IDENTITY_VARIABLE}:-}}"
     yield "      PAXOS_STATE_DIR: /state"
     yield f"      PAXOS_LISTEN: {listen}"
     yield f"      PAXOS_CONTROL_LISTEN: {control}:{CONTROL_PORT}"

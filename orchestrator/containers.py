@@ -4,7 +4,7 @@ import json
 import sys
 import time
 from collections.abc import Sequence
-from typing import Any, Final, Self
+from typing import TYPE_CHECKING, Any, Final, Self
 
 import click
 
@@ -23,6 +23,10 @@ from orchestrator.lab_error import LabError
 from orchestrator.options import FORCE, JSON, NODES, last_option
 from orchestrator.places import PROJECT, Places
 from orchestrator.typed import command, typed
+from orchestrator.wrapping import text_width, wrapped
+
+if TYPE_CHECKING:
+    from orchestrator.roster import Roster
 
 # What is slow to load is imported by the command that needs it: --help is fast.
 # ruff: noqa: PLC0415
@@ -44,13 +48,15 @@ _TAKE_OVER: Final = click.option(
 class _Progress:
     """Tells each step as it begins, and shows on a terminal that it goes on."""
 
-    def __init__(self) -> None:
+    def __init__(self, first: str = "") -> None:
         from orchestrator.narrate import make_console
 
         self.console = make_console()
         self._began = time.monotonic()
         # The first that is waited for, and it may not answer.
-        self._status = self.console.status(f"asking the Docker engine at {engine_address()}")
+        self._status = self.console.status(
+            first or f"asking the Docker engine at {engine_address()}"
+        )
 
     def __enter__(self) -> Self:
         self._status.start()
@@ -76,23 +82,30 @@ class _Progress:
 def up(nodes: str | None, *, take_over: bool) -> None:
     """Start a cluster of containers; returns when every node and link is ready."""
     from orchestrator import clusters
+    from orchestrator.engine import layout_of
 
     count = int(nodes or DEFAULT_NODE_COUNT)
     with _Progress() as progress:
         if take_over:
             clusters.take_over([count])
-        layout = clusters.bring_up(Places.from_environment(), count, progress.say)
+        roster = clusters.bring_up(Places.from_environment(), count, progress.say)
         elapsed_s = progress.elapsed_s
-    _tell_what_next(layout, elapsed_s)
+    _tell_what_next(layout_of(count), roster, elapsed_s)
 
 
-def _tell_what_next(layout: Layout, elapsed_s: float) -> None:
+def _tell_what_next(layout: Layout, roster: "Roster", elapsed_s: float) -> None:
     count = layout.node_count
     sized = "" if count == DEFAULT_NODE_COUNT else f" NODES={count}"
-    scenario = "partition" if count == DEFAULT_NODE_COUNT else "sizes"
+    scenario = "partition" if count == DEFAULT_NODE_COUNT and roster.is_whole else "sizes"
+    up_count = len(roster.present)
+    link_count = up_count * (up_count - 1) // 2
+    healthy = f"{up_count} of {count}" if roster.out else count
+    links = "1 link is" if link_count == 1 else f"{link_count} links are"
     print(
-        f"\n{layout.project} is up after {elapsed_s:.1f} s: {count} nodes are healthy, "
-        f"{len(layout.cables)} links are ready.\n"
+        f"\n{layout.project} is up after {elapsed_s:.1f} s: {healthy} nodes are healthy, {links} ready."
+    )
+    _tell(*roster.sentences())
+    print(
         f"Clients ask n1 to n{count} at 127.0.0.1:{layout.paxos_port(1)} to "
         f"{layout.paxos_port(count)}, the lab at {layout.control_port(1)} to "
         f"{layout.control_port(count)}.\n"
@@ -105,8 +118,45 @@ def _tell_what_next(layout: Layout, elapsed_s: float) -> None:
         "web": "a page on which it is live, and can be hurt",
         "down": "stops it; what was promised stays in the volumes",
     }
+    if "n1" in roster.out or not roster.can_choose:
+        del commands[f"scenario-{scenario}"]
     for verb, meaning in commands.items():
         print(f"  {command(f'make {verb}{sized}'):<25}  {meaning}".rstrip())
+
+
+def _tell(*sentences: str) -> None:
+    for sentence in sentences:
+        print("\n".join(wrapped(typed(sentence), text_width())))
+
+
+@click.command()
+@click.argument("node")
+@_WORLD
+@NODES
+def recover(node: str, world: str | None, nodes: str | None) -> None:
+    """Bring back a node that lost or damaged its disk; it never votes again.
+
+    NODE is its name: n3. What is left of the old disk is kept. See docs/disks.md.
+    """
+    from orchestrator import recovery
+    from orchestrator.inside import find
+
+    places = Places.from_environment()
+    found = find(places, world, _count(nodes))
+    print(typed(found.why))
+    with _Progress("looking at the disks") as progress:
+        done = recovery.recover(places, found, node, progress.say)
+    roster = done.roster
+    back = "is back" if found.world == "docker" else "starts with the next run"
+    print()
+    _tell(
+        f"{node} {back}, as incarnation {done.incarnation}. It learns and answers clients, but "
+        "never votes again: nobody knows what it had promised.",
+        f"Its old disk is kept in {done.kept}."
+        if done.kept
+        else "Nothing was left of its old disk.",
+        *(sentence for sentence in roster.sentences() if sentence != roster.told(node)),
+    )
 
 
 @click.command()

@@ -19,7 +19,7 @@ from docker.errors import APIError
 
 from node.files import LOCK
 from orchestrator.cables import DockerCables
-from orchestrator.clients import at_once
+from orchestrator.clients import Clients, NodeSilent, at_once
 from orchestrator.cluster import Cables, Condition, Endpoints, Exit, LabError, Sink
 from orchestrator.compose import CONTROL_PORT, DEFAULT_PROJECT, PAXOS_PORT, Layout
 from orchestrator.container_logs import ContainerFollower
@@ -35,7 +35,9 @@ from orchestrator.engine_place import engine_address, other_machine
 from orchestrator.locks import own_folder
 from orchestrator.owner import need_own
 from orchestrator.places import Places
+from orchestrator.roster import Roster
 from orchestrator.state_directory import read_state_directory
+from orchestrator.volumes import survey_volumes
 from paxos.events import node_key
 
 STATE_FOLDER: Final = "/state"
@@ -52,7 +54,7 @@ _CONFLICT: Final = 409
 
 
 def clusters_up() -> list[int]:
-    """The sizes of the clusters that are up: each node has a container, and one at least runs."""
+    """The sizes of the clusters that are up: one node at least runs."""
     if other_machine(engine_address()) is not None:
         # None that one could play on from here.
         return []
@@ -71,10 +73,10 @@ def _is_up(api: docker.APIClient, layout: Layout) -> bool:
 
 
 def _states(api: docker.APIClient, layout: Layout) -> set[str]:
-    """How the nodes' containers are; empty if one is missing."""
+    """How the nodes' containers are."""
     found = containers_of(api, layout)
     names = [layout.container_name(number) for number in layout.node_ids]
-    return {found[name]["State"] for name in names} if found.keys() >= set(names) else set()
+    return {found[name]["State"] for name in names if name in found}
 
 
 class DockerCluster:
@@ -105,19 +107,48 @@ class DockerCluster:
     ) -> None:
         self._layout = layout or layout_of(node_count)
         self.members = tuple(f"n{number}" for number in self._layout.node_ids)
+        self.roster = Roster(self.world, self.members)
         self.state_place = (
             f"the volumes {self._layout.volume_name(1)} to {self._layout.volume_name(node_count)}"
         )
         self._lock = None if only_look else own(places, self._layout)
         try:
             self._api = connect()
-            self._endpoints = self._find_endpoints()
+            self._removed = self._find_removed()
+            self._endpoints = {node: self._endpoints_of(node) for node in self.members}
             if not only_look:
                 self._need_answer()
         except LabError:
             self._give_up_lock()
             raise
-        self.cables: Cables | None = DockerCables(self._api, self._layout)
+        self.cables: Cables | None = DockerCables(self._api, self._layout, self._removed)
+
+    def muster(self) -> Roster:
+        """Ask the nodes, or where one does not answer the volumes, which takes longer."""
+        # Unsafe nodes are to meet whatever was done to their disks.
+        if not self._layout.unsafe:
+            self.roster = self._by_nodes() or self._by_volumes()
+        return self.roster
+
+    def _by_nodes(self) -> Roster | None:
+        if set(at_once(self.condition, self.members)) != {Condition.RUNNING}:
+            return None
+        with contextlib.closing(Clients(self)) as clients:
+            try:
+                said = dict(zip(self.members, at_once(clients.greet, self.members), strict=True))
+            except NodeSilent:
+                return None
+        if len({reply.identity for reply in said.values()}) > 1:
+            return None
+        voteless = tuple(node for node, reply in said.items() if reply.never_votes)
+        return Roster(self.world, self.members, voteless=voteless)
+
+    def _by_volumes(self) -> Roster:
+        # The nodes' own image: its name may have passed to another checkout's.
+        node = next(node for node in self.members if node not in self._removed)
+        with doing(f"looking at {node}"):
+            image = self._api.inspect_container(self._container(node))["Image"]
+        return Roster.of(self.world, survey_volumes(self._api, self._layout, image), self._removed)
 
     def endpoints(self, node: str) -> Endpoints:
         """Where a node is asked: at the ports that its container publishes."""
@@ -190,7 +221,7 @@ class DockerCluster:
     def follow(self, sink: Sink) -> ContainerFollower:
         """Bring every line that is written from now on."""
         return ContainerFollower(
-            self._api, {node: self._container(node) for node in self.members}, sink
+            self._api, {node: self._container(node) for node in self.roster.present}, sink
         )
 
     def read_disk(self, node: str) -> dict[str, Any]:
@@ -245,6 +276,8 @@ class DockerCluster:
         return self._layout.container_name(node_key(node))
 
     def _state(self, node: str) -> dict[str, Any]:
+        if node in self._removed:
+            return {"Running": False, "Paused": False}
         with doing(f"looking at {node}"):
             state: dict[str, Any] = self._api.inspect_container(self._container(node))["State"]
         return state
@@ -283,15 +316,15 @@ class DockerCluster:
             raise LabError(f"{node} is {found} and not {wanted}")
         return evidence
 
-    def _find_endpoints(self) -> dict[str, Endpoints]:
+    def _find_removed(self) -> list[str]:
         there = containers_of(self._api, self._layout)
         missing = [node for node in self.members if self._container(node) not in there]
-        if missing:
+        if len(missing) == len(self.members):
             raise LabError(
                 f"the cluster {self._layout.project} has no container for {', '.join(missing)}: "
                 f"`make up NODES={self._layout.node_count}` makes what is missing"
             )
-        return {node: self._endpoints_of(node) for node in self.members}
+        return missing
 
     def _need_answer(self) -> None:
         for node in self.members:
@@ -302,6 +335,9 @@ class DockerCluster:
                 return
 
     def _endpoints_of(self, node: str) -> Endpoints:
+        if node in self._removed:
+            ports = self._layout.paxos_port, self._layout.control_port
+            return Endpoints(*(f"127.0.0.1:{port(node_key(node))}" for port in ports))
         container = self._container(node)
         with doing(f"looking at {container}"):
             bindings = self._api.inspect_container(container)["HostConfig"]["PortBindings"]
@@ -390,9 +426,10 @@ def copy_state(api: docker.APIClient, container: str, folder: str, target: Path)
         fresh.mkdir(parents=True)
         with tarfile.open(fileobj=data) as archive:
             for member in archive:
-                # A state directory is flat and holds plain files alone.
-                name = Path(member.name).name
-                content = archive.extractfile(member) if member.isfile() else None
+                # A state is flat: what lies deeper is an older disk, with the same names.
+                _, _, name = member.name.partition("/")
+                is_state = member.isfile() and "/" not in name
+                content = archive.extractfile(member) if is_state else None
                 if content is not None and name != LOCK:
                     (fresh / name).write_bytes(content.read())
         shutil.rmtree(target, ignore_errors=True)

@@ -70,7 +70,7 @@ class Faults:
         """Take note of nodes that a failpoint has just ended; whether there was one."""
         ended = [
             node
-            for node in self._cluster.members
+            for node in self._cluster.roster.present
             if node not in self._down and self.exits(node, _NOTICE_LIMIT_S) is not None
         ]
         return bool(ended)

@@ -24,10 +24,10 @@ from orchestrator.engine import (
 )
 from orchestrator.locks import LAB_LOCK, lock
 from orchestrator.places import Places
+from orchestrator.roster import NO_CONTAINER
 from orchestrator.worlds import engine_answers
 from paxos.events import node_key
 
-NO_CONTAINER: Final = "no container"
 NO_PROCESS: Final = "no process"
 IN_A_RUN: Final = "in a run"
 
@@ -123,9 +123,14 @@ class Inside:
         return Condition.RUNNING if state["Running"] else Condition.EXITED
 
     @property
+    def removed(self) -> list[str]:
+        """The nodes that have no container."""
+        return [node for node in self.members if node not in self.containers]
+
+    @property
     def runs(self) -> bool:
-        """Whether every node has a container, so that the cluster can be asked."""
-        return len(self.containers) == len(self.members)
+        """Whether any node has a container, so that the cluster can be asked."""
+        return bool(self.containers)
 
     @contextlib.contextmanager
     def reader(self, node: str) -> Iterator[tuple[str, str] | None]:

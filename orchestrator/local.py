@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import IO, Any, Final
 
-from node.directories import format_all
+from node.directories import DiskLost, make_ready
 from node.files import OTHER_DISK, NoLock
 from orchestrator.cluster import (
     SAFE,
@@ -25,6 +25,7 @@ from orchestrator.cluster import (
 )
 from orchestrator.locks import own_folder
 from orchestrator.places import HOME_VARIABLE, Places
+from orchestrator.roster import Roster
 from orchestrator.state_directory import read_state_directory
 from orchestrator.tail import FileFollower
 from orchestrator.tether import TETHER, Process
@@ -67,6 +68,8 @@ class LocalCluster:
         keeps_disks: bool = True,
     ) -> None:
         self.members = tuple(f"n{number}" for number in range(1, node_count + 1))
+        self.roster = Roster(self.world, self.members)
+        self._identity = ""
         self._places = places
         self._unsafe = unsafe
         self._keeps_disks = keeps_disks
@@ -81,15 +84,20 @@ class LocalCluster:
         self._endpoints: dict[str, Endpoints] = {}
         self._lock: IO[bytes] | None = None
 
+    @property
+    def disks(self) -> tuple[Path, str, tuple[int, ...]]:
+        """Their folder, the cluster's name and its members, as :mod:`node.survey` takes them."""
+        return self._folder, self._cluster, tuple(node_key(node) for node in self.members)
+
     def open(self) -> None:
-        """Make the disks when there are none, and start every node.
+        """Make the disks when there are none, and start every node whose disk is sound.
 
         Returns once the processes are started; ask them to see when they serve.
 
         Raises:
-            LabError: another lab uses the disks, or some are missing.
+            LabError: another lab uses the disks, or no majority of them is sound.
         """
-        self._own_folder()
+        self.own()
         if self._unsafe:
             for node in self.members:
                 shutil.rmtree(self._folder / node, ignore_errors=True)
@@ -97,7 +105,11 @@ class LocalCluster:
         self._choose_ports()
         for node in self.members:
             self._roll_log(node)
-        self.start(self.members)
+        self.start(self.roster.present)
+
+    def muster(self) -> Roster:
+        """As it was when the disks were opened: they are this lab's since."""
+        return self.roster
 
     def endpoints(self, node: str) -> Endpoints:
         """Where a node is asked."""
@@ -105,8 +117,8 @@ class LocalCluster:
 
     def condition(self, node: str) -> Condition:
         """How a node's process is now."""
-        process = self._processes[node]
-        if process.poll() is not None:
+        process = self._processes.get(node)
+        if process is None or process.poll() is not None:
             return Condition.EXITED
         state = _state(process.pid)
         if state in _ENDED:
@@ -203,7 +215,12 @@ class LocalCluster:
             self._lock.close()
             self._lock = None
 
-    def _own_folder(self) -> None:
+    def own(self) -> None:
+        """Keep other labs off the disks until this is closed.
+
+        Raises:
+            LabError: another one uses them.
+        """
         # Held as long as the file is open, so by a lab that lives.
         self._lock = own_folder(
             self._places,
@@ -213,13 +230,15 @@ class LocalCluster:
         )
 
     def _format(self) -> None:
-        members = tuple(node_key(node) for node in self.members)
         try:
-            format_all(self._folder, self._cluster, members)
+            found = make_ready(*self.disks)
         except NoLock as error:
             raise LabError(f"{error}, {_NAMED}") from error
-        except StorageError as error:
+        except DiskLost as error:
             raise LabError(f"{error}. `make clean` removes all of them") from error
+        except StorageError as error:
+            raise LabError(str(error)) from error
+        self.roster, self._identity = Roster.of(self.world, found), found.identity
 
     def _choose_ports(self) -> None:
         free = _free_ports()
@@ -232,6 +251,7 @@ class LocalCluster:
             "PAXOS_NODE": node,
             "PAXOS_MEMBERS": ",".join(self.members),
             "PAXOS_CLUSTER": self._cluster,
+            "PAXOS_IDENTITY": self._identity,
             "PAXOS_STATE_DIR": str(self._folder / node),
             "PAXOS_LISTEN": self._endpoints[node].paxos,
             "PAXOS_CONTROL_LISTEN": self._endpoints[node].control,

@@ -7,6 +7,7 @@ from typing import Final
 from rich.status import Status
 from rich.text import Text
 
+from orchestrator.casting import Miscast, cast
 from orchestrator.clients import Clients
 from orchestrator.cluster import Cluster, LabError, Unsafe
 from orchestrator.collect import Result, collect, new_run_name
@@ -87,6 +88,7 @@ class Session:
         self.state_places: list[str] = []
         is_told = not silent and detail > BRIEF
         self._narrator = Narrator(self.console, detail) if is_told else None
+        self._warned: list[str] = []
         self._status: Status | None = None
         self._key: tuple[str, int, Unsafe] | None = None
         self._cluster: Cluster | None = None
@@ -96,6 +98,31 @@ class Session:
         """Print a sentence, unless only a program listens, or somebody who wants the verdict."""
         if not self.silent and self.detail > VERDICT:
             paragraph(self.console, text, style)
+
+    def play_all(self, plays: Sequence[tuple[Scenario, str, int]]) -> None:
+        """Play one after another; of several, those are left out that need a node that lacks.
+
+        Raises:
+            LabError: as :meth:`play`, or none could be played.
+        """
+        ways_out = []
+        for play in plays:
+            try:
+                self.play(*play)
+            except Miscast as miscast:
+                if len(plays) == 1:
+                    raise
+                self._warn(f"Left out: {miscast.lack}")
+                ways_out.append(miscast.way_out)
+        if ways_out:
+            told = f"{len(ways_out)} of {len(plays)} scenarios were left out. {ways_out[0]}"
+            if not self.results:
+                raise LabError(told)
+            self._warn(told)
+
+    def _warn(self, text: str) -> None:
+        """Print what a verdict can't be understood without; beside JSON, to standard error."""
+        paragraph(self.console, text, "yellow")
 
     def play(self, scenario: Scenario, world: str, node_count: int) -> Result:
         """Play one scenario, and judge it.
@@ -139,6 +166,7 @@ class Session:
             return self._play_sim(scenario, node_count, run)
         unsafe = Unsafe.of(scenario)
         cluster, clients = self._open(world, node_count, unsafe)
+        scenario = cast(scenario, cluster.roster)
         runner = Runner(cluster, clients, self._tell)
         with braked() as brake:
             played = runner.play(scenario, run, self._begin, brake)
@@ -225,6 +253,11 @@ class Session:
         assert self._clients is not None, "and so were its clients"
         for done in make_whole(self._cluster, self._clients):
             self.say(f"Before it begins: {done}.")
+        lacks = self._cluster.roster.sentences()
+        if lacks and lacks != self._warned:
+            self._warned = lacks
+            for sentence in lacks:
+                self._warn(sentence)
         return self._cluster, self._clients
 
     def _make(self, world: str, node_count: int, unsafe: Unsafe) -> Cluster:

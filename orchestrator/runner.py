@@ -25,19 +25,27 @@ from paxos.scenario import Scenario
 
 _DRAIN_LIMIT_S: Final = 10.0
 _EXIT_LIMIT_S: Final = 1.0
+_NOT_STARTED: Final = -1
+"""Stands for the exit code of a node that has no process in a run."""
 
 
 def make_whole(cluster: Cluster, clients: Clients) -> list[str]:
     """End what an earlier lab may have left behind; what was done, in words.
 
     A lab that was killed could undo nothing: its faults are still in force on
-    a cluster that outlives it.
+    a cluster that outlives it. A node that stays out is not started.
 
     Raises:
-        LabError: a node does not come back.
+        LabError: a node does not come back, or no majority takes part.
     """
+    roster = cluster.muster()
+    roster.need_majority()
     done = []
-    for node in cluster.members:
+    for node in roster.out:
+        if cluster.condition(node) is not Condition.EXITED:
+            cluster.kill(node)
+            done.append(f"{node} ran though its disk is not sound, and is ended")
+    for node in roster.present:
         condition = cluster.condition(node)
         if condition is Condition.PAUSED:
             cluster.resume(node)
@@ -49,7 +57,7 @@ def make_whole(cluster: Cluster, clients: Clients) -> list[str]:
         done.extend(
             f"the cable {low}-{high} is plugged in" for low, high in cluster.cables.replug()
         )
-    await_serving(cluster, clients, cluster.members, SERVE_LIMIT_S)
+    await_serving(cluster, clients, roster.present, SERVE_LIMIT_S)
 
     def clear(node: str) -> None:
         clients.set_gate(node, [])
@@ -59,8 +67,8 @@ def make_whole(cluster: Cluster, clients: Clients) -> list[str]:
         clients.disarm_failpoints(node)
 
     # Of a lab that was killed these are left, for instances that somebody may use later.
-    at_once(clients.restore_settings, cluster.members)
-    at_once(clear, cluster.members)
+    at_once(clients.restore_settings, roster.present)
+    at_once(clear, roster.present)
     await_links(cluster, clients, (), SERVE_LIMIT_S)
     return done
 
@@ -88,6 +96,10 @@ class Runner:
         self._cluster = cluster
         self._clients = clients
         self._tell = tell
+
+    @property
+    def _present(self) -> tuple[str, ...]:
+        return self._cluster.roster.present
 
     def play(
         self,
@@ -143,18 +155,16 @@ class Runner:
         # A line of this node must be written after the follower began to look:
         # the piece of its log begins with it, and says of which run it is.
         identity = secrets.token_hex(8)
-        seqs = at_once(
-            lambda node: self._clients.set_gate(node, [], identity), self._cluster.members
-        )
+        seqs = at_once(lambda node: self._clients.set_gate(node, [], identity), self._present)
         infos = self._number_instances(played)
         on_begin([played.instances[name] for name in played.scenario.instances])
         # Inside the piece, so that a replay through the core knows of it.
         settings = dict(played.scenario.settings)
         if settings:
-            at_once(lambda node: self._configure(node, played, settings), self._cluster.members)
+            at_once(lambda node: self._configure(node, played, settings), self._present)
         starts = {
             node: Start(info.incarnation, seq)
-            for node, info, seq in zip(self._cluster.members, infos, seqs, strict=True)
+            for node, info, seq in zip(self._present, infos, seqs, strict=True)
         }
         for node, start in starts.items():
             played.pieces[node] = [
@@ -163,8 +173,13 @@ class Runner:
         # A replay must know them, and the piece may lack the line that names them.
         played.settings = {
             node: {field.name: value for field, value in info.settings.ListFields()}
-            for node, info in zip(self._cluster.members, infos, strict=True)
+            for node, info in zip(self._present, infos, strict=True)
         }
+        roster = self._cluster.roster
+        for node in played.settings.keys() & roster.voteless:
+            played.settings[node]["votes"] = False
+        # No line of theirs belongs to the run; should one be quoted, it is missing.
+        played.pieces.update({node: [] for node in roster.out})
         played.watch.begin(starts)
         scenario = played.scenario
         played.journal.write(
@@ -185,6 +200,9 @@ class Runner:
             identity=identity,
             **({} if scenario.variant is None else {"variant": scenario.variant}),
         )
+        for node, absence in roster.out.items():
+            reason = f"it stays out: {absence.reason}"
+            played.journal.write("node_exited", of=node, exit_code=_NOT_STARTED, reason=reason)
 
     def _number_instances(self, played: Played) -> list[InfoReply]:
         """Take instances that no node has heard of when its piece of the log begins.
@@ -192,7 +210,7 @@ class Runner:
         Returns:
             What each node said of itself just then.
         """
-        nodes, count = self._cluster.members, len(played.instances)
+        nodes, count = self._present, len(played.instances)
         while True:
             first = first_free(self._clients, nodes, count)
             played.instances.update(number_instances(played.scenario, first))
@@ -248,7 +266,7 @@ class Runner:
 
     def _end(self, played: Played, drain: Callable[[str, float], bool]) -> None:
         """Name the last line of each node, wait for it, and read the disks of those down."""
-        for node in self._cluster.members:
+        for node in self._present:
             pieces = played.pieces[node]
             last: int | None = None
             info = self._last_word(node)
@@ -284,10 +302,9 @@ class Runner:
         A cluster may run on meanwhile: another client's wish, a proposer that goes on.
         """
         ends: dict[str, tuple[int, int]] = {}
-        for node in self._cluster.members:
-            piece = played.pieces[node][-1]
-            if piece["last"] is not None:
-                ends[node] = int(piece["incarnation"] or 0), piece["last"]
+        for node, pieces in played.pieces.items():
+            if pieces and (last := pieces[-1]["last"]) is not None:
+                ends[node] = int(pieces[-1]["incarnation"] or 0), last
         while True:
             lines = {node: played.watch.of_node(node) for node in self._cluster.members}
             later = ends_together(lines, ends)
@@ -306,7 +323,7 @@ class Runner:
         """Say in the log itself what the run's table says, for whoever has the log alone."""
         starts: dict[str, tuple[int, int]] = {}
         lines: list[Line] = []
-        for node in self._cluster.members:
+        for node in self._present:
             pieces = played.pieces[node]
             own = played.watch.of_node(node)
             # Where it begins and ends, whether those lines have come or not. What came
@@ -328,7 +345,7 @@ class Runner:
     def _ends(self, expected: tuple[str, ...] = ()) -> str:
         """Which nodes have ended though nobody meant them to, as a part of a sentence."""
         text = ""
-        for node in self._cluster.members:
+        for node in self._present:
             if node not in expected and self._cluster.condition(node) is Condition.EXITED:
                 complaint = self._cluster.complaint(node)
                 text += f"; {node} has ended" + (f": {complaint}" if complaint else "")

@@ -72,7 +72,7 @@ def _as_played(played: PlayedInVirtualTime, run: str) -> Played:
     watch.begin({node: Start(*start) for node, start in played.starts.items()})
     watch.put(played.lines)
     journal = _VirtualJournal(played.world, watch.put)
-    found = {id(one): _as_operation(one) for one in played.operations}
+    found = {id(one): as_operation(one) for one in played.operations}
     pieces: dict[str, list[dict[str, int | None]]] = {}
     for node in played.world.nodes.values():
         first, number = played.starts[node.name]
@@ -98,7 +98,8 @@ def _as_played(played: PlayedInVirtualTime, run: str) -> Played:
     )
 
 
-def _as_operation(one: virtual.Operation) -> Operation:
+def as_operation(one: virtual.Operation) -> Operation:
+    """A simulated client's operation, as a real one is kept."""
     operation = Operation(
         number=one.number,
         name=one.name,

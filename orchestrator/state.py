@@ -145,8 +145,8 @@ def _of_docker(places: Places, found: Found) -> ClusterState:
 
         nodes = at_once(look, cluster.members)
         name = cluster.layout.project
-        whole = cluster.runs
-    if whole:
+        runs = cluster.runs
+    if runs:
         _ask(places, found, nodes)
     return ClusterState(found, name, nodes)
 
@@ -155,7 +155,7 @@ def _take_disk(node: NodeState, read: Any) -> None:
     try:
         node.take_disk(read())
     except LabError as error:
-        node.remark = str(error)
+        node.remark = str(error).rstrip(".")
 
 
 def _ask(places: Places, found: Found, nodes: list[NodeState]) -> None:

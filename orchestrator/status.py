@@ -9,23 +9,34 @@ from rich.console import Console
 from rich.table import Table
 from rich.text import Text
 
+from node.survey import survey
 from node.wire import control_pb2
 from orchestrator.cables import DockerCables
 from orchestrator.clients import Clients, NodeSilent, at_once
 from orchestrator.cluster import Condition, LabError
 from orchestrator.docker_world import DockerCluster
 from orchestrator.inside import IN_A_RUN, NO_PROCESS, Found, Inside, in_use, inside
+from orchestrator.local import LocalCluster
 from orchestrator.places import Places
 from orchestrator.ready import pair_of
+from orchestrator.roster import Roster
 from orchestrator.show import paragraph, show_table
 from orchestrator.state_directory import read_state_directory
+from orchestrator.typed import typed
+from orchestrator.volumes import survey_volumes
 from paxos.events import node_key
 
-_STYLES = {Condition.RUNNING: "green", Condition.PAUSED: "magenta", Condition.EXITED: "red"}
+_OUT = "stays out"
+_STYLES = {
+    _OUT: "red",
+    Condition.RUNNING: "green",
+    Condition.PAUSED: "magenta",
+    Condition.EXITED: "red",
+}
 
 
 def read_status(places: Places, found: Found) -> dict[str, Any]:
-    """Nodes, links and faults, ready for JSON.
+    """Nodes, links, faults, and who stays out, ready for JSON.
 
     Raises:
         LabError: the engine does not answer.
@@ -45,23 +56,38 @@ def _of_local(places: Places, found: Found) -> dict[str, Any]:
             node["incarnation"] = disk["incarnation"]
             node["highest_instance"] = max((i["instance"] for i in disk["instances"]), default=0)
         nodes.append(node)
-    return {"world": "local", "nodes": nodes, "links": {"ready": [], "missing": []}, "faults": []}
+    roster = Roster.of("local", survey(*LocalCluster(places, found.node_count).disks))
+    return {
+        "world": "local",
+        "nodes": nodes,
+        "links": {"ready": [], "missing": []},
+        "faults": [],
+        **_of_roster(roster),
+    }
+
+
+def _of_roster(roster: Roster) -> dict[str, Any]:
+    return {**roster.as_json(), "remarks": [typed(told) for told in roster.sentences()]}
 
 
 def _of_docker(places: Places, found: Found) -> dict[str, Any]:
     with inside(found.node_count) as cluster:
         nodes = [_outside(cluster, node) for node in cluster.members]
         if not cluster.runs:
+            disks = survey_volumes(cluster.api, cluster.layout, cluster.layout.image)
             return {
                 "world": "docker",
                 "cluster": cluster.layout.project,
                 "nodes": nodes,
                 "links": {"ready": [], "missing": []},
                 "faults": [],
+                **_of_roster(Roster.of("docker", disks)),
             }
-        unplugged = DockerCables(cluster.api, cluster.layout).unplugged()
+        unplugged = DockerCables(cluster.api, cluster.layout, cluster.removed).unplugged()
         name = cluster.layout.project
-    infos = _ask(places, found, nodes)
+    with contextlib.closing(DockerCluster(places, found.node_count, only_look=True)) as asked:
+        roster = asked.muster()
+        infos = _ask(asked, nodes)
     up = {node: {f"n{peer}" for peer in info.links_up} for node, info in infos.items()}
     pairs = [pair_of(one, other) for one in up for other in up if node_key(one) < node_key(other)]
     ready = [pair for pair in pairs if pair[1] in up[pair[0]] and pair[0] in up[pair[1]]]
@@ -75,9 +101,10 @@ def _of_docker(places: Places, found: Found) -> dict[str, Any]:
         },
         "faults": [
             *({"fault": "unplugged", "cable": "-".join(pair)} for pair in unplugged),
-            *_of_conditions(nodes),
+            *_of_conditions([node for node in nodes if node["node"] not in roster.out]),
             *_of_gates(infos),
         ],
+        **_of_roster(roster),
     }
 
 
@@ -90,12 +117,9 @@ def _outside(cluster: Inside, node: str) -> dict[str, Any]:
     return found
 
 
-def _ask(
-    places: Places, found: Found, nodes: list[dict[str, Any]]
-) -> dict[str, control_pb2.InfoReply]:
-    cluster = DockerCluster(places, found.node_count, only_look=True)
+def _ask(cluster: DockerCluster, nodes: list[dict[str, Any]]) -> dict[str, control_pb2.InfoReply]:
     infos: dict[str, control_pb2.InfoReply] = {}
-    with contextlib.closing(cluster), contextlib.closing(Clients(cluster)) as clients:
+    with contextlib.closing(Clients(cluster)) as clients:
 
         def ask(node: dict[str, Any]) -> None:
             name = node["node"]
@@ -161,9 +185,16 @@ def show_status(console: Console, status: dict[str, Any]) -> None:
     table = Table(box=box.SIMPLE_HEAD, pad_edge=False)
     for heading in ("", "condition", "incarnation", "highest instance", "links ready", "ports"):
         table.add_column(heading)
+    out = {absent["node"] for absent in status["out"]}
     for node in status["nodes"]:
-        table.add_row(*_row(node))
+        is_out = node["node"] in out and node["condition"] not in {
+            Condition.RUNNING,
+            Condition.PAUSED,
+        }
+        table.add_row(*_row({"node": node["node"], "condition": _OUT} if is_out else node))
     show_table(console, table)
+    for remark in status["remarks"]:
+        paragraph(console, remark, "yellow")
     if status["world"] == "local":
         paragraph(
             console,

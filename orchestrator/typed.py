@@ -15,8 +15,8 @@ _ALONE: Final = re.compile(r"\b(WORLD|FORCE)=(\w+)")
 """Settings that stand outside of a command, as in "(WORLD=local)"."""
 _SWITCHES: Final = ("DISK_FAULTS", "FORCE")
 """Settings whose flag takes no value."""
-_ARGUMENT: Final = "RUN"
-"""The setting that has no flag."""
+_ARGUMENTS: Final = ("NODE", "RUN")
+"""Settings that have no flag."""
 
 
 def typed(text: str, *, installed: bool = IS_INSTALLED) -> str:
@@ -45,4 +45,4 @@ def _of_package(found: re.Match[str]) -> str:
 def _flag(setting: re.Match[str]) -> str:
     name, value = setting.groups()
     flag = "--" + name.lower().replace("_", "-")
-    return value if name == _ARGUMENT else flag if name in _SWITCHES else f"{flag} {value}"
+    return value if name in _ARGUMENTS else flag if name in _SWITCHES else f"{flag} {value}"

@@ -114,8 +114,8 @@ class Engine:
         if kind != "containers":
             return things[name]
         state = things[name]["State"]
-        if verb == "logs":
-            return things[name]["said"]
+        if verb in {"logs", "wait"}:
+            return things[name]["said" if verb == "logs" else "ended"]
         told = {"Status": state, "Running": state == "running", "Paused": False}
         told |= {"ExitCode": 0 if state == "running" else 3, "Health": {"Status": "healthy"}}
         ports = {f"{port}/tcp": [{"HostIp": "127.0.0.1", "HostPort": "18901"}] for port in _PORTS}

@@ -10,6 +10,7 @@ from typing import Any, Final
 
 import pytest
 
+from node.survey import Finding, Health, Survey
 from orchestrator import clusters
 from orchestrator.__main__ import app
 from orchestrator.cluster import LabError
@@ -50,6 +51,13 @@ def programs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Programs:
     return Programs(tmp_path / "bin", monkeypatch)
 
 
+@pytest.fixture
+def sound_disks(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A pretended Compose runs nothing that could look at them."""
+    found = Survey("", tuple(Finding(number, Health.SOUND, votes=True) for number in (1, 2, 3)))
+    monkeypatch.setattr(clusters, "make_disks_ready", lambda *_: found)
+
+
 def add_compose(programs: Programs, up: str, version: str = "1.29.2") -> None:
     """Compose as a program of its own, which knows each service by a hash."""
     hashes = "; ".join(f"echo '{name} new'" for name in NAMES)
@@ -80,6 +88,7 @@ def refusal(tmp_path: Path) -> str:
     return str(caught.value)
 
 
+@pytest.mark.usefixtures("sound_disks")
 def test_what_compose_1_would_replace_goes_first(
     tmp_path: Path, engine: Engine, programs: Programs
 ) -> None:
@@ -95,9 +104,10 @@ def test_what_compose_1_would_replace_goes_first(
     engine.add("containers", f"{NAME}_n1", labels("old"))
     engine.add("containers", f"0123456789ab_{NAME}_n2", labels("old"), "exited")
     refusal(tmp_path)
-    assert removed(engine) == [f"0123456789ab_{NAME}_n2", f"{NAME}_n1", f"{NAME}_n3"]
+    assert removed(engine) == [f"0123456789ab_{NAME}_n2", f"{NAME}_n1"]
 
 
+@pytest.mark.usefixtures("sound_disks")
 def test_compose_2_replaces_by_itself(tmp_path: Path, engine: Engine, programs: Programs) -> None:
     """Nothing is taken from it."""
     add_compose(programs, "exit 1", "v2.24.5")
@@ -197,22 +207,33 @@ def test_a_compose_that_is_too_old_is_told_so(
 @pytest.mark.parametrize(
     ("said", "advised"),
     [
-        ("error: n2 lost the disk, and n1 and n3 still have one", True),
+        ("error: Put a disk back, or format all nodes of the cluster anew", True),
         ("PermissionError: [Errno 13] Permission denied: '/app/node/files.py'", False),
     ],
 )
 def test_clean_is_advised_for_a_lost_disk_only(
-    tmp_path: Path, engine: Engine, programs: Programs, said: str, *, advised: bool
+    tmp_path: Path,
+    engine: Engine,
+    programs: Programs,
+    monkeypatch: pytest.MonkeyPatch,
+    said: str,
+    *,
+    advised: bool,
 ) -> None:
     """It deletes what acceptors promised, and helps against nothing else."""
     add_compose(programs, "exit 1", "2.24.5")
-    engine.add("containers", f"{NAME}_format", labels(), "exited")
-    engine.things["containers"][f"{NAME}_format"]["said"] = said
+
+    def refuse(*_: object) -> None:
+        engine.add("containers", f"{NAME}_format", labels(), "exited")
+        engine.things["containers"][f"{NAME}_format"] |= {"said": said, "ended": {"StatusCode": 3}}
+
+    monkeypatch.setattr(clusters, "_compose_up", refuse)
     told = refusal(tmp_path)
     assert said.removeprefix("error: ") in told
     assert ("make clean" in told) == advised
 
 
+@pytest.mark.usefixtures("sound_disks")
 def test_nodes_that_serve_elsewhere_are_told_apart(
     tmp_path: Path, engine: Engine, programs: Programs
 ) -> None:

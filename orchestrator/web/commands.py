@@ -10,7 +10,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
+from orchestrator.casting import commanded
 from orchestrator.cluster import Condition, Pair
+from orchestrator.roster import Roster
+from orchestrator.typed import typed
 from orchestrator.web.safety import Refusal, sentence
 from paxos.scenario import Names, ScenarioError, Step, read_step
 from paxos.scenario import model as do
@@ -99,6 +102,7 @@ class Situation:
         hurts_disks: whether disks may be hurt: they are made for this run alone.
         operations: the names of the clients' wishes so far.
         in_force: faults of the network, by name.
+        roster: who stays out, and who votes; ``None``: nobody, and all.
     """
 
     members: tuple[str, ...]
@@ -106,6 +110,7 @@ class Situation:
     hurts_disks: bool
     operations: set[str] = field(default_factory=set)
     in_force: dict[str, InForce] = field(default_factory=dict)
+    roster: Roster | None = None
 
     @property
     def verbs(self) -> tuple[str, ...]:
@@ -167,6 +172,7 @@ def read_orders(
         step = read_step(data, Names(situation.members, tuple(reversed(instances))))
     except ScenarioError as error:
         raise Refusal(400, sentence(str(error))) from error
+    _need_nodes(step.action, situation.roster)
     order = Order(step, (data,), new_instance)
     match step.action:
         case do.Command():
@@ -209,6 +215,17 @@ def said_of(action: do.Action) -> str:
             return f"Every node that runs has new settings: {told}."
         case _:
             return "Done."
+
+
+def _need_nodes(action: do.Action, roster: Roster | None) -> None:
+    """Refuse what no command of this run could make possible."""
+    if roster is None:
+        return
+    for node in commanded(action):
+        if node in roster.out:
+            raise Refusal(409, typed(f"{roster.told(node)} End the live run first."))
+    if isinstance(action, do.Propose) and not roster.can_choose:
+        raise Refusal(409, typed(f"{roster.margin()} {roster.way_to_whole()}"))
 
 
 def _verb(data: Mapping[str, Any], situation: Situation) -> str:

@@ -30,6 +30,7 @@ from orchestrator.played import Played
 from orchestrator.ready import running
 from orchestrator.runner import Runner, make_whole
 from orchestrator.stage import Stage, StepFailed
+from orchestrator.typed import typed
 from orchestrator.watch import Watch
 from orchestrator.web.commands import InForce, Order, Situation, read_orders, said_of
 from orchestrator.web.desk import Live
@@ -116,7 +117,9 @@ class LiveRun(Runner):
             try:
                 make_whole(cluster, clients)
                 # It gets its number when the run begins.
-                self._situation = Situation(cluster.members, {FIRST: 1}, hurts_disks)
+                self._situation = Situation(
+                    cluster.members, {FIRST: 1}, hurts_disks, roster=cluster.roster
+                )
                 with contextlib.ExitStack() as made:
                     self._set_up(new_run_name(places, "live"), opened, made)
                     made.pop_all()
@@ -168,16 +171,21 @@ class LiveRun(Runner):
         conditions = self._known
         world = self._cluster.world
         what = "containers" if world == "docker" else "local processes"
+        roster = self._cluster.roster
+        goes_on = f"A live run goes on, on {len(roster.present)} {what}."
         return {
             "v": 1,
             "available": True,
-            "why": self.live.feed.failure
-            or f"A live run goes on, on {len(self._cluster.members)} {what}.",
+            "why": self.live.feed.failure or typed(" ".join([goes_on, *roster.sentences()])),
             "world": world,
             "members": list(self._cluster.members),
             "instances": dict(self._situation.instances),
             "instance": self._situation.current,
-            "down": [n for n, found in conditions.items() if found is Condition.EXITED],
+            "down": [
+                n
+                for n in roster.members
+                if n in roster.out or conditions.get(n) is Condition.EXITED
+            ],
             "paused": [n for n, found in conditions.items() if found is Condition.PAUSED],
             "faults": [fault.as_json() for fault in self._situation.in_force.values()],
             "commands": list(self._situation.verbs),
@@ -336,7 +344,7 @@ class LiveRun(Runner):
                     write_disk_read(self._cluster, self._played.journal, node)
 
     def _conditions(self) -> dict[str, Condition]:
-        members = self._cluster.members
+        members = self._present
         found = at_once(self._cluster.condition, members)
         self._known = dict(zip(members, found, strict=True))
         return self._known

@@ -8,7 +8,7 @@ id, which is never given twice. What is done to one that is gone fails; no
 other one is ever touched.
 """
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 
 import docker
@@ -47,11 +47,11 @@ class OwnContainers(DockerCluster):
     def __init__(self, places: Places, node_count: int) -> None:
         super().__init__(places, node_count)
         try:
-            self._layout = _pinned(self._api, self._layout)
+            self._layout = _pinned(self._api, self._layout, self._removed)
         except LabError:
             self.close()
             raise
-        self.cables = DockerCables(self._api, self._layout)
+        self.cables = DockerCables(self._api, self._layout, self._removed)
 
 
 class MadeContainers(UnsafeDockerCluster):
@@ -84,15 +84,19 @@ class MadeContainers(UnsafeDockerCluster):
         super().close()
 
 
-def _pinned(api: docker.APIClient, layout: Layout) -> Layout:
+def _pinned(api: docker.APIClient, layout: Layout, removed: Collection[str] = ()) -> Layout:
     """A layout that calls its containers by the ids that they have now.
 
     Raises:
-        LabError: one of them is not there.
+        LabError: one is not there that was not known to be removed.
     """
     try:
         found = containers_of(api, layout)
-        ids = {number: found[layout.container_name(number)]["Id"] for number in layout.node_ids}
+        ids = {
+            number: found[layout.container_name(number)]["Id"]
+            for number in layout.node_ids
+            if f"n{number}" not in removed
+        }
     except (LabError, KeyError) as error:
         raise LabError(f"a container of {layout.project} has just gone: {error}") from error
     return _Pinned(layout.node_count, layout.settings, layout.unsafe, ids)
