@@ -29,6 +29,7 @@ from paxos.protocol import (
     Nack,
     NodeId,
     Outcome,
+    Pass,
     Prepare,
     Promise,
     Proposal,
@@ -173,17 +174,17 @@ class Codec:
         Raises:
             WireError: it can't be carried out.
         """
-        if request.timeout_ms > most_ms:
+        timeout_ms, cause = request.timeout_ms or default_timeout_ms, _line(request, 0)
+        if request.HasField("passed_by"):
+            # A peer does not know this node's limit, and will pass the wish again.
+            timeout_ms = min(timeout_ms, most_ms)
+            cause = _line(request.passed_by, self._source(request.passed_by.source))
+        elif request.timeout_ms > most_ms:
             raise WireError(
                 "timeout too long",
                 f"timeout_ms is {request.timeout_ms}; a client waits {most_ms} at most",
             )
-        return Wish(
-            _instance(request.instance),
-            _value(request.value),
-            request.timeout_ms or default_timeout_ms,
-            _line(request, 0),
-        )
+        return Wish(_instance(request.instance), _value(request.value), timeout_ms, cause)
 
     def question(self, request: wire.StatusRequest) -> Question:
         """Read a ``Status`` request.
@@ -323,6 +324,15 @@ class Codec:
                 return self.status_request(line, instance=instance)
             case _:
                 raise AssertionError(f"{message} is a reply and belongs to a request")
+
+    def passed_wish(self, wish: Pass, line: LineName) -> wire.ProposeRequest:
+        """What carries a client's wish to a voter."""
+        return wire.ProposeRequest(
+            instance=wish.instance,
+            value=wish.value.encode(),
+            timeout_ms=wish.timeout_ms,
+            passed_by=wire.PassedBy(source=self._node_id, line=_line_out(line)),
+        )
 
     def status_request(
         self,
@@ -519,6 +529,7 @@ def _line(
     | wire.AcceptRequest
     | wire.LearnRequest
     | wire.ProposeRequest
+    | wire.PassedBy
     | wire.StatusRequest
     | wire.PrepareReply
     | wire.AcceptReply

@@ -51,6 +51,7 @@ from paxos.protocol import (
     Message,
     Nack,
     NodeId,
+    Pass,
     Persist,
     Prepare,
     Promise,
@@ -160,6 +161,18 @@ class Transport(Protocol):
         ...
 
 
+class Voters(Protocol):
+    """Where a node without a vote turns with its clients' wishes."""
+
+    def voters(self) -> tuple[NodeId, ...]:
+        """The peers that vote and whose link is up, in order."""
+        ...
+
+    def pass_on(self, wish: Pass, line: LineName) -> None:
+        """Take a wish for a voter; nothing is promised."""
+        ...
+
+
 @dataclass(slots=True, eq=False)
 class _Step:
     """What the core made of one input; the first ``done`` effects are carried out.
@@ -220,6 +233,7 @@ class Driver:
         roles: what plays the roles; a broken variant's, maybe.
         timers_run: whether timers run out by themselves; else :meth:`fire` does it.
         room: how much memory instances may take; any, if ``None``.
+        voters: takes wishes that are passed on; none can be reached, if ``None``.
     """
 
     def __init__(
@@ -238,7 +252,9 @@ class Driver:
         *,
         timers_run: bool = True,
         room: Room | None = None,
+        voters: Voters | None = None,
     ) -> None:
+        self._voters = voters
         self._room = room or Room(sys.maxsize)
         self._node_id = node_id
         self._members = members
@@ -652,6 +668,10 @@ class Driver:
                 assert line is not None, f"an answer without a line: {effect}"
                 self._log.write(line)
                 self._requests.pop(effect.request).set_result(effect)
+            case Pass():
+                assert line is not None, f"a wish without a line: {effect}"
+                assert self._voters is not None, "it goes to a voter that could be reached"
+                self._voters.pass_on(effect, self._log.write(line))
             case Persist() | Ignore():
                 assert not isinstance(effect, Persist), "records go by way of the disk"
         return None
@@ -691,6 +711,8 @@ class Driver:
 
     def _fire(self, instance: int, timer: Timer, token: int) -> None:
         reachable = self._transport.reachable()
+        if timer is Timer.PASS:
+            reachable = () if self._voters is None else self._voters.voters()
         arrival = Arrival(TimeoutFired(instance, timer, token, reachable))
         self._timers[instance, timer, token] = arrival
         self.put(arrival)

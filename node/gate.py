@@ -60,7 +60,7 @@ class Passage:
     Attributes:
         source: who sent it.
         to: whom it is for.
-        kind: one of :data:`KINDS`.
+        kind: one of :data:`KINDS`, or ``propose`` for a wish that is passed on.
         instance: 0 for a message of none.
         message: the line that sent it; ``None`` for one without (a probe).
     """

@@ -22,7 +22,7 @@ from node.log import LineName, Log
 from node.wire import paxos_pb2 as wire
 from node.wire import paxos_pb2_grpc
 from paxos.events import Line
-from paxos.protocol import Message, NodeId, Received, Status, node_name
+from paxos.protocol import Message, NodeId, Pass, Received, Status, node_name
 from paxos.recorder import message_kind
 
 UNREACHABLE: Final = "UNAVAILABLE"
@@ -146,6 +146,10 @@ class Peer:
                     reply = await self._stub.Learn(request, **how)
                 case wire.StatusRequest():
                     reply = await self._stub.Status(request, **how)
+                case wire.ProposeRequest():
+                    # The voter may take all the time that the wish gives it.
+                    how["timeout"] += request.timeout_ms / 1000
+                    reply = await self._stub.Propose(request, **how)
                 case _:
                     raise AssertionError(f"no request of the protocol: {type(request)}")
         except grpc.aio.AioRpcError as error:
@@ -237,7 +241,7 @@ class Links:
 class Carrier:
     """Carries the core's messages, and brings back what they bring.
 
-    Implements :class:`node.driver.Transport`.
+    Implements :class:`node.driver.Transport` and :class:`node.driver.Voters`.
 
     Args:
         node_id: this node.
@@ -288,6 +292,26 @@ class Carrier:
         ended: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         self._tasks.spawn(self._carry(to, message, line, ended))
         return ended
+
+    def voters(self) -> tuple[NodeId, ...]:
+        """The peers that vote and whose link is up, in order."""
+        return tuple(peer for peer in self.reachable() if self._peers[peer].votes)
+
+    def pass_on(self, wish: Pass, line: LineName) -> None:
+        """Take a wish for a voter; nothing is promised."""
+        self._tasks.spawn(self._carry_wish(wish, line))
+
+    async def _carry_wish(self, wish: Pass, line: LineName) -> None:
+        passage = Passage(self._node_id, wish.to, "propose", wish.instance, str(line))
+
+        async def call() -> None:
+            try:
+                await self._peers[wish.to].call(self._codec.passed_wish(wish, line))
+            except CallFailed as error:
+                self._failed(passage, error)
+
+        for _ in range(await self._gate.admits(passage)):
+            self._tasks.spawn(call())
 
     async def ask_all(
         self,

@@ -166,9 +166,10 @@ class Node:
             self._hand or self._carrier,
             config.batch_limit_count,
             config.queue_limit_count,
-            roles,
+            roles.of_node(votes=recovered.votes),
             timers_run=self._hand is None,
             room=Room(config.state_limit_bytes),
+            voters=None if self._hand else self._carrier,
         )
         self._carrier.serve(self._driver)
         if self._hand is not None:
@@ -197,6 +198,8 @@ class Node:
             "settings": config.shown(),
             "variant": config.unsafe_variant or None,
         }
+        if not self._recovered.votes:
+            started["votes"] = False
         log.write(started)
         torn = self._recovered.torn
         if torn is not None:

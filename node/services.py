@@ -167,6 +167,12 @@ class PaxosService:
             self._config.propose_timeout_ms,
             self._config.propose_timeout_most_ms,
         )
+        if request.HasField("passed_by") and not self._votes:
+            raise Refused(
+                grpc.StatusCode.FAILED_PRECONDITION,
+                "no vote",
+                f"{self._name} has no vote either, and a wish is passed on only once",
+            )
         self._check_room(wish.instance)
         if self._driver.waiting_client_count >= self._config.propose_limit_count:
             raise self._exhausted(

@@ -31,6 +31,7 @@ from paxos.protocol import (
     Nack,
     NodeId,
     Outcome,
+    Pass,
     Persist,
     Phase,
     Prepare,
@@ -257,6 +258,15 @@ def _effect_line(effect: Effect, given: Input, after: Instance) -> Line | None:
                 and learned is not None
                 and learned.value == wanted,
                 "reason": reason,
+            }
+        case Pass(instance, request, to, value, timeout_ms):
+            return {
+                "event": "wish_passed",
+                "instance": instance,
+                "request": request,
+                "to": node_name(to),
+                "value": logged_value(value),
+                "timeout_ms": timeout_ms,
             }
         case Ignore():
             return None

@@ -367,6 +367,7 @@ class ProposeRequest(_message.Message):
     VALUE_FIELD_NUMBER: _builtins.int
     TIMEOUT_MS_FIELD_NUMBER: _builtins.int
     LINE_FIELD_NUMBER: _builtins.int
+    PASSED_BY_FIELD_NUMBER: _builtins.int
     instance: _builtins.int
     value: _builtins.bytes
     timeout_ms: _builtins.int
@@ -375,6 +376,12 @@ class ProposeRequest(_message.Message):
     def line(self) -> Global___LogLine:
         """The orchestrator's log line, if it is the client."""
 
+    @_builtins.property
+    def passed_by(self) -> Global___PassedBy:
+        """Set by a node without a vote that passes its client's wish on. Such a wish
+        is never passed on again.
+        """
+
     def __init__(
         self,
         *,
@@ -382,14 +389,38 @@ class ProposeRequest(_message.Message):
         value: _builtins.bytes = ...,
         timeout_ms: _builtins.int = ...,
         line: Global___LogLine | None = ...,
+        passed_by: Global___PassedBy | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["line", b"line"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["line", b"line", "passed_by", b"passed_by"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["instance", b"instance", "line", b"line", "timeout_ms", b"timeout_ms", "value", b"value"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["instance", b"instance", "line", b"line", "passed_by", b"passed_by", "timeout_ms", b"timeout_ms", "value", b"value"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___ProposeRequest: _TypeAlias = ProposeRequest  # noqa: Y015
+
+@_typing.final
+class PassedBy(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    SOURCE_FIELD_NUMBER: _builtins.int
+    LINE_FIELD_NUMBER: _builtins.int
+    source: _builtins.int
+    @_builtins.property
+    def line(self) -> Global___LogLine: ...
+    def __init__(
+        self,
+        *,
+        source: _builtins.int = ...,
+        line: Global___LogLine | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _typing.Literal["line", b"line"]  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["line", b"line", "source", b"source"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___PassedBy: _TypeAlias = PassedBy  # noqa: Y015
 
 @_typing.final
 class ProposeReply(_message.Message):

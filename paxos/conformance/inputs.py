@@ -54,6 +54,7 @@ EFFECTS: Final = frozenset(event.replace("received", "sent") for event in RECEIV
     "timer_set",
     "timer_cancelled",
     "propose_answered",
+    "wish_passed",
 }
 """Events that record an effect of the core, if they name an instance."""
 

@@ -257,18 +257,28 @@ class NodeReplay:
             if line["variant"] is not None:
                 self.variants.add(line["variant"])
             members = tuple(node_key(member) for member in line["members"])
-            self._start(members, line["settings"], line_id(line), is_ready=False)
+            votes = line.get("votes", True)
+            if not votes and self._left is not None:
+                # Its disk may be a new one, and holds at most what it has learned.
+                self._left = {
+                    number: [Stored(learned=one.learned) for one in states]
+                    for number, states in self._left.items()
+                }
+            self._start(members, line["settings"], line_id(line), is_ready=False, votes=votes)
         elif place == self._begin:
             if self._begin_settings is None:
                 self._lose(f"nothing says with which settings {self.node} ran at {line_id(line)}")
             else:
-                self._start(self._members, self._begin_settings, "run.json", is_ready=True)
+                votes = self._begin_settings.get("votes") is not False
+                self._start(
+                    self._members, self._begin_settings, "run.json", is_ready=True, votes=votes
+                )
         else:
             first = self._begin if self._begin and self._begin[0] == place[0] else (place[0], 1)
             self._lose(f"the log of {self.node} lacks {self._name(first)}")
 
     def _start(
-        self, members: tuple[NodeId, ...], settings: Any, where: str, *, is_ready: bool
+        self, members: tuple[NodeId, ...], settings: Any, where: str, *, is_ready: bool, votes: bool
     ) -> None:
         node_id = node_key(self.node)
         if node_id not in members or members != tuple(sorted(set(members))):
@@ -279,7 +289,9 @@ class NodeReplay:
         except (AttributeError, ValueError) as error:
             self._lose(f"{where} holds settings that the core does not have: {error}")
             return
-        self._now = _Incarnation(known, node_id, members, is_ready, self._roles)
+        self._now = _Incarnation(
+            known, node_id, members, is_ready, self._roles.of_node(votes=votes)
+        )
 
     def _end_incarnation(self) -> None:
         if self._now is None:
@@ -341,7 +353,7 @@ class NodeReplay:
         now.recovered.add(number)
         now.disk[number] = found
         now.instances[number] = Instance.recovered(
-            number, now.node_id, now.members, now.settings_of(number), found, self._roles
+            number, now.node_id, now.members, now.settings_of(number), found, now.roles
         )
         states = None
         if self._left is not None and not self._any_disk:

@@ -30,7 +30,8 @@ stays the only value that anyone can push.
 
 ``ballot`` numbers · ``quorum`` arithmetic · ``messages`` on the wire ·
 ``effects`` and inputs · ``acceptor``, ``proposer``, ``learner`` the roles ·
-``instance`` one node's three roles together · ``config`` settings.
+``instance`` one node's three roles together · ``config`` settings ·
+``voteless`` what plays them once a disk was lost.
 """
 
 from paxos.protocol.acceptor import Acceptor
@@ -56,6 +57,7 @@ from paxos.protocol.effects import (
     LearnedRecord,
     LinkUp,
     Outcome,
+    Pass,
     Persist,
     ProposeRequested,
     Received,
@@ -109,6 +111,7 @@ __all__ = [
     "NodeId",
     "NumberScheme",
     "Outcome",
+    "Pass",
     "Persist",
     "Phase",
     "Prepare",

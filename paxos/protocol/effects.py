@@ -29,6 +29,8 @@ class Timer(StrEnum):
     """Time to ask the peers what they know. Token: 0."""
     OWN_BALLOT = "own_ballot"
     """Nobody knows: time to find out by a ballot of one's own. Token: 0."""
+    PASS = "pass"
+    """Time for a node without a vote to pass a wish on. Token: the number of its request."""
 
 
 class Outcome(StrEnum):
@@ -90,6 +92,21 @@ class Send:
 
 
 @dataclass(frozen=True, slots=True)
+class Pass:
+    """Be a voter's client: there the wish is a ``ProposeRequested`` like any other.
+
+    It may be lost, delayed or repeated, and its answer is dropped. A driver never
+    gives it to a node without a vote, so no wish goes round in a circle.
+    """
+
+    instance: int
+    request: int
+    to: NodeId
+    value: str
+    timeout_ms: int
+
+
+@dataclass(frozen=True, slots=True)
 class SetTimer:
     """Feed ``on_timeout`` after ``least_ms`` to ``most_ms``, as chance has it.
 
@@ -134,13 +151,14 @@ class Ignore:
 
     Two exceptions, neither of them due to a message: the plan of an own
     ballot is dropped when they are off, and what a proposer pursued, when no
-    number is left for it and no client waits.
+    number is left for it and no client waits. And a node without a vote plans to
+    ask what became of a request that it ignores.
     """
 
     reason: str
 
 
-Effect = Persist | Send | SetTimer | CancelTimer | Answer | Ignore
+Effect = Persist | Send | SetTimer | CancelTimer | Answer | Ignore | Pass
 
 
 @dataclass(frozen=True, slots=True)
@@ -171,7 +189,10 @@ class ProposeRequested:
 
 @dataclass(frozen=True, slots=True)
 class TimeoutFired:
-    """Input: a timer ran out. ``reachable`` are the peers whose link is up, sorted."""
+    """Input: a timer ran out. ``reachable`` are the peers whose link is up, sorted.
+
+    For ``Timer.PASS`` they are only those of them that vote.
+    """
 
     instance: int
     timer: Timer

@@ -42,6 +42,7 @@ from paxos.protocol.messages import (
     Status,
 )
 from paxos.protocol.proposer import Phase, Proposer
+from paxos.protocol.voteless import Abstainer, Relay
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,6 +84,7 @@ class Roles:
         recover: what becomes of the state of an instance when it is read from
             the disk; the driver applies it.
         arrange: what becomes of the order of effects.
+        abstainer, relay: what stands for acceptor and proposer at a node without a vote.
     """
 
     acceptor: type[Acceptor] = Acceptor
@@ -91,6 +93,12 @@ class Roles:
     config: type[Config] = Config
     recover: Callable[[Stored], Stored] = lambda stored: stored
     arrange: Callable[[list[Effect]], list[Effect]] = lambda effects: effects
+    abstainer: type[Acceptor] = Abstainer
+    relay: type[Proposer] = Relay
+
+    def of_node(self, *, votes: bool) -> "Roles":
+        """The roles of one node. Whether it votes its disk says, and no setting."""
+        return self if votes else replace(self, acceptor=self.abstainer, proposer=self.relay)
 
 
 ROLES = Roles()
@@ -230,6 +238,10 @@ class Instance:
                 return self._learned(self.learner.on_ask(timeout.reachable))
             case Timer.OWN_BALLOT:
                 return self._on_own_ballot()
+            case Timer.PASS:
+                if not isinstance(self.proposer, Relay):
+                    return self, [Ignore("it passes no wish on")]
+                return self._proposed(self.proposer.on_pass(timeout.token, timeout.reachable))
 
     def _on_own_ballot(self) -> tuple["Instance", list[Effect]]:
         learner, effects = self.learner.on_own_ballot()
@@ -252,7 +264,13 @@ class Instance:
         self, acceptor: Acceptor, effects: list[Effect]
     ) -> tuple["Instance", list[Effect]]:
         learner, plans = self.learner, list[Effect]()
-        if acceptor.promised != Ballot.ZERO or self.proposer.last_round >= 0:
+        # Without a vote it is as curious as if it had promised: the proposer may
+        # end before it has told everybody.
+        if (
+            isinstance(acceptor, Abstainer)
+            or acceptor.promised != Ballot.ZERO
+            or self.proposer.last_round >= 0
+        ):
             learner, plans = self.learner.on_involved(accepted=acceptor.accepted is not None)
         return replace(self, acceptor=acceptor, learner=learner), [*effects, *plans]
 
