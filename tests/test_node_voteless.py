@@ -16,6 +16,7 @@ Rule = control_pb2.GateRule
 
 
 def recover(made, name):
+    """Lose the disk of a node that is down, and give it a new one."""
     shutil.rmtree(made[name].state_dir)
     members = tuple(node.id for node in made.nodes.values())
     replace_disk(made.root, "test", members, made[name].id, above=4)

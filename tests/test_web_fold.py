@@ -365,10 +365,13 @@ def samples() -> Iterator[Line]:
         }
         for choice in entry["say"]:
             wanted = choice.get("when", {}).items()
-            fitting = {**line, **{path: want for path, want in wanted if want != "*"}}
-            for field, _, inner in (path.partition(".") for path, want in wanted if want == "*"):
+            fitting = dict(line)
+            for path, want in wanted:
+                field, _, inner = path.partition(".")
                 if inner:
-                    fitting[field] = {**line[field], inner: 3}
+                    fitting[field] = {**line[field], inner: 3 if want == "*" else want}
+                elif want != "*":
+                    fitting[field] = want
             # Conditions of earlier sentences must not hold for a later one.
             for other in entry["say"]:
                 if other is choice:

@@ -29,7 +29,7 @@ class Timer(StrEnum):
     """Time to ask the peers what they know. Token: 0."""
     OWN_BALLOT = "own_ballot"
     """Nobody knows: time to find out by a ballot of one's own. Token: 0."""
-    PASS = "pass"
+    PASS = "pass"  # noqa: S105 - a verb, and no password
     """Time for a node without a vote to pass a wish on. Token: the number of its request."""
 
 

@@ -58,8 +58,8 @@ class Relay(Proposer):
     def on_propose(self, wish: ProposeRequested) -> tuple[Proposer, list[Effect]]:
         """Take a wish. It is passed at once, by way of a timer, which tells who can be reached."""
         return replace(self, wishes=(*self.wishes, Wish(wish.request, wish.value))), [
-            self._timer(Timer.GIVE_UP, wish.request, wish.timeout_ms),
             self._timer(Timer.PASS, wish.request, 0),
+            self._timer(Timer.GIVE_UP, wish.request, wish.timeout_ms),
         ]
 
     def on_pass(self, request: int, voters: tuple[NodeId, ...]) -> tuple[Proposer, list[Effect]]:
