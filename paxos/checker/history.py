@@ -187,6 +187,7 @@ class InstanceHistory:
         proposers: requests sent, promises and refusals received.
         learned: lines that state a value as learned, or tell it to a client.
         wishes: clients' values.
+        passed: the lines by which nodes without a vote passed them on.
         accept_requests: every ``accept_received``, with the acceptor that received it.
         hearsay_without_cause: whether some learner heard from a stranger.
     """
@@ -201,6 +202,7 @@ class InstanceHistory:
     line_count: int = 0
     acceptances: dict[Pair, dict[str, Line]] = field(default_factory=dict)
     chosen: list[Chosen] = field(default_factory=list)
+    passed: list[Line] = field(default_factory=list)
 
     @cached_property
     def client_values(self) -> set[ValueKey]:
@@ -261,6 +263,26 @@ class History:
     def is_whole_until(self, line: Line) -> bool:
         """Whether nothing of its writer's log is missing before a line."""
         return self.nodes[line["node"]].is_whole_until(key_of(line))
+
+    @cached_property
+    def voteless(self) -> dict[str, Line | None]:
+        """The recovered nodes, each with its first start without a vote; ``None`` if before the log."""
+        found: dict[str, Line | None] = {}
+        for node, own in self.nodes.items():
+            if self.run is not None and self.run.begins_without_vote(node):
+                found[node] = None
+            for line in own.lines:
+                if line["event"] == "node_started" and not line.get("votes", True):
+                    found.setdefault(node, line)
+        return found
+
+    def votes_at(self, node: str, step: Line | Durable) -> bool:
+        """Whether a node still has its vote at one of its steps. No later start gives it back."""
+        if node not in self.voteless:
+            return True
+        since, line = self.voteless[node], step.line if isinstance(step, Durable) else step
+        at = line["incarnation_read" if line["event"] == "disk_read" else "incarnation"]
+        return since is not None and at < since["incarnation"]
 
     @cached_property
     def is_fresh(self) -> bool:
@@ -495,9 +517,13 @@ class History:
                 if incarnation - 1 > expected:
                     lost = f"its incarnations {expected} to {incarnation - 1}"
                 reason = f"the log of {node} holds no line of {lost}"
-                is_between = incarnation != found[0]
+                # A recovery counts on from a number that is safe, not from the last one.
+                since = self.voteless.get(node)
+                may_skip = incarnation != found[0] or (
+                    since is not None and since["incarnation"] == incarnation
+                )
                 quoted = self._quoted.get(node, set())
-                if is_between and quoted.isdisjoint(range(expected, incarnation)):
+                if may_skip and quoted.isdisjoint(range(expected, incarnation)):
                     self.silent.append((node, key_at(expected, 0), reason))
                 else:
                     own.gaps.append((key_at(expected, 0), reason))
@@ -683,6 +709,8 @@ class History:
             instance.learned.append(line)
         elif event in _WISHES:
             instance.wishes.append(line)
+        elif event == "wish_passed":
+            instance.passed.append(line)
         elif event in _HEARSAY and "cause" not in line:
             instance.hearsay_without_cause = True
 
@@ -696,13 +724,15 @@ class History:
         """What was found on the disk of a node that is down, put where it belongs.
 
         A node that came back has told the same itself; reading is not syncing,
-        so what was only seen in between binds nobody.
+        so what was only seen in between binds nobody. As an acceptor, one that
+        came back without a vote has stayed down.
         """
         node = line["of"]
         if node not in self.nodes:
             return
-        until = key_at(line["incarnation_read"] + 1, 0)
-        if self.nodes[node].ends_at >= until:
+        later = [one for one in self.log.spans.get(node, {}) if one > line["incarnation_read"]]
+        since = self.voteless.get(node)
+        if later and (since is None or min(later) != since["incarnation"]):
             return
         listed = {item["instance"]: item for item in line["instances"]}
         for number in list(self.instances):
@@ -714,6 +744,8 @@ class History:
                 ("0.n0", None) if item is None else (item["promised"], item["accepted"])
             )
             self._take_durable(node, number, Durable(line, promised, accepted))
+            if later and steps:
+                steps.sort(key=lambda step: not self.votes_at(node, step))
 
     def _find_acceptances(self, instance: InstanceHistory) -> None:
         for node, steps in instance.acceptors.items():

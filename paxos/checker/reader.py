@@ -58,6 +58,7 @@ USED: Final = frozenset(
         "state_persisted",
         "propose_received",
         "propose_answered",
+        "wish_passed",
         "prepare_sent",
         "prepare_received",
         "promise_sent",

@@ -188,6 +188,8 @@ class _Judge:
         if view.get("status") == "down" or view.get("incarnation", 1) > wish["incarnation"]:
             sentence = f"{node} ended before it answered its client, who wished for {value}"
             return Stuck(wish, instance, self._end, sentence, ())
+        if not self._history.votes_at(node, wish):
+            return self._passed_on(wish)
         requests = [
             line
             for line in self._trail.used.get((instance, node), ())
@@ -204,6 +206,21 @@ class _Judge:
         client = f"{node}'s client, who wished for {value}, has no answer"
         sentence = f"{AT_THE_END} {client}: {found.sentence}"
         return Stuck(wish, instance, self._end, sentence, found.events)
+
+    def _passed_on(self, wish: Line) -> Stuck:
+        """An open wish at a node without a vote."""
+        passed = tuple(
+            line
+            for line in self._history.instances[wish["instance"]].passed
+            if all(line[name] == wish[name] for name in ("node", "incarnation", "request"))
+        )
+        voters = sorted({line["to"] for line in passed}, key=node_key)
+        sentence = (
+            f"{AT_THE_END} {wish['node']}, which has no vote, has passed the wish for "
+            f"{show('value', wish['value'])} to {show('have', voters)}"
+            f"{self._state(self._end, wish['node'])}"
+        )
+        return Stuck(wish, wish["instance"], self._end, sentence, passed[-1:])
 
     def _lacking(self, line: Line, place: int, node: str, ballot: str, phase: str) -> Stuck:
         instance = line["instance"]
@@ -246,6 +263,10 @@ class _Judge:
             if line["to"] == node:
                 what = f"{member}'s {_REPLY_NAMES[phase]} ({line_id(line)})"
                 return self._travel(place, line, what)
+        if member in self._history.voteless:
+            since = self._history.voteless[member]
+            if since is None or self._place(since) <= place:
+                return f"{member} has no vote since it lost its disk", [since] if since else []
         asked = [
             line
             for line in self._up_to(place, instance, _REQUESTS[phase], node, ballot)

@@ -63,7 +63,7 @@ class Run:
         members: the acceptors.
         instances: the run's instances, by the scenario's names.
         pieces: the stretches of each node's log that belong to the run.
-        settings: with which settings each node began it; no rule uses them.
+        settings: with which settings each node began it; rules use only ``votes``.
         variant: the broken variant that ran; no rule uses it.
         told: where lines of the log say all this, and no file: what else they say.
             Then each node has one piece, where its log begins, without an end.
@@ -84,6 +84,10 @@ class Run:
     def is_told(self) -> bool:
         """Whether lines of the log say all this, and no file."""
         return self.told is not None
+
+    def begins_without_vote(self, node: str) -> bool:
+        """Whether a node had been recovered before its log begins."""
+        return self.settings.get(node, {}).get("votes") is False
 
     def differs_from(self, started: Line, closed: Line | None) -> str | None:
         """What shows that the runner's lines are of another run than this table, if anything.

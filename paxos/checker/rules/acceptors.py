@@ -34,6 +34,8 @@ def promise_kept(history: History, tell: Tell | None = None) -> Findings:
     whatever incarnation. Equal is allowed: a lost reply may be asked for again.
     What a crash took before any reply left binds nobody. Nor does it accept
     anything new below b, though it may have ended before it could say so.
+
+    A node that lost its disk may have promised anything, so every vote breaks this.
     """
     found = Findings("R1", history, tell)
     for instance, node, steps in acceptors_of(history):
@@ -42,6 +44,10 @@ def promise_kept(history: History, tell: Tell | None = None) -> Findings:
         held: set[Pair] = set()
         unsaid: tuple[Durable, Line] | None = None
         for line in steps:
+            if not history.votes_at(node, line):
+                if _judge_voteless(found, instance, node, line) and tell is None:
+                    break
+                continue
             if isinstance(line, Durable):
                 is_first = disk is None and not history.had_nothing_before(node, line.line)
                 if unsaid is None and highest is not None and not is_first:
@@ -72,6 +78,24 @@ def promise_kept(history: History, tell: Tell | None = None) -> Findings:
         if unsaid is not None:
             _report_unsaid(found, instance, node, *unsaid)
     return found
+
+
+def _judge_voteless(
+    found: Findings, instance: InstanceHistory, node: str, step: Line | Durable
+) -> bool:
+    """Whether a step of a recovered node is a vote, by disk or by word."""
+    if not isinstance(step, Durable):
+        if step["event"] not in {"promise_sent", "accepted_sent"}:
+            return False
+        found.voted(instance, node, step, f"sent {reply_name(step)} at {step['ballot']}")
+    elif step.accepted is not None:
+        found.voted(instance, node, step.line, f"accepted {proposal_text(step.accepted)}")
+    elif order_of(step.promised) != NO_BALLOT:
+        found.voted(instance, node, step.line, f"promised {step.promised}")
+    else:
+        return False
+    found.judged += 1
+    return True
 
 
 def _is_below(history: History, held: set[Pair], now: Durable, promised: Line) -> bool:

@@ -34,6 +34,8 @@ def honest_answer(history: History, tell: Tell | None = None) -> Findings:
     client's value is not chosen through its request. It is if the choice goes
     back, report by report, to an Accept that its node pushed of its own choice
     while no other of its clients wished for the same. ``unknown`` says nothing.
+    A node without a vote may say ``failed`` only of a wish that it never passes on:
+    it cannot call a copy back.
 
     What the runner's client heard is held against what the node said.
     """
@@ -208,10 +210,19 @@ def _compare(found: Findings, instance: InstanceHistory, answers: Iterable[_Answ
 
 
 def _judge_failed(found: Findings, instance: InstanceHistory, answer: _Answer) -> _Wrong | None:
-    """Whether the value was chosen all the same, through this very request."""
+    """Whether the value was chosen all the same, or still may be, through this very request."""
     wish = answer.wish
     if wish is None:
         return None
+    for passed in instance.passed:
+        if _request(passed) == _request(wish):
+            sentence = (
+                f"a client of {wish['node']} was told that its {quoted(wish['value'])} failed "
+                f"({line_id(answer.line)}), and {passed['to']} may have it chosen: the wish was "
+                f"passed on ({line_id(passed)})"
+            )
+            at = max(answer.line, passed, key=found.history.order.place)
+            return _Wrong(at, sentence, [answer.line, passed, wish])
     for chosen in instance.chosen:
         if value_key(chosen.value) != value_key(wish["value"]):
             continue

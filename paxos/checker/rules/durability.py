@@ -139,6 +139,7 @@ def disk_is_honest(history: History, tell: Tell | None = None) -> Findings:
     the acceptor had received explains it. An instance that is not among those
     recovered when ``node_ready`` is written had nothing on disk; a
     ``disk_read`` by the runner counts as the recovery of a node that stayed down.
+    One without a vote may have forgotten everything.
     """
     found = Findings("R6", history, tell)
     for instance, node, steps in acceptors_of(history):
@@ -159,7 +160,7 @@ def disk_is_honest(history: History, tell: Tell | None = None) -> Findings:
             if not step.is_recovery:
                 if is_known:
                     _judge_source(found, instance, node, disk, step, ballots, requested)
-            elif ballots or is_known:
+            elif (ballots or is_known) and history.votes_at(node, step):
                 found.judged += 1
                 known = len(found.violations)
                 _judge_recovery(found, instance, node, disk, step, ballots, requested)

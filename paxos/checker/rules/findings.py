@@ -78,6 +78,13 @@ class Findings:
             Violation(self.rule, part, instance.number, sentence, ordered, at, place(at))
         )
 
+    def voted(self, instance: InstanceHistory, node: str, at: Line, deed: str) -> None:
+        """Report what a recovered node did that only one with a vote may do."""
+        since = self.history.voteless[node]
+        when = "before this log" if since is None else line_id(since)
+        sentence = f"{node} lost its disk and its vote ({when}), and yet {deed} ({line_id(at)})"
+        self.broken(instance, at, sentence, [] if since is None else [since])
+
     def told(self, instance: InstanceHistory, line: Line, found: Found) -> None:
         """Tell whoever asks why; for callers that have seen that somebody does."""
         assert self.tell is not None, "somebody asks"

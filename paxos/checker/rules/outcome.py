@@ -107,6 +107,8 @@ def validity(history: History, tell: Tell | None = None) -> Findings:
     Clients' wishes are ``propose_received`` at a node and ``propose_invoked``
     by the runner. A guest proposes without either, and keeps no log: whether
     a client wished for its value cannot be known.
+
+    A wish that a node passed on is no new one: it counts where the client uttered it.
     """
     found = Findings("validity", history, tell)
     for instance in history.instances.values():
@@ -134,7 +136,12 @@ def _judge_origin(found: Findings, instance: InstanceHistory, key: ValueKey) -> 
     # A disk that the runner read was written at some time before.
     dated = [line for line in acceptances if line["event"] != "disk_read"]
     first = min(dated or requests or acceptances, key=order.place)
-    wishes = [line for line in instance.wishes if value_key(line["value"]) == key]
+    passed = {line_id(line) for line in instance.passed}
+    wishes = [
+        line
+        for line in instance.wishes
+        if value_key(line["value"]) == key and line.get("cause") not in passed
+    ]
     for wish in wishes:
         if order.before(wish, first):
             if found.tell is not None:

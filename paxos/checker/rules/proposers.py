@@ -30,6 +30,7 @@ def one_value_per_ballot(history: History, tell: Tell | None = None) -> Findings
     again when another start of its proposer asks for promises at it, when its
     proposer comes back to it from another ballot, or when a node uses a ballot
     that is not its own, by its own lines or by those of whoever it asked.
+    A node that lost its disk may have used any ballot, and so may use none.
     """
     found = Findings("R3", history, tell)
     for instance in history.instances.values():
@@ -97,7 +98,10 @@ def _judge_begins(
         earlier = first_use.setdefault(ballot, line)
         if ballot in reported:
             continue
-        if line["event"] == "prepare_sent" and earlier is not line and use != current:
+        if not found.history.votes_at(node, line):
+            reported.add(ballot)
+            found.voted(instance, node, line, f"uses ballot {line['ballot']}")
+        elif line["event"] == "prepare_sent" and earlier is not line and use != current:
             reported.add(ballot)
             again = (
                 "after a restart"
