@@ -259,6 +259,7 @@ def _as_json(found: Explored, wish: Wish) -> dict[str, Any]:
         "ballots": model.ballots,
         "crashes": model.crashes,
         "disk_faults": model.disk_faults,
+        "recovered": model.recovered,
         "whole_steps": model.whole_steps,
         "reduced": model.reduced,
         "variant": wish.accused.name or None,

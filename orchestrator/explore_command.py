@@ -25,6 +25,7 @@ def _complete_model(_context: Any, _parameter: Any, incomplete: str) -> list[str
 @click.option("--ballots", type=int, help="How many ballots may be begun in all.")
 @click.option("--crashes", type=int, help="How many kills and power losses in all.")
 @click.option("--disk-faults", type=int, help="How many faults of a disk in all.")
+@click.option("--recovered", type=int, help="How many nodes may come back without a vote.")
 @click.option("--acceptors", type=int, help="Of the model `messages`: up to 5.")
 @click.option("--variant", help="A broken protocol instead of the correct one.")
 @click.option("--whole-steps", is_flag=True, help="All effects of a step are one move.")

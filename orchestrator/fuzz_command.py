@@ -15,6 +15,7 @@ from orchestrator.options import JSON
 @click.option("--variant", help="UNSAFE: fuzz this broken protocol instead.")
 @click.option("--time", "seconds", type=click.FloatRange(min=0), help="Stop after these seconds.")
 @click.option("--jobs", type=click.IntRange(1, 256), help="How many processes; one a core.")
+@click.option("--recover", is_flag=True, help="Nodes lose disks, and come back without a vote.")
 @JSON
 def fuzz_command(
     seeds: str | None,
@@ -24,6 +25,7 @@ def fuzz_command(
     jobs: int | None,
     *,
     as_json: bool,
+    recover: bool = False,
 ) -> None:
     """Run random clients and faults in virtual time, seed by seed, and judge each.
 
@@ -45,5 +47,6 @@ def fuzz_command(
         variant,
         seconds,
         jobs or core_count(),
+        recover,
     )
     sys.exit(run_fuzz(wish, Places.from_environment(), as_json=as_json))

@@ -47,7 +47,9 @@ def run_fuzz(wish: Wish, places: Places, *, as_json: bool) -> int:
     told = _as_json(found)
     saved: dict[str, Any] | None = None
     if found.seed is not None:
-        outcome = run_seed(found.seed, parts, wish.node_counts or NODE_COUNTS)
+        outcome = run_seed(
+            found.seed, parts, wish.node_counts or NODE_COUNTS, recovers=wish.recovers
+        )
         _say(console, as_json, f"Seed {found.seed} {_what(outcome)}.", "bold red")
         saved = _save(console, places, outcome, parts)
     if as_json:
@@ -184,7 +186,7 @@ def _tell_tally(console: Console, found: Found) -> None:
         f"{tally.seed_count:,} seeds, {tally.line_count:,} lines judged in {seconds:.1f} s: "
         f"{tally.seed_count / seconds:,.0f} seeds/s, {tally.line_count / seconds:,.0f} lines/s.",
     )
-    for fact in SOMETIMES:
+    for fact in tally.facts:
         console.print(f"  {fact:<42} in {tally.seen[fact]:>9,} seeds", style="dim")
     if tally.slowest_s:
         paragraph(
@@ -215,11 +217,7 @@ def _tell_end(console: Console, wish: Wish, found: Found, saved: dict[str, Any] 
                 "when all was put right, every node that ran learned in time."
             )
             paragraph(console, text, "bold green")
-        count = f"{wish.first}..{wish.first + max(tally.seed_count, 1) - 1}"
-        again = f"make fuzz SEEDS={count}"
-        again += "".join(f" NODES={nodes}" for nodes in wish.node_counts)
-        again += "" if wish.variant is None else f" VARIANT={wish.variant}"
-        whole(console, f"Again: {command(again)}")
+        whole(console, f"Again: {command(_again(wish, tally.seed_count))}")
         return
     console.print()
     paragraph(
@@ -241,6 +239,15 @@ def _tell_end(console: Console, wish: Wish, found: Found, saved: dict[str, Any] 
     whole(console, f"Again: {again}")
 
 
+def _again(wish: Wish, seed_count: int) -> str:
+    options = [("seeds", f"{wish.first}..{wish.first + max(seed_count, 1) - 1}")]
+    options += [("nodes", str(nodes)) for nodes in wish.node_counts]
+    options += [] if wish.variant is None else [("variant", wish.variant)]
+    if wish.recovers:
+        return "paxos-lab fuzz --recover" + "".join(f" --{name} {word}" for name, word in options)
+    return "make fuzz" + "".join(f" {name.upper()}={word}" for name, word in options)
+
+
 def _shows_nothing(found: Found) -> bool:
     return found.tally.unknown_count > 0 or not found.tally.seen[SOMETIMES[0]]
 
@@ -253,7 +260,7 @@ def _as_json(found: Found) -> dict[str, Any]:
         "lines": tally.line_count,
         "seconds": round(found.seconds, 3),
         "unknown": tally.unknown_count,
-        "seen": {fact: tally.seen[fact] for fact in SOMETIMES},
+        "seen": {fact: tally.seen[fact] for fact in tally.facts},
         "unseen": list(tally.unseen),
         "slowest_s": round(tally.slowest_s, 3),
         "liveness_s": LIVENESS_S,

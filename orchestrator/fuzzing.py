@@ -15,7 +15,7 @@ from multiprocessing import get_context
 from typing import Final
 
 from orchestrator.parts import parts_of
-from paxos.simulator.fuzz import Tally, find
+from paxos.simulator.fuzz import SOMETIMES, SOMETIMES_RECOVERED, Tally, find
 from paxos.simulator.parts import CORRECT, Parts
 from paxos.simulator.plan import NODE_COUNTS
 
@@ -55,6 +55,7 @@ class Wish:
         variant: the broken variant that runs, if one does.
         seconds: after how long no further block is begun; ``None``: never.
         jobs: how many processes; with 1 there is none but this.
+        recovers: whether nodes lose their disks and are recovered.
     """
 
     first: int
@@ -63,6 +64,7 @@ class Wish:
     variant: str | None
     seconds: float | None
     jobs: int
+    recovers: bool = False
 
 
 def fuzz(wish: Wish, progress: Callable[[Found], None]) -> Found:
@@ -70,7 +72,7 @@ def fuzz(wish: Wish, progress: Callable[[Found], None]) -> Found:
 
     Ctrl-C ends it, and what is known is returned.
     """
-    found = Found(wish.first)
+    found = Found(wish.first, Tally(facts=SOMETIMES_RECOVERED if wish.recovers else SOMETIMES))
     began = time.monotonic()
     with ExitStack() as stack:
         try:
@@ -92,7 +94,7 @@ def _results(wish: Wish, stack: ExitStack) -> Iterator[tuple[Tally, int | None]]
     deadline = None if wish.seconds is None else time.monotonic() + wish.seconds
     last = wish.first + wish.count
     blocks = (
-        (start, min(start + BLOCK, last), tuple(wish.node_counts) or NODE_COUNTS)
+        (start, min(start + BLOCK, last), tuple(wish.node_counts) or NODE_COUNTS, wish.recovers)
         for start in range(wish.first, last, BLOCK)
     )
     if wish.jobs == 1:
@@ -131,7 +133,9 @@ def _start(variant: str | None) -> None:
     _parts = parts_of(variant)
 
 
-def _run_block(first: int, last: int, node_counts: Sequence[int]) -> tuple[Tally, int | None]:
+def _run_block(
+    first: int, last: int, node_counts: Sequence[int], recovers: bool
+) -> tuple[Tally, int | None]:
     tally = Tally()
-    outcome = find(range(first, last), _parts, node_counts, tally)
+    outcome = find(range(first, last), _parts, node_counts, tally, recovers=recovers)
     return tally, None if outcome is None else outcome.plan.seed

@@ -3,7 +3,7 @@
 from dataclasses import dataclass, field
 from typing import Final
 
-from paxos.protocol import ROLES, NodeId, Roles, Settings
+from paxos.protocol import ROLES, NodeId, Roles, Settings, tolerated
 from paxos.storage import DiskFaults
 
 VALUES: Final = ("apple", "pear", "plum", "fig")
@@ -31,6 +31,8 @@ class Model:
         reduced: whether messages that can do nothing any more are dropped
             (another reduction, see ``reduced``; with whole steps only).
         name: for people; empty for a model that was put together by bounds.
+        recovered: how many nodes, from n1 on, may lose their disk and come back
+            without a vote. Each time it takes a crash and a fault of a disk.
     """
 
     nodes: int = 3
@@ -42,6 +44,7 @@ class Model:
     whole_steps: bool = False
     reduced: bool = False
     name: str = ""
+    recovered: int = field(default=0, kw_only=True)
 
     def __post_init__(self) -> None:
         for what, number, least, most in (
@@ -54,6 +57,15 @@ class Model:
         ):
             if not least <= number <= most:
                 raise ModelError(f"{what} is {number}, and may be {least} to {most}")
+        if not 0 <= self.recovered <= tolerated(self.nodes):
+            raise ModelError(
+                f"recovered is {self.recovered}, and may be 0 to {tolerated(self.nodes)}: "
+                "a quorum must be left to vote"
+            )
+        if self.recovered > min(self.crashes, self.disk_faults):
+            raise ModelError("each recovered node takes a crash and a fault of a disk: add those")
+        if self.recovered and self.reduced:
+            raise ModelError("no message is dead for a node that may forget all: don't drop them")
         if self.reduced and not self.whole_steps:
             raise ModelError("dead messages are dropped between whole steps only: add those")
 
@@ -80,7 +92,7 @@ class Model:
     def sometimes(self) -> tuple[str, ...]:
         """What some state must show, else the model has shown nothing."""
         duel = ("duel",) if self.proposing > 1 and self.ballots > 1 else ()
-        return ("chosen", "learned", *duel)
+        return ("chosen", "learned", *duel, *(("recovered",) if self.recovered else ()))
 
     @property
     def bounds(self) -> str:
@@ -95,6 +107,8 @@ class Model:
         if self.disk_faults:
             faults = "fault" if self.disk_faults == 1 else "faults"
             parts.append(f"{self.disk_faults} {faults} of a disk")
+        if self.recovered:
+            parts.append(f"{self.recovered} recovered")
         if self.whole_steps:
             parts.append("whole steps")
         if self.reduced:

@@ -59,11 +59,13 @@ class Disk:
         cached: what a kill leaves: the same, with what was not synced yet.
         older: what a storage that heals damage in silence would fall back
             on; kept only where some variant does.
+        votes: false for one that has replaced a lost one.
     """
 
     durable: Stored = field(default_factory=Stored)
     cached: Stored = field(default_factory=Stored)
     older: Stored | None = None
+    votes: bool = True
 
 
 @dataclass(frozen=True, slots=True)
@@ -254,7 +256,7 @@ def persist(local: Local, accused: Accused, *, fails: bool = False) -> Local:
     older = disk.durable if disk.older is not None else None
     # The roles know best what an acceptor has: from here on this binds it.
     ghost = replace(local.ghost, kept=None)
-    after = replace(local, pending=rest, disk=Disk(durable, cached, older), ghost=ghost)
+    after = replace(local, pending=rest, disk=Disk(durable, cached, older, disk.votes), ghost=ghost)
     return _with_ghost(local, after)
 
 
@@ -287,9 +289,8 @@ def power_loss(local: Local) -> Local:
 def start(local: Local, accused: Accused, model: Model, node_id: NodeId) -> Local:
     """A node starts from its disk: what it reads is durable before it serves."""
     stored = accused.roles.recover(local.disk.cached)
-    memory = Instance.recovered(
-        INSTANCE, node_id, model.members, accused.settings, stored, accused.roles
-    )
+    roles = accused.roles.of_node(votes=local.disk.votes)
+    memory = Instance.recovered(INSTANCE, node_id, model.members, accused.settings, stored, roles)
     disk = replace(local.disk, durable=local.disk.cached)
     after = _with_ghost(local, replace(local, memory=_projected(memory), disk=disk))
     return replace(after, ghost=replace(after.ghost, kept=None))
@@ -340,10 +341,19 @@ def lose_disk(local: Local, accused: Accused) -> Local:
     return _lose(local, Stored())
 
 
+def recover(local: Local) -> Local:
+    """A node that is down loses its disk, and gets one without a vote.
+
+    What it has accepted still counts, and it is not expected to remember.
+    """
+    lost = _lose(local, Stored())
+    return replace(lost, disk=replace(lost.disk, votes=False), ghost=replace(lost.ghost, kept=None))
+
+
 def _lose(local: Local, left: Stored) -> Local:
     """Only this is left on a disk, whatever was made durable there."""
     older = left if local.disk.older is not None else None
-    after = _with_ghost(local, replace(local, disk=Disk(left, left, older)))
+    after = _with_ghost(local, replace(local, disk=Disk(left, left, older, local.disk.votes)))
     kept = local.ghost.kept or local.disk.durable
     return replace(after, ghost=replace(after.ghost, kept=None if kept == left else kept))
 

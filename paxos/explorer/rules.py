@@ -42,7 +42,10 @@ TITLES: Final = {
     "chosen": "a value can be chosen",
     "learned": "every node can learn it",
     "duel": "two proposers can duel",
+    "recovered": "a node without a vote can learn",
 }
+_NEEDS_A_VOTE: Final[dict[type, str]] = {Promise: "R1", Accepted: "R1", Prepare: "R3", Accept: "R3"}
+"""A node that lost its disk may have promised anything, and used any ballot."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,6 +85,8 @@ def broken_by_sending(
         node_id: who it is.
         members: the acceptors.
     """
+    if not local.disk.votes and type(send.message) in _NEEDS_A_VOTE:
+        return (_NEEDS_A_VOTE[type(send.message)],)
     broken = []
     match send.message:
         case Promise(_, ballot, accepted):
@@ -208,6 +213,7 @@ class Facts:
         refused: whether its present ballot has been refused by somebody.
         told_chosen: what its clients were told to be chosen, and it has not learned.
         told_failed: what it pushed for a client alone that was told it failed.
+        votes: false once it was recovered.
     """
 
     accepted: frozenset[Pair]
@@ -215,6 +221,7 @@ class Facts:
     refused: bool
     told_chosen: frozenset[Pair] = frozenset()
     told_failed: frozenset[Pair] = frozenset()
+    votes: bool = True
 
     @classmethod
     def of(cls, local: Local) -> "Facts":
@@ -239,6 +246,7 @@ class Facts:
             refused,
             ghost.told_chosen,
             ghost.told_failed,
+            local.disk.votes,
         )
 
     def told(self, outbox: Outbox) -> "Facts":
@@ -284,4 +292,6 @@ def judge(facts: Sequence[Facts], wishes: Sequence[str]) -> tuple[tuple[str, ...
         shown.append("learned")
     if any(one.refused for one in facts) and not chosen:
         shown.append("duel")
+    if any(one.learned and not one.votes for one in facts):
+        shown.append("recovered")
     return tuple(broken), tuple(shown)

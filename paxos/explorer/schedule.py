@@ -165,6 +165,8 @@ def _acted(local: Local, move: Move, model: Model, accused: Accused) -> Local:
             return nodes.corrupt(local, accused)
         case "lose_disk":
             return nodes.lose_disk(local, accused)
+        case "recover":
+            return nodes.recover(local)
         case "copy":
             assert envelope is not None, "a promise is copied"
             copied = nodes.start_as_copy(local, accused, model, move.node, envelope.message)
@@ -255,6 +257,10 @@ def steps(
                 found.append({"disk_fault": {"node": name, "fault": "corrupt"}})
             case "lose_disk":
                 found.append({"disk_fault": {"node": name, "fault": "lose"}})
+            case "recover":
+                found += [
+                    {"disk_fault": {"node": name, "fault": one}} for one in ("lose", "recover")
+                ]
             case "copy" if copies:
                 found.append({"disk_fault": {"node": name, "fault": "lose"}})
                 found.append({"start": name})

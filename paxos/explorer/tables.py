@@ -63,7 +63,7 @@ class Action:
     Attributes:
         verb: ``start_ballot``, ``give_up``, ``deliver``, ``effect``, ``kill``,
             ``power_loss``, ``start``, or a fault of the disk: ``fail_sync``,
-            ``torn_write``, ``corrupt``, ``lose_disk``, ``copy``.
+            ``torn_write``, ``corrupt``, ``lose_disk``, ``copy``, ``recover``.
         value: what a client wishes for; ``None`` where a ballot is begun again.
         envelope: what is delivered, or whose promise is copied.
         after: with whole steps: what cuts this action's effects short
@@ -401,6 +401,9 @@ class Tables:
                 ):
                     action = self.actions.number(Action(verb))
                     yield Step(action, Cost.DISK_FAULT, table.locals.number(left), 0)
+            if table.node_id <= model.recovered:
+                action = self.actions.number(Action("recover"))
+                yield Step(action, Cost.DISK_FAULT, table.locals.number(nodes.recover(local)), 0)
             return
         if not local.pending and model.may_begin(table.node_id):
             for value in (*model.wishes, None):

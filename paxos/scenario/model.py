@@ -41,7 +41,7 @@ NO_PAIR = "none"
 """What :class:`Deliver` calls the report of an acceptor that has accepted nothing."""
 TIMERS = ("patience", "retry", "give_up", "resend", "ask", "own_ballot")
 FAILPOINTS = ("before_write", "before_sync", "after_sync", "between_sends", "after_reply")
-DISK_FAULTS = ("fail_sync", "corrupt", "lose", "tear")
+DISK_FAULTS = ("fail_sync", "corrupt", "lose", "tear", "recover")
 OUTCOMES = ("ok", "failed", "unknown")
 FIGURES = (
     "ok",
@@ -311,6 +311,8 @@ class DiskFault:
             ``lose`` (its state directory is empty), for which the node is down;
             or ``tear``: of what its next power loss takes some first part
             stays, by chance where the disk is simulated, else the first byte.
+            In the simulator also ``recover``: a node whose disk is corrupt or lost
+            gets a new one, without a vote.
     """
 
     node: str

@@ -8,7 +8,9 @@ from paxos.chance import Chance
 from paxos.protocol import Ballot, NodeId, Stored
 from paxos.storage import KEEPING, Keeping, Recovered, Storage, StorageError, read_storage
 from paxos.storage.damage import corrupt, emptied
-from paxos.storage.records import Entry, encode_line
+from paxos.storage.formatting import first_line
+from paxos.storage.records import Entry, FormatRecord, derived_identity, encode_line
+from paxos.storage.segments import make_segment, segment_name
 from paxos.storage.virtual import Verb, VirtualFiles
 
 CLUSTER = "simulated"
@@ -134,6 +136,13 @@ class Disk:
             stored.promised != Ballot.ZERO for stored in instances.values()
         )
 
+    def can_vote(self) -> bool:
+        """Whether it can be read, and is no replacement."""
+        try:
+            return self.read().votes
+        except StorageError:
+            return False
+
     def lose_power(self) -> int:
         """Undo what was not synced; how many bytes that were."""
         lost = 0
@@ -170,3 +179,12 @@ class Disk:
     def lose(self) -> None:
         """Put an empty disk in its place."""
         self.files.lose(emptied(self.files))
+
+    def replace(self, starts: int) -> None:
+        """Put a disk without a vote in its place, for a node that was started so often."""
+        identity = derived_identity(CLUSTER, self._members)
+        record = FormatRecord(
+            CLUSTER, self._node_id, self._members, identity, votes=False, starts=starts
+        )
+        self.files.lose({})
+        make_segment(self.files, segment_name(1), first_line(record))

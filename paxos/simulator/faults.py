@@ -5,6 +5,7 @@ from functools import partial
 from typing import Any, Final
 
 from paxos.events import node_key
+from paxos.protocol import majority
 from paxos.scenario.model import (
     Action,
     Command,
@@ -63,6 +64,8 @@ class Faults:
                 return all(_allows(verb, self._node(name)) for name in nodes)
             case Failpoint():
                 return self._node(action.node).up
+            case DiskFault(name, "recover"):
+                return not self._against_recovery(self._node(name))
             case DiskFault():
                 node = self._node(action.node)
                 if action.fault in {"fail_sync", "tear"}:
@@ -219,6 +222,11 @@ class Faults:
                 self._world.read_disk(node)
                 node.disk.lose()
                 evidence = "its directory is empty"
+            case "recover":
+                if refusal := self._against_recovery(node):
+                    raise NotPossible(f"{node.name} is not recovered: {refusal}")
+                node.disk.replace(node.incarnation)
+                evidence = "its new disk says that it never votes"
             case unknown:
                 raise AssertionError(f"no disk can {unknown}")
         self._world.fault(
@@ -229,6 +237,14 @@ class Faults:
             {"fault": fault.fault},
             evidence,
         )
+
+    def _against_recovery(self, node: Node) -> str:
+        """Why a node gets no new disk; empty if it does."""
+        if node.up or node.disk.is_sound(with_promise=False):
+            return "its disk is sound"
+        nodes = self._world.nodes.values()
+        left, quorum = sum(one.disk.can_vote() for one in nodes), majority(len(nodes))
+        return f"{left} would be left to vote, and it takes {quorum}" if left < quorum else ""
 
     @staticmethod
     def _corrupt(node: Node) -> str:

@@ -14,6 +14,7 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field
+from itertools import dropwhile
 from typing import Final
 
 from paxos.chance import Chance
@@ -25,7 +26,7 @@ from paxos.scenario import model as do
 from paxos.scenario.pattern import Is, Pattern
 from paxos.simulator.node import EXIT_STATE_REFUSED, Node
 from paxos.simulator.parts import CORRECT, Parts
-from paxos.simulator.plan import NODE_COUNTS, WEATHER, Plan, make_plan
+from paxos.simulator.plan import NODE_COUNTS, WEATHER, Plan, make_plan, with_recoveries
 from paxos.simulator.stage import Stage, StepFailed
 from paxos.simulator.world import World
 
@@ -62,6 +63,17 @@ SOMETIMES: Final = (
 )
 """What must happen in some seeds, or the fuzz has shown nothing."""
 
+_WITHOUT_VOTE: Final = {
+    "a node was recovered": "node_started",
+    "a recovered node was asked to promise": "prepare_received",
+    "a recovered node was asked to accept": "accept_received",
+    "a recovered node learned": "value_learned",
+    "a recovered node passed a wish on": "wish_passed",
+    "a recovered node answered a client": "propose_answered",
+}
+SOMETIMES_RECOVERED: Final = (*SOMETIMES, *_WITHOUT_VOTE)
+"""The same where nodes are recovered."""
+
 
 @dataclass(frozen=True, slots=True)
 class Outcome:
@@ -97,6 +109,7 @@ class Tally:
         unknown_count: in how many some rule could not be judged to the end.
         seen: in how many each of :data:`SOMETIMES` was seen.
         slowest_s: the longest that one of them took to decide.
+        facts: what they are to show.
     """
 
     seed_count: int = 0
@@ -104,6 +117,7 @@ class Tally:
     unknown_count: int = 0
     seen: Counter[str] = field(default_factory=Counter)
     slowest_s: float = 0.0
+    facts: tuple[str, ...] = SOMETIMES
 
     def add(self, outcome: Outcome) -> None:
         """Count one seed."""
@@ -124,14 +138,19 @@ class Tally:
     @property
     def unseen(self) -> tuple[str, ...]:
         """What no seed has shown."""
-        return tuple(fact for fact in SOMETIMES if not self.seen[fact])
+        return tuple(fact for fact in self.facts if not self.seen[fact])
 
 
 def run_seed(
-    seed: int, parts: Parts = CORRECT, node_counts: Sequence[int] = NODE_COUNTS
+    seed: int,
+    parts: Parts = CORRECT,
+    node_counts: Sequence[int] = NODE_COUNTS,
+    *,
+    recovers: bool = False,
 ) -> Outcome:
-    """Run and judge the plan of one seed."""
-    return run_plan(make_plan(seed, node_counts, parts.settings), parts)
+    """Run and judge the plan of one seed; with ``recovers`` nodes lose their votes in it."""
+    plan = make_plan(seed, node_counts, parts.settings)
+    return run_plan(with_recoveries(plan) if recovers else plan, parts)
 
 
 def find(
@@ -139,6 +158,8 @@ def find(
     parts: Parts = CORRECT,
     node_counts: Sequence[int] = NODE_COUNTS,
     tally: Tally | None = None,
+    *,
+    recovers: bool = False,
 ) -> Outcome | None:
     """The first seed that shows something wrong; ``None`` if none does.
 
@@ -147,10 +168,11 @@ def find(
         parts: what runs.
         node_counts: how many nodes there may be.
         tally: counts what they have shown.
+        recovers: whether nodes lose their disks and are recovered.
     """
     with rare_collections() as run_done:
         for seed in seeds:
-            outcome = run_seed(seed, parts, node_counts)
+            outcome = run_seed(seed, parts, node_counts, recovers=recovers)
             if tally is not None:
                 tally.add(outcome)
             if outcome.rule is not None:
@@ -302,14 +324,18 @@ class _Run:
         """Let the last clients ask, and see how long it takes until every node has learned."""
         world = self.world
         up = [node for node in world.nodes.values() if node.up]
-        if len(up) <= self.plan.node_count // 2:
+        voters = [node for node in up if node.votes]
+        if len(voters) <= self.plan.node_count // 2:
             return None
-        names = self._to_be_decided(up)
+        names = self._to_be_decided(voters)
         if not names:
             return 0.0
         self.must_decide = True
-        asked = self._last_asked(up)
-        for name in names if self.plan.fresh else ():
+        asked = self._last_asked(up) if self.plan.fresh else []
+        # No promise on its disk reminds a recovered node of an instance. If what it was
+        # told at its start was lost, it finds out when a client asks.
+        asked += [node for node in up if not node.votes and node not in asked]
+        for name in names:
             for number, node in enumerate(asked, start=1):
                 word = f"last-{name}-{number}"
                 self._do(do.Propose(word, node.name, word, name, True, _LAST_TIMEOUT_MS))
@@ -326,10 +352,10 @@ class _Run:
         self.steps += [Step(do.Learned(members, name), limit_s=limit_s) for name in names]
         return settled_s
 
-    def _to_be_decided(self, up: Sequence[Node]) -> tuple[str, ...]:
+    def _to_be_decided(self, voters: Sequence[Node]) -> tuple[str, ...]:
         """The instances in which a value must be learned now."""
         ranges = dict(self.plan.settings).get("number_scheme") == str(NumberScheme.RANGES)
-        if ranges and not (self.plan.fresh and self.world.nodes[self.plan.node_count].up):
+        if ranges and not (self.plan.fresh and self.world.nodes[self.plan.node_count] in voters):
             # Safe and not live: only the node with the highest numbers can always go on.
             return ()
         if self.plan.fresh:
@@ -337,7 +363,7 @@ class _Run:
         return tuple(
             name
             for name, number in self._instances.items()
-            if any(_pursues(node, number) for node in up)
+            if any(_pursues(node, number) for node in voters)
         )
 
     def _last_asked(self, up: Sequence[Node]) -> list[Node]:
@@ -360,6 +386,13 @@ def _knows(node: Node, instances: Iterable[int]) -> bool:
     return all(number in states and states[number].learned for number in instances)
 
 
+def _events_without_vote(world: World) -> Iterator[str]:
+    for node in world.nodes.values():
+        if not node.votes:
+            own = (line for line in world.lines if line["node"] == node.name)
+            yield from (line["event"] for line in dropwhile(lambda one: "votes" not in one, own))
+
+
 def _seen(world: World, verdict: Verdict) -> frozenset[str]:
     """Which of :data:`SOMETIMES` a run shows."""
     events = {line["event"] for line in world.lines}
@@ -374,4 +407,8 @@ def _seen(world: World, verdict: Verdict) -> frozenset[str]:
         ),
         "a start was refused": EXIT_STATE_REFUSED in exits,
     }
-    return frozenset(fact for fact in SOMETIMES if facts.get(fact) or verdict.coverage.get(fact))
+    without_vote = set(_events_without_vote(world))
+    facts |= {fact: event in without_vote for fact, event in _WITHOUT_VOTE.items()}
+    return frozenset(
+        fact for fact in SOMETIMES_RECOVERED if facts.get(fact) or verdict.coverage.get(fact)
+    )

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
-from paxos.protocol import NodeId
+from paxos.protocol import NodeId, ProposeRequested
 from paxos.scenario.model import GateRule
 from paxos.simulator.gate import Held, Passage, Rule, rules_of
 from paxos.simulator.steps import Given
@@ -113,8 +113,13 @@ class Network:
             passage = Passage(given.source, node.node_id, given.kind, given.instance, name)
             if node.gate.judge(self._flat, passage, partial(node.give, given, name)):
                 self._lost(name)
-        else:
+        elif type(wish := given.input) is not ProposeRequested:
             node.give(given, name)
+        elif node.votes:
+            self._world.ask(node, wish.instance, wish.value, wish.timeout_ms, name)
+        else:
+            # It lost its vote while the wish waited at a gate.
+            self._lost(name)
 
     def _lost(self, name: str) -> None:
         self.last_lost = name
@@ -155,6 +160,12 @@ class Network:
         if self._world.manual:
             return tuple(peers)
         return tuple(peer for peer in peers if self.linked(node, peer))
+
+    def voters(self, node: NodeId) -> tuple[NodeId, ...]:
+        """Those of them that vote; by hand none, for a hand carries no wishes."""
+        world = self._world
+        peers = () if world.manual else self.reachable(node)
+        return tuple(peer for peer in peers if world.nodes[peer].votes)
 
     def cut(self, name: str, ways: Iterable[Way]) -> None:
         """Cut some ways, beside whatever other cuts there are; one of this name is replaced."""

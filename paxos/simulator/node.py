@@ -24,6 +24,7 @@ from paxos.simulator.steps import (
     TABLE,
     AnswerAct,
     Given,
+    PassAct,
     PersistAct,
     SendAct,
     SetTimerAct,
@@ -57,6 +58,7 @@ class Node:
     Attributes:
         incarnation: how often it was started.
         states: what it remembers of each instance.
+        votes: what its disk said at its last start.
         up: whether its process is there.
         paused: whether its process stands still.
         exit: how it ended last: code and reason, as seen from outside.
@@ -72,6 +74,7 @@ class Node:
         self.name = node_name(node_id)
         self.disk = disk
         self.incarnation = 0
+        self.votes = True
         self.seq = 0
         self.prefix = ""
         self.states: dict[int, State] = {}
@@ -141,6 +144,9 @@ class Node:
                     return
             elif kind is SetTimerAct:
                 self._set_timer(act)  # type: ignore[arg-type]
+            elif type(act) is PassAct:
+                self.write(act.line)
+                world.network.transmit(self, act.given, act.to, f"{self.prefix}{self.seq}")
             elif kind is AnswerAct:
                 self.write(act.line)
                 world.answered(self, act.answer)  # type: ignore[union-attr]
@@ -207,7 +213,10 @@ class Node:
     def _time_out(self, key: tuple[int, Timer, int], number: int) -> None:
         if self._timers.get(key) == number:
             del self._timers[key]
-            reachable = self.world.network.reachable(self.node_id)
+            network = self.world.network
+            reachable = (network.voters if key[1] is Timer.PASS else network.reachable)(
+                self.node_id
+            )
             self.give(TABLE.given(TimeoutFired(*key, reachable)))
 
     def fire(self, timer: Timer, instance: int) -> bool:
@@ -230,6 +239,8 @@ class Node:
             self.exit = EXIT_STATE_REFUSED, str(error)
             return False
         self.up, self.exit = True, None
+        self.votes = recovered.votes
+        roles = world.roles.of_node(votes=self.votes)
         self.incarnation, self.seq = recovered.incarnation, 0
         self.prefix = f"{self.name}/{self.incarnation}/"
         self.write(
@@ -239,6 +250,7 @@ class Node:
                 "members": [node_name(member) for member in world.members],
                 "settings": shown(world.settings),
                 "variant": world.variant,
+                **({} if self.votes else {"votes": False}),
             }
         )
         if recovered.torn is not None:
@@ -256,7 +268,7 @@ class Node:
             self.write(recovered_line(number, stored))
             self.states[number] = TABLE.state(
                 Instance.recovered(
-                    number, self.node_id, world.members, world.settings, stored, world.roles
+                    number, self.node_id, world.members, world.settings, stored, roles
                 )
             )
         self.write({"event": "node_ready", "instance_count": len(recovered.instances)})

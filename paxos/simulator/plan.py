@@ -33,11 +33,11 @@ weather                in a quarter of the plans Accepts take 100 to 300 ms
 """
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
 from paxos.chance import Chance
-from paxos.protocol import node_name
+from paxos.protocol import node_name, tolerated
 from paxos.scenario import model as do
 
 NODE_COUNTS: Final = (3, 3, 4, 5)
@@ -57,6 +57,7 @@ _MOST_LINES: Final = 40
 _KINDS: Final = ("prepare", "promise", "accept", "accepted", "nack", "learn", "learned", "status")
 _HELD_KINDS: Final = ("prepare", "promise", "accept", "accept", "accepted", "learn")
 _PHASES: Final = ("prepare", "promise", "accept", "accepted", "nack")
+_RECOVERIES: Final = 1 << 62
 _TIMEOUTS_MS: Final = (300, 2_000, 20_000)
 
 
@@ -143,6 +144,21 @@ def make_plan(
         tuple(commands),
         fresh=fresh,
     )
+
+
+def with_recoveries(plan: Plan) -> Plan:
+    """The same plan, in whose midst nodes lose their disks, are recovered, and are asked.
+
+    With the disks that the plan hurts itself they may be too many: then a recovery is refused.
+    """
+    # A third stream, so that the plan and its world draw what they always drew.
+    chance = Chance(plan.seed ^ _RECOVERIES)
+    maker = _Maker(chance, plan.node_count, plan.instances)
+    commands = list(plan.commands)
+    for number in range(chance.between(1, max(1, tolerated(plan.node_count)))):
+        place = chance.between(1, len(commands))
+        commands[place:place] = maker.recovery(f"passed-{number + 1}")
+    return replace(plan, commands=tuple(commands))
 
 
 @dataclass(slots=True)
@@ -243,6 +259,18 @@ class _Maker:
             ]
         return commands
 
+    def recovery(self, value: str) -> list[Command]:
+        """A node loses its disk and comes back without a vote, and a client asks it."""
+        node = self._node()
+        actions = (
+            do.Command(self.chance.among(("kill", "power_loss")), (node,)),
+            do.DiskFault(node, self.chance.among(("corrupt", "lose"))),
+            do.DiskFault(node, "recover"),
+            do.Command("start", (node,)),
+            replace(self._propose(value), at=node),
+        )
+        return [Command(self._lines(), action) for action in actions]
+
     def _let_one_go(self) -> do.Action:
         chance = self.chance
         return do.Release(
@@ -279,7 +307,7 @@ class _Maker:
 
     # --- clients ----------------------------------------------------------------------
 
-    def _propose(self, value: str) -> do.Action:
+    def _propose(self, value: str) -> do.Propose:
         return do.Propose(
             name=value,
             at=self._node(),

@@ -23,6 +23,7 @@ from paxos.protocol import (
     Learn,
     LinkUp,
     NodeId,
+    Pass,
     Persist,
     ProposeRequested,
     Received,
@@ -124,7 +125,16 @@ class AnswerAct:
     answer: Answer
 
 
-Act = SendAct | PersistAct | SetTimerAct | CancelTimerAct | AnswerAct
+@dataclass(slots=True, eq=False)
+class PassAct:
+    """Pass a wish on: it travels like a message, and is numbered anew where it arrives."""
+
+    line: Line
+    to: NodeId
+    given: Given
+
+
+Act = SendAct | PersistAct | SetTimerAct | CancelTimerAct | AnswerAct | PassAct
 """An effect with its line, ready to be carried out."""
 
 
@@ -216,6 +226,10 @@ class Table:
                 return SetTimerAct(line, (instance, timer, token), least_ms, most_ms)
             case CancelTimer(instance, timer, token):
                 return CancelTimerAct(line, (instance, timer, token))
+            case Pass(instance, request, to, value, timeout_ms):
+                wish = Given(ProposeRequested(instance, request, value, timeout_ms))
+                wish.source = node
+                return PassAct(line, to, wish)
             case Answer():
                 return AnswerAct(line, effect)
             case _:

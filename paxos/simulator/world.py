@@ -85,7 +85,7 @@ class World:
         self._operations = 0
         self._event_count = 0
         self._agenda: list[tuple[int, int, Callable[..., None], tuple[Any, ...]]] = []
-        self._unheard_of: dict[tuple[int, NodeId], State] = {}
+        self._unheard_of: dict[tuple[int, NodeId, bool], State] = {}
         self.nodes = {
             member: Node(self, member, Disk(keeping, member, self.members, self.chance))
             for member in self.members
@@ -261,6 +261,9 @@ class World:
             recovered = node.disk.read()
         except StorageError:
             return
+        if node.votes and not recovered.votes:
+            # A new disk tells nothing of how the last process ended.
+            return
         self.tell(
             {
                 "event": "disk_read",
@@ -375,10 +378,13 @@ class World:
 
     def unheard_of(self, number: int, node: NodeId) -> State:
         """The state of an instance that a node has not heard of yet."""
-        found = self._unheard_of.get((number, node))
+        votes = self.nodes[node].votes
+        found = self._unheard_of.get((number, node, votes))
         if found is None:
-            instance = Instance.new(number, node, self.members, self.settings, self.roles)
-            found = self._unheard_of[number, node] = TABLE.state(instance)
+            instance = Instance.new(
+                number, node, self.members, self.settings, self.roles.of_node(votes=votes)
+            )
+            found = self._unheard_of[number, node, votes] = TABLE.state(instance)
         return found
 
     def configure(self, settings: Settings) -> None:

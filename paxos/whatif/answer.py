@@ -185,6 +185,7 @@ def _node(node: NodeNow) -> dict[str, Any]:
     return {
         "node": node.name,
         "status": "refused" if node.start.local.refused else node.status,
+        **({} if node.start.local.disk.votes else {"votes": False}),
         "memory": None
         if memory is None
         else {

@@ -70,7 +70,7 @@ def can_begin(node: NodeNow) -> bool:
     learned = local.disk.cached.learned
     if memory is not None:
         learned = memory.learner.learned or learned
-    return learned is None and not local.refused
+    return learned is None and node.votes
 
 
 def beginners(now: Now) -> tuple[NodeId, ...]:

@@ -52,6 +52,11 @@ def scenario_of(moment: Moment, now: Now, way: list[Step], breaks: str) -> dict[
     Raises:
         NotByHand: it cannot be played by hand.
     """
+    for node in now.nodes:
+        if not node.start.local.disk.votes:
+            raise NotByHand(
+                f"{node.name} was recovered, and no hand carries the wishes it passes on"
+            )
     name = "fruit"
     for known, number in (moment.run.instances if moment.run is not None else {}).items():
         if number == moment.instance:

@@ -168,7 +168,7 @@ def _acceptor(node: NodeNow, now: Now) -> AcceptorStart:
         frozenset(pairs),
         tuple(requests),
         tuple(promises),
-        gone=local.refused,
+        gone=not node.votes,
     )
 
 

@@ -79,6 +79,11 @@ class NodeNow:
     received: frozenset[Envelope]
 
     @property
+    def votes(self) -> bool:
+        """Whether it may still promise, accept and begin ballots: not once its disk was lost."""
+        return self.start.local.disk.votes and not self.start.local.refused
+
+    @property
     def about_to_send(self) -> tuple[Envelope, ...]:
         """The messages of the step under way, as they will be sent."""
         source = node_key(self.name)
@@ -125,6 +130,7 @@ class _Trace:
     serves: bool = True
     hurt: str = ""
     has_lines: bool = False
+    votes: bool = True
 
 
 def reconstruct(moment: Moment, accused: Accused) -> Now:
@@ -155,6 +161,8 @@ class _Reconstruction:
             name: _Trace(replay_of(name, table, accused.roles, any_disk=any_disk))
             for name in moment.members
         }
+        for name, trace in self._traces.items():
+            trace.votes = moment.run is None or not moment.run.begins_without_vote(name)
         self._world: State = everybody_up(moment.members)
         self._values: dict[str, None] = {}
         self._assumed: list[str] = []
@@ -191,6 +199,8 @@ class _Reconstruction:
             trace.heard.clear()
             trace.recovered = trace.serves = False
             trace.hurt = ""
+            if trace.votes and not line.get("votes", True):
+                self._replaced(trace)
         elif event == "node_ready":
             trace.serves = True
             if not trace.recovered:
@@ -260,6 +270,8 @@ class _Reconstruction:
             elif line["fault"] == "disk_fault":
                 fault = line["detail"].get("fault", "")
                 trace.hurt = fault if fault in {"corrupt", "lose"} else trace.hurt
+                if fault == "recover":
+                    self._replaced(trace)
 
     # --- the disk ---------------------------------------------------------------------
 
@@ -295,6 +307,12 @@ class _Reconstruction:
         trace.disk = replace(trace.disk, durable=found, cached=found)
         self._remember(trace)
 
+    def _replaced(self, trace: _Trace) -> None:
+        """A disk without a vote takes the old one's place; what that held stays accepted."""
+        trace.disk = replace(trace.disk, durable=trace.disk.cached)
+        self._remember(trace)
+        trace.disk, trace.hurt, trace.votes = Disk(), "", False
+
     def _take_disk_read(self, trace: _Trace, line: Line) -> None:
         listed = {item["instance"]: item for item in line["instances"]}
         item = listed.get(self._number)
@@ -319,10 +337,11 @@ class _Reconstruction:
             self._assume(f"{name} is taken for new, for the log holds no line of it")
         present = trace.replay.present(self._number)
         memory, awaited = self._memory(name, trace, present, status)
-        if status == "down":
+        if status == "down" and trace.votes:
             self._settle_disk(name, trace, present)
         if self._accused.faults.corrupt is CorruptRecord.OLDER and trace.disk.older is None:
             trace.disk = replace(trace.disk, older=trace.disk.durable)
+        trace.disk = replace(trace.disk, votes=trace.votes)
         local = nodes.as_found(memory, awaited, trace.disk, self._ghost(trace, memory))
         if trace.hurt and status == "down":
             hurt = nodes.corrupt if trace.hurt == "corrupt" else nodes.lose_disk
@@ -341,7 +360,7 @@ class _Reconstruction:
                 self._doubts.append(f"lines of {name} are missing, so its memory is not known")
             settings = replace(Settings(), own_ballots=False)
             members = tuple(node_key(member) for member in self._moment.members)
-            roles = self._accused.roles
+            roles = self._accused.roles.of_node(votes=trace.votes)
             return Instance.new(self._number, node_key(name), members, settings, roles), ()
         if present.departure is not None:
             where = line_id(present.departure.line)
@@ -373,6 +392,9 @@ class _Reconstruction:
         if self._accused.roles.recover is not ROLES.recover:
             return None
         for line in self._moment.after:
+            if line["node"] == name and line.get("votes") is False:
+                # From here on it is another disk.
+                return None
             if line["event"] == "disk_read" and line["of"] == name:
                 for item in line["instances"]:
                     if item["instance"] == self._number:
