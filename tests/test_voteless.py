@@ -255,6 +255,10 @@ class TestFuzz:
         seen = json.loads(result.stdout)["seen"]
         assert all(seen[fact] for fact in SOMETIMES_RECOVERED[len(SOMETIMES) :])
 
+    def test_a_failpoint_that_strikes_while_all_is_put_right_leaves_nobody_down(self):
+        """Else a node that is dead would be blamed for not learning."""
+        assert run_seed(3259, recovers=True).rule is None
+
     def test_its_runs_are_the_cores(self):
         """The replay departs nowhere."""
         for seed in range(1, 11):

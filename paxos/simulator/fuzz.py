@@ -317,6 +317,9 @@ class _Run:
                 self._do(do.Exits(node.name))
             if node.up and (node.armed or node.disk.sync_fails):
                 self._do(do.Command("kill", (node.name,)))
+                if node.dying:
+                    # Its failpoint came in the moment before the kill, which was left out.
+                    self._do(do.Exits(node.name))
             if not node.up:
                 self._do(do.Command("start", (node.name,)))
 
