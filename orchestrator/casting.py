@@ -12,6 +12,7 @@ from orchestrator.lab_error import LabError
 from orchestrator.roster import Roster
 from paxos.scenario import model as do
 
+ONLY_VIRTUAL: Final = "a node is recovered within a run in virtual time only (WORLD=sim)"
 _SEEDS: Final = range(3)
 
 
@@ -50,6 +51,11 @@ def cast(scenario: do.Scenario, roster: Roster) -> do.Scenario:
         alone = [node for node in lacking if _falls_short(scenario, _but_for(node, roster))]
         raise Miscast(scenario, roster, alone or lacking)
     return _narrowed(scenario, roster)
+
+
+def is_virtual(action: do.Action) -> bool:
+    """Whether only the simulator can carry it out; :data:`ONLY_VIRTUAL` says so."""
+    return isinstance(action, do.DiskFault) and action.fault == "recover"
 
 
 def commanded(action: do.Action) -> tuple[str, ...]:

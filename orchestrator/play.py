@@ -7,7 +7,7 @@ from typing import Final
 from rich.status import Status
 from rich.text import Text
 
-from orchestrator.casting import Miscast, cast
+from orchestrator.casting import ONLY_VIRTUAL, Miscast, cast, is_virtual
 from orchestrator.clients import Clients
 from orchestrator.cluster import Cluster, LabError, Unsafe
 from orchestrator.collect import Result, collect, new_run_name
@@ -164,6 +164,8 @@ class Session:
         run = new_run_name(self.places, scenario.name)
         if world == "sim":
             return self._play_sim(scenario, node_count, run)
+        if any(is_virtual(step.action) for step in scenario.steps):
+            raise LabError(ONLY_VIRTUAL)
         unsafe = Unsafe.of(scenario)
         cluster, clients = self._open(world, node_count, unsafe)
         scenario = cast(scenario, cluster.roster)

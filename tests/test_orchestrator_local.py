@@ -360,8 +360,9 @@ def test_a_node_that_does_not_come_up_is_named_with_its_own_words(tmp_path: Path
     data[5] ^= 1
     segment.write_bytes(data)
     again = LocalCluster(Places(tmp_path), 3)
-    with contextlib.closing(again), pytest.raises(LabError, match="n2"):
+    with contextlib.closing(again):
         again.open()
+        assert f"n2 stays out: its disk is damaged ({segment.name}" in again.roster.told("n2")
 
 
 def test_a_lost_disk_is_refused_and_never_made_anew(tmp_path: Path) -> None:

@@ -196,8 +196,13 @@ def test_a_container_that_took_the_name_of_ours_is_left_alone(
         assert list(lab.api.inspect_container(foreign)["NetworkSettings"]["Networks"]) == ["bridge"]
         # A run that begins now does not take it for one of ours.
         status, told = site.post("live/begin", {})
-        assert status == 503
+        assert status == 200, told
+        status, told = site.post("live/commands", {"kill": "n3"})
+        assert (status, "n3 stays out" in told["sentence"]) == (409, True)
+        site.command(isolate="n3")
+        assert site.post("live/end", {})[0] == 200
         assert is_running(lab, foreign)
+        assert list(lab.api.inspect_container(foreign)["NetworkSettings"]["Networks"]) == ["bridge"]
     # What had come is kept, as a run that can be opened.
     assert (lab.home / "logs" / run / "events.jsonl").stat().st_size > 0
     bring_up(Places(lab.home), NODE_COUNT, print)

@@ -10,7 +10,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
-from orchestrator.casting import commanded
+from orchestrator.casting import ONLY_VIRTUAL, commanded, is_virtual
 from orchestrator.cluster import Condition, Pair
 from orchestrator.roster import Roster
 from orchestrator.typed import typed
@@ -172,7 +172,7 @@ def read_orders(
         step = read_step(data, Names(situation.members, tuple(reversed(instances))))
     except ScenarioError as error:
         raise Refusal(400, sentence(str(error))) from error
-    _need_nodes(step.action, situation.roster)
+    _need_possible(step.action, situation.roster)
     order = Order(step, (data,), new_instance)
     match step.action:
         case do.Command():
@@ -217,8 +217,10 @@ def said_of(action: do.Action) -> str:
             return "Done."
 
 
-def _need_nodes(action: do.Action, roster: Roster | None) -> None:
+def _need_possible(action: do.Action, roster: Roster | None) -> None:
     """Refuse what no command of this run could make possible."""
+    if is_virtual(action):
+        raise Refusal(400, sentence(ONLY_VIRTUAL))
     if roster is None:
         return
     for node in commanded(action):

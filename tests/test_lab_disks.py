@@ -1,0 +1,219 @@
+"""Local processes of which one has no sound disk: who stays out, what is played, and recovery."""
+
+import contextlib
+import json
+import shutil
+
+import pytest
+
+from node.directories import make_ready, read_directory
+from orchestrator.casting import Miscast, cast
+from orchestrator.clients import Clients
+from orchestrator.command_line import run
+from orchestrator.incarnations import highest_in
+from orchestrator.local import LocalCluster
+from orchestrator.places import HOME_VARIABLE, Places
+from orchestrator.roster import Absence, Roster
+from orchestrator.typed import typed
+from orchestrator.web.feed import Bells
+from orchestrator.web.live_run import LiveRun
+from orchestrator.web.safety import Refusal
+from orchestrator.yaml_file import find_scenario, read_scenario
+from paxos.storage.segments import PREPARED, segment_name
+
+FIVE = ("n1", "n2", "n3", "n4", "n5")
+LOST = Absence("lost", "its disk is lost")
+
+
+@pytest.fixture
+def disks(tmp_path):
+    """The folder of three formatted disks."""
+    where = LocalCluster(Places(tmp_path), 3).disks
+    make_ready(*where)
+    return where[0]
+
+
+@pytest.fixture
+def lab(tmp_path, monkeypatch, capsys):
+    """Runs a command about them, sees its exit code, and returns its words in one row."""
+    monkeypatch.setenv(HOME_VARIABLE, str(tmp_path))
+
+    def call(*words, code=0, nodes="3"):
+        ended = 0
+        try:
+            run([*words, "--world", "local", "--nodes", nodes])
+        except SystemExit as exit_:
+            ended = exit_.code
+        said = " ".join(" ".join(capsys.readouterr()).split())
+        assert ended == code, said
+        assert "Traceback" not in said
+        return said
+
+    return call
+
+
+def _flip(disk):
+    file = disk / segment_name(1)
+    file.write_bytes(file.read_bytes().replace(b"format", b"gormat", 1))
+
+
+def _swap(disk):
+    earlier = LocalCluster(Places(disk.parent / "earlier"), 3).disks
+    make_ready(*earlier)
+    shutil.rmtree(disk)
+    (earlier[0] / disk.name).rename(disk)
+
+
+def _segments(disk):
+    return {file.name: file.read_bytes() for file in disk.glob("segment*")}
+
+
+@pytest.mark.parametrize(
+    ("hurt", "cause"), [(_flip, "damaged"), (shutil.rmtree, "lost"), (_swap, "foreign")]
+)
+def test_a_majority_plays_and_the_other_is_named_and_recovered(lab, disks, tmp_path, hurt, cause):
+    """It writes no line until then, and its disk stays byte for byte."""
+    hurt(disks / "n3")
+    old = _segments(disks / "n3")
+    (out,) = json.loads(lab("status", "--json"))["out"]
+    assert (out["node"], out["cause"]) == ("n3", cause)
+    assert out["next"] == "make recover NODE=n3 WORLD=local NODES=3"
+    for said in (lab("status"), lab("scenario", "sizes", "-q")):
+        assert f"n3 stays out: {out['reason']}. `{out['next']}`" in said
+    assert (disks / "n3.log").read_bytes() == b""
+    assert "learned by 2 of 3" in lab("state")
+    assert "n1" in lab("logs", "--no-follow")
+    said = lab("recover", "n3")
+    assert "never votes again" in said
+    assert "can take no more failure." in said
+    assert ("n3/aside-1" if old else "Nothing was left") in said
+    assert _segments(disks / "n3" / "aside-1") == old
+    assert "n3 never votes" in lab("scenario", "sizes", "-q")
+    latest = tmp_path / "logs" / "latest"
+    settings = json.loads((latest / "run.json").read_bytes())["settings"]
+    assert [one.get("votes") for one in settings.values()] == [None, None, False]
+    lines = map(json.loads, (latest / "events.jsonl").read_bytes().splitlines())
+    assert [line["settings"] for line in lines if line["event"] == "run_started"] == [settings]
+
+
+def test_a_format_that_was_not_finished_is_finished(lab, disks):
+    """No vote is given up for it."""
+    (disks / "n3" / segment_name(1)).rename(disks / "n3" / PREPARED)
+    assert "finishes the format" in lab("status")
+    assert "was never used" in lab("recover", "n3", code=2)
+    assert "stays out" not in lab("scenario", "sizes", "-q")
+
+
+def test_fewer_voters_than_a_quorum_is_said_and_nothing_is_waited_for(lab, disks):
+    """Nor is a recovery advised that would be refused."""
+    _flip(disks / "n3")
+    lab("recover", "n3")
+    _flip(disks / "n2")
+    said = lab("status")
+    assert "fewer voters than a quorum" in said
+    assert "make recover" not in said
+    assert "needs n2, which stays out, and the vote of n3" in lab("scenario", "sizes", code=2)
+    assert "n2 is not recovered" in lab("recover", "n2", code=2)
+    _flip(disks / "n1")
+    assert "it takes 2 sound disks" in lab("scenario", "sizes", code=2)
+
+
+def test_recover_refuses_a_sound_disk_a_stranger_and_disks_in_use(lab, disks, tmp_path):
+    """Nothing is changed."""
+    assert "is sound" in lab("recover", "n3", code=2)
+    assert "has n1 to n3" in lab("recover", "n4", code=2)
+    _flip(disks / "n3")
+    with contextlib.closing(LocalCluster(Places(tmp_path), 3)) as other:
+        other.own()
+        assert "another run uses" in lab("recover", "n3", code=2)
+    assert not list(disks.glob("*/aside*"))
+
+
+@pytest.mark.parametrize(
+    ("place", "text"),
+    [
+        ("state/local/3/n3.log.old", '{"v":1,"node":"n3","incarnation":41,"se'),
+        ("state/local/3/n1.log", '{"node":"n1","incarnation":77,"cause":"n3/41/5"}'),
+        ("logs/.half-written/events.jsonl", '{"of":"n3","incarnation_read":41,'),
+    ],
+)
+def test_the_new_incarnation_is_above_that_of_any_log(lab, disks, tmp_path, place, text):
+    """Else two lines would have one name."""
+    shutil.rmtree(disks / "n3")
+    (tmp_path / place).parent.mkdir(parents=True, exist_ok=True)
+    (tmp_path / place).write_text(text, encoding="utf-8")
+    assert "as incarnation 42" in lab("recover", "n3")
+    assert read_directory(disks / "n3")["incarnation"] == 41
+
+
+def test_an_incarnation_is_found_wherever_a_log_is_cut_into_chunks():
+    """And a client's value can't use up the numbers."""
+    log = b'{"cause":"n3/123/4","value":"n3/9999999999/1","message":"n33/500/1"}'
+    assert {highest_in("n3", [log[:at], log[at:]]) for at in range(len(log))} == {123}
+
+
+@pytest.mark.parametrize(
+    ("name", "out", "voteless", "lack"),
+    [
+        ("basic", ["n3"], ["n4"], None),
+        ("basic", ["n1"], [], "n1, which stays out"),
+        ("basic", ["n5"], ["n2"], "the vote of n2, whose disk was replaced"),
+        # No step commands n3: it is the third of those that are left.
+        ("crash-minority", [], ["n3"], "the vote of n3, whose disk was replaced"),
+        ("crash-minority", [], ["n5"], None),
+        ("partition", ["n2"], [], "n2, which stays out"),
+    ],
+)
+def test_a_scenario_is_told_whom_it_needs(name, out, voteless, lack):
+    """Before anything is played."""
+    roster = Roster("local", FIVE, dict.fromkeys(out, LOST), tuple(voteless))
+    refused = pytest.raises(Miscast, match=rf"needs {lack}\. .*WORLD=sim.*make clean NODES=5")
+    with refused if lack else contextlib.nullcontext():
+        cast(read_scenario(find_scenario(name)), roster)
+
+
+def test_a_series_leaves_out_what_it_cannot_play_and_says_so(lab, tmp_path, monkeypatch):
+    """What is expected of all is not claimed of the one that stays out."""
+    where = LocalCluster(Places(tmp_path), 5).disks
+    make_ready(*where)
+    _flip(where[0] / "n3")
+    monkeypatch.setattr("orchestrator.listing.scenario_names", lambda: ["partition", "basic"])
+    said = lab("scenarios", "--json", nodes="5")
+    assert "Left out: partition needs n3" in said
+    assert "1 of 2 scenarios were left out" in said
+    assert "(without n3)" in said
+
+
+def test_a_live_run_goes_on_without_a_node_and_does_not_start_it(disks, tmp_path):
+    """Neither by name, nor among all, nor when faults are undone."""
+    _swap(disks / "n3")
+    with contextlib.closing(LocalCluster(Places(tmp_path), 3)) as cluster:
+        cluster.open()
+        live = LiveRun(Places(tmp_path), cluster, Clients(cluster), Bells(), hurts_disks=False)
+        with contextlib.closing(live.live.feed):
+            assert live.state()["down"] == ["n3"]
+            with pytest.raises(Refusal, match=r"n3 stays out.*make recover"):
+                live.command({"start": "n3"})
+            live.command({"restart": "all"})
+            live.command({"propose": {"at": "n1", "value": "apple"}})
+            assert not live._played.operations.await_all(("apple",), 60)
+            live.command({"isolate": "n1"})
+            ended = live.end()
+    assert (ended["verdict"], ended["is_undone"]) == ("ok", True)
+    assert (disks / "n3.log").read_bytes() == b""
+
+
+def test_a_step_that_recovers_is_sent_to_the_simulator(lab, tmp_path):
+    """Real nodes are recovered between runs."""
+    text = find_scenario("disk-faults").read_text(encoding="utf-8")
+    file = tmp_path / "own.yaml"
+    file.write_text(text.replace("fault: lose", "fault: recover"), encoding="utf-8")
+    assert "in virtual time only" in lab("scenario", str(file), code=2, nodes="5")
+
+
+def test_without_a_clone_the_node_is_an_argument():
+    """There is no flag for it."""
+    assert (
+        typed("`make recover NODE=n3 NODES=5`", installed=True)
+        == "`paxos-lab recover n3 --nodes 5`"
+    )
