@@ -179,6 +179,7 @@ def _node_main() -> Callable[[list[str]], int]:
     # there. A node's image has none: so it starts here as it does there, and sooner.
     sys.modules["rich"] = None  # type: ignore[assignment]
     import node.__main__  # noqa: PLC0415
+    import node.serve  # noqa: PLC0415 - the command line would load it in each fork
 
     return node.__main__.main
 

@@ -203,11 +203,11 @@ class TestPlaces:
             os.chown(home, NOBODY, NOBODY)
             cluster = LocalCluster(Places(home), 3)
             with contextlib.closing(cluster):
-                cluster._own_folder()
+                cluster.own()
             os.seteuid(NOBODY)
             try:
                 with pytest.raises(LabError) as refused:
-                    cluster._own_folder()
+                    cluster.own()
             finally:
                 os.seteuid(0)
         assert re.search("belongs to root, as after `sudo make`", str(refused.value))
