@@ -44,11 +44,17 @@ PROJECT_VARIABLE: Final = "PAXOS_LAB_PROJECT"
 SUBNET_PREFIX_VARIABLE: Final = "PAXOS_LAB_SUBNET_PREFIX"
 PORT_BASE_VARIABLE: Final = "PAXOS_LAB_PORT_BASE"
 TAKE_OVER_VARIABLE: Final = "PAXOS_LAB_TAKE_OVER"
+IDENTITY_VARIABLE: Final = "PAXOS_LAB_IDENTITY"
+"""By which `make up` tells Compose the identity that most disks have."""
+
+STATES_FOLDER: Final = "/states"
+"""Where a container that sees to all disks has their volumes."""
 
 HEALTH_FILE: Final = "/run/paxos/healthy"
 
 _PROJECT: Final = re.compile(r"[a-z][a-z0-9-]{0,30}[a-z0-9]")
 _CABLE_PREFIX_BITS: Final = 29
+_ALL_CABLES_PREFIX_BITS: Final = 23
 _CONTROL_PREFIX_BITS: Final = 28
 _PORT_LIMIT: Final = 65_535
 _UNSAFE_PORTS_ABOVE: Final = 10_000
@@ -198,6 +204,12 @@ class Layout:
         return range(1, self.node_count + 1)
 
     @property
+    def disk_flags(self) -> tuple[str, ...]:
+        """What tells a command of the node which disks there are."""
+        members = ",".join(f"n{node_id}" for node_id in self.node_ids)
+        return "--cluster", self.project, "--members", members, "--root", STATES_FOLDER
+
+    @property
     def cables(self) -> tuple[Cable, ...]:
         """All cables, ordered by their pair."""
         pairs = combinations(self.node_ids, 2)
@@ -218,6 +230,15 @@ class Layout:
     def control_address(self, node_id: int) -> IPv4Address:
         """Where a node is on the control network."""
         return self.control_subnet[_FIRST_HOST + node_id - 1]
+
+    def peer_sources(self, node_id: int) -> tuple[IPv4Network | IPv4Address, ...]:
+        """Wherever a call of one of a node's peers can come from.
+
+        The lab's own address can't be named instead: that is the bridge's, a proxy's
+        or the node's own, from engine to engine.
+        """
+        cables = self._cable_subnet(0).supernet(new_prefix=_ALL_CABLES_PREFIX_BITS)
+        return cables, *(self.control_address(peer) for peer in self.node_ids if peer != node_id)
 
     def control_port(self, node_id: int) -> int:
         """The port of the host that leads to a node's control service."""
@@ -437,7 +458,6 @@ x-node: &node
 
 
 def _format_service(layout: Layout) -> Iterator[str]:
-    members = ",".join(f"n{node_id}" for node_id in layout.node_ids)
     yield "  # Makes all state directories together, once: a node never makes its own."
     yield "  format:"
     yield "    <<: *common"
@@ -445,16 +465,11 @@ def _format_service(layout: Layout) -> Iterator[str]:
     yield f"    labels: {_labels(layout)}"
     yield "    network_mode: none"
     yield "    command:"
-    yield "      - format-all"
-    yield "      - --cluster"
-    yield f"      - {layout.project}"
-    yield "      - --members"
-    yield f"      - {members}"
-    yield "      - --root"
-    yield "      - /states"
+    for word in ("format-all", "--majority", *layout.disk_flags):
+        yield f"      - {word}"
     yield "    volumes:"
     for node_id in layout.node_ids:
-        yield f'      - "n{node_id}:/states/n{node_id}"'
+        yield f'      - "n{node_id}:{STATES_FOLDER}/n{node_id}"'
 
 
 def _node_service(layout: Layout, node_id: int) -> Iterator[str]:
@@ -477,9 +492,11 @@ def _node_service(layout: Layout, node_id: int) -> Iterator[str]:
     yield f"      PAXOS_NODE: n{node_id}"
     yield f"      PAXOS_MEMBERS: {members}"
     yield f"      PAXOS_CLUSTER: {layout.project}"
+    yield f"      PAXOS_IDENTITY: ${{{IDENTITY_VARIABLE}:-}}"
     yield "      PAXOS_STATE_DIR: /state"
     yield f"      PAXOS_LISTEN: {listen}"
     yield f"      PAXOS_CONTROL_LISTEN: {control}:{CONTROL_PORT}"
+    yield f"      PAXOS_CONTROL_REFUSES: {','.join(map(str, layout.peer_sources(node_id)))}"
     yield f"      PAXOS_PEERS: {peers}"
     yield f"      PAXOS_HEALTH_FILE: {HEALTH_FILE}"
     for name, text in layout.unsafe:
