@@ -332,7 +332,7 @@ def test_each_caption_is_announced(wide: Page) -> None:
     expect(caption).to_contain_text("A client asks n2")
     page.evaluate("window.kept = [...document.querySelectorAll('.guide [aria-live]')]")
     page.keyboard.press("n")
-    expect(headline).to_contain_text("n2 has three promises")
+    expect(headline).to_contain_text("n2 has heard three")
     expect(caption).to_contain_text("In phase 1")
     assert page.evaluate("window.kept.map(one => one.isConnected)") == [True, True]
 

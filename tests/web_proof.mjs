@@ -24,7 +24,7 @@ function textOf(part) {
 
 /** Of each violation that is told, the lines: name and sentence. */
 function quotes(template) {
-  const [, list = ""] = textOf(template).split('class="plain violations"');
+  const [, list = ""] = textOf(template).split('class="plain violations');
   return list.split('<ol class="plain">').slice(1).map((one) => {
     const items = one.split("</ol>")[0].split("<li>").slice(1);
     return items.map((item) => {
