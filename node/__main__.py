@@ -29,6 +29,7 @@ from node.replacement import INCARNATION_LIMIT, replace_disk
 from node.survey import survey
 from paxos.protocol import NodeId
 from paxos.storage import StorageError
+from paxos.storage.errors import advised
 
 Parsed = TypeVar("Parsed")
 
@@ -56,7 +57,7 @@ def main(arguments: list[str]) -> int:
         print(f"error: {error}", file=sys.stderr)
         return EXIT_CONFIGURATION
     except StorageError as error:
-        print(f"error: {error}", file=sys.stderr)
+        print(f"error: {advised(error)}", file=sys.stderr)
         return EXIT_STATE_REFUSED
     except Exception as error:  # The root of the process.
         traceback.print_exception(error)

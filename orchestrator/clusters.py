@@ -85,7 +85,13 @@ _Compose = tuple[list[str], tuple[int, int]]
 """The words that begin a command of Compose, and its version."""
 
 
-def bring_up(places: Places, node_count: int, say: Say) -> Roster:
+def bring_up(places: Places, node_count: int, say: Say) -> Layout:
+    """:func:`start_majority`, for who wants names and ports, and not who takes part."""
+    start_majority(places, node_count, say)
+    return layout_of(node_count)
+
+
+def start_majority(places: Places, node_count: int, say: Say) -> Roster:
     """Start the nodes whose disks are sound; returns when they are healthy, and their links ready.
 
     Args:
@@ -117,7 +123,7 @@ def build(layout: Layout, say: Say) -> None:
 
 
 def start_cluster(api: docker.APIClient, places: Places, layout: Layout, say: Say) -> Roster:
-    """:func:`bring_up`, for who holds the lock and has built the image."""
+    """:func:`start_majority`, for who holds the lock and has built the image."""
     # Compose can start what has ended, but not what is frozen.
     for name, container in containers_of(api, layout).items():
         if container["State"] == "paused":

@@ -88,7 +88,7 @@ def up(nodes: str | None, *, take_over: bool) -> None:
     with _Progress() as progress:
         if take_over:
             clusters.take_over([count])
-        roster = clusters.bring_up(Places.from_environment(), count, progress.say)
+        roster = clusters.start_majority(Places.from_environment(), count, progress.say)
         elapsed_s = progress.elapsed_s
     _tell_what_next(layout_of(count), roster, elapsed_s)
 

@@ -8,6 +8,7 @@ from node.files import LOCK, RealFiles
 from orchestrator.cluster import LabError
 from paxos.storage import StorageError
 from paxos.storage.damage import corrupt, emptied
+from paxos.storage.errors import advised
 
 
 def read_state_directory(folder: Path) -> dict[str, Any]:
@@ -19,7 +20,7 @@ def read_state_directory(folder: Path) -> dict[str, Any]:
     try:
         return read_directory(folder)
     except (OSError, StorageError) as error:
-        raise LabError(f"the disk of {folder.name} cannot be read: {error}") from error
+        raise LabError(f"the disk of {folder.name} cannot be read: {advised(error)}") from error
 
 
 def corrupt_directory(folder: Path) -> str:

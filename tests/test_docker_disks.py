@@ -7,7 +7,7 @@ import pytest
 
 from node.directories import make_ready
 from orchestrator.clients import Clients
-from orchestrator.clusters import bring_up
+from orchestrator.clusters import start_majority
 from orchestrator.docker_world import DockerCluster
 from orchestrator.places import HOME_VARIABLE, Places
 from orchestrator.state_directory import corrupt_directory
@@ -77,7 +77,7 @@ def test_a_container_removed_by_hand_stays_out_and_the_others_are_asked(lab):
         live.command({"isolate": "n1"})
         ended = live.end()
     assert (ended["verdict"], ended["is_undone"]) == ("ok", True)
-    assert not bring_up(Places(lab.home), 3, print).out
+    assert not start_majority(Places(lab.home), 3, print).out
 
 
 def test_a_foreign_disk_never_serves_and_its_own_may_be_put_back(lab, tmp_path):
@@ -119,7 +119,7 @@ def test_a_removed_volume_stays_out_until_it_is_recovered_above_what_peers_know(
     name = lab.layout.container_name(3)
     lab.api.kill(name)
     lab.api.wait(name)
-    bring_up(Places(lab.home), 3, print)
+    start_majority(Places(lab.home), 3, print)
     before = lab.json("status")["nodes"][2]["incarnation"]
     lab.api.remove_container(name, force=True)
     lab.api.remove_container(f"{lab.layout.project}_format")

@@ -164,6 +164,8 @@ def test_a_second_replacement_keeps_both_disks_and_counts_on(root, capsys):
     command = ["recover", "--cluster=lab", "--members=n1,n2,n3", f"--root={root}", "--node=n3"]
     for number in (1, 2):
         damage(root / "n3")
+        assert main(["read", str(root / "n3")]) == 3
+        assert "the command recover brings it back" in capsys.readouterr().err
         assert main([*command, "--above=0"]) == 0
         told = json.loads(capsys.readouterr().out)
         assert told == {"incarnation": number + 1, "aside": f"aside-{number}", "voters": [1, 2]}

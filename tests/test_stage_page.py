@@ -153,7 +153,20 @@ def test_every_sign_of_the_ring_is_explained(visit: Visit) -> None:
     """Beside the keys."""
     page = visit("#story=basic", **CALM)
     page.keyboard.press("?")
-    for sign in ("1.n5 ?", "✓", "no: 1.n5", "!", "◇", "◆", "✕", "‖", "ribbed", "dot", "waits", "faint"):
+    for sign in (
+        "1.n5 ?",
+        "✓",
+        "no: 1.n5",
+        "!",
+        "◇",
+        "◆",
+        "✕",
+        "‖",
+        "ribbed",
+        "dot",
+        "waits",
+        "faint",
+    ):
         expect(page.locator(".help dt", has_text=sign).first).to_be_visible()
 
 

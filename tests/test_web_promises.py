@@ -14,6 +14,7 @@ from click.testing import CliRunner
 from orchestrator.__main__ import app
 from orchestrator.compose import Layout
 from orchestrator.places import Places
+from orchestrator.roster import Roster
 from orchestrator.web import serve
 from orchestrator.web.commands import _WAITS
 from orchestrator.web.desk import Desk, Live, NoWorld
@@ -218,7 +219,8 @@ def test_a_live_run_waits_for_nothing(tmp_path: Path) -> None:
 @pytest.mark.parametrize(("count", "sized"), [(5, "make web "), (3, "make web NODES=3 ")])
 def test_up_offers_the_page(monkeypatch: pytest.MonkeyPatch, count: int, sized: str) -> None:
     """Whoever has a cluster is told how to see it, at its size."""
-    monkeypatch.setattr("orchestrator.clusters.bring_up", lambda *_: Layout(count))
+    roster = Roster("docker", tuple(f"n{number}" for number in Layout(count).node_ids))
+    monkeypatch.setattr("orchestrator.clusters.start_majority", lambda *_: roster)
     done = CliRunner().invoke(app, ["up", "--nodes", str(count)])
     assert done.exit_code == 0, done.output
     (row,) = [row for row in done.output.splitlines() if "make web" in row]

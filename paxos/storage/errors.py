@@ -2,15 +2,20 @@
 
 from typing import Final
 
+_FORMAT_ANEW: Final = "to have it back, format all nodes of the cluster anew, together"
 STAY_DOWN: Final = (
     "Leave this node down and keep the directory as it is: an acceptor that forgets a promise "
-    "can let two values be chosen. A majority of the others goes on without it; to have it "
-    "back, format all nodes of the cluster anew, together"
+    f"can let two values be chosen. A majority of the others goes on without it; {_FORMAT_ANEW}"
 )
 SEE_TO_IT: Final = (
     "see to the disk (full? failing? read-only?), then start the node again: it goes on from "
     "what is durable"
 )
+
+
+def advised(error: Exception) -> str:
+    """An error's text for whoever has a real disk. Its own words stand in released runs, and stay."""
+    return str(error).replace(_FORMAT_ANEW, "the command recover brings it back, without a vote")
 
 
 class StorageError(Exception):
