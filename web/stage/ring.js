@@ -34,7 +34,7 @@ export function ring(scene, act) {
     <g pointer-events="none" class=${scene.pins.length === 0 ? "" : "faded"}>${notes.map((note) => path(timeline, note, geo))}</g>
     ${timeline.lanes.map((node) => circle(scene, view, node, act))}
     ${scene.wishes.map(wish)}
-    ${notes.map((note) => message(app, timeline, note, geo, act, scene.still))}
+    ${notes.map((note) => message(scene, note, act))}
     ${losses.map(({ x, y, age }) => cross(x, y, geo.r * 0.16, 1 - age ** 2))}
   `;
 }
@@ -199,8 +199,14 @@ function path(timeline, { way, value, answer, dot }, { r }) {
   </g>`;
 }
 
-/** @param {App} app @param {Timeline} timeline @param {Note} note @param {Geometry} geo @param {RingActs} act @param {boolean} still */
-function message(app, timeline, note, { font, small }, act, still) {
+/** How far from a dot a click still means it: half of the way to the next message. @param {Note} note @param {Note[]} notes @param {number} most */
+function reachOf({ way }, notes, most) {
+  return notes.reduce((reach, other) => (other.way === way ? reach : Math.min(reach, Math.hypot(other.way.x - way.x, other.way.y - way.y) / 2)), most);
+}
+
+/** @param {Scene} scene @param {Note} note @param {RingActs} act */
+function message({ app, notes, geo: { font, small }, still }, note, act) {
+  const timeline = /** @type {Timeline} */ (app.timeline);
   const { way: { x, y }, width, height, words, value, report, held, dot, late, flight, place } = note;
   const label = said.messageLabel(flight, held);
   const colour = value === null ? "plain-pill" : `v${styleOf(timeline.values, value).index}`;
@@ -211,7 +217,7 @@ function message(app, timeline, note, { font, small }, act, still) {
       <title>${label}</title>
       ${
         dot
-          ? svg`<circle class="touch" cx=${x} cy=${y} r=${font} /><circle class="dot" cx=${x} cy=${y} r=${font * 0.34} />`
+          ? svg`<circle class="touch" cx=${x} cy=${y} r=${reachOf(note, notes, font)} /><circle class="dot" cx=${x} cy=${y} r=${font * 0.34} />`
           : svg`
             <rect class="pill ${colour}" x=${x - width / 2} y=${y - height / 2} width=${width} height=${height} rx=${round} stroke-width=${Math.max(1.3, font * 0.09)} />
             ${report === null ? nothing : reported(timeline, report, x, y, width, height, font)}

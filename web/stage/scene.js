@@ -157,7 +157,7 @@ function apart(notes, geo, boxes) {
   const taken = [...boxes];
   const placed = notes.toSorted((one, other) => other.flight.sent - one.flight.sent).map((note) => {
     const small = { ...note, dot: true, ...dotOf(geo) };
-    const here = (note.dot ? null : freest(note, geo, taken)) ?? freest(small, geo, taken) ?? small;
+    const here = (note.dot ? null : freest(note, geo, taken)) ?? freest(small, geo, taken) ?? beside(small, geo, taken);
     taken.push(boxOf(here, geo));
     return here;
   });
@@ -175,6 +175,14 @@ function freest(note, geo, taken) {
     if (coveredBy(moved, taken, geo) < TOUCH_PX) return moved;
   }
   return null;
+}
+
+/** A dot without room on its way stands next to it, where it covers least. @param {Note} note @param {Geometry} geo @param {Box[]} taken @returns {Note} */
+function beside(note, geo, taken) {
+  const steps = [0, 1, -1, 2, -2].map((step) => step * geo.font);
+  const places = steps.flatMap((dx) => steps.map((dy) => ({ ...note, way: { ...note.way, x: note.way.x + dx, y: note.way.y + dy } })));
+  const covered = places.map((place) => coveredBy(place, taken, geo));
+  return places[covered.indexOf(Math.min(...covered))];
 }
 
 /** @typedef {{x: number, y: number, width: number, height: number}} Box around its middle */
