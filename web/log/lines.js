@@ -202,14 +202,14 @@ export function problem(catalogue, line) {
   if (wrong !== null) return wrong;
   if (line.v !== catalogue.version) return format.otherVersion(line.v, catalogue.version);
   if (line.incarnation < 1 || line.seq < 1) return format.noCount(line.event);
-  const unknown = Object.keys(line).find((name) => !header.names.has(name) && !own.names.has(name));
+  const unknown = Object.keys(line).find((name) => !own.names.has(name));
   return misfit(line, own.list) ?? (unknown === undefined ? null : format.unknown(line.event, unknown));
 }
 
 /** Taken apart once, because a million lines may ask. */
 const allFieldsOf = remembering((/** @type {Catalogue} */ { header, events }) => ({
   header: fieldsOf(header),
-  events: new Map(Object.entries(events).map(([event, { fields }]) => [event, fieldsOf(fields)])),
+  events: new Map(Object.entries(events).map(([event, { fields }]) => [event, { ...fieldsOf(fields), names: fieldsOf({ ...header, ...fields }).names }])),
 }));
 
 /** Behind a name `?` says that the field may be missing, behind a kind that it may be null. @param {Record<string, string>} kinds by name */

@@ -47,7 +47,7 @@ export function makeOpener({ get, update }, catalogue) {
     const [ticket, tab] = [latest, change.tabOf(get().mode)];
     // A sheet about what was shown does not fit what is chosen now; the choice itself stays until that is here.
     const kept = (/** @type {App} */ now) => (now.timeline === null || now.sheet === "runs" ? now.sheet : null);
-    update((now) => ({ ...now, sheet: kept(now), busy: words.loading(what), progress: 0, trouble: null }));
+    update((now) => ({ ...now, playing: false, sheet: kept(now), busy: words.loading(what), progress: 0, trouble: null }));
     try {
       const read = await load();
       // Whoever has asked for something else meanwhile gets that.
