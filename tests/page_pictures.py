@@ -49,6 +49,7 @@ def breach(page: Page) -> None:
     page.keyboard.press("End")
     expect(page.locator("#ring .middle-broken")).to_be_visible()
     page.keyboard.press("Home")
+    expect(page.locator("#ring .middle-broken")).to_have_count(0)
     while page.locator("#ring .middle-broken").count() == 0:
         page.keyboard.press("ArrowRight")
         settled(page)
