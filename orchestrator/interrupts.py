@@ -2,6 +2,7 @@
 
 import contextlib
 import signal
+import sys
 import threading
 from collections.abc import Callable, Iterator
 from contextvars import ContextVar
@@ -9,6 +10,7 @@ from types import FrameType
 from typing import Any, Final
 
 _ENDING: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+_AGAIN_AFTER_S: Final = 0.1
 
 UNDONE: Final = "every fault was undone"
 """What an interrupt carries that came while faults were in force."""
@@ -24,15 +26,31 @@ def _interrupt(_number: int, _frame: FrameType | None) -> None:
 
 
 @contextlib.contextmanager
-def _handling(handler: Handler) -> Iterator[None]:
+def _handling(handler: Handler, forget: Callable[[], None] = lambda: None) -> Iterator[None]:
+    """Python drops what is raised within a finalizer: that interrupt is forgotten, and sent again."""
     # Only the main thread may set handlers, and only it is interrupted.
     if threading.current_thread() is not threading.main_thread():
         yield
         return
+    usual = sys.unraisablehook
+
+    def dropped(what: "sys.UnraisableHookArgs") -> None:
+        if what.exc_type is not KeyboardInterrupt:
+            usual(what)
+            return
+        forget()
+        again = threading.Timer(
+            _AGAIN_AFTER_S, signal.pthread_kill, (threading.get_ident(), signal.SIGINT)
+        )
+        again.daemon = True
+        again.start()
+
+    sys.unraisablehook = dropped
     before = {number: signal.signal(number, handler) for number in _ENDING}
     try:
         yield
     finally:
+        sys.unraisablehook = usual
         for number, earlier in before.items():
             signal.signal(number, earlier)
 
@@ -58,7 +76,7 @@ def interruptible_once() -> Iterator[None]:
         if len(came) == 1:
             _interrupt(number, frame)
 
-    with _handling(handle), _marked(undisturbed=False):
+    with _handling(handle, came.clear), _marked(undisturbed=False):
         yield
 
 
@@ -114,6 +132,10 @@ class Brake:
         if is_second or self._is_stepping:
             raise KeyboardInterrupt
 
+    def release(self) -> None:
+        """As if none had come."""
+        self.is_on = False
+
     @contextlib.contextmanager
     def steps(self) -> Iterator[None]:
         """What the first interrupt ends, also one that has come before."""
@@ -130,7 +152,7 @@ class Brake:
 def braked() -> Iterator[Brake]:
     """Play a run, and keep it, under a brake."""
     brake = Brake()
-    with _handling(brake.handle), _marked(undisturbed=False):
+    with _handling(brake.handle, brake.release), _marked(undisturbed=False):
         yield brake
 
 

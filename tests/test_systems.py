@@ -9,6 +9,8 @@ import signal
 import subprocess
 import sys
 import tempfile
+import threading
+import weakref
 from pathlib import Path
 
 import pytest
@@ -20,6 +22,7 @@ from orchestrator import local, locks, machine, tether
 from orchestrator.__main__ import main
 from orchestrator.clients import Clients
 from orchestrator.cluster import Condition, LabError
+from orchestrator.interrupts import interruptible_once
 from orchestrator.local import LocalCluster
 from orchestrator.places import HOME_VARIABLE, Places
 from orchestrator.ready import await_serving
@@ -304,3 +307,14 @@ class TestSurroundings:
             [sys.executable, "-c", program], capture_output=True, text=True, check=False, timeout=60
         )
         assert (done.returncode, done.stdout, done.stderr) == (-signal.SIGINT, "", "")
+
+
+def test_ctrl_c_is_not_lost_in_a_finalizer() -> None:
+    """Else the page's server runs on, and takes every further one for the second."""
+
+    def serve() -> None:
+        weakref.finalize(set(), signal.raise_signal, signal.SIGINT)
+        threading.Event().wait(30)
+
+    with pytest.raises(KeyboardInterrupt), interruptible_once():
+        serve()
