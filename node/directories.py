@@ -65,12 +65,14 @@ def make_ready(root: Path, cluster: str, members: tuple[NodeId, ...]) -> Survey:
 
     Raises:
         DiskLost: no majority of the disks is sound.
-        StorageError: a directory can't be formatted.
+        StorageError: a directory can't be formatted, or too many can't be used.
     """
     found, _ = _format(root, cluster, members)
     sound = found.having(Health.SOUND)
     if len(sound) < found.quorum:
         reasons = "; ".join(f"{node_name(one.node_id)}: {one.reason}" for one in found.out)
+        if found.having(Health.UNREADABLE, Health.UNWRITABLE):
+            raise StorageFailed(f"{reasons}. See to those disks, and try again")
         raise DiskLost(
             f"it takes {found.quorum} sound disks of {len(members)}, and {names_of(sound)} "
             f"{'have' if len(sound) > 1 else 'has'} one. {reasons}. Put a disk back as it was "

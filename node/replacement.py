@@ -93,6 +93,7 @@ def need_replacement(found: Survey, node_id: NodeId) -> None:
     name = node_name(node_id)
     refusals = {
         Health.SOUND: "is sound, and there is nothing to recover: start the node",
+        Health.UNWRITABLE: "has lost nothing: make room on it, or make it writable",
         Health.PREPARED: "was never used: starting the cluster finishes its format",
         Health.UNSUPPORTED: "was written by another version of this program: start that one",
     }

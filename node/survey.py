@@ -4,6 +4,8 @@ Only together do they tell: an empty directory is a new one or a lost one, and a
 sound one this cluster's or another's, by what the others hold.
 """
 
+import os
+import shutil
 import time
 from collections import Counter
 from dataclasses import dataclass, replace
@@ -11,7 +13,7 @@ from enum import StrEnum
 from pathlib import Path
 from typing import Any, Final, Self
 
-from node.files import RealFiles
+from node.files import LOCK, RealFiles
 from paxos.protocol import NodeId, majority, node_name
 from paxos.storage import (
     Damaged,
@@ -22,8 +24,10 @@ from paxos.storage import (
     Unsupported,
     read_storage,
 )
+from paxos.storage.errors import StrayFile
 from paxos.storage.formatting import read_prepared
 from paxos.storage.records import FormatRecord
+from paxos.storage.segments import SEGMENT_BYTES
 
 READ_ATTEMPT_COUNT: Final = 5
 READ_PAUSE_S: Final = 0.05
@@ -39,6 +43,7 @@ class Health(StrEnum):
     FOREIGN = "foreign"
     UNSUPPORTED = "unsupported"
     UNREADABLE = "unreadable"
+    UNWRITABLE = "unwritable"
 
 
 @dataclass(frozen=True, slots=True)
@@ -127,9 +132,15 @@ def _look(folder: Path, cluster: str, node_id: NodeId, members: tuple[NodeId, ..
     except NotFormatted:
         return Finding(node_id, Health.LOST, "its disk is lost")
     except StorageError as error:
-        healths = {Damaged: Health.DAMAGED, Unsupported: Health.UNSUPPORTED}
+        healths = {
+            Damaged: Health.DAMAGED,
+            StrayFile: Health.DAMAGED,
+            Unsupported: Health.UNSUPPORTED,
+        }
         health = healths.get(type(error), Health.UNREADABLE)
         what = str(error).removeprefix(f"{folder}: ").partition(". ")[0]
+        if isinstance(error, StrayFile):
+            what += "; if somebody put it there, moving it away is enough"
         return Finding(node_id, health, f"its disk is {health} ({what})")
     if (found.cluster, found.node_id, found.members) != (cluster, node_id, members):
         theirs = ", ".join(map(node_name, found.members))
@@ -140,7 +151,19 @@ def _look(folder: Path, cluster: str, node_id: NodeId, members: tuple[NodeId, ..
         return Finding(node_id, Health.FOREIGN, reason)
     if isinstance(found, FormatRecord):
         return Finding(node_id, Health.PREPARED, "its format was not finished", found.identity)
+    if hindrance := _hindrance(folder):
+        return Finding(node_id, Health.UNWRITABLE, f"its disk is {hindrance}", found.identity)
     return Finding(node_id, Health.SOUND, "", found.identity, found.votes)
+
+
+def _hindrance(folder: Path) -> str:
+    """Why a start could not write the last segment anew; empty if it could."""
+    if any(path.exists() and not os.access(path, os.W_OK) for path in (folder, folder / LOCK)):
+        return "not writable"
+    total, _, free = shutil.disk_usage(folder)
+    needed = max(folder.glob("segment-*")).stat().st_size + SEGMENT_BYTES
+    # Some file systems tell no size at all.
+    return "full" if total and free < needed else ""
 
 
 def _read(files: RealFiles) -> Recovered | FormatRecord:

@@ -118,7 +118,8 @@ class Roster:
         """How one comes by a cluster in which every member votes."""
         if len(self._still_to_vote) == len(self.members):
             return f"`{self._start}` makes the cluster whole."
-        return f"Only a new cluster has all its votes: `{self._clean}` gives up all disks."
+        only = "Only" if self.voteless else "Unless each node gets its own disk back, only"
+        return f"{only} a new cluster has all its votes: `{self._clean}` gives up all disks."
 
     def as_json(self) -> dict[str, Any]:
         """For a program."""
@@ -169,6 +170,10 @@ class Roster:
         if cause == "unreadable":
             # What it promised may all be there, and a vote that is given up never comes back.
             return self._start, "Make it readable, then run {}."
+        if cause == "unwritable":
+            return self._start, "Make room on it, or make it writable, then run {}."
         if len(self._still_to_vote) < self.quorum:
             return self._clean, "Put its own disk back as it was last, or give up all with {}."
-        return f"make recover NODE={node} {self._cluster}", "{} brings it back, without a vote."
+        return f"make recover NODE={node} {self._cluster}", (
+            "{} brings it back, without a vote. To keep the vote, put its own disk back as it was last."
+        )

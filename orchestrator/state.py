@@ -11,6 +11,7 @@ from rich.console import Console
 from rich.table import Table
 from rich.text import Text
 
+from node.survey import Health, survey
 from node.wire import paxos_pb2
 from orchestrator.clients import Clients, NodeSilent, at_once
 from orchestrator.cluster import Condition, LabError
@@ -123,7 +124,9 @@ def _of_local(places: Places, found: Found) -> ClusterState:
         node = NodeState(f"n{number}", condition, folder / f"n{number}")
         _take_disk(node, lambda place=node.place: read_state_directory(place))
         nodes.append(node)
-    return ClusterState(found, f"paxos-lab-local-{found.node_count}", nodes)
+    name = f"paxos-lab-local-{found.node_count}"
+    _leave_out_foreign(folder, name, nodes)
+    return ClusterState(found, name, nodes)
 
 
 def _of_docker(places: Places, found: Found) -> ClusterState:
@@ -146,9 +149,18 @@ def _of_docker(places: Places, found: Found) -> ClusterState:
         nodes = at_once(look, cluster.members)
         name = cluster.layout.project
         runs = cluster.runs
+    _leave_out_foreign(folder, name, nodes)
     if runs:
         _ask(places, found, nodes)
     return ClusterState(found, name, nodes)
+
+
+def _leave_out_foreign(folder: Path, cluster: str, nodes: list[NodeState]) -> None:
+    """Another cluster's values beside this one's would look like broken agreement."""
+    disks = survey(folder, cluster, tuple(range(1, len(nodes) + 1)))
+    for node, found in zip(nodes, disks.findings, strict=True):
+        if found.health is Health.FOREIGN and not node.remark:
+            node.disk, node.incarnation, node.remark = {}, None, found.reason
 
 
 def _take_disk(node: NodeState, read: Any) -> None:

@@ -48,7 +48,7 @@ def replace_volume(api: docker.APIClient, layout: Layout, node_id: int, above: i
         LabError: it was refused.
     """
     words = ["recover", "--node", f"n{node_id}", "--above", str(above)]
-    done = _run(api, layout, layout.image, words, writes=node_id)
+    done = _run(api, layout, layout.image, words)
     return Replacement(done["incarnation"], done["aside"], tuple(done["voters"]))
 
 
@@ -68,13 +68,12 @@ def answer_of(api: docker.APIClient, container: str) -> Any:
     raise (_NoSuchCommand if code == EXIT_CONFIGURATION else LabError)(refusal)
 
 
-def _run(
-    api: docker.APIClient, layout: Layout, image: str, words: Sequence[str], writes: int = 0
-) -> Any:
+def _run(api: docker.APIClient, layout: Layout, image: str, words: Sequence[str]) -> Any:
     # The engine would make a volume that is not there.
     there = volumes_of(api, layout)
+    # Writable, as a node has them: whether it could write is part of a survey.
     binds = [
-        f"{layout.volume_name(n)}:{STATES_FOLDER}/n{n}:{'rw' if n == writes else 'ro'}"
+        f"{layout.volume_name(n)}:{STATES_FOLDER}/n{n}"
         for n in layout.node_ids
         if layout.volume_name(n) in there
     ]

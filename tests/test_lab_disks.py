@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import os
 import shutil
 
 import pytest
@@ -82,6 +83,7 @@ def test_a_majority_plays_and_the_other_is_named_and_recovered(lab, disks, tmp_p
         assert f"n3 stays out: {out['reason']}. `{out['next']}`" in said
     assert (disks / "n3.log").read_bytes() == b""
     assert "learned by 2 of 3" in lab("state")
+    assert ("another cluster" in lab("state")) == (cause == "foreign")
     assert "n1" in lab("logs", "--no-follow")
     said = lab("recover", "n3")
     assert "never votes again" in said
@@ -217,3 +219,25 @@ def test_without_a_clone_the_node_is_an_argument():
         typed("`make recover NODE=n3 NODES=5`", installed=True)
         == "`paxos-lab recover n3 --nodes 5`"
     )
+
+
+@pytest.mark.parametrize("hindrance", ["full", "not writable"])
+def test_a_disk_that_takes_no_write_stays_out_and_keeps_its_vote(
+    lab, disks, monkeypatch, hindrance
+):
+    """Nothing is lost, so nobody is told to give anything up."""
+    hindered = {disks / "n3"}
+    if hindrance == "full":
+        monkeypatch.setattr(shutil, "disk_usage", lambda at: (1, 1, 0 if at in hindered else 2**30))
+    else:
+        monkeypatch.setattr(os, "access", lambda at, _mode: at not in hindered)
+    assert f"n3 stays out: its disk is {hindrance}." in lab("scenario", "sizes", "-q")
+    assert "has lost nothing" in lab("recover", "n3", code=2)
+    hindered.add(disks / "n2")
+    assert "clean" not in lab("scenario", "sizes", "-q", code=2)
+
+
+def test_an_editors_backup_need_not_cost_a_vote(lab, disks):
+    """It is refused, for it might be the newest segment; the cheap way out comes first."""
+    shutil.copy(disks / "n3" / segment_name(1), disks / "n3" / f"{segment_name(1)}~")
+    assert "moving it away is enough" in lab("status")

@@ -46,6 +46,10 @@ class Damaged(StorageError):
     """What no crash explains: refused, never repaired, nothing changed."""
 
 
+class StrayFile(Damaged):
+    """A name that is nearly a segment's: an editor's backup, or the newest one renamed."""
+
+
 class StorageFailed(StorageError):
     """The directory could not be read, written or synced. Final: never try again.
 

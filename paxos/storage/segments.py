@@ -11,7 +11,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Final
 
-from paxos.storage.errors import STAY_DOWN, Damaged, Unsupported
+from paxos.storage.errors import STAY_DOWN, Damaged, StrayFile, Unsupported
 from paxos.storage.files import Files
 from paxos.storage.records import (
     BadRecord,
@@ -59,7 +59,7 @@ def list_segments(names: Iterable[str]) -> list[str]:
         elif name == RECOVERING:
             raise Damaged("its recovery was begun and not finished. Recover it again.")
         elif name.startswith("segment") and name != TEMPORARY:
-            raise Damaged(
+            raise StrayFile(
                 f"{name} is not the name of a segment, and might be the newest one renamed. "
                 f"If somebody put it there, move it away. Else: {STAY_DOWN}."
             )
