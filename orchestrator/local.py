@@ -1,6 +1,7 @@
 """The world of local processes: gRPC on loopback, real files, real signals."""
 
 import contextlib
+import os
 import random
 import shutil
 import signal
@@ -82,6 +83,7 @@ class LocalCluster:
         self.state_place = places.shown(self._folder)
         self._processes: dict[str, Process] = {}
         self._endpoints: dict[str, Endpoints] = {}
+        self._ports = contextlib.ExitStack()
         self._lock: IO[bytes] | None = None
 
     @property
@@ -209,6 +211,7 @@ class LocalCluster:
             except subprocess.TimeoutExpired:
                 process.kill()
                 process.wait()
+        self._ports.close()
         if self._lock is not None:
             if not self._keeps_disks:
                 shutil.rmtree(self._folder, ignore_errors=True)
@@ -241,7 +244,7 @@ class LocalCluster:
         self.roster, self._identity = Roster.of(self.world, found), found.identity
 
     def _choose_ports(self) -> None:
-        free = _free_ports()
+        free = _free_ports(self._ports)
         for node in self.members:
             self._endpoints[node] = Endpoints(f"127.0.0.1:{next(free)}", f"127.0.0.1:{next(free)}")
 
@@ -280,15 +283,20 @@ class LocalCluster:
             time.sleep(0.002)
 
 
-def _free_ports() -> Iterator[int]:
-    # Two labs should only seldom try the same.
+def _free_ports(claims: contextlib.ExitStack) -> Iterator[int]:
+    """Ports that nobody listens on, and that no other lab takes until the claims are closed.
+
+    A port is free while its node starts or is down, so labs claim the same number of UDP.
+    """
     begin = random.randrange(len(_PORTS))  # noqa: S311 - no secret
     for port in (*_PORTS[begin:], *_PORTS[:begin]):
-        with socket.socket(socket.AF_INET, socket.SOCK_STREAM) as probe:
+        with socket.socket() as probe, socket.socket(type=socket.SOCK_DGRAM) as claim:
             try:
+                claim.bind(("127.0.0.1", port))
                 probe.bind(("127.0.0.1", port))
             except OSError:
                 continue
+            claims.callback(os.close, claim.detach())
         yield port
     raise LabError(f"no port from {_PORTS.start} to {_PORTS.stop - 1} is free on 127.0.0.1")
 

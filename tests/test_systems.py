@@ -318,3 +318,10 @@ def test_ctrl_c_is_not_lost_in_a_finalizer() -> None:
 
     with pytest.raises(KeyboardInterrupt), interruptible_once():
         serve()
+
+
+def test_two_labs_never_take_the_same_port(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Though they look in the same place, and no node listens yet."""
+    monkeypatch.setattr(local.random, "randrange", lambda _count: 0)
+    with contextlib.ExitStack() as one, contextlib.ExitStack() as other:
+        assert next(local._free_ports(one)) != next(local._free_ports(other))
