@@ -78,10 +78,10 @@ class Storage:
                 process must end.
         """
         with self._single_try():
-            self._sync()
+            self._files.sync(segment_name(self._index))
+        self._move_mark()
 
-    def _sync(self) -> None:
-        self._files.sync(segment_name(self._index))
+    def _move_mark(self) -> None:
         if self._synced is not None:
             self._synced = self._record_count
 
@@ -112,7 +112,8 @@ class Storage:
         name = segment_name(self._index + 1)
         byte_count = make_segment(self._files, name, b"", size)
         self._write(self._encode([SealedRecord(name)]))
-        self._sync()
+        self._files.sync(segment_name(self._index))
+        self._move_mark()
         self._index, self._end, self._byte_count = self._index + 1, 0, byte_count
 
     @contextmanager
