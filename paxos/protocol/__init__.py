@@ -29,6 +29,7 @@ or will refuse (then nothing else is chosen below b). So whatever is chosen
 stays the only value that anyone can push.
 
 ``ballot`` numbers · ``quorum`` arithmetic · ``messages`` on the wire ·
+``kinds`` the same as a table: names, fields, what answers what ·
 ``effects`` and inputs · ``acceptor``, ``proposer``, ``learner`` the roles ·
 ``instance`` one node's three roles together · ``config`` settings ·
 ``voteless`` what plays them once a disk was lost.

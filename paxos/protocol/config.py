@@ -1,6 +1,7 @@
 """What a role must know of its surroundings, and the settings that may be tuned."""
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, fields
+from typing import Any, Final
 
 from paxos.protocol.ballot import NodeId, NumberScheme
 from paxos.protocol.quorum import majority
@@ -35,6 +36,21 @@ class Settings:
     learn_interval_ms: int = 500
     learn_timeout_ms: int = 3_000
     own_ballots: bool = True
+
+    def shown(self) -> dict[str, Any]:
+        """All of them as plain data, by their :data:`PUBLIC_NAMES`."""
+        named = {public: getattr(self, name) for name, public in PUBLIC_NAMES.items()}
+        return named | {PUBLIC_NAMES["scheme"]: str(self.scheme)}
+
+
+PUBLIC_NAMES: Final = {setting.name: setting.name for setting in fields(Settings)} | {
+    "scheme": "number_scheme",
+    "attempt_limit": "attempt_limit_count",
+}
+"""What flags, scenarios, the wire and the log call each of the :class:`Settings`."""
+
+CORE_NAMES: Final = {public: name for name, public in PUBLIC_NAMES.items()}
+"""The reverse of :data:`PUBLIC_NAMES`."""
 
 
 @dataclass(frozen=True, slots=True)
