@@ -1,5 +1,5 @@
 # A cluster of 5 nodes.  Written by `make compose`; edit
-# orchestrator/compose.py instead.
+# orchestrator/compose.py or compose_frame.yml instead.
 #
 # `make up NODES=5` builds the image and starts it; by hand it is
 # `docker-compose -p paxos-lab-5 up --detach`.  The project's name must be given,
@@ -57,9 +57,9 @@ services:
   # Makes all state directories together, once: a node never makes its own.
   format:
     <<: *common
+    network_mode: none
     container_name: paxos-lab-5_format
     labels: {lab.paxos: "1", lab.paxos.nodes: "5"}
-    network_mode: none
     command:
       - format-all
       - --majority
@@ -70,11 +70,11 @@ services:
       - --root
       - /states
     volumes:
-      - "n1:/states/n1"
-      - "n2:/states/n2"
-      - "n3:/states/n3"
-      - "n4:/states/n4"
-      - "n5:/states/n5"
+      - n1:/states/n1
+      - n2:/states/n2
+      - n3:/states/n3
+      - n4:/states/n4
+      - n5:/states/n5
 
   n1:
     <<: *node
@@ -92,7 +92,8 @@ services:
       PAXOS_CONTROL_REFUSES: 10.213.50.0/23,10.213.59.3,10.213.59.4,10.213.59.5,10.213.59.6
       PAXOS_PEERS: n2=10.213.50.3:7100,n3=10.213.50.11:7100,n4=10.213.50.19:7100,n5=10.213.50.27:7100
       PAXOS_HEALTH_FILE: /run/paxos/healthy
-    volumes: ["n1:/state"]
+    volumes:
+      - n1:/state
     ports:
       - "127.0.0.1:7001:7000"
       - "127.0.0.1:7101:7100"
@@ -119,7 +120,8 @@ services:
       PAXOS_CONTROL_REFUSES: 10.213.50.0/23,10.213.59.2,10.213.59.4,10.213.59.5,10.213.59.6
       PAXOS_PEERS: n1=10.213.50.2:7100,n3=10.213.50.35:7100,n4=10.213.50.43:7100,n5=10.213.50.51:7100
       PAXOS_HEALTH_FILE: /run/paxos/healthy
-    volumes: ["n2:/state"]
+    volumes:
+      - n2:/state
     ports:
       - "127.0.0.1:7002:7000"
       - "127.0.0.1:7102:7100"
@@ -146,7 +148,8 @@ services:
       PAXOS_CONTROL_REFUSES: 10.213.50.0/23,10.213.59.2,10.213.59.3,10.213.59.5,10.213.59.6
       PAXOS_PEERS: n1=10.213.50.10:7100,n2=10.213.50.34:7100,n4=10.213.50.59:7100,n5=10.213.50.67:7100
       PAXOS_HEALTH_FILE: /run/paxos/healthy
-    volumes: ["n3:/state"]
+    volumes:
+      - n3:/state
     ports:
       - "127.0.0.1:7003:7000"
       - "127.0.0.1:7103:7100"
@@ -173,7 +176,8 @@ services:
       PAXOS_CONTROL_REFUSES: 10.213.50.0/23,10.213.59.2,10.213.59.3,10.213.59.4,10.213.59.6
       PAXOS_PEERS: n1=10.213.50.18:7100,n2=10.213.50.42:7100,n3=10.213.50.58:7100,n5=10.213.50.75:7100
       PAXOS_HEALTH_FILE: /run/paxos/healthy
-    volumes: ["n4:/state"]
+    volumes:
+      - n4:/state
     ports:
       - "127.0.0.1:7004:7000"
       - "127.0.0.1:7104:7100"
@@ -200,7 +204,8 @@ services:
       PAXOS_CONTROL_REFUSES: 10.213.50.0/23,10.213.59.2,10.213.59.3,10.213.59.4,10.213.59.5
       PAXOS_PEERS: n1=10.213.50.26:7100,n2=10.213.50.50:7100,n3=10.213.50.66:7100,n4=10.213.50.74:7100
       PAXOS_HEALTH_FILE: /run/paxos/healthy
-    volumes: ["n5:/state"]
+    volumes:
+      - n5:/state
     ports:
       - "127.0.0.1:7005:7000"
       - "127.0.0.1:7105:7100"
@@ -213,74 +218,74 @@ services:
 
 networks:
   control:
-    name: paxos-lab-5_control
-    driver: bridge
     # Ports are published through it, so it cannot be internal; without
     # masquerading no answer from outside finds its way back.
     driver_opts:
       com.docker.network.bridge.enable_ip_masquerade: "false"
-    ipam: {config: [{subnet: 10.213.59.0/28}]}
+    name: paxos-lab-5_control
+    driver: bridge
+    ipam: {config: [subnet: 10.213.59.0/28]}
     labels: {lab.paxos: "1", lab.paxos.nodes: "5"}
   cable-n1-n2:
     name: paxos-lab-5_cable-n1-n2
     driver: bridge
-    internal: true
-    ipam: {config: [{subnet: 10.213.50.0/29}]}
+    ipam: {config: [subnet: 10.213.50.0/29]}
     labels: {lab.paxos: "1", lab.paxos.nodes: "5", lab.paxos.cable: n1-n2}
+    internal: true
   cable-n1-n3:
     name: paxos-lab-5_cable-n1-n3
     driver: bridge
-    internal: true
-    ipam: {config: [{subnet: 10.213.50.8/29}]}
+    ipam: {config: [subnet: 10.213.50.8/29]}
     labels: {lab.paxos: "1", lab.paxos.nodes: "5", lab.paxos.cable: n1-n3}
+    internal: true
   cable-n1-n4:
     name: paxos-lab-5_cable-n1-n4
     driver: bridge
-    internal: true
-    ipam: {config: [{subnet: 10.213.50.16/29}]}
+    ipam: {config: [subnet: 10.213.50.16/29]}
     labels: {lab.paxos: "1", lab.paxos.nodes: "5", lab.paxos.cable: n1-n4}
+    internal: true
   cable-n1-n5:
     name: paxos-lab-5_cable-n1-n5
     driver: bridge
-    internal: true
-    ipam: {config: [{subnet: 10.213.50.24/29}]}
+    ipam: {config: [subnet: 10.213.50.24/29]}
     labels: {lab.paxos: "1", lab.paxos.nodes: "5", lab.paxos.cable: n1-n5}
+    internal: true
   cable-n2-n3:
     name: paxos-lab-5_cable-n2-n3
     driver: bridge
-    internal: true
-    ipam: {config: [{subnet: 10.213.50.32/29}]}
+    ipam: {config: [subnet: 10.213.50.32/29]}
     labels: {lab.paxos: "1", lab.paxos.nodes: "5", lab.paxos.cable: n2-n3}
+    internal: true
   cable-n2-n4:
     name: paxos-lab-5_cable-n2-n4
     driver: bridge
-    internal: true
-    ipam: {config: [{subnet: 10.213.50.40/29}]}
+    ipam: {config: [subnet: 10.213.50.40/29]}
     labels: {lab.paxos: "1", lab.paxos.nodes: "5", lab.paxos.cable: n2-n4}
+    internal: true
   cable-n2-n5:
     name: paxos-lab-5_cable-n2-n5
     driver: bridge
-    internal: true
-    ipam: {config: [{subnet: 10.213.50.48/29}]}
+    ipam: {config: [subnet: 10.213.50.48/29]}
     labels: {lab.paxos: "1", lab.paxos.nodes: "5", lab.paxos.cable: n2-n5}
+    internal: true
   cable-n3-n4:
     name: paxos-lab-5_cable-n3-n4
     driver: bridge
-    internal: true
-    ipam: {config: [{subnet: 10.213.50.56/29}]}
+    ipam: {config: [subnet: 10.213.50.56/29]}
     labels: {lab.paxos: "1", lab.paxos.nodes: "5", lab.paxos.cable: n3-n4}
+    internal: true
   cable-n3-n5:
     name: paxos-lab-5_cable-n3-n5
     driver: bridge
-    internal: true
-    ipam: {config: [{subnet: 10.213.50.64/29}]}
+    ipam: {config: [subnet: 10.213.50.64/29]}
     labels: {lab.paxos: "1", lab.paxos.nodes: "5", lab.paxos.cable: n3-n5}
+    internal: true
   cable-n4-n5:
     name: paxos-lab-5_cable-n4-n5
     driver: bridge
-    internal: true
-    ipam: {config: [{subnet: 10.213.50.72/29}]}
+    ipam: {config: [subnet: 10.213.50.72/29]}
     labels: {lab.paxos: "1", lab.paxos.nodes: "5", lab.paxos.cable: n4-n5}
+    internal: true
 
 volumes:
   n1:

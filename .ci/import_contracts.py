@@ -1,7 +1,6 @@
 """The import contract of this project: a package imports what its row names.
 
-`docs/design.md` has a table of what each package may import, and the contracts
-in `pyproject.toml` are that table.  import-linter's own contracts say what a
+The rows are the contracts in `pyproject.toml`.  import-linter's own contracts say what a
 package must *not* import, so each new package would have to be added to each
 of them, and a third-party package that nobody thought of would pass.
 """

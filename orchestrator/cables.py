@@ -8,8 +8,8 @@ import docker
 
 from orchestrator.clients import at_once
 from orchestrator.cluster import LabError, Pair
-from orchestrator.compose import Cable, Layout
 from orchestrator.engine import doing
+from orchestrator.layout import Cable, Layout
 from paxos.events import node_key
 
 

@@ -24,14 +24,7 @@ from orchestrator.base_image import (
 )
 from orchestrator.clients import Clients, at_once
 from orchestrator.cluster import LabError, Unsafe
-from orchestrator.compose import (
-    IDENTITY_VARIABLE,
-    PORT_BASE_VARIABLE,
-    SUBNET_PREFIX_VARIABLE,
-    Layout,
-    compose_file,
-    made_path,
-)
+from orchestrator.compose import compose_file, made_path
 from orchestrator.docker_world import DockerCluster, disk_folder, need_answer, own
 from orchestrator.engine import (
     LABEL,
@@ -46,6 +39,12 @@ from orchestrator.engine import (
     volumes_of,
 )
 from orchestrator.inside import in_use
+from orchestrator.layout import (
+    IDENTITY_VARIABLE,
+    PORT_BASE_VARIABLE,
+    SUBNET_PREFIX_VARIABLE,
+    Layout,
+)
 from orchestrator.owner import claim, has_note, need_own, note_of, other_owner, release
 from orchestrator.places import PROJECT, Places
 from orchestrator.roster import Roster

@@ -8,18 +8,17 @@ from typing import TYPE_CHECKING, Any, Final, Self
 
 import click
 
-from orchestrator.compose import (
+from orchestrator.compose import compose_document, compose_path
+from orchestrator.engine_place import engine_address
+from orchestrator.lab_error import LabError
+from orchestrator.layout import (
     DEFAULT_NODE_COUNT,
     NODE_COUNTS,
     TAKE_OVER_VARIABLE,
     ComposeError,
     ComposeSettings,
     Layout,
-    compose_document,
-    compose_path,
 )
-from orchestrator.engine_place import engine_address
-from orchestrator.lab_error import LabError
 from orchestrator.options import FORCE, JSON, NODES, last_option
 from orchestrator.places import PROJECT, Places
 from orchestrator.typed import command, typed

@@ -21,7 +21,6 @@ from node.files import LOCK
 from orchestrator.cables import DockerCables
 from orchestrator.clients import Clients, NodeSilent, at_once
 from orchestrator.cluster import Cables, Condition, Endpoints, Exit, LabError, Sink
-from orchestrator.compose import CONTROL_PORT, DEFAULT_PROJECT, PAXOS_PORT, Layout
 from orchestrator.container_logs import ContainerFollower
 from orchestrator.engine import (
     all_layouts,
@@ -32,6 +31,7 @@ from orchestrator.engine import (
     need_near_engine,
 )
 from orchestrator.engine_place import engine_address, other_machine
+from orchestrator.layout import CONTROL_PORT, DEFAULT_PROJECT, PAXOS_PORT, Layout
 from orchestrator.locks import own_folder
 from orchestrator.owner import need_own
 from orchestrator.places import Places

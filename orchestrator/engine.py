@@ -16,8 +16,8 @@ from docker.errors import APIError, DockerException, NotFound
 from docker.utils import kwargs_from_env
 
 from orchestrator.cluster import LabError, Unsafe
-from orchestrator.compose import NODE_COUNTS, ComposeError, ComposeSettings, Layout
 from orchestrator.engine_place import DEFAULT, context_name, engine_address, other_machine
+from orchestrator.layout import NODE_COUNTS, ComposeError, ComposeSettings, Layout
 
 LABEL: Final = "lab.paxos"
 COUNT_LABEL: Final = "lab.paxos.nodes"

@@ -12,7 +12,6 @@ from docker.errors import APIError
 
 from orchestrator.base_image import NODE_IMAGE
 from orchestrator.cluster import Condition, LabError
-from orchestrator.compose import DEFAULT_NODE_COUNT, NODE_COUNTS, Layout
 from orchestrator.engine import (
     COUNT_LABEL,
     LABEL,
@@ -22,6 +21,7 @@ from orchestrator.engine import (
     layout_of,
     volumes_of,
 )
+from orchestrator.layout import DEFAULT_NODE_COUNT, NODE_COUNTS, Layout
 from orchestrator.locks import LAB_LOCK, lock
 from orchestrator.places import Places
 from orchestrator.roster import NO_CONTAINER

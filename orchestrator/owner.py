@@ -16,14 +16,14 @@ import docker
 from docker.errors import NotFound
 
 from orchestrator.cluster import LabError
-from orchestrator.compose import (
+from orchestrator.engine import COUNT_LABEL, HOME_LABEL, LABEL, doing
+from orchestrator.layout import (
     PORT_BASE_VARIABLE,
     PROJECT_VARIABLE,
     SUBNET_PREFIX_VARIABLE,
     TAKE_OVER_VARIABLE,
     Layout,
 )
-from orchestrator.engine import COUNT_LABEL, HOME_LABEL, LABEL, doing
 from orchestrator.places import HOME_VARIABLE, Places
 
 _FOLDER_LABEL: Final = f"{HOME_LABEL}.folder"

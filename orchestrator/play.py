@@ -11,9 +11,9 @@ from orchestrator.casting import ONLY_VIRTUAL, Miscast, cast, is_virtual
 from orchestrator.clients import Clients
 from orchestrator.cluster import Cluster, LabError, Unsafe
 from orchestrator.collect import Result, collect, new_run_name
-from orchestrator.compose import DEFAULT_NODE_COUNT
 from orchestrator.digest import digest
 from orchestrator.interrupts import UNDONE, braked
+from orchestrator.layout import DEFAULT_NODE_COUNT
 from orchestrator.narrate import Narrator, make_console
 from orchestrator.places import Places
 from orchestrator.played import Played

@@ -11,12 +11,12 @@ from node.replacement import need_replacement, replace_disk
 from node.survey import survey
 from orchestrator.clients import Clients, NodeSilent
 from orchestrator.clusters import Say, build, make_disks_ready, start_cluster, stop_nodes
-from orchestrator.compose import Layout
 from orchestrator.docker_world import DockerCluster, disk_folder, own
 from orchestrator.engine import connect, containers_of, doing, layout_of
 from orchestrator.incarnations import highest_in, highest_in_files, logs_of_runs
 from orchestrator.inside import Found
 from orchestrator.lab_error import LabError
+from orchestrator.layout import Layout
 from orchestrator.local import LocalCluster
 from orchestrator.places import Places
 from orchestrator.ready import running

@@ -15,9 +15,9 @@ from docker.types import LogConfig
 from node.ending import EXIT_CONFIGURATION
 from node.replacement import Replacement
 from node.survey import Finding, Health, Survey
-from orchestrator.compose import STATES_FOLDER, Layout
 from orchestrator.engine import COUNT_LABEL, LABEL, doing, volumes_of
 from orchestrator.lab_error import LabError
+from orchestrator.layout import STATES_FOLDER, Layout
 
 _LIMIT_S: Final = 300
 

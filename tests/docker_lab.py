@@ -20,8 +20,8 @@ import docker
 import pytest
 
 from orchestrator.clusters import bring_up, everything, remove, take_over
-from orchestrator.compose import Layout
 from orchestrator.engine import connect, layout_of
+from orchestrator.layout import Layout
 from orchestrator.places import HOME_VARIABLE, Places
 
 PROJECT: Final = "paxos-test"

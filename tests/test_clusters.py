@@ -16,10 +16,10 @@ from orchestrator.__main__ import app
 from orchestrator.cluster import LabError
 from orchestrator.clusters import bring_up, everything, remove, take_down
 from orchestrator.commands import run_scenarios
-from orchestrator.compose import TAKE_OVER_VARIABLE
 from orchestrator.containers import _Progress
 from orchestrator.docker_world import DockerCluster
 from orchestrator.engine import connect, layout_of
+from orchestrator.layout import TAKE_OVER_VARIABLE
 from orchestrator.owner import claim
 from orchestrator.places import HOME_VARIABLE, Places
 from orchestrator.play import Session

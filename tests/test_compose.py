@@ -14,15 +14,14 @@ import pytest
 from ruamel.yaml import YAML
 
 from node.callers import is_within
-from orchestrator.compose import (
+from orchestrator.compose import compose_document, compose_file
+from orchestrator.layout import (
     DEFAULT_SETTINGS,
     NODE_COUNTS,
     PAXOS_PORT,
     ComposeError,
     ComposeSettings,
     Layout,
-    compose_document,
-    compose_file,
 )
 
 # What Compose v1.29 refuses or ignores, or Compose v2 warns of.

@@ -14,9 +14,9 @@ from orchestrator.__main__ import app
 from orchestrator.clients import Clients
 from orchestrator.cluster import LabError
 from orchestrator.clusters import everything, remove
-from orchestrator.compose import PROJECT_VARIABLE
 from orchestrator.follow import Printer, _of_local
 from orchestrator.inside import Found, find
+from orchestrator.layout import PROJECT_VARIABLE
 from orchestrator.local import LocalCluster
 from orchestrator.places import HOME_VARIABLE, Places
 from orchestrator.runner import make_whole

@@ -12,7 +12,7 @@ import pytest
 from click.testing import CliRunner
 
 from orchestrator.__main__ import app
-from orchestrator.compose import Layout
+from orchestrator.layout import Layout
 from orchestrator.places import Places
 from orchestrator.roster import Roster
 from orchestrator.web import serve

@@ -16,9 +16,9 @@ import docker
 from orchestrator.cables import DockerCables
 from orchestrator.cluster import LabError, Unsafe
 from orchestrator.clusters import UnsafeDockerCluster
-from orchestrator.compose import Layout
 from orchestrator.docker_world import DockerCluster
 from orchestrator.engine import containers_of
+from orchestrator.layout import Layout
 from orchestrator.places import Places
 
 
