@@ -8,6 +8,7 @@ import subprocess
 import sys
 import tempfile
 import tomllib
+from graphlib import TopologicalSorter
 from importlib import resources
 from pathlib import Path
 from typing import Any
@@ -368,8 +369,15 @@ class TestImportContracts:
         assert parts
         assert parts <= rows
 
+    def test_no_modules_import_each_other_in_a_circle(self) -> None:
+        """Not for types alone either, nor inside a function; Biome sees to the page's."""
+        graph = grimp.build_graph("paxos", "node", "orchestrator", cache_dir=None)
+        imports = {name: graph.find_modules_directly_imported_by(name) for name in graph.modules}
+        order = list(TopologicalSorter(imports).static_order())
+        assert order.index("paxos.protocol.ballot") < order.index("node.driver")
+
     def test_the_contracts_hold(self, root: Path) -> None:
-        """Every package imports only what the table in docs/design.md gives it."""
+        """Every package imports only what its row in pyproject.toml gives it."""
         done = subprocess.run(
             ["make", "--no-print-directory", "imports"],
             cwd=root,
