@@ -122,14 +122,6 @@ def decision_times(
     )
 
 
-def _await_rest(clients: Clients, nodes: Sequence[str], instance: int) -> None:
-    deadline = time.monotonic() + _LINKS_LIMIT_S
-    for node in nodes:
-        while not any(one.HasField("learned") for one in clients.status(node, instance)):
-            if time.monotonic() > deadline:
-                raise LabError(f"{node} has not learned instance {instance}: see `make status`")
-
-
 def _us(ns: float) -> int:
     return round(ns / 1_000)
 

@@ -54,13 +54,22 @@ def test_make_help_lists_every_target_that_a_user_may_call() -> None:
     assert {name for names in phony for name in names.split()} <= _targets()
 
 
-def test_every_file_that_a_document_links_to_exists() -> None:
+def test_every_file_and_heading_that_a_document_links_to_exists() -> None:
     """No link of a document leads nowhere."""
     documents = [ROOT / "README.md", *sorted((ROOT / "docs").glob("*.md"))]
     assert len(documents) > 4
     for document in documents:
-        for target in re.findall(r"\]\(([^)#:]+)\)", document.read_text(encoding="utf-8")):
-            assert (document.parent / target).exists(), f"{document.name} links to {target}"
+        links = re.findall(r"\]\(([^)#:]*)(?:#([\w-]+))?\)", document.read_text(encoding="utf-8"))
+        for name, heading in links:
+            target = document.parent / name if name else document
+            assert target.exists(), f"{document.name} links to {name}"
+            if heading:
+                assert heading in _anchors(target), f"{document.name} links to {name}#{heading}"
+
+
+def _anchors(document: Path) -> set[str]:
+    headings = re.findall(r"^#+ (.*)$", document.read_text(encoding="utf-8"), re.MULTILINE)
+    return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
 
 
 def test_every_place_on_the_way_of_a_message_exists() -> None:
