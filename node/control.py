@@ -15,9 +15,9 @@ from node.callers import closed_to
 from node.codec import NUMBER_LIMIT, WireError
 from node.config import Config
 from node.driver import Driver
-from node.failpoints import Armed, Failpoint, Failpoints
+from node.failpoints import Failpoints
 from node.files import RealFiles
-from node.gate import KINDS, SHARED, Action, Gate, Passage, Rule
+from node.gate import Gate, wire_rule
 from node.hand import Hand
 from node.log import Log
 from node.peers import CallFailed, Links, Peer
@@ -25,11 +25,13 @@ from node.refusals import Refused
 from node.services import Behaviour, Context
 from node.wire import control_pb2 as wire
 from node.wire import paxos_pb2
+from paxos.faults.failpoints import Armed, Failpoint
+from paxos.faults.gate import KINDS, PROBE, SHARED, Action, Passage, Rule
 from paxos.protocol import GUESTS, NodeId, NumberScheme, Settings
 
 CONTROL: Final = wire.DESCRIPTOR.services_by_name["Control"]
 
-INPUT_KINDS: Final = KINDS - {"probe"} | {"propose", "timeout", "link_up", "started"}
+INPUT_KINDS: Final = KINDS - {PROBE} | {"propose", "timeout", "link_up", "started"}
 """The inputs whose records a failpoint may mean."""
 
 DURATION_LIMIT_MS: Final = 600_000
@@ -47,22 +49,8 @@ ATTEMPT_LIMIT_COUNT: Final = 1_000_000
 _WIRE_NAMES: Final = {"scheme": "number_scheme", "attempt_limit": "attempt_limit_count"}
 """The core's settings that go by another name on the wire and in the log."""
 
-_FAILPOINTS: Final = {
-    wire.ArmFailpointRequest.BEFORE_WRITE: Failpoint.BEFORE_WRITE,
-    wire.ArmFailpointRequest.BEFORE_SYNC: Failpoint.BEFORE_SYNC,
-    wire.ArmFailpointRequest.AFTER_SYNC: Failpoint.AFTER_SYNC,
-    wire.ArmFailpointRequest.BETWEEN_SENDS: Failpoint.BETWEEN_SENDS,
-    wire.ArmFailpointRequest.AFTER_REPLY: Failpoint.AFTER_REPLY,
-}
-_ACTIONS: Final = {
-    wire.GateRule.CUT: Action.CUT,
-    wire.GateRule.DROP: Action.DROP,
-    wire.GateRule.DELAY: Action.DELAY,
-    wire.GateRule.HOLD: Action.HOLD,
-    wire.GateRule.DUPLICATE: Action.DUPLICATE,
-    wire.GateRule.REORDER: Action.REORDER,
-}
-_ACTIONS_OUT: Final = {action: number for number, action in _ACTIONS.items()}
+_FAILPOINTS: Final = {getattr(wire.ArmFailpointRequest, point.name): point for point in Failpoint}
+_ACTIONS: Final = {getattr(wire.GateRule, action.name): action for action in Action}
 
 
 class ControlService:
@@ -137,7 +125,7 @@ class ControlService:
             seq=self._log.seq,
             highest_instance=self._driver.highest_below(below),
             links_up=self._links.up(),
-            gate=[_rule_out(rule) for rule in self._gate.rules],
+            gate=[wire_rule(rule) for rule in self._gate.rules],
             failpoints=[armed.failpoint.name for armed in self._failpoints.armed],
             variant=self._config.unsafe_variant,
             settings=_settings_out(self._driver.settings),
@@ -371,7 +359,7 @@ class ControlService:
         return "OK" if rule is None else rule
 
     async def _lost(self, source: NodeId, to: NodeId, timeout_ms: int) -> str | None:
-        passage = Passage(source, to, "probe", 0, None)
+        passage = Passage(source, to, PROBE, 0, None)
         for rule in self._gate.rules:
             if rule.action is Action.HOLD and rule.fits(passage):
                 return f"held by the gate's rule {rule.name}"
@@ -492,19 +480,3 @@ def _changes(settings: wire.Settings) -> dict[str, Any]:
 def _settings_out(settings: Settings) -> wire.Settings:
     fields = dataclasses.asdict(settings)
     return wire.Settings(**{_WIRE_NAMES.get(name, name): value for name, value in fields.items()})
-
-
-def _rule_out(rule: Rule) -> wire.GateRule:
-    return wire.GateRule(
-        name=rule.name,
-        action=_ACTIONS_OUT[rule.action],
-        source=rule.source,
-        to=rule.to,
-        kinds=rule.kinds,
-        first_instance=rule.first_instance,
-        last_instance=rule.last_instance,
-        percent=rule.percent,
-        delay_ms=rule.delay_ms,
-        delay_most_ms=rule.delay_most_ms,
-        copies=rule.copies,
-    )

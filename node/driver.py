@@ -30,11 +30,12 @@ from itertools import islice
 from typing import Final, Protocol
 
 from node.disk import Disk
-from node.failpoints import Armed, Failpoint, Failpoints
+from node.failpoints import Failpoints
 from node.log import LineName, Log
 from node.room import Room, sharing, value_of
 from paxos.chance import Chance
 from paxos.events import Line
+from paxos.faults.failpoints import Armed, Failpoint
 from paxos.protocol import (
     ROLES,
     Accept,

@@ -17,11 +17,12 @@ from node.codec import IDENTITY_KEY, NUMBER_LIMIT, Answered, Codec, WireError, m
 from node.config import Address, Config
 from node.driver import Arrival, Driver
 from node.ending import Tasks
-from node.gate import Gate, Passage
+from node.gate import Gate
 from node.log import LineName, Log
 from node.wire import paxos_pb2 as wire
 from node.wire import paxos_pb2_grpc
 from paxos.events import Line
+from paxos.faults.gate import Passage
 from paxos.protocol import Message, NodeId, Pass, Received, Status, node_name
 from paxos.recorder import message_kind
 

@@ -17,11 +17,12 @@ from node.catchup import ranges
 from node.directories import DiskLost, format_all, format_one, read_directory
 from node.ending import EXIT_DISK_FAILED
 from node.files import InUse, RealFiles
-from node.gate import Action, Gate, Passage, Rule
+from node.gate import Gate
 from node.log import LineName, Log, LogBroken, Output
 from node.refusals import Refusals, Refused
 from paxos.chance import Chance
 from paxos.events import SCHEMA_VERSION, Line, encode, problems
+from paxos.faults.gate import Action, Passage, Rule
 from paxos.storage import ForeignDirectory, NotEmpty, StorageError
 
 Result = TypeVar("Result")

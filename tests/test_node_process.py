@@ -20,9 +20,9 @@ from node.ending import (
     EXIT_STATE_REFUSED,
     EXIT_STOPPED,
 )
-from node.failpoints import Failpoint
 from node.wire import control_pb2, control_pb2_grpc, paxos_pb2, paxos_pb2_grpc
 from paxos.events import line_id
+from paxos.faults.failpoints import Failpoint
 from tests.node_cluster import PATIENCE_S, Cluster, Node, accept, cluster, prepare, run_node
 
 ARM = control_pb2.ArmFailpointRequest

@@ -8,11 +8,11 @@ from paxos.chance import Chance
 from paxos.checker import check_lines
 from paxos.conformance import conform
 from paxos.events import Line, narrate, problems
+from paxos.faults.failpoints import armed_at
 from paxos.protocol import AcceptorRecord, RoundRecord, Settings
 from paxos.scenario import model as do
 from paxos.simulator import Conditions, World
 from paxos.simulator.disk import Disk
-from paxos.simulator.failpoints import Armed
 from paxos.simulator.faults import Faults, NotPossible
 from paxos.simulator.node import (
     EXIT_DISK_FAILED,
@@ -248,7 +248,7 @@ def test_a_failpoint_ends_a_process_exactly_there(
 ) -> None:
     """What is on disk and what has left tell where a process ended, and how."""
     world = ready()
-    world.nodes[2].arm(Armed(point, 1, "prepare", power))
+    world.nodes[2].arm(armed_at(point, 1, "prepare", power))
     world.propose(0, 1, "apple")
     hit = world.run_until(lambda line: line["event"] == "failpoint_hit")
     assert hit.get("power", False) is power
@@ -264,7 +264,7 @@ def test_a_failpoint_ends_a_process_exactly_there(
 def test_between_two_sends_the_first_arrives_and_the_second_is_never_sent() -> None:
     """The first Accept is to the node itself: it is answered before the process ends."""
     world = ready()
-    world.nodes[1].arm(Armed("between_sends", 1, "accept"))
+    world.nodes[1].arm(armed_at("between_sends", 1, "accept"))
     world.propose(0, 1, "apple")
     world.run_until(lambda line: line["event"] == "failpoint_hit")
     assert [line["to"] for line in of(world, "accept_sent")] == ["n1"]
@@ -277,7 +277,7 @@ def test_between_two_sends_the_first_arrives_and_the_second_is_never_sent() -> N
 def test_between_two_sends_nobody_waits_for_a_message_that_is_lost_at_once() -> None:
     """The first goes to nobody, for the link is cut: the node ends all the same."""
     world = ready()
-    world.nodes[3].arm(Armed("between_sends", 1, "prepare"))
+    world.nodes[3].arm(armed_at("between_sends", 1, "prepare"))
     world.network.cut("wall", [(3, 1)])
     world.propose(0, 3, "apple")
     world.run_until(lambda line: line["event"] == "failpoint_hit")

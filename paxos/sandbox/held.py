@@ -23,7 +23,7 @@ def waiting(play: Play) -> list[dict[str, Any]]:
     if play.world.manual:
         messages = [_message(sent, names) for sent in play.world.network.sent if not sent.delivered]
         return messages + [timer for node in nodes for timer in _timers(node, names)]
-    return [_held(node, held, names) for node in nodes for held in node.gate.held]
+    return [_held(play, held, names) for node in nodes for held in node.gate.held]
 
 
 def _message(sent: Sent, names: dict[int, str]) -> dict[str, Any]:
@@ -66,10 +66,10 @@ def _timers(node: Node, names: dict[int, str]) -> list[dict[str, Any]]:
     ]
 
 
-def _held(node: Node, held: Held, names: dict[int, str]) -> dict[str, Any]:
+def _held(play: Play, held: Held, names: dict[int, str]) -> dict[str, Any]:
     passage = held.passage
     source, to = node_name(passage.source), node_name(passage.to)
-    rule = _rule_name(node, held.rule)
+    rule = _rule_name(play, held.rule)
     return {
         "what": "message",
         "line": passage.message,
@@ -94,9 +94,9 @@ def _held(node: Node, held: Held, names: dict[int, str]) -> dict[str, Any]:
     }
 
 
-def _rule_name(node: Node, part: str) -> str:
+def _rule_name(play: Play, part: str) -> str:
     """The name of the rule as it was given; a gate's parts of one bear numbers behind it."""
-    for name, parts in node.world.network.rules.items():
+    for name, parts in play.world.network.rules.items():
         if any(one.name == part for one in parts):
             return name
     return part

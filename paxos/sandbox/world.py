@@ -6,12 +6,12 @@ from dataclasses import replace
 from itertools import takewhile
 from typing import Any, Final
 
+from paxos.faults.gate import Passage
 from paxos.protocol import Received
 from paxos.sandbox.recipe import OnMessage, Recipe
 from paxos.sandbox.takeover import RememberingNetwork
 from paxos.scenario import model as do
 from paxos.simulator.faults import NotPossible
-from paxos.simulator.gate import Passage
 from paxos.simulator.network import Network
 from paxos.simulator.node import Node
 from paxos.simulator.stage import Stage
@@ -189,7 +189,7 @@ class SandboxWorld(World):
         if not node.up:
             raise NotPossible(f"{node.name} is down, and {name} is lost anyway")
         passage = Passage(given.source, node.node_id, given.kind, given.instance, name)
-        node.write({"event": event, **passage.fields(), "rule": BY_HAND, **more})
+        node.write(passage.line(event, BY_HAND, **more))
 
 
 def _carries(entry: Entry, name: str) -> bool:

@@ -16,7 +16,7 @@ the process), what was not said was not heard. A power loss takes it.
 
 ``world`` the clock and the commands · ``node`` a process · ``disk`` what
 outlives it · ``network`` links and travel · ``gate`` rules over messages ·
-``failpoints`` · ``steps`` the core, each step computed once · ``conditions``.
+``steps`` the core, each step computed once · ``conditions``.
 """
 
 from paxos.simulator.conditions import CALM, Conditions

@@ -5,6 +5,7 @@ from functools import partial
 from typing import Any, Final
 
 from paxos.events import node_key
+from paxos.faults.failpoints import armed_at
 from paxos.protocol import majority
 from paxos.scenario.model import (
     Action,
@@ -17,7 +18,6 @@ from paxos.scenario.model import (
     Release,
     gate_text,
 )
-from paxos.simulator.failpoints import Armed
 from paxos.simulator.gate import Held
 from paxos.simulator.network import Way
 from paxos.simulator.node import EXIT_KILLED, Node
@@ -196,7 +196,7 @@ class Faults:
         node = self._up(failpoint.node)
         self._undo[f"the failpoint at {node.name}"] = node.armed.clear
         instance = self._instances[failpoint.instance]
-        node.arm(Armed(failpoint.point, instance, failpoint.kind, failpoint.power))
+        node.arm(armed_at(failpoint.point, instance, failpoint.kind, failpoint.power))
 
     def disk_fault(self, fault: DiskFault) -> None:
         """Let a disk do what disks do.

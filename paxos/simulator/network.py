@@ -3,16 +3,15 @@
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import Final, Protocol
 
+from paxos.faults.gate import Passage, Rule
+from paxos.faults.scripted import rules_of
 from paxos.protocol import NodeId, ProposeRequested
 from paxos.scenario.model import GateRule
-from paxos.simulator.gate import Held, Passage, Rule, rules_of
+from paxos.simulator.gate import Held
+from paxos.simulator.node import Node, Surroundings
 from paxos.simulator.steps import Given
-
-if TYPE_CHECKING:
-    from paxos.simulator.node import Node
-    from paxos.simulator.world import World
 
 Way = tuple[NodeId, NodeId]
 """From one node to another."""
@@ -30,6 +29,24 @@ class Sent:
     delivered: bool = False
 
 
+class NetworkSurroundings(Surroundings, Protocol):
+    """What the network needs of its world beyond what a node does."""
+
+    nodes: dict[NodeId, Node]
+
+    def running(self) -> list[Node]:
+        """The nodes whose processes run."""
+
+    def after(self, after_ns: int, action: Callable[..., None], *args: object) -> None:
+        """Put something on the agenda, so many nanoseconds from now."""
+
+    def latency_ns(self) -> int:
+        """How long the next message travels."""
+
+    def ask(self, node: Node, instance: int, value: str, timeout_ms: int, cause: str) -> int:
+        """Give a client's wish to a node."""
+
+
 class Network:
     """Carries messages between the nodes of a world.
 
@@ -45,7 +62,7 @@ class Network:
         last_lost: the name of the message that was lost last.
     """
 
-    def __init__(self, world: "World") -> None:
+    def __init__(self, world: NetworkSurroundings) -> None:
         self._world = world
         self.cuts: dict[str, frozenset[Way]] = {}
         self.rules: dict[str, list[Rule]] = {}
@@ -58,7 +75,7 @@ class Network:
 
     # --- travel -----------------------------------------------------------------
 
-    def transmit(self, sender: "Node", given: Given, to: NodeId, name: str) -> None:
+    def transmit(self, sender: Node, given: Given, to: NodeId, name: str) -> None:
         """Take a message for its addressee; nothing is promised."""
         if self._world.manual:
             self.sent.append(Sent(given, to, name))
@@ -68,7 +85,7 @@ class Network:
         else:
             self._travel(sender.node_id, given, to, name)
 
-    def _leave(self, sender: "Node", incarnation: int, given: Given, to: NodeId, name: str) -> None:
+    def _leave(self, sender: Node, incarnation: int, given: Given, to: NodeId, name: str) -> None:
         if not sender.up or sender.incarnation != incarnation:
             self._lost(name)
             return
@@ -98,7 +115,7 @@ class Network:
         # A connection does not outlive the process at its end.
         world.push(world.now_ns + after_ns, self._arrive, (node, node.incarnation, given, name))
 
-    def _arrive(self, node: "Node", incarnation: int, given: Given, name: str) -> None:
+    def _arrive(self, node: Node, incarnation: int, given: Given, name: str) -> None:
         if (
             not node.up
             or node.incarnation != incarnation
@@ -202,7 +219,7 @@ class Network:
                     released += 1
         return released
 
-    def held_by(self, name: str) -> list[tuple["Node", Held]]:
+    def held_by(self, name: str) -> list[tuple[Node, Held]]:
         """What the gates hold under a rule: node by node, oldest first."""
         ruled = {rule.name for rule in self.rules.get(name, ())}
         return [
@@ -212,7 +229,7 @@ class Network:
             if held.rule in ruled
         ]
 
-    def greet(self, node: "Node") -> None:
+    def greet(self, node: Node) -> None:
         """A node has started: it gets the rules in force, and links come up at both ends."""
         if self._flat:
             self._tell_gate(node)
@@ -225,8 +242,8 @@ class Network:
         for node in self._world.running():
             self._tell_gate(node)
 
-    def _tell_gate(self, node: "Node") -> None:
-        rules = [rule.fields() for rule in self._flat]
+    def _tell_gate(self, node: Node) -> None:
+        rules = [rule.fields(simulated=True) for rule in self._flat]
         node.write({"event": "gate_changed", "rules": rules})
 
     def _links(self) -> set[Way]:

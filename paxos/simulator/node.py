@@ -1,24 +1,30 @@
 """One simulated process: the driver in virtual time, and what ends it."""
 
 from collections import deque
-from typing import TYPE_CHECKING, Final
+from collections.abc import Callable, Mapping
+from typing import Any, Final, Protocol
 
+from paxos.chance import Chance
 from paxos.events import Line
+from paxos.faults.failpoints import SIMULATED_WORDS, Armed, Failpoint, due
 from paxos.protocol import (
+    Answer,
     Instance,
     LinkUp,
     NodeId,
     Received,
+    Roles,
+    Settings,
     Started,
     Status,
+    Stored,
     TimeoutFired,
     Timer,
     node_name,
 )
 from paxos.recorder import recovered_line
-from paxos.simulator.conditions import shown
+from paxos.simulator.conditions import Conditions, shown
 from paxos.simulator.disk import CLUSTER, Disk
-from paxos.simulator.failpoints import FAILPOINTS, Armed
 from paxos.simulator.gate import Gate
 from paxos.simulator.steps import (
     TABLE,
@@ -33,14 +39,68 @@ from paxos.simulator.steps import (
 )
 from paxos.storage import Storage, StorageError
 
-if TYPE_CHECKING:
-    from paxos.simulator.world import World
-
 _MS: Final = 1_000_000
 EXIT_STOPPED: Final = 0
 EXIT_STATE_REFUSED: Final = 3
 EXIT_DISK_FAILED: Final = 4
 EXIT_KILLED: Final = 137
+
+
+class Transport(Protocol):
+    """What a node needs of the network, which is :class:`paxos.simulator.network.Network`."""
+
+    awaited: dict[str, tuple[NodeId, Callable[[], None]]]
+    last_lost: str
+
+    def transmit(self, sender: "Node", given: Given, to: NodeId, name: str) -> None:
+        """Take a message for its addressee."""
+
+    def received(self, name: str) -> None:
+        """A message's addressee has done with it."""
+
+    def reachable(self, node: NodeId) -> tuple[NodeId, ...]:
+        """The peers that a node's links are up to."""
+
+    def voters(self, node: NodeId) -> tuple[NodeId, ...]:
+        """Those of them that vote."""
+
+
+class Surroundings(Protocol):
+    """What a node needs of its world, which is :class:`paxos.simulator.World`."""
+
+    chance: Chance
+    members: tuple[NodeId, ...]
+    settings: Settings
+    conditions: Conditions
+    roles: Roles
+    variant: str | None
+    manual: bool
+    keeps_log: bool
+    lines: list[Line]
+    line_count: int
+    now_ns: int
+
+    @property
+    def network(self) -> Transport:
+        """What carries messages."""
+
+    def push(self, at_ns: int, action: Callable[..., None], args: tuple[Any, ...]) -> None:
+        """Put something on the agenda."""
+
+    def sync_ns(self) -> int:
+        """How long the next sync takes."""
+
+    def unheard_of(self, number: int, node: NodeId) -> State:
+        """The state of an instance that a node has not heard of yet."""
+
+    def peers_hold(self, node: NodeId) -> list[Mapping[int, Stored]]:
+        """What the disks of a node's peers hold."""
+
+    def answered(self, node: "Node", answer: Answer) -> None:
+        """A node has answered a client."""
+
+    def ended(self, node: "Node") -> None:
+        """A node's process is gone."""
 
 
 class Node:
@@ -68,7 +128,7 @@ class Node:
         gate: judges messages.
     """
 
-    def __init__(self, world: "World", node_id: NodeId, disk: Disk) -> None:
+    def __init__(self, world: Surroundings, node_id: NodeId, disk: Disk) -> None:
         self.world = world
         self.node_id = node_id
         self.name = node_name(node_id)
@@ -175,14 +235,14 @@ class Node:
             except StorageError as error:
                 self._fail(error)
             return not self.up
-        if self.armed and self._dies_at("before_write", step):
+        if self.armed and self._dies_at(Failpoint.BEFORE_WRITE, step):
             return True
         try:
             number = storage.append(act.records)[0]
         except StorageError as error:
             self._fail(error)
             return True
-        if self.armed and self._dies_at("before_sync", step):
+        if self.armed and self._dies_at(Failpoint.BEFORE_SYNC, step):
             return True
         self.later(self.world.sync_ns(), self._synced, (step, place, number, cause))
         return True
@@ -196,7 +256,7 @@ class Node:
             self._fail(error)
             return
         self.write({**step.acts[place].line, "number": number})
-        if self.armed and self._dies_at("after_sync", step):
+        if self.armed and self._dies_at(Failpoint.AFTER_SYNC, step):
             return
         self._carry_out(step, place + 1, cause)
         if not self.busy:
@@ -315,20 +375,10 @@ class Node:
     def arm(self, armed: Armed) -> None:
         """Arm a failpoint, for once."""
         self.armed.append(armed)
-        line: Line = {"event": "failpoint_armed", "failpoint": FAILPOINTS[armed.point]}
-        if armed.instance:
-            line["instance"] = armed.instance
-        if armed.kind:
-            line["message_kind"] = armed.kind
-        if armed.power:
-            line["power"] = True
-        self.write(line)
+        self.write(armed.armed_line(SIMULATED_WORDS))
 
-    def _due(self, point: str, instance: int, kind: str) -> Armed | None:
-        return next((armed for armed in self.armed if armed.fits(point, instance, kind)), None)
-
-    def _dies_at(self, point: str, step: Step) -> bool:
-        armed = self._due(point, step.given.instance, step.given.kind)
+    def _dies_at(self, point: Failpoint, step: Step) -> bool:
+        armed = due(self.armed, point, step.given.instance, step.given.kind)
         if armed is not None:
             self._strike(armed, step.given.instance)
         return armed is not None
@@ -338,9 +388,9 @@ class Node:
         act = step.acts[place]
         assert isinstance(act, SendAct), "only a message is sent"
         instance, kind = step.given.instance, act.given.kind
-        if act.is_last and self._dies_at("after_reply", step):
+        if act.is_last and self._dies_at(Failpoint.AFTER_REPLY, step):
             return True
-        armed = self._due("between_sends", instance, kind)
+        armed = due(self.armed, Failpoint.BETWEEN_SENDS, instance, kind)
         more = any(
             isinstance(later, SendAct) and later.given.kind == kind
             for later in step.acts[place + 1 :]
@@ -367,15 +417,9 @@ class Node:
         return True
 
     def _strike(self, armed: Armed, instance: int) -> None:
-        line: Line = {
-            "event": "failpoint_hit",
-            "failpoint": FAILPOINTS[armed.point],
-            "instance": instance,
-        }
         if armed.power:
             self.disk.lose_power()
-            line["power"] = True
-        self.write(line)
+        self.write(armed.hit_line(instance, SIMULATED_WORDS))
         self.end(EXIT_KILLED, "power loss" if armed.power else "SIGKILL")
 
     # --- pause ------------------------------------------------------------------
@@ -406,6 +450,11 @@ class Node:
         action(*args)  # type: ignore[operator]
 
     # --- links and lines ----------------------------------------------------------
+
+    def jitter_ns(self) -> int:
+        """A head start that no message can make up for on its way."""
+        conditions = self.world.conditions
+        return (conditions.latency_most_us - conditions.latency_least_us + 1) * 1_000
 
     def link_lost(self, peer: NodeId) -> None:
         """The link to a peer is gone."""

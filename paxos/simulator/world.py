@@ -80,13 +80,13 @@ class World:
         self.now_ns = 0
         self.on_answer: Callable[[Node, Answer], None] | None = None
         self.on_end: Callable[[Node], None] | None = None
-        self.network = Network(self)
+        self.network: Network = Network(self)
         self._seq = 0
         self._operations = 0
         self._event_count = 0
         self._agenda: list[tuple[int, int, Callable[..., None], tuple[Any, ...]]] = []
         self._unheard_of: dict[tuple[int, NodeId, bool], State] = {}
-        self.nodes = {
+        self.nodes: dict[NodeId, Node] = {
             member: Node(self, member, Disk(keeping, member, self.members, self.chance))
             for member in self.members
         }

@@ -13,6 +13,7 @@ from paxos.conformance import body_of, message_of
 from paxos.events import Line, line_id, node_key
 from paxos.explorer import Envelope
 from paxos.explorer.schedule import described
+from paxos.faults.failpoints import SIMULATED_WORDS, WORDS
 from paxos.protocol import NumberScheme
 from paxos.whatif.moment import Moment
 from paxos.whatif.present import Now
@@ -21,14 +22,7 @@ Step = dict[str, Any]
 
 _WISH: Final = "wish-"
 _ENDS: Final = frozenset({"kill", "power_loss", "stop"})
-_POINTS: Final = {
-    "before the write": "before_write",
-    "between the write and its sync": "before_sync",
-    "after the sync, before any reply": "after_sync",
-    "between two sends": "between_sends",
-    "after the reply": "after_reply",
-    "after the last message of a step": "after_reply",
-}
+_POINTS: Final = {words: point for point, words in (*WORDS.items(), *SIMULATED_WORDS.items())}
 """The points at which a process may end, by their words in a log."""
 _TIMERS: Final = frozenset({"patience", "retry", "give_up", "own_ballot"})
 """Timers that a step of an acceptor or proposer may depend on."""

@@ -1,0 +1,81 @@
+"""Failpoints: the exact points of the protocol at which a process can be made to end, once."""
+
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+from enum import StrEnum
+from typing import Final
+
+from paxos.events import Line
+
+
+class Failpoint(StrEnum):
+    """Where. The text goes on from "n2 is killed"."""
+
+    BEFORE_WRITE = "before the write"
+    BEFORE_SYNC = "between the write and its sync"
+    AFTER_SYNC = "after the sync, before any reply"
+    BETWEEN_SENDS = "between two sends"
+    AFTER_REPLY = "after the last message of a step"
+
+    @property
+    def point(self) -> str:
+        """Its name in a scenario."""
+        return self.name.lower()
+
+
+WORDS: Final = {failpoint.point: str(failpoint) for failpoint in Failpoint}
+"""Each point by its name in a scenario, with its words in the log of a real node."""
+
+SIMULATED_WORDS: Final = {**WORDS, Failpoint.AFTER_REPLY.point: "after the reply"}
+"""The same for a simulated node. One differs, and must: a seed gives the same bytes for ever."""
+
+
+@dataclass(frozen=True, slots=True)
+class Armed:
+    """A failpoint that waits for its moment.
+
+    Attributes:
+        failpoint: where in the protocol.
+        instance: 0 for whichever comes first.
+        kind: of the input whose record or reply is meant, or for
+            ``BETWEEN_SENDS`` of the messages sent; empty for any.
+        power: it is a power loss, not a kill.
+    """
+
+    failpoint: Failpoint
+    instance: int = 0
+    kind: str = ""
+    power: bool = False
+
+    def fits(self, failpoint: Failpoint, instance: int, kind: str) -> bool:
+        """Whether this is the moment."""
+        return (
+            self.failpoint is failpoint
+            and self.instance in (0, instance)
+            and self.kind in ("", kind)
+        )
+
+    def armed_line(self, words: Mapping[str, str] = WORDS) -> Line:
+        """The line that tells that it waits."""
+        line: Line = {"event": "failpoint_armed", "failpoint": words[self.failpoint.point]}
+        more = {"instance": self.instance, "message_kind": self.kind, "power": self.power}
+        return line | {name: value for name, value in more.items() if value}
+
+    def hit_line(self, instance: int, words: Mapping[str, str] = WORDS) -> Line:
+        """The last line of the process that it ends."""
+        line: Line = {
+            "event": "failpoint_hit",
+            "failpoint": words[self.failpoint.point],
+            "instance": instance,
+        }
+        return {**line, "power": True} if self.power else line
+
+
+def armed_at(point: str, instance: int = 0, kind: str = "", power: bool = False) -> Armed:
+    """An armed failpoint, by its name in a scenario."""
+    return Armed(Failpoint[point.upper()], instance, kind, power)
+
+
+def due(armed: Iterable[Armed], failpoint: Failpoint, instance: int, kind: str) -> Armed | None:
+    """The first that must end the process at this point, if there is one."""
+    return next((one for one in armed if one.fits(failpoint, instance, kind)), None)

@@ -1,0 +1,37 @@
+"""A scenario's rule as the rules of a gate. No node imports this: it knows no scenarios."""
+
+from itertools import product
+
+from paxos.events import node_key
+from paxos.faults.gate import Action, Rule
+from paxos.protocol import NodeId
+from paxos.scenario.model import GateRule
+
+
+def rules_of(rule: GateRule, instance: int) -> list[Rule]:
+    """One rule for each source and addressee, each with its own name; ``instance`` 0 for all."""
+    sources = [node_key(node) for node in rule.sources] or [0]
+    targets = [node_key(node) for node in rule.to] or [0]
+    ways = list(product(sources, targets))
+    names = [rule.name] if len(ways) == 1 else [f"{rule.name}-{n + 1}" for n in range(len(ways))]
+    return [
+        rule_of(name, rule, source, to, instance)
+        for name, (source, to) in zip(names, ways, strict=True)
+    ]
+
+
+def rule_of(name: str, rule: GateRule, source: NodeId, to: NodeId, instance: int) -> Rule:
+    """The part of a scenario's rule for one source and one addressee; 0 for any."""
+    return Rule(
+        name,
+        Action(rule.action),
+        source,
+        to,
+        rule.kinds,
+        first_instance=instance,
+        last_instance=instance,
+        percent=rule.percent,
+        delay_ms=rule.delay_ms,
+        delay_most_ms=rule.delay_most_ms,
+        copies=rule.copies,
+    )

@@ -1,0 +1,64 @@
+"""What faults decide, and that scenarios and the wire know the same ones."""
+
+from node.gate import wire_rule
+from node.wire import control_pb2 as wire
+from paxos.chance import Chance
+from paxos.faults import failpoints, gate
+from paxos.faults.gate import Action, Rule
+from paxos.scenario import model
+from paxos.simulator import failpoints as simulated_failpoints
+from paxos.simulator import gate as simulated_gate
+
+ACCEPT = gate.Passage(1, 2, "accept", 1, "n1/1/7")
+SLOW = Rule("slow", Action.DELAY, delay_ms=5, delay_most_ms=5)
+TWICE = Rule("twice", Action.DUPLICATE, percent=100, copies=1)
+
+
+def decided(*rules: Rule) -> tuple[list[str], int, int | None]:
+    """The events that are told of an accept, how often it goes on, and how late."""
+    fate = gate.fate_of(ACCEPT, rules, Chance(1))
+    return [line["event"] for line in fate.lines], fate.count, fate.delay_ms
+
+
+def test_delays_and_copies_add_up() -> None:
+    """Copies are told first, wherever their rules stand."""
+    events = ["message_duplicated"] * 2 + ["message_delayed"] * 2
+    assert decided(SLOW, TWICE, SLOW, TWICE) == (events, 3, 10)
+
+
+def test_nothing_else_befalls_a_lost_message() -> None:
+    """Whatever earlier rules wanted."""
+    assert decided(SLOW, TWICE, Rule("wall", Action.CUT)) == (["message_dropped"], 0, None)
+
+
+def test_a_held_message_is_repeated_but_not_delayed() -> None:
+    """It goes on at the moment of its release."""
+    assert decided(SLOW, TWICE, Rule("wait", Action.HOLD)) == (["message_duplicated"], 2, None)
+
+
+def test_only_a_real_node_tells_a_least_delay_of_nothing() -> None:
+    """Each world keeps the bytes of its logs."""
+    rule = Rule("slow", Action.DELAY, delay_most_ms=5)
+    assert rule.fields()["delay_ms"] == 0
+    assert "delay_ms" not in rule.fields(simulated=True)
+
+
+def test_a_scenario_can_name_every_failpoint_and_kind() -> None:
+    """``paxos.scenario`` may not import these lists."""
+    assert tuple(model.FAILPOINTS) == tuple(failpoints.WORDS)
+    assert set(model.MESSAGE_KINDS) == gate.KINDS
+
+
+def test_the_wire_has_the_same_failpoints_and_actions() -> None:
+    """They are matched by name; number 0 is protobuf's "none"."""
+    points = wire.ArmFailpointRequest.DESCRIPTOR.fields_by_name["failpoint"].enum_type.values
+    assert {one.name for one in points if one.number} == set(failpoints.Failpoint.__members__)
+    actions = {wire_rule(Rule("any", action)).action for action in Action}
+    assert actions == set(wire.GateRule.Action.values()) - {0}
+
+
+def test_the_simulators_released_names_take_their_arguments() -> None:
+    """A point by its name, and a scenario's rule."""
+    armed = simulated_failpoints.Armed(point="after_sync", instance=2)
+    assert armed == failpoints.Armed(failpoints.Failpoint.AFTER_SYNC, 2)
+    assert simulated_gate.Rule("wall", model.GateRule("cut", "wall"), 1, 2, 0).fits(ACCEPT)
