@@ -17,8 +17,9 @@ import contextlib
 import re
 from typing import Final
 
+from node.arrivals import Arrival, Reply
 from node.codec import NUMBER_LIMIT, WireError
-from node.driver import Arrival, Driver, Reply
+from node.driver import Driver
 from node.log import LineName
 from node.wire import control_pb2 as wire
 from node.wire import paxos_pb2
@@ -47,7 +48,7 @@ _REQUESTS: Final = (Prepare, Accept, Learn, Status)
 class Hand:
     """What the core has sent and the orchestrator has not taken yet; the way in for both.
 
-    Implements :class:`node.driver.Transport`.
+    Implements :class:`node.effects.Transport`.
 
     Args:
         node_id: this node.

@@ -13,9 +13,10 @@ from typing import Any, Final
 import grpc
 from google.protobuf.message import Message as Protobuf
 
+from node.arrivals import Arrival
 from node.codec import IDENTITY_KEY, NUMBER_LIMIT, Answered, Codec, WireError, may_be_one_cluster
 from node.config import Address, Config
-from node.driver import Arrival, Driver
+from node.driver import Driver
 from node.ending import Tasks
 from node.gate import Gate
 from node.log import LineName, Log
@@ -242,7 +243,7 @@ class Links:
 class Carrier:
     """Carries the core's messages, and brings back what they bring.
 
-    Implements :class:`node.driver.Transport` and :class:`node.driver.Voters`.
+    Implements :class:`node.effects.Transport` and :class:`node.effects.Voters`.
 
     Args:
         node_id: this node.

@@ -14,9 +14,10 @@ from google.protobuf.message import DecodeError
 from google.protobuf.message import Message as Protobuf
 from google.protobuf.message_factory import GetMessageClass
 
+from node.arrivals import Reply
 from node.codec import IDENTITY_KEY, Asked, Codec, Question, WireError, may_be_one_cluster
 from node.config import Config
-from node.driver import Driver, Reply
+from node.driver import Driver
 from node.ending import Tasks
 from node.log import LineName, Log
 from node.refusals import Refusals, Refused

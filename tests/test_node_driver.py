@@ -9,8 +9,9 @@ from typing import cast
 
 import pytest
 
+from node.arrivals import Arrival, Reply
 from node.disk import Disk
-from node.driver import Arrival, Driver, Reply
+from node.driver import Driver
 from node.failpoints import Failpoints
 from node.files import RealFiles
 from node.log import LineName, Log, Output
@@ -303,10 +304,10 @@ def test_a_timer_that_was_cancelled_after_it_fired_is_not_fed(tmp_path: Path) ->
         await asked
         learn = Learn(1, Ballot(3, GUEST), "apple", (2, 3))
         bench.driver.put(Arrival(Received(2, learn, answer=True)))
-        bench.driver._fire(1, Timer.ASK, 0)
+        bench.driver._timers._fire(1, Timer.ASK, 0)
         await bench.settle()
         assert bench.events()[-3:] == ["learn_received", "value_learned", "timer_cancelled"]
-        bench.driver._fire(1, Timer.ASK, 0)
+        bench.driver._timers._fire(1, Timer.ASK, 0)
         await bench.settle()
         assert bench.events()[-1] == "timeout_fired"
 
@@ -411,7 +412,7 @@ def test_an_error_of_the_disk_ends_the_driver(tmp_path: Path) -> None:
 
     async def run() -> None:
         bench = Bench(tmp_path)
-        bench.driver._disk = cast(Disk, Broken())
+        bench.driver._effects.disk = cast(Disk, Broken())
         asked = bench.ask(prepare(3))
         with pytest.raises(OSError, match="lost"):
             await asyncio.wait_for(bench.driver.run(), 30)

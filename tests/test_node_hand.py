@@ -10,7 +10,8 @@ from typing import Final, cast
 import grpc
 import pytest
 
-from node.driver import Arrival, Driver, Reply
+from node.arrivals import Arrival, Reply
+from node.driver import Driver
 from node.ending import EXIT_DISK_FAILED
 from node.hand import Hand as NodeHand
 from node.hand import message_in, message_out

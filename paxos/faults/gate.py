@@ -12,25 +12,13 @@ from typing import Final, Generic, TypeVar
 
 from paxos.chance import Chance
 from paxos.events import Line
-from paxos.protocol import NodeId, node_name
-
-KINDS: Final = frozenset(
-    {
-        "prepare",
-        "promise",
-        "accept",
-        "accepted",
-        "nack",
-        "learn",
-        "learned",
-        "status",
-        "probe",
-    }
-)
-
+from paxos.protocol import NodeId, kinds, node_name
 
 PROBE: Final = "probe"
 """The kind of what is no message of the protocol: it asks whether a link carries."""
+
+KINDS: Final = frozenset({*kinds.KINDS, PROBE})
+"""The kinds that a rule may name."""
 
 
 class Action(StrEnum):

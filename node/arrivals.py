@@ -1,0 +1,74 @@
+"""What goes into the driver, and what comes back to whoever asked."""
+
+import asyncio
+from dataclasses import dataclass
+
+from node.log import LineName
+from paxos.protocol import (
+    Input,
+    LinkUp,
+    Message,
+    ProposeRequested,
+    Received,
+    Started,
+    TimeoutFired,
+)
+from paxos.protocol.kinds import message_kind
+
+
+@dataclass(frozen=True, slots=True)
+class Reply:
+    """How the core answered a request.
+
+    Attributes:
+        message: the answer; ``None`` when there is none.
+        line: the line that sent it.
+        reason: why there is no answer.
+        stopping: whether that is because the node stops.
+        no_room: whether that is because the node holds all that it may.
+    """
+
+    message: Message | None
+    line: LineName | None
+    reason: str = ""
+    stopping: bool = False
+    no_room: bool = False
+
+
+@dataclass(slots=True, eq=False)
+class Arrival:
+    """An input on its way to the core.
+
+    Attributes:
+        given: the input.
+        cause: the line that sent it, if it is a message and that is known.
+        reply: for a request: where the answer goes.
+        left: for a request: done once the answer has been given to the wire.
+    """
+
+    given: Input
+    cause: LineName | None = None
+    reply: asyncio.Future[Reply] | None = None
+    left: asyncio.Future[None] | None = None
+
+    @property
+    def instance(self) -> int:
+        """The instance that it is for."""
+        if isinstance(self.given, Received):
+            return self.given.message.instance
+        return self.given.instance
+
+    @property
+    def kind(self) -> str:
+        """The input's name, as failpoints know it."""
+        match self.given:
+            case Received(_, message):
+                return message_kind(message)
+            case ProposeRequested():
+                return "propose"
+            case TimeoutFired():
+                return "timeout"
+            case LinkUp():
+                return "link_up"
+            case Started():
+                return "started"

@@ -1,0 +1,225 @@
+"""The effects of a batch, carried out in their order: records, one sync, then messages.
+
+This is all that a correct node does. What failpoints and broken variants
+change of it stands in ``node/failing.py``.
+"""
+
+import asyncio
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from typing import Protocol
+
+from node.arrivals import Arrival, Reply
+from node.disk import Disk
+from node.log import LineName, Log
+from node.timers import Timers
+from paxos.chance import Chance
+from paxos.events import Line
+from paxos.protocol import (
+    Answer,
+    CancelTimer,
+    Effect,
+    Ignore,
+    Message,
+    NodeId,
+    Pass,
+    Persist,
+    Received,
+    Send,
+    SetTimer,
+)
+from paxos.protocol.kinds import answers
+
+
+class Transport(Protocol):
+    """What carries messages away."""
+
+    def send(self, to: NodeId, message: Message, line: LineName) -> asyncio.Future[None]:
+        """Take a message for its addressee; nothing is promised.
+
+        Returns:
+            Done when its call has ended, or the message was lost.
+        """
+        ...
+
+    def reachable(self) -> tuple[NodeId, ...]:
+        """The peers whose link is up, in order."""
+        ...
+
+    async def settled(self) -> None:
+        """Return once nothing that was sent would be lost with this process before it left."""
+        ...
+
+
+class Voters(Protocol):
+    """Where a node without a vote turns with its clients' wishes."""
+
+    def voters(self) -> tuple[NodeId, ...]:
+        """The peers that vote and whose link is up, in order."""
+        ...
+
+    def pass_on(self, wish: Pass, line: LineName) -> None:
+        """Take a wish for a voter; nothing is promised."""
+        ...
+
+
+@dataclass(slots=True, eq=False)
+class Step:
+    """What the core made of one input; the first ``done`` effects are carried out.
+
+    ``leaving`` are addressee and end of the messages among them, where there is an end to
+    wait for: a reply has left, the call of a request is over.
+    """
+
+    arrival: Arrival
+    effects: tuple[Effect, ...]
+    lines: tuple[Line | None, ...]
+    done: int = 0
+    leaving: list[tuple[NodeId, asyncio.Future[None]]] = field(default_factory=list)
+
+    @property
+    def finished(self) -> bool:
+        """Whether all effects are carried out."""
+        return self.done == len(self.effects)
+
+    @property
+    def next(self) -> Effect:
+        """The first that is not."""
+        return self.effects[self.done]
+
+
+@dataclass(frozen=True, slots=True)
+class Write:
+    """A record on its way to the disk."""
+
+    step: Step
+    persist: Persist
+    line: Line
+
+
+@dataclass(eq=False)
+class Effects:
+    """Carries out what the core wants done.
+
+    Attributes:
+        chance: draws the length of timers.
+        voters: takes wishes that are passed on.
+        answer: takes the outcome of a client's wish.
+    """
+
+    log: Log
+    disk: Disk
+    transport: Transport
+    timers: Timers
+    chance: Chance
+    voters: Voters | None
+    answer: Callable[[Answer], None]
+
+    async def carry_out(self, steps: list[Step]) -> None:
+        """Carry out all effects of a batch; its records share one sync."""
+        # The correct core's lists hold their records ahead of every Send, and
+        # one turn of this loop does it all.
+        while steps:
+            written = await self._up_to_sync(steps)
+            if written:
+                await self._to_disk(written)
+            else:
+                # Others must have their turn, whatever comes in.
+                await asyncio.sleep(0)
+            steps = [step for step in steps if not self._up_to_record(step)]
+
+    async def _up_to_sync(self, steps: list[Step]) -> list[Write]:
+        """Carry out what comes before the sync; collect the records."""
+        written: list[Write] = []
+        for step in steps:
+            while not step.finished:
+                effect = step.next
+                if isinstance(effect, Persist):
+                    written.append(self._collect(step, effect))
+                    if effect.sync:
+                        break
+                elif self._waits_for_sync(step):
+                    break
+                else:
+                    self._perform(step)
+        return written
+
+    def _waits_for_sync(self, step: Step) -> bool:
+        """Nothing is said before the batch is durable, even by a step that writes nothing."""
+        return isinstance(step.next, Send | Answer)
+
+    def _collect(self, step: Step, persist: Persist) -> Write:
+        line = step.lines[step.done]
+        assert line is not None, f"a record without a line: {persist}"
+        if not persist.sync:
+            self.log.write(line)
+        step.done += 1
+        return Write(step, persist, line)
+
+    async def _to_disk(self, written: list[Write]) -> None:
+        records = [one.persist.record for one in written]
+        if not any(one.persist.sync for one in written):
+            await self.disk.append(records)
+            return
+        numbers = await self.disk.append_durably(records)
+        for one, number in zip(written, numbers, strict=True):
+            if one.persist.sync:
+                self.log.write({**one.line, "number": number})
+
+    def _up_to_record(self, step: Step) -> bool:
+        """Carry out what comes after the sync, up to a further record; whether that was all."""
+        while not step.finished:
+            if isinstance(step.next, Persist):
+                return False
+            self._perform(step)
+        self._conclude(step)
+        return True
+
+    def _conclude(self, step: Step) -> None:
+        """Whoever asked and got no answer is told why."""
+        reply = step.arrival.reply
+        if reply is not None and not reply.done():
+            reasons = [e.reason for e in step.effects if isinstance(e, Ignore)]
+            reply.set_result(Reply(None, None, "; ".join(reasons)))
+
+    def _perform(self, step: Step) -> None:
+        """Carry out the next effect, its line first."""
+        effect, line = step.next, step.lines[step.done]
+        step.done += 1
+        match effect:
+            case Send(to, message):
+                assert line is not None, f"a message without a line: {message}"
+                ended = self._send(step.arrival, to, message, self.log.write(line))
+                if ended is not None:
+                    step.leaving.append((to, ended))
+            case SetTimer():
+                assert line is not None, f"a timer without a line: {effect}"
+                after_ms = self.chance.between(effect.least_ms, effect.most_ms)
+                self.log.write({**line, "after_ms": after_ms})
+                self.timers.set((effect.instance, effect.timer, effect.token), after_ms)
+            case CancelTimer(instance, timer, token):
+                assert line is not None, f"a timer without a line: {effect}"
+                self.log.write(line)
+                self.timers.cancel((instance, timer, token))
+            case Answer():
+                assert line is not None, f"an answer without a line: {effect}"
+                self.log.write(line)
+                self.answer(effect)
+            case Pass():
+                assert line is not None, f"a wish without a line: {effect}"
+                assert self.voters is not None, "it goes to a voter that could be reached"
+                self.voters.pass_on(effect, self.log.write(line))
+            case Persist() | Ignore():
+                assert not isinstance(effect, Persist), "records go by way of the disk"
+
+    def _send(
+        self, arrival: Arrival, to: NodeId, message: Message, line: LineName
+    ) -> asyncio.Future[None] | None:
+        """A reply goes to the call that waits for it, all else to the transport."""
+        given, reply = arrival.given, arrival.reply
+        if isinstance(given, Received) and given.source == to and answers(message, given.message):
+            if reply is None or reply.done():
+                raise AssertionError(f"{message} answers nothing that waits")
+            reply.set_result(Reply(message, line))
+            return arrival.left
+        return self.transport.send(to, message, line)
