@@ -27,7 +27,8 @@ from node.wire import control_pb2 as wire
 from node.wire import paxos_pb2
 from paxos.faults.failpoints import Armed, Failpoint
 from paxos.faults.gate import KINDS, PROBE, SHARED, Action, Passage, Rule
-from paxos.protocol import GUESTS, NodeId, NumberScheme, Settings
+from paxos.protocol import GUESTS, NodeId, NumberScheme
+from paxos.protocol.config import CORE_NAMES, PUBLIC_NAMES
 
 CONTROL: Final = wire.DESCRIPTOR.services_by_name["Control"]
 
@@ -45,9 +46,6 @@ IDENTITY_LIMIT_COUNT: Final = 64
 
 ATTEMPT_LIMIT_COUNT: Final = 1_000_000
 """The highest limit of attempts that can be asked for."""
-
-_WIRE_NAMES: Final = {"scheme": "number_scheme", "attempt_limit": "attempt_limit_count"}
-"""The core's settings that go by another name on the wire and in the log."""
 
 _FAILPOINTS: Final = {getattr(wire.ArmFailpointRequest, point.name): point for point in Failpoint}
 _ACTIONS: Final = {getattr(wire.GateRule, action.name): action for action in Action}
@@ -128,7 +126,7 @@ class ControlService:
             gate=[wire_rule(rule) for rule in self._gate.rules],
             failpoints=[armed.failpoint.name for armed in self._failpoints.armed],
             variant=self._config.unsafe_variant,
-            settings=_settings_out(self._driver.settings),
+            settings=wire.Settings(**self._driver.settings.shown()),
             peer_incarnations={number: peer.incarnation for number, peer in self._peers.items()},
         )
 
@@ -258,9 +256,7 @@ class ControlService:
                 "event": "settings_changed",
                 "first_instance": first,
                 "last_instance": last,
-                "settings": {
-                    _WIRE_NAMES.get(name, name): value for name, value in settings.items()
-                },
+                "settings": {PUBLIC_NAMES[name]: value for name, value in settings.items()},
             }
         )
 
@@ -449,6 +445,7 @@ def _changes(settings: wire.Settings) -> dict[str, Any]:
     """The settings that are given, under the core's names."""
     changes: dict[str, Any] = {}
     for field, value in settings.ListFields():
+        name = CORE_NAMES[field.name]
         match field.name:
             case "number_scheme":
                 if value not in list(NumberScheme):
@@ -456,16 +453,16 @@ def _changes(settings: wire.Settings) -> dict[str, Any]:
                         "bad settings",
                         f"number_scheme is {value!r}; known are {', '.join(NumberScheme)}",
                     )
-                changes["scheme"] = NumberScheme(value)
+                changes[name] = NumberScheme(value)
             case "backoff" | "own_ballots":
-                changes[field.name] = value
+                changes[name] = value
             case "attempt_limit_count":
                 if not 1 <= value <= ATTEMPT_LIMIT_COUNT:
                     raise WireError(
                         "bad settings",
                         f"{field.name} is {value}: it must be 1 to {ATTEMPT_LIMIT_COUNT}",
                     )
-                changes["attempt_limit"] = value
+                changes[name] = value
             case _:
                 least_ms = 0 if field.name.startswith("backoff") else 1
                 if not least_ms <= value <= DURATION_LIMIT_MS:
@@ -473,10 +470,5 @@ def _changes(settings: wire.Settings) -> dict[str, Any]:
                         "bad settings",
                         f"{field.name} is {value}: it must be {least_ms} to {DURATION_LIMIT_MS}",
                     )
-                changes[field.name] = value
+                changes[name] = value
     return changes
-
-
-def _settings_out(settings: Settings) -> wire.Settings:
-    fields = dataclasses.asdict(settings)
-    return wire.Settings(**{_WIRE_NAMES.get(name, name): value for name, value in fields.items()})
