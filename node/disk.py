@@ -9,7 +9,7 @@ from paxos.protocol import Record
 from paxos.storage import Storage
 
 
-class Disk:
+class DiskThread:
     """Writes and syncs on a thread of its own, so that the loop goes on meanwhile.
 
     Only the driver calls it, one call at a time.
@@ -48,3 +48,6 @@ class Disk:
     def close(self) -> None:
         """End the thread; what it does now is finished first."""
         self._writer.shutdown()
+
+
+Disk = DiskThread  # Released under this name.

@@ -32,7 +32,7 @@ from typing import Final
 
 from node import failing
 from node.arrivals import Arrival, Reply
-from node.disk import Disk
+from node.disk import DiskThread
 from node.effects import Step, Transport, Voters
 from node.failpoints import Failpoints
 from node.log import LineName, Log
@@ -88,7 +88,7 @@ class Driver:
         members: tuple[NodeId, ...],
         settings: Settings,
         log: Log,
-        disk: Disk,
+        disk: DiskThread,
         failpoints: Failpoints,
         chance: Chance,
         transport: Transport,

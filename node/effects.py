@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from typing import Protocol
 
 from node.arrivals import Arrival, Reply
-from node.disk import Disk
+from node.disk import DiskThread
 from node.log import LineName, Log
 from node.timers import Timers
 from paxos.chance import Chance
@@ -108,7 +108,7 @@ class Effects:
     """
 
     log: Log
-    disk: Disk
+    disk: DiskThread
     transport: Transport
     timers: Timers
     chance: Chance

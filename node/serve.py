@@ -23,7 +23,7 @@ from node.codec import Codec
 from node.config import Address, BadConfiguration, Config
 from node.control import CONTROL, ControlService
 from node.directories import names_of
-from node.disk import Disk
+from node.disk import DiskThread
 from node.driver import Driver
 from node.ending import EXIT_STOPPED, Tasks
 from node.failpoints import Failpoints
@@ -35,7 +35,7 @@ from node.peers import Carrier, Links, Peer
 from node.refusals import Refusals
 from node.room import Room
 from node.services import PAXOS, PaxosService, handlers
-from node.unsafe import CORRECT, Played
+from node.unsafe import CORRECT, NodeParts
 from paxos.chance import Chance
 from paxos.events import Line
 from paxos.protocol import Roles, majority, node_name
@@ -65,7 +65,7 @@ def server_options(config: Config) -> list[tuple[str, int]]:
     ]
 
 
-async def serve(config: Config, played: Played = CORRECT) -> int:
+async def serve(config: Config, played: NodeParts = CORRECT) -> int:
     """Run a node until it is told to stop.
 
     Args:
@@ -135,7 +135,7 @@ class Node:
         self._log = Log(config.node, recovered.incarnation, Output(STANDARD_OUTPUT))
         self._tasks = Tasks(self._log)
         loop.set_exception_handler(self._tasks.on_loop_error)
-        self._disk = Disk(storage)
+        self._disk = DiskThread(storage)
         self._gate = Gate(self._log.write, chance, config.held_limit_count)
         self._files = files
         self._failpoints = Failpoints(self._log.write, self._log.write_last, files)

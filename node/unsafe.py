@@ -17,7 +17,7 @@ from paxos.storage import KEEPING, Keeping
 
 
 @dataclass(frozen=True, slots=True)
-class Played:
+class NodeParts:
     """What a node is made of beside its own code.
 
     Attributes:
@@ -31,11 +31,11 @@ class Played:
     settings: Mapping[str, Any] = field(default_factory=dict)
 
 
-CORRECT: Final = Played()
+CORRECT: Final = NodeParts()
 _VARIANTS: Final = "paxos.variants"
 
 
-def played_by(config: Config) -> Played:
+def played_by(config: Config) -> NodeParts:
     """What a node plays under these settings: the correct protocol, unless they say unsafe.
 
     Raises:
@@ -56,11 +56,14 @@ def played_by(config: Config) -> Played:
     return _load(config.unsafe_variant) if config.unsafe_variant else CORRECT
 
 
-def _load(name: str) -> Played:
+def _load(name: str) -> NodeParts:
     variants = importlib.import_module(_VARIANTS)
     if name not in variants.VARIANTS:
         raise BadConfiguration(
             f"PAXOS_UNSAFE_VARIANT is {name!r}; known are {', '.join(variants.VARIANTS)}"
         )
     variant = variants.load(name)
-    return Played(variant.roles, variant.keeping, variant.settings)
+    return NodeParts(variant.roles, variant.keeping, variant.settings)
+
+
+Played = NodeParts  # Released under this name.

@@ -14,8 +14,7 @@ from orchestrator.watch import Start, Watch
 from paxos.events import Line
 from paxos.scenario import Scenario
 from paxos.simulator import clients as virtual
-from paxos.simulator.player import WORLD
-from paxos.simulator.player import Played as PlayedInVirtualTime
+from paxos.simulator.player import WORLD, SimulatedRun
 from paxos.simulator.player import play as play_in_virtual_time
 from paxos.simulator.world import World
 
@@ -66,7 +65,7 @@ def play_sim(scenario: Scenario, node_count: int, seed: int, run: str) -> tuple[
     return Place(played.members), _as_played(played, run)
 
 
-def _as_played(played: PlayedInVirtualTime, run: str) -> Played:
+def _as_played(played: SimulatedRun, run: str) -> Played:
     """The same run in the form from which folders are made."""
     watch = Watch(played.instances)
     watch.begin({node: Start(*start) for node, start in played.starts.items()})

@@ -6,7 +6,7 @@ from dataclasses import replace
 import pytest
 
 from paxos.explorer import ALWAYS, VALUES, Accused, Explored, Model, explore
-from paxos.explorer.node import Disk, Ghost, Local
+from paxos.explorer.node import DiskState, Ghost, Local
 from paxos.explorer.rules import Facts, Outbox, broken_by_sending, broken_by_starting, judge
 from paxos.protocol import (
     Accept,
@@ -302,7 +302,9 @@ def sender(
         promises=promises,
         wishes=tuple(Wish(number, value) for number, value in enumerate(wishes, 1)),
     )
-    return Local(replace(node, proposer=proposer), disk=Disk(disk, disk), ghost=ghost or Ghost())
+    return Local(
+        replace(node, proposer=proposer), disk=DiskState(disk, disk), ghost=ghost or Ghost()
+    )
 
 
 def by_sending(
@@ -376,7 +378,7 @@ class TestReplies:
         assert broken_by_starting(before, disk("1.n1", "1.n1 apple")) == ("R6",)
         assert broken_by_starting(before, disk("2.n2")) == ("R6",)
         # A fault took it from the disk, and nothing else binds the rule.
-        lost = replace(before, disk=Disk(), ghost=Ghost(kept=disk("2.n2", "1.n1 apple")))
+        lost = replace(before, disk=DiskState(), ghost=Ghost(kept=disk("2.n2", "1.n1 apple")))
         assert broken_by_starting(lost, Stored()) == ("R6",)
 
 

@@ -17,7 +17,7 @@ from paxos.explorer.plain import PlainSearch
 from paxos.explorer.schedule import NotPlayable, scenario, steps, turns
 from paxos.protocol import Accepted, Instance, Persist, Send, Stored
 from paxos.scenario import parse
-from paxos.simulator.player import Played, play
+from paxos.simulator.player import SimulatedRun, play
 from paxos.variants import VARIANTS
 from tests.explorer_cases import accused_of, model_of, visited
 
@@ -43,7 +43,7 @@ GRANULAR = (
 )
 
 
-def played(trace: Trace, model: Model, variant: str | None, seed: int = 1) -> Played:
+def played(trace: Trace, model: Model, variant: str | None, seed: int = 1) -> SimulatedRun:
     """The run of a trace in the simulator; every step of it came to its end."""
     accused = accused_of(variant)
     breaks = None if variant is None else VARIANTS[variant].breaks
@@ -96,7 +96,7 @@ def told(memory: Instance | None, disk: Stored) -> object:
     )
 
 
-def assert_in_the_same_state(found: Played, locals_: list[Local]) -> None:
+def assert_in_the_same_state(found: SimulatedRun, locals_: list[Local]) -> None:
     """Memory and disk of every node of the simulator are those of the model."""
     for node, local in zip(found.world.nodes.values(), locals_, strict=True):
         held = node.states.get(1)

@@ -10,7 +10,7 @@ from typing import cast
 import pytest
 
 from node.arrivals import Arrival, Reply
-from node.disk import Disk
+from node.disk import DiskThread
 from node.driver import Driver
 from node.failpoints import Failpoints
 from node.files import RealFiles
@@ -109,7 +109,7 @@ class Bench:
             (1, 2, 3),
             settings,
             log,
-            cast(Disk, self.disk),
+            cast(DiskThread, self.disk),
             Failpoints(log.write, log.write_last, RealFiles(folder)),
             Chance(7),
             self.notes,
@@ -412,7 +412,7 @@ def test_an_error_of_the_disk_ends_the_driver(tmp_path: Path) -> None:
 
     async def run() -> None:
         bench = Bench(tmp_path)
-        bench.driver._effects.disk = cast(Disk, Broken())
+        bench.driver._effects.disk = cast(DiskThread, Broken())
         asked = bench.ask(prepare(3))
         with pytest.raises(OSError, match="lost"):
             await asyncio.wait_for(bench.driver.run(), 30)

@@ -22,19 +22,19 @@ from orchestrator.yaml_file import BROKEN, FOLDER, broken_names, read_scenario, 
 from paxos.checker import OK, check_path, merge
 from paxos.events import encode
 from paxos.scenario import Lines, Run, judge, parse
-from paxos.simulator.player import Played, play
+from paxos.simulator.player import SimulatedRun, play
 from tests.thorough import IN_CI
 
 SEEDS = range(1, 4 if IN_CI else 2)
 
 
-def played(name: str, seed: int, folder: Path = FOLDER) -> Played:
+def played(name: str, seed: int, folder: Path = FOLDER) -> SimulatedRun:
     """A scenario, played on the first size that it is for."""
     scenario = read_scenario(folder / f"{name}.yaml")
     return play(scenario, scenario.node_counts[0], seed, parts_of(scenario.variant))
 
 
-def log_of(run: Played) -> bytes:
+def log_of(run: SimulatedRun) -> bytes:
     """The bytes of a run's merged log."""
     return b"".join(encode(line) for line in merge(run.lines))
 

@@ -12,7 +12,7 @@ from paxos.faults.failpoints import armed_at
 from paxos.protocol import AcceptorRecord, RoundRecord, Settings
 from paxos.scenario import model as do
 from paxos.simulator import Conditions, World
-from paxos.simulator.disk import Disk
+from paxos.simulator.disk import SimulatedDisk
 from paxos.simulator.faults import Faults, NotPossible
 from paxos.simulator.node import (
     EXIT_DISK_FAILED,
@@ -405,7 +405,7 @@ def test_records_are_those_of_the_real_storage() -> None:
 
 def test_a_first_start_that_was_remembered_is_what_the_storage_would_do() -> None:
     """The bytes on the disk, and what is appended to them."""
-    disks = [Disk(keeping, 2, (1, 2, 3), Chance(1)) for keeping in (KEEPING, Keeping())]
+    disks = [SimulatedDisk(keeping, 2, (1, 2, 3), Chance(1)) for keeping in (KEEPING, Keeping())]
     for disk in disks:
         storage, recovered = disk.open(list)
         assert recovered.incarnation == 1

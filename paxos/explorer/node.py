@@ -51,7 +51,7 @@ Pair = tuple[Ballot, str]
 
 
 @dataclass(frozen=True, slots=True)
-class Disk:
+class DiskState:
     """What a node's disk holds.
 
     Attributes:
@@ -113,7 +113,7 @@ class Local:
 
     memory: Instance | None
     pending: tuple[Persist | Send, ...] = ()
-    disk: Disk = field(default_factory=Disk)
+    disk: DiskState = field(default_factory=DiskState)
     ghost: Ghost = NO_GHOST
     refused: bool = False
 
@@ -146,11 +146,13 @@ def newborn(model: Model, accused: Accused, node_id: NodeId) -> Local:
     """A node that was formatted and started, and has done nothing yet."""
     return Local(
         Instance.new(INSTANCE, node_id, model.members, accused.settings, accused.roles),
-        disk=Disk(older=Stored() if accused.faults.corrupt is CorruptRecord.OLDER else None),
+        disk=DiskState(older=Stored() if accused.faults.corrupt is CorruptRecord.OLDER else None),
     )
 
 
-def as_found(memory: Instance | None, awaited: Iterable[Effect], disk: Disk, ghost: Ghost) -> Local:
+def as_found(
+    memory: Instance | None, awaited: Iterable[Effect], disk: DiskState, ghost: Ghost
+) -> Local:
     """A node as something else than this model has left it.
 
     Args:
@@ -256,7 +258,9 @@ def persist(local: Local, accused: Accused, *, fails: bool = False) -> Local:
     older = disk.durable if disk.older is not None else None
     # The roles know best what an acceptor has: from here on this binds it.
     ghost = replace(local.ghost, kept=None)
-    after = replace(local, pending=rest, disk=Disk(durable, cached, older, disk.votes), ghost=ghost)
+    after = replace(
+        local, pending=rest, disk=DiskState(durable, cached, older, disk.votes), ghost=ghost
+    )
     return _with_ghost(local, after)
 
 
@@ -353,7 +357,7 @@ def recover(local: Local) -> Local:
 def _lose(local: Local, left: Stored) -> Local:
     """Only this is left on a disk, whatever was made durable there."""
     older = left if local.disk.older is not None else None
-    after = _with_ghost(local, replace(local, disk=Disk(left, left, older, local.disk.votes)))
+    after = _with_ghost(local, replace(local, disk=DiskState(left, left, older, local.disk.votes)))
     kept = local.ghost.kept or local.disk.durable
     return replace(after, ghost=replace(after.ghost, kept=None if kept == left else kept))
 
@@ -467,3 +471,6 @@ def _pairs(stored: Stored) -> frozenset[Pair]:
     if stored.accepted is None:
         return frozenset()
     return frozenset({(stored.accepted.ballot, stored.accepted.value)})
+
+
+Disk = DiskState  # Released under this name.

@@ -55,7 +55,7 @@ def _first_open(
     return tuple((name, files.read(name)) for name in files.names()), storage, recovered
 
 
-class Disk:
+class SimulatedDisk:
     """What outlives a node's process, and what may happen to it.
 
     Args:
@@ -188,3 +188,6 @@ class Disk:
         )
         self.files.lose({})
         make_segment(self.files, segment_name(1), first_line(record))
+
+
+Disk = SimulatedDisk  # Released under this name.

@@ -24,7 +24,7 @@ from paxos.protocol import (
 )
 from paxos.recorder import recovered_line
 from paxos.simulator.conditions import Conditions, shown
-from paxos.simulator.disk import CLUSTER, Disk
+from paxos.simulator.disk import CLUSTER, SimulatedDisk
 from paxos.simulator.gate import Gate
 from paxos.simulator.steps import (
     TABLE,
@@ -128,7 +128,7 @@ class Node:
         gate: judges messages.
     """
 
-    def __init__(self, world: Surroundings, node_id: NodeId, disk: Disk) -> None:
+    def __init__(self, world: Surroundings, node_id: NodeId, disk: SimulatedDisk) -> None:
         self.world = world
         self.node_id = node_id
         self.name = node_name(node_id)

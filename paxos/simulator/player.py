@@ -17,7 +17,7 @@ WORLD = "sim"
 
 
 @dataclass(slots=True)
-class Played:
+class SimulatedRun:
     """What is left when the steps are done, well or badly.
 
     Attributes:
@@ -59,7 +59,7 @@ def play(
     seed: int,
     parts: Parts = CORRECT,
     conditions: Conditions = CALM,
-) -> Played:
+) -> SimulatedRun:
     """Play a scenario.
 
     Args:
@@ -98,7 +98,7 @@ def play(
     failure = _perform(world, scenario, stage)
     world.read_disks()
     world.tell(closing_fields(world.lines[first:], starts, instances))
-    return Played(
+    return SimulatedRun(
         scenario=scenario,
         world=world,
         instances=instances,
@@ -172,3 +172,6 @@ def _perform(world: World, scenario: Scenario, stage: Stage) -> str | None:
     stage.clients.give_up()
     world.tell({"event": "run_finished", "completed": failure is None, "reason": failure or ""})
     return failure
+
+
+Played = SimulatedRun  # Released under this name.

@@ -15,7 +15,7 @@ from paxos.scenario import parse
 from paxos.simulator.fuzz import LIVENESS, Outcome, rare_collections, run_plan
 from paxos.simulator.parts import CORRECT, Parts
 from paxos.simulator.plan import Command, Plan
-from paxos.simulator.player import Played, play
+from paxos.simulator.player import SimulatedRun, play
 from paxos.simulator.saved import as_scenario
 
 RUN_LIMIT: Final = 2_000
@@ -72,7 +72,7 @@ def shrink(
     return Shrunk(tried.best, tried.run_count, complete=True)
 
 
-def replayed(outcome: Outcome, parts: Parts) -> Played:
+def replayed(outcome: Outcome, parts: Parts) -> SimulatedRun:
     """The saved form of a run, played as anybody would play it."""
     scenario = parse("found", as_scenario(outcome, parts))
     return play(scenario, outcome.plan.node_count, outcome.plan.seed, parts)

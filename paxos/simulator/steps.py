@@ -167,7 +167,7 @@ class State:
         self.learned = instance.learner.learned is not None
 
 
-class Table:
+class StepCache:
     """Every state and input that was met."""
 
     def __init__(self) -> None:
@@ -236,5 +236,8 @@ class Table:
                 raise AssertionError(f"an effect with a line and nothing to do: {effect}")
 
 
-TABLE: Final = Table()
+TABLE: Final = StepCache()
 """That of this process: what one world has met is ready for the next."""
+
+
+Table = StepCache  # Released under this name.

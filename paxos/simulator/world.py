@@ -19,7 +19,7 @@ from paxos.protocol import (
 )
 from paxos.recorder import stored_fields
 from paxos.simulator.conditions import CALM, Conditions
-from paxos.simulator.disk import CLUSTER, Disk
+from paxos.simulator.disk import CLUSTER, SimulatedDisk
 from paxos.simulator.network import Network, Way
 from paxos.simulator.node import EXIT_KILLED, Node
 from paxos.simulator.steps import TABLE, State
@@ -87,7 +87,7 @@ class World:
         self._agenda: list[tuple[int, int, Callable[..., None], tuple[Any, ...]]] = []
         self._unheard_of: dict[tuple[int, NodeId, bool], State] = {}
         self.nodes: dict[NodeId, Node] = {
-            member: Node(self, member, Disk(keeping, member, self.members, self.chance))
+            member: Node(self, member, SimulatedDisk(keeping, member, self.members, self.chance))
             for member in self.members
         }
         for member in self.members:

@@ -90,7 +90,7 @@ class Recovered:
 
 
 @dataclass(frozen=True, slots=True)
-class Disk:
+class SoundDirectory:
     """A directory read and found sound: its state, and the segment to go on with.
 
     ``previous`` is the sealed segment before it, if there is one.
@@ -127,7 +127,7 @@ def located(files: Files) -> Iterator[None]:
         raise StorageFailed(f"{files}: {error}. Nothing is tried again; {SEE_TO_IT}.") from error
 
 
-def read_disk(files: Files) -> Disk:
+def read_disk(files: Files) -> SoundDirectory:
     """Read every segment, verify all of it and replay its records.
 
     Raises:
@@ -171,7 +171,7 @@ def read_disk(files: Files) -> Disk:
     torn = None
     if active.torn:
         torn = Torn(active.name, replay.record_count + 1, len(active.torn))
-    return Disk(replay.result(torn), previous, active, index)
+    return SoundDirectory(replay.result(torn), previous, active, index)
 
 
 def _names(files: Files) -> list[str]:
@@ -252,3 +252,6 @@ def _sharing(record: Record, stored: Stored) -> Record:
         ) if value == held:
             return AcceptorRecord(number, promised, Proposal(ballot, held))
     return record
+
+
+Disk = SoundDirectory  # Released under this name.

@@ -14,7 +14,7 @@ from paxos.storage.records import (
     SealedRecord,
     encode_line,
 )
-from paxos.storage.recovery import Disk, Recovered, located, read_disk
+from paxos.storage.recovery import Recovered, SoundDirectory, located, read_disk
 from paxos.storage.segments import (
     RESERVE_BYTES,
     make_segment,
@@ -30,7 +30,7 @@ class Storage:
     in the file is then unknown, and only a new start can find out.
     """
 
-    def __init__(self, files: Files, disk: Disk) -> None:
+    def __init__(self, files: Files, disk: SoundDirectory) -> None:
         self._files = files
         self._index = disk.index
         self._end = len(disk.segment.content)

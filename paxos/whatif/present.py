@@ -21,7 +21,7 @@ from paxos.events import Line, line_id, node_key
 from paxos.events.fold import NO_BALLOT, State, everybody_up, fold
 from paxos.explorer import Accused, Envelope
 from paxos.explorer import node as nodes
-from paxos.explorer.node import Disk, Ghost, Pair
+from paxos.explorer.node import DiskState, Ghost, Pair
 from paxos.explorer.tables import Start
 from paxos.judging import replay_table
 from paxos.protocol import (
@@ -118,7 +118,7 @@ class _Trace:
     """What one node's lines say of it, beside what a replay knows."""
 
     replay: NodeReplay
-    disk: Disk = field(default_factory=Disk)
+    disk: DiskState = field(default_factory=DiskState)
     # Another instance's sync takes this one's learned value along.
     told: list[Envelope] = field(default_factory=list)
     received: set[Envelope] = field(default_factory=set)
@@ -295,7 +295,7 @@ class _Reconstruction:
         older = disk.older
         if older is not None and durable != disk.durable:
             older = disk.durable
-        trace.disk = Disk(durable, cached, older)
+        trace.disk = DiskState(durable, cached, older)
         self._remember(trace)
 
     def _recovered(self, trace: _Trace, found: Stored) -> None:
@@ -311,7 +311,7 @@ class _Reconstruction:
         """A disk without a vote takes the old one's place; what that held stays accepted."""
         trace.disk = replace(trace.disk, durable=trace.disk.cached)
         self._remember(trace)
-        trace.disk, trace.hurt, trace.votes = Disk(), "", False
+        trace.disk, trace.hurt, trace.votes = DiskState(), "", False
 
     def _take_disk_read(self, trace: _Trace, line: Line) -> None:
         listed = {item["instance"]: item for item in line["instances"]}
