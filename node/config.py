@@ -16,6 +16,7 @@ from typing import Any, Final, NoReturn
 
 from node.codec import NUMBER_LIMIT
 from paxos.protocol import NodeId, NumberScheme, Settings, node_name
+from paxos.protocol.config import PUBLIC_NAMES
 from paxos.storage.records import IDENTITY_DIGIT_COUNT
 
 PREFIX: Final = "PAXOS_"
@@ -378,22 +379,11 @@ class Config:
 
     def with_core(self, changed: Mapping[str, Any]) -> "Config":
         """The same with some of the core's settings changed, by the core's names."""
-        own = {"scheme": "number_scheme", "attempt_limit": "attempt_limit_count"}
-        return dataclasses.replace(self, **{own.get(k, k): v for k, v in changed.items()})
+        return dataclasses.replace(self, **{PUBLIC_NAMES.get(k, k): v for k, v in changed.items()})
 
     def core(self) -> Settings:
         """The settings that the core knows."""
-        return Settings(
-            scheme=self.number_scheme,
-            patience_ms=self.patience_ms,
-            backoff=self.backoff,
-            backoff_base_ms=self.backoff_base_ms,
-            backoff_most_ms=self.backoff_most_ms,
-            attempt_limit=self.attempt_limit_count,
-            learn_interval_ms=self.learn_interval_ms,
-            learn_timeout_ms=self.learn_timeout_ms,
-            own_ballots=self.own_ballots,
-        )
+        return Settings(**{name: getattr(self, public) for name, public in PUBLIC_NAMES.items()})
 
     def shown(self) -> dict[str, Any]:
         """What ``node_started`` tells of the settings: all but identity and places."""

@@ -18,31 +18,14 @@ import re
 from typing import Final
 
 from node.arrivals import Arrival, Reply
-from node.codec import NUMBER_LIMIT, WireError
+from node.codec import WireError
 from node.driver import Driver
+from node.handed import message_in, message_out
 from node.log import LineName
 from node.wire import control_pb2 as wire
-from node.wire import paxos_pb2
-from paxos.protocol import (
-    Accept,
-    Accepted,
-    Ballot,
-    Learn,
-    Learned,
-    Message,
-    Nack,
-    NodeId,
-    Prepare,
-    Promise,
-    Proposal,
-    Received,
-    Status,
-    Timer,
-)
-from paxos.recorder import message_kind
+from paxos.protocol import Message, NodeId, Received, Status, Timer, kinds
 
 _LINE: Final = re.compile(r"(n[1-9][0-9]*)/([1-9][0-9]*)/([1-9][0-9]*)")
-_REQUESTS: Final = (Prepare, Accept, Learn, Status)
 
 
 class Hand:
@@ -127,7 +110,7 @@ class Hand:
             raise WireError("unknown node", f"source is {handed.source}, which is no member")
         message, cause = message_in(handed), _line_in(handed.line)
         arrival = Arrival(Received(handed.source, message, answer=handed.answer), cause)
-        if isinstance(message, _REQUESTS):
+        if handed.kind in kinds.ANSWERED_BY:
             loop = asyncio.get_running_loop()
             arrival.reply, arrival.left = loop.create_future(), loop.create_future()
             arrival.reply.add_done_callback(
@@ -183,85 +166,6 @@ class Hand:
         handed.source, handed.to = self._node_id, to
         self._sent[self._sent_count] = (handed, taken)
         self._news.set()
-
-
-def message_out(message: Message) -> wire.HandedMessage:
-    """A message of the core as the hand has it, without its way."""
-    handed = wire.HandedMessage(kind=message_kind(message), instance=message.instance)
-    match message:
-        case Prepare(_, ballot):
-            handed.ballot.CopyFrom(_ballot_out(ballot))
-        case Promise(_, ballot, accepted):
-            handed.ballot.CopyFrom(_ballot_out(ballot))
-            if accepted is not None:
-                handed.accepted.ballot.CopyFrom(_ballot_out(accepted.ballot))
-                handed.accepted.value = accepted.value.encode()
-        case Accept(_, ballot, value) | Accepted(_, ballot, value):
-            handed.ballot.CopyFrom(_ballot_out(ballot))
-            handed.value = value.encode()
-        case Nack(_, ballot, promised):
-            handed.ballot.CopyFrom(_ballot_out(ballot))
-            handed.promised.CopyFrom(_ballot_out(promised))
-        case Learn(_, ballot, value, acceptors):
-            handed.ballot.CopyFrom(_ballot_out(ballot))
-            handed.value = value.encode()
-            handed.acceptors.extend(acceptors)
-        case Learned() | Status():
-            pass
-    return handed
-
-
-def message_in(handed: wire.HandedMessage) -> Message:
-    """A message of the core from what the hand has.
-
-    Whether a correct node would have sent it is not asked: a broken one did.
-
-    Raises:
-        WireError: it is no message at all.
-    """
-    instance, ballot, value = handed.instance, _ballot_in(handed.ballot), _text(handed.value)
-    if not 1 <= instance <= NUMBER_LIMIT:
-        raise WireError("instance out of range", f"instance is {instance}")
-    match handed.kind:
-        case "prepare":
-            return Prepare(instance, ballot)
-        case "promise":
-            accepted = None
-            if handed.HasField("accepted"):
-                pair = handed.accepted
-                accepted = Proposal(_ballot_in(pair.ballot), _text(pair.value))
-            return Promise(instance, ballot, accepted)
-        case "accept":
-            return Accept(instance, ballot, value)
-        case "accepted":
-            return Accepted(instance, ballot, value)
-        case "nack":
-            return Nack(instance, ballot, _ballot_in(handed.promised))
-        case "learn":
-            return Learn(instance, ballot, value, tuple(handed.acceptors))
-        case "learned":
-            return Learned(instance)
-        case "status":
-            return Status(instance)
-        case kind:
-            raise WireError("no message", f"no message is of the kind {kind!r}")
-
-
-def _ballot_out(ballot: Ballot) -> paxos_pb2.Ballot:
-    return paxos_pb2.Ballot(round=ballot.round, node_id=ballot.node_id)
-
-
-def _ballot_in(ballot: paxos_pb2.Ballot) -> Ballot:
-    if ballot.round > NUMBER_LIMIT:
-        raise WireError("impossible ballot", f"ballot.round is {ballot.round}, above 2^53 - 1")
-    return Ballot(ballot.round, ballot.node_id)
-
-
-def _text(data: bytes) -> str:
-    try:
-        return data.decode("utf-8")
-    except UnicodeDecodeError as error:
-        raise WireError("value is no text", f"value is not UTF-8: {error.reason}") from error
 
 
 def _line_in(text: str) -> LineName | None:

@@ -25,7 +25,7 @@ from node.wire import paxos_pb2_grpc
 from paxos.events import Line
 from paxos.faults.gate import Passage
 from paxos.protocol import Message, NodeId, Pass, Received, Status, node_name
-from paxos.recorder import message_kind
+from paxos.protocol.kinds import message_kind
 
 UNREACHABLE: Final = "UNAVAILABLE"
 READY: Final = grpc.ChannelConnectivity.READY

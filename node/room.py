@@ -87,8 +87,8 @@ def sharing(given: Input, instance: Instance) -> Input:
             return replace(given, value=held)
         case Received(message=Accept() | Accepted() | Learn() as message):
             return replace(given, message=replace(message, value=held))
-        case Received(message=Promise(number, ballot, Proposal(at))):
-            return replace(given, message=Promise(number, ballot, Proposal(at, held)))
+        case Received(message=Promise(accepted=Proposal(at)) as promise):
+            return replace(given, message=replace(promise, accepted=Proposal(at, held)))
         case _:
             return given
 

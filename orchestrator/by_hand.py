@@ -12,11 +12,13 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Final
 
+from node.handed import message_in
 from node.wire import control_pb2, paxos_pb2
 from orchestrator.clients import CALL_TIMEOUT_S, Clients, NodeSilent
 from orchestrator.cluster import Cluster, Condition, LabError
 from paxos.events import node_key
-from paxos.scenario.model import NO_PAIR, Deliver, Fire
+from paxos.recorder import carried_by
+from paxos.scenario.model import Deliver, Fire
 
 _END_LIMIT_S: Final = 5.0
 
@@ -106,19 +108,13 @@ class ByHand:
 
     def _fits(self, waiting: _Waiting, deliver: Deliver) -> bool:
         message = waiting.message
-        reports = NO_PAIR
-        if message.HasField("accepted"):
-            reports = _ballot(message.accepted.ballot)
         return (
             waiting.delivered is deliver.again
             and message.kind == deliver.kind
             and message.source == node_key(deliver.source)
             and message.to == node_key(deliver.to)
             and message.instance == self._instances[deliver.instance]
-            and deliver.ballot in {None, _ballot(message.ballot)}
-            and deliver.value in {None, message.value.decode("utf-8")}
-            and deliver.promised in {None, _ballot(message.promised)}
-            and deliver.accepted in {None, reports}
+            and deliver.fits(carried_by(message_in(message)))
         )
 
     def _nothing_fits(self, deliver: Deliver) -> str:

@@ -17,9 +17,9 @@ from orchestrator.column_notes import Notes
 from orchestrator.column_tables import EVENT, NUMBER_LIMIT, RANKS, SHAPE, TooLarge
 from paxos.events import CATALOGUE, Line, level_of
 from paxos.events.lines import node_key
+from paxos.events.messages import REPLIES
 
 _LAB: Final = "orchestrator"
-_REPLIES: Final = frozenset({"promise", "accepted", "nack", "learned"})
 
 _FIXED: Final = {
     event: -1 if any("level" in choice for choice in entry["say"]) else RANKS[entry["level"]]
@@ -143,7 +143,7 @@ class Indexer(Draft):
     def _on_sent(self, line: Line, at: int, node: int) -> None:
         kind = line["event"][: -len("_sent")]
         instance = line.get("instance", 0)
-        answers = self._notes.answering(instance, node) if kind in _REPLIES else ""
+        answers = self._notes.answering(instance, node) if kind in REPLIES else ""
         self._messages.sent(line, at, node, kind, answers)
         if kind == "nack":
             self.lines["shape"][at] = SHAPE["refuse"]

@@ -8,6 +8,7 @@ from typing import Any, Final
 
 from paxos.events import CATALOGUE
 from paxos.events.lines import node_key
+from paxos.events.messages import KINDS
 
 OPEN: Final = 0x7FFFFFFF
 """As an end: it has not ended in this log."""
@@ -66,7 +67,6 @@ SHAPES: Final = (
     *("accept-disk", "promise-disk", "round", "learn", "timer", "stuck", "refuse", "start"),
     "restart",
 )
-KINDS: Final = ("prepare", "promise", "accept", "accepted", "nack", "learn", "learned", "status")
 POINTS: Final = (
     *("propose", "quorum", "yield", "chosen", "learned", "all_learned", "kill", "restart"),
     *("pause", "resume", "wall", "heal", "violation"),

@@ -8,23 +8,13 @@ from typing import Final
 
 from orchestrator.operations import Operation, Operations
 from paxos.events import Line
+from paxos.events.messages import SENT
 from paxos.scenario.model import Measure
 
 WINDOW_NS: Final = 100_000_000
 """The windows of availability: 100 ms each."""
 
-MESSAGES: Final = frozenset(
-    {
-        "prepare_sent",
-        "promise_sent",
-        "accept_sent",
-        "accepted_sent",
-        "nack_sent",
-        "learn_sent",
-        "learned_sent",
-        "status_sent",
-    }
-)
+MESSAGES: Final = frozenset(SENT)
 """What counts as a message of the protocol, those of a node to itself included."""
 
 Figures = dict[str, float | None]

@@ -7,10 +7,12 @@ this module turns steps into lines, the log is complete by construction and
 the same in every driver.
 """
 
+from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, Final
 
 from paxos.events import Line, logged_value
+from paxos.events.messages import CARRIED, NO_PAIR
 from paxos.protocol import (
     Accept,
     Accepted,
@@ -22,8 +24,6 @@ from paxos.protocol import (
     Ignore,
     Input,
     Instance,
-    Learn,
-    Learned,
     LearnedRecord,
     Learner,
     LinkUp,
@@ -34,7 +34,6 @@ from paxos.protocol import (
     Pass,
     Persist,
     Phase,
-    Prepare,
     Promise,
     Proposal,
     Proposer,
@@ -45,23 +44,13 @@ from paxos.protocol import (
     Send,
     SetTimer,
     Started,
-    Status,
     Stored,
     TimeoutFired,
     Timer,
     node_name,
 )
-
-_KINDS: dict[type, str] = {
-    Prepare: "prepare",
-    Promise: "promise",
-    Accept: "accept",
-    Accepted: "accepted",
-    Nack: "nack",
-    Learn: "learn",
-    Learned: "learned",
-    Status: "status",
-}
+from paxos.protocol.kinds import FIELDS, KINDS
+from paxos.protocol.kinds import message_kind as message_kind  # noqa: PLC0414 - released here
 
 
 @dataclass(frozen=True, slots=True)
@@ -123,9 +112,15 @@ def stored_fields(number: int, stored: Stored) -> Line:
     }
 
 
-def message_kind(message: Message) -> str:
-    """The lower-case name of a message, as in ``prepare_sent`` and in the gate's rules."""
-    return _KINDS[type(message)]
+def carried_by(message: Message) -> dict[str, str]:
+    """What a message carries, as the step ``deliver`` tells it: a pair by its ballot."""
+    told = {}
+    for name in CARRIED[message_kind(message)]:
+        field = getattr(message, name)
+        if isinstance(field, Proposal):
+            field = field.ballot
+        told[name] = NO_PAIR if field is None else str(field)
+    return told
 
 
 def _input_line(given: Input, before: Instance, after: Instance) -> Line:
@@ -165,24 +160,10 @@ def _input_line(given: Input, before: Instance, after: Instance) -> Line:
 
 
 def _message_fields(message: Message) -> Line:
-    match message:
-        case Prepare(_, ballot):
-            return {"ballot": str(ballot)}
-        case Promise(_, ballot, accepted):
-            return {"ballot": str(ballot), "accepted": _proposal(accepted)}
-        case Accept(_, ballot, value) | Accepted(_, ballot, value):
-            return {"ballot": str(ballot), "value": logged_value(value)}
-        case Nack(_, ballot, promised):
-            return {"ballot": str(ballot), "promised": str(promised)}
-        case Learn(_, ballot, value, acceptors):
-            return {
-                "ballot": str(ballot),
-                "value": logged_value(value),
-                # Evidence that the learner refuses must still be a list of the schema.
-                "acceptors": _names(sorted(set(acceptors))),
-            }
-        case Learned() | Status():
-            return {}
+    line = {}
+    for name, write in _WRITERS[type(message)]:
+        line[name] = write(getattr(message, name))
+    return line
 
 
 def _counted(message: Message, after: Instance) -> Line:
@@ -391,3 +372,20 @@ def _learned(known: LearnedRecord) -> Line:
 
 def _names(nodes: list[NodeId] | tuple[NodeId, ...]) -> list[str]:
     return [node_name(node) for node in nodes]
+
+
+_TO_LOG: Final[dict[str, Callable[[Any], Any]]] = {
+    "ballot": str,
+    "value": logged_value,
+    "proposal?": _proposal,
+    # Evidence that the learner refuses must still be a list of the schema.
+    "nodes": lambda nodes: _names(sorted(set(nodes))),
+    "int": int,
+    "bool": bool,
+}
+"""How each type of field of a message stands in a line."""
+
+_WRITERS: Final = {
+    KINDS[kind]: tuple((name, _TO_LOG[type_]) for name, type_ in fields.items())
+    for kind, fields in FIELDS.items()
+}

@@ -14,7 +14,7 @@ from node.arrivals import Arrival, Reply
 from node.driver import Driver
 from node.ending import EXIT_DISK_FAILED
 from node.hand import Hand as NodeHand
-from node.hand import message_in, message_out
+from node.handed import message_in, message_out
 from node.log import LineName
 from node.wire import control_pb2, paxos_pb2
 from paxos.events import line_id

@@ -16,15 +16,11 @@ from typing import Any, Final
 from paxos.checker.order import Key, key_of, named
 from paxos.checker.sources import raw_lines
 from paxos.events import Line, line_id, logged_value
+from paxos.events.messages import FIELDS
 
 _SENT: Final[Mapping[str, tuple[str, tuple[str, ...]]]] = {
     "propose_received": ("propose_invoked", ("value",)),
-    "prepare_received": ("prepare_sent", ("ballot",)),
-    "promise_received": ("promise_sent", ("ballot", "accepted")),
-    "accept_received": ("accept_sent", ("ballot", "value")),
-    "accepted_received": ("accepted_sent", ("ballot", "value")),
-    "nack_received": ("nack_sent", ("ballot", "promised")),
-    "learn_received": ("learn_sent", ("ballot", "value", "acceptors")),
+    **{f"{kind}_received": (f"{kind}_sent", tuple(has)) for kind, has in FIELDS.items() if has},
 }
 """For each message as received: how it was sent, and what both lines must say alike."""
 
@@ -169,7 +165,7 @@ def _is_same(said: Line, line: Line, node: str, kind: tuple[str, tuple[str, ...]
         and said["to"] == node
         and said["instance"] == line["instance"]
         and all(
-            said[name] == line[name] or _logged(said[name]) == _logged(line[name])
+            said.get(name) == line.get(name) or _logged(said.get(name)) == _logged(line.get(name))
             for name in fields
         )
     )

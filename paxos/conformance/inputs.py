@@ -2,53 +2,35 @@
 
 import json
 import re
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Any, Final
 
-from paxos.events import HEADER, Line, ballot_key, node_key
+from paxos.events import HEADER, Line, ballot_key, messages, node_key
 from paxos.protocol import (
-    Accept,
-    Accepted,
     Ballot,
     Input,
-    Learn,
-    Learned,
     LearnedRecord,
     LinkUp,
     Message,
-    Nack,
     NodeId,
     NumberScheme,
-    Prepare,
-    Promise,
     Proposal,
     ProposeRequested,
     Received,
     Settings,
     Started,
-    Status,
     Stored,
     TimeoutFired,
     Timer,
+    kinds,
 )
+from paxos.protocol.config import CORE_NAMES, PUBLIC_NAMES
 
-RECEIVED: Final = frozenset(
-    f"{kind}_received"
-    for kind in (
-        "prepare",
-        "promise",
-        "accept",
-        "accepted",
-        "nack",
-        "learn",
-        "learned",
-        "status",
-    )
-)
+RECEIVED: Final = frozenset(messages.RECEIVED)
 INPUTS: Final = RECEIVED | {"propose_received", "timeout_fired", "link_up", "instance_resumed"}
 """Events that record an input of the core, if they name an instance."""
 
-EFFECTS: Final = frozenset(event.replace("received", "sent") for event in RECEIVED) | {
+EFFECTS: Final = frozenset(messages.SENT) | {
     "state_persisted",
     "value_learned",
     "timer_set",
@@ -59,9 +41,6 @@ EFFECTS: Final = frozenset(event.replace("received", "sent") for event in RECEIV
 """Events that record an effect of the core, if they name an instance."""
 
 _HEADER: Final = frozenset(HEADER) - {"event"}
-# The core's names of settings that a log calls otherwise.
-_SETTINGS: Final = {"number_scheme": "scheme", "attempt_limit_count": "attempt_limit"}
-_KNOWN_SETTINGS: Final = frozenset(Settings.__dataclass_fields__)
 _DEFAULTS: Final = Settings()
 _DIGEST: Final = re.compile("\0([0-9a-f]{64})/([0-9]+)")
 
@@ -124,8 +103,8 @@ def settings_of(named: Mapping[str, Any]) -> dict[str, Any]:
     """
     found: dict[str, Any] = {}
     for name, value in named.items():
-        field = _SETTINGS.get(name, name)
-        if field not in _KNOWN_SETTINGS:
+        field = CORE_NAMES.get(name, name)
+        if field not in PUBLIC_NAMES:
             continue
         default = getattr(_DEFAULTS, field)
         # `NumberScheme` is a str, and a bool is no int here.
@@ -142,24 +121,14 @@ def message_of(body: Line) -> Message:
         body: what :func:`body_of` made of a line with an instance, whose event
             ends in ``_received`` or ``_sent``.
     """
-    number = body["instance"]
-    match body["event"].replace("_sent", "_received"):
-        case "prepare_received":
-            return Prepare(number, _ballot(body["ballot"]))
-        case "promise_received":
-            return Promise(number, _ballot(body["ballot"]), _proposal(body["accepted"]))
-        case "accept_received":
-            return Accept(number, _ballot(body["ballot"]), body["value"])
-        case "accepted_received":
-            return Accepted(number, _ballot(body["ballot"]), body["value"])
-        case "nack_received":
-            return Nack(number, _ballot(body["ballot"]), _ballot(body["promised"]))
-        case "learn_received":
-            return Learn(number, _ballot(body["ballot"]), body["value"], _nodes(body["acceptors"]))
-        case "learned_received":
-            return Learned(number)
-        case _:
-            return Status(number)
+    kind = body["event"].rpartition("_")[0]
+    # A field that is younger than the log takes its default.
+    fields = {
+        name: _FROM_LOG[type_](body[name])
+        for name, type_ in kinds.FIELDS[kind].items()
+        if name in body
+    }
+    return kinds.KINDS[kind](body["instance"], **fields)
 
 
 def _ballot(text: str) -> Ballot:
@@ -172,6 +141,17 @@ def _proposal(pair: Line | None) -> Proposal | None:
 
 def _nodes(names: list[str]) -> tuple[NodeId, ...]:
     return tuple(node_key(name) for name in names)
+
+
+_FROM_LOG: Final[dict[str, Callable[[Any], Any]]] = {
+    "ballot": _ballot,
+    "value": str,
+    "proposal?": _proposal,
+    "nodes": _nodes,
+    "int": int,
+    "bool": bool,
+}
+"""How each type of field of a message is read from a line."""
 
 
 def comparable(part: Any) -> Any:

@@ -10,40 +10,28 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Final
 
+from paxos.events.messages import NO_PAIR as NO_PAIR  # noqa: PLC0414 - released here
 from paxos.explorer import node as nodes
 from paxos.explorer.model import INSTANCE, Accused, Model
 from paxos.explorer.node import Local
 from paxos.explorer.result import Move, Trace
 from paxos.explorer.tables import Action, Envelope, Start
 from paxos.protocol import (
-    Accept,
-    Accepted,
-    Learn,
     Message,
-    Nack,
     NodeId,
     Persist,
     Phase,
-    Prepare,
-    Promise,
     Send,
     Timer,
     node_name,
 )
+from paxos.protocol.kinds import message_kind
+from paxos.recorder import carried_by
 from paxos.storage import FailedSync, Synced
 
 INSTANCE_NAME: Final = "fruit"
-NO_PAIR: Final = "none"
 Step = dict[str, Any]
 
-_KINDS: Final[dict[type[Message], str]] = {
-    Prepare: "prepare",
-    Promise: "promise",
-    Accept: "accept",
-    Accepted: "accepted",
-    Nack: "nack",
-    Learn: "learn",
-}
 _CUTS: Final = ("kill", "power_loss", "fail_sync", "torn_write")
 
 
@@ -282,24 +270,11 @@ def described(envelope: Envelope, *, again: bool) -> Step:
     """A message as the step ``deliver`` names it; ``again`` if it was delivered before."""
     message = envelope.message
     found: Step = {
-        "kind": _KINDS[type(message)],
+        "kind": message_kind(message),
         "from": node_name(envelope.source),
         "to": node_name(envelope.to),
+        **carried_by(message),
     }
-    match message:
-        case Prepare(_, ballot):
-            found["ballot"] = str(ballot)
-        case Promise(_, ballot, accepted):
-            found["ballot"] = str(ballot)
-            found["accepted"] = NO_PAIR if accepted is None else str(accepted.ballot)
-        case Accept(_, ballot, value) | Accepted(_, ballot, value):
-            found |= {"ballot": str(ballot), "value": value}
-        case Nack(_, ballot, promised):
-            found |= {"ballot": str(ballot), "promised": str(promised)}
-        case Learn(_, ballot, value):
-            found |= {"ballot": str(ballot), "value": value}
-        case _:
-            raise AssertionError(f"{message} is not of the model")
     if again:
         found["again"] = True
     return found
@@ -310,7 +285,7 @@ def _kind(turn: Turn) -> str | None:
     envelope = turn.action.envelope
     if envelope is None:
         return "propose" if turn.action.value is not None else None
-    return _KINDS[type(envelope.message)]
+    return message_kind(envelope.message)
 
 
 def _before_cut(turn: Turn, name: str) -> Iterator[Step]:
@@ -334,7 +309,7 @@ def _before_cut(turn: Turn, name: str) -> Iterator[Step]:
         failpoint["kind"] = kind
     if point == "between_sends":
         send = next(effect for effect in turn.pending[done - 1 :] if isinstance(effect, Send))
-        failpoint["kind"] = _KINDS[type(send.message)]
+        failpoint["kind"] = message_kind(send.message)
     if verb != "kill":
         failpoint["power"] = True
     yield {"failpoint": failpoint}
@@ -468,7 +443,7 @@ def _sight(turn: Turn) -> Step:
     line: Step = {"node": node_name(turn.node)}
     envelope, verb = turn.action.envelope, turn.action.verb
     if envelope is not None:
-        line["event"] = f"{_KINDS[type(envelope.message)]}_received"
+        line["event"] = f"{message_kind(envelope.message)}_received"
         line["source"] = node_name(envelope.source)
     elif verb == "start_ballot":
         line["event"] = "propose_received" if turn.action.value else "timeout_fired"

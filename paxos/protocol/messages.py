@@ -2,6 +2,11 @@
 
 All are frozen: a message in flight can be shared, compared and hashed. Every
 one names its instance. Who sent it stands beside it, never inside.
+
+A new field stands in six files: here, the role that fills it, both events of its
+message in ``catalogue.json`` (whose sentences the page shows), ``paxos.proto``,
+``HandedMessage`` in ``control.proto``, and ``node/codec.py``. All else goes by the
+table in ``kinds``; ``tests/test_message_kinds.py`` fails where one is forgotten.
 """
 
 from dataclasses import dataclass

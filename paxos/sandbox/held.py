@@ -2,13 +2,13 @@
 
 from typing import Any
 
+from paxos.events.messages import MARKS
 from paxos.protocol import Promise, Received, node_name
+from paxos.recorder import carried_by
 from paxos.sandbox.play import Play
-from paxos.scenario.model import CARRIED
 from paxos.simulator.gate import Held
 from paxos.simulator.network import Sent
 from paxos.simulator.node import Node
-from paxos.simulator.stage import carried_by
 
 
 def waiting(play: Play) -> list[dict[str, Any]]:
@@ -30,18 +30,16 @@ def _message(sent: Sent, names: dict[int, str]) -> dict[str, Any]:
     given = sent.given.input
     assert isinstance(given, Received), "only a message is sent"
     message = given.message
-    told: dict[str, Any] = {"ballot": None, "value": None, "promised": None, "accepted": None}
-    told |= carried_by(message)
+    carried = carried_by(message)
+    told = dict.fromkeys(MARKS) | carried
     if isinstance(message, Promise) and message.accepted is not None:
         told["value"] = message.accepted.value
-    kind = sent.given.kind
     ends = {
-        "kind": kind,
+        "kind": sent.given.kind,
         "from": node_name(given.source),
         "to": node_name(sent.to),
         "instance": names[sent.given.instance],
     }
-    carried = {name: told[name] for name in CARRIED[kind] if told[name] is not None}
     return {
         "what": "message",
         "line": sent.name,
@@ -77,10 +75,7 @@ def _held(play: Play, held: Held, names: dict[int, str]) -> dict[str, Any]:
         "from": source,
         "to": to,
         "instance": names.get(passage.instance),
-        "ballot": None,
-        "value": None,
-        "promised": None,
-        "accepted": None,
+        **dict.fromkeys(MARKS),
         "rule": rule,
         "step": {
             "release": {

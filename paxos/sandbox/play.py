@@ -15,7 +15,6 @@ from paxos.sandbox.takeover import take_over
 from paxos.sandbox.world import Cut, Full, SandboxStage, SandboxWorld
 from paxos.scenario import Step
 from paxos.scenario import model as do
-from paxos.simulator.conditions import shown
 from paxos.simulator.faults import NotPossible
 from paxos.simulator.node import EXIT_STATE_REFUSED, Node
 from paxos.simulator.player import WORLD, begin_fields
@@ -99,7 +98,7 @@ class Play:
         self.recipe = recipe
         self.world = world = SandboxWorld(recipe)
         self.starts = {n.name: (n.incarnation, n.seq + 1) for n in world.nodes.values()}
-        self.settings = {node.name: shown(world.settings) for node in world.nodes.values()}
+        self.settings = {node.name: world.settings.shown() for node in world.nodes.values()}
         rows = recipe.rows
         names = [*recipe.instances, *(name for row in rows.values() for name in row)]
         self.instances = {name: number for number, name in enumerate(names, start=1)}

@@ -10,35 +10,15 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Any
 
+from paxos.events import messages
 from paxos.scenario.pattern import Sight
 
 VERSION = 1
 """The version of the file format that is read here."""
 
-MESSAGE_KINDS = (
-    "prepare",
-    "promise",
-    "accept",
-    "accepted",
-    "nack",
-    "learn",
-    "learned",
-    "status",
-    "probe",
-)
-CARRIED = {
-    "prepare": ("ballot",),
-    "promise": ("ballot", "accepted"),
-    "accept": ("ballot", "value"),
-    "accepted": ("ballot", "value"),
-    "nack": ("ballot", "promised"),
-    "learn": ("ballot", "value"),
-    "learned": (),
-    "status": (),
-}
-"""What tells the messages of a kind apart, by kind: what :class:`Deliver` may ask for."""
-NO_PAIR = "none"
-"""What :class:`Deliver` calls the report of an acceptor that has accepted nothing."""
+MESSAGE_KINDS = (*messages.KINDS, "probe")
+CARRIED = messages.CARRIED
+NO_PAIR = messages.NO_PAIR
 TIMERS = ("patience", "retry", "give_up", "resend", "ask", "own_ballot")
 FAILPOINTS = ("before_write", "before_sync", "after_sync", "between_sends", "after_reply")
 DISK_FAULTS = ("fail_sync", "corrupt", "lose", "tear", "recover")
@@ -193,6 +173,10 @@ class Deliver:
     accepted: str | None = None
     again: bool = False
     instance: str = ""
+
+    def fits(self, carried: dict[str, str]) -> bool:
+        """Whether a message that carries this has all that is asked for."""
+        return all(getattr(self, name) in {None, carried.get(name)} for name in messages.MARKS)
 
 
 @dataclass(frozen=True, slots=True)

@@ -5,9 +5,7 @@ from dataclasses import dataclass, replace
 from typing import Any, Final
 
 from paxos.protocol import NumberScheme, Settings
-
-_TO_CORE: Final = {"number_scheme": "scheme", "attempt_limit_count": "attempt_limit"}
-"""The names of settings outside of the core, where they differ from its own."""
+from paxos.protocol.config import CORE_NAMES
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,18 +34,8 @@ CALM: Final = Conditions()
 
 
 def shown(settings: Settings) -> dict[str, Any]:
-    """Settings as ``node_started`` shows them, all of them, by the names of ``node``'s own."""
-    return {
-        "number_scheme": str(settings.scheme),
-        "patience_ms": settings.patience_ms,
-        "backoff": settings.backoff,
-        "backoff_base_ms": settings.backoff_base_ms,
-        "backoff_most_ms": settings.backoff_most_ms,
-        "attempt_limit_count": settings.attempt_limit,
-        "learn_interval_ms": settings.learn_interval_ms,
-        "learn_timeout_ms": settings.learn_timeout_ms,
-        "own_ballots": settings.own_ballots,
-    }
+    """The released name of :meth:`Settings.shown`."""
+    return settings.shown()
 
 
 def changed(settings: Settings, changes: Mapping[str, Any]) -> Settings:
@@ -55,9 +43,9 @@ def changed(settings: Settings, changes: Mapping[str, Any]) -> Settings:
 
     Args:
         settings: what they were.
-        changes: by the names of :func:`shown`, or the core's own.
+        changes: by their public names, or the core's own.
     """
-    fields = {_TO_CORE.get(name, name): value for name, value in changes.items()}
+    fields = {CORE_NAMES.get(name, name): value for name, value in changes.items()}
     if "scheme" in fields:
         fields["scheme"] = NumberScheme(fields["scheme"])
     return replace(settings, **fields)

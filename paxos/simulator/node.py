@@ -23,7 +23,7 @@ from paxos.protocol import (
     node_name,
 )
 from paxos.recorder import recovered_line
-from paxos.simulator.conditions import Conditions, shown
+from paxos.simulator.conditions import Conditions
 from paxos.simulator.disk import CLUSTER, SimulatedDisk
 from paxos.simulator.gate import Gate
 from paxos.simulator.steps import (
@@ -308,7 +308,7 @@ class Node:
                 "event": "node_started",
                 "cluster": CLUSTER,
                 "members": [node_name(member) for member in world.members],
-                "settings": shown(world.settings),
+                "settings": world.settings.shown(),
                 "variant": world.variant,
                 **({} if self.votes else {"votes": False}),
             }

@@ -37,7 +37,9 @@ from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
 from paxos.chance import Chance
+from paxos.events.messages import KINDS
 from paxos.protocol import node_name, tolerated
+from paxos.protocol.config import PUBLIC_NAMES
 from paxos.scenario import model as do
 
 NODE_COUNTS: Final = (3, 3, 4, 5)
@@ -54,7 +56,6 @@ _MOST_COMMANDS: Final = 16
 _LEAST_ONE_BY_ONE: Final = 20
 _MOST_ONE_BY_ONE: Final = 90
 _MOST_LINES: Final = 40
-_KINDS: Final = ("prepare", "promise", "accept", "accepted", "nack", "learn", "learned", "status")
 _HELD_KINDS: Final = ("prepare", "promise", "accept", "accept", "accepted", "learn")
 _PHASES: Final = ("prepare", "promise", "accept", "accepted", "nack")
 _RECOVERIES: Final = 1 << 62
@@ -127,7 +128,7 @@ def make_plan(
         "own_ballots": chance.percent(80 if fresh else 25),
         "patience_ms": chance.among((30, 60, 120) if style == "rivals" else (50, 150, 400)),
     }
-    given = {"number_scheme" if name == "scheme" else name for name in settings or {}}
+    given = {PUBLIC_NAMES.get(name, name) for name in settings or {}}
     maker = _Maker(chance, node_count, instances)
     match style:
         case "rivals":
@@ -400,7 +401,7 @@ class _Maker:
 
     def _rule(self) -> do.Action:
         action = self.chance.among(("drop", "delay", "duplicate", "reorder"))
-        kinds = (self.chance.among(_KINDS),) if self.chance.percent(50) else ()
+        kinds = (self.chance.among(KINDS),) if self.chance.percent(50) else ()
         rule = do.GateRule(
             action,
             self._name(action),

@@ -7,7 +7,7 @@ from paxos.events import Line, closing_fields
 from paxos.scenario import Scenario
 from paxos.scenario.model import Measure
 from paxos.simulator.clients import Operation
-from paxos.simulator.conditions import CALM, Conditions, shown
+from paxos.simulator.conditions import CALM, Conditions
 from paxos.simulator.parts import CORRECT, Parts
 from paxos.simulator.stage import Stage, StepFailed
 from paxos.simulator.world import World
@@ -84,7 +84,7 @@ def play(
     world.run()
     first = len(world.lines)
     starts = {node.name: (node.incarnation, node.seq + 1) for node in world.nodes.values()}
-    settings = {node.name: shown(world.settings) for node in world.nodes.values()}
+    settings = {node.name: world.settings.shown() for node in world.nodes.values()}
     rows = {measure.row: row_names(measure) for measure in scenario.measurements()}
     names = [*scenario.instances, *(name for row in rows.values() for name in row)]
     instances = {name: number for number, name in enumerate(names, start=1)}

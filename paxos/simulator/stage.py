@@ -7,18 +7,8 @@ nothing but the time on the world's clock.
 from collections.abc import Callable, Mapping
 
 from paxos.events import Line, node_key
-from paxos.protocol import (
-    Accept,
-    Accepted,
-    Learn,
-    Message,
-    Nack,
-    Prepare,
-    Promise,
-    Received,
-    Timer,
-    node_name,
-)
+from paxos.protocol import Received, Timer, node_name
+from paxos.recorder import carried_by
 from paxos.scenario import Lines, learners, sentence
 from paxos.scenario import model as do
 from paxos.simulator.clients import Clients, Operation
@@ -324,30 +314,7 @@ def _fits(deliver: do.Deliver, number: int, sent: Sent) -> bool:
         or node_name(sent.to) != deliver.to
     ):
         return False
-    carried = carried_by(message)
-    wanted = {
-        "ballot": deliver.ballot,
-        "value": deliver.value,
-        "promised": deliver.promised,
-        "accepted": deliver.accepted,
-    }
-    return all(text is None or carried.get(name) == text for name, text in wanted.items())
-
-
-def carried_by(message: Message) -> dict[str, str]:
-    """What a message carries, under the names by which the step ``deliver`` tells it."""
-    match message:
-        case Prepare(_, ballot):
-            return {"ballot": str(ballot)}
-        case Promise(_, ballot, accepted):
-            pair = do.NO_PAIR if accepted is None else str(accepted.ballot)
-            return {"ballot": str(ballot), "accepted": pair}
-        case Accept(_, ballot, value) | Accepted(_, ballot, value) | Learn(_, ballot, value):
-            return {"ballot": str(ballot), "value": value}
-        case Nack(_, ballot, promised):
-            return {"ballot": str(ballot), "promised": str(promised)}
-        case _:
-            return {}
+    return deliver.fits(carried_by(message))
 
 
 def _describe(deliver: do.Deliver) -> str:

@@ -35,12 +35,11 @@ from paxos.protocol import (
     TimeoutFired,
     Timer,
 )
-from paxos.recorder import message_kind, record
+from paxos.protocol.kinds import REPLIES, message_kind
+from paxos.recorder import record
 
 STATE_LIMIT: Final = 5_000
 """How many states are kept; with one more all are forgotten, and met anew."""
-
-_REPLIES: Final = frozenset({"promise", "accepted", "nack", "learned"})
 
 
 class Given:
@@ -68,7 +67,7 @@ class Given:
                 self.instance = message.instance
                 self.kind = message_kind(message)
                 self.source = source
-                self.is_reply = self.kind in _REPLIES or (isinstance(message, Learn) and answer)
+                self.is_reply = self.kind in REPLIES or (isinstance(message, Learn) and answer)
             case ProposeRequested(instance):
                 self.instance, self.kind = instance, "propose"
             case TimeoutFired(instance, timer, token):

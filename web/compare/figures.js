@@ -2,7 +2,7 @@
 
 /** @import {Timeline} from "../log/timeline.js" */
 
-import { KINDS } from "../log/columns.js";
+import { KINDS } from "../log/messages.js";
 import { restOf } from "../log/timeline.js";
 import { shortText } from "../log/values.js";
 import { words as base } from "../words.js";

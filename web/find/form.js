@@ -6,7 +6,8 @@
 import { typed } from "../field.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { words as base } from "../words.js";
-import { ANSWERS, FATES, GROUPS, KINDS, LINKS, formatQuery, parseQuery, withTerm } from "./query.js";
+import { KINDS } from "../log/messages.js";
+import { ANSWERS, FATES, GROUPS, LINKS, formatQuery, parseQuery, withTerm } from "./query.js";
 import { findWords as words } from "./words.js";
 
 /** @type {Query} */

@@ -9,6 +9,7 @@
 // `$name` stands for whatever the first term that has it finds, and later terms
 // compare with that: `promise reports:$v then accept value!=$v`.
 
+import { ANSWERED_BY, KINDS, REPLIES, REQUESTS } from "../log/messages.js";
 import { findWords as words } from "./words.js";
 
 /** @typedef {":" | "!=" | "<" | "<=" | ">" | ">="} Op */
@@ -18,15 +19,14 @@ import { findWords as words } from "./words.js";
 /** @typedef {{shapes: Shape[], links: Link[]}} Query */
 /** @typedef {{at: number, length: number, text: string}} Wrong where in the text, and what */
 
-export const KINDS = ["prepare", "promise", "accept", "accepted", "nack", "learn", "learned", "status"];
 export const GROUPS = /** @type {Record<string, string[]>} */ ({
-  request: ["prepare", "accept", "learn", "status"],
-  reply: ["promise", "accepted", "nack", "learned"],
+  request: [...REQUESTS],
+  reply: [...REPLIES],
   message: [],
 });
 export const LINKS = /** @type {Link[]} */ (["then", "answered-by", "leads-to"]);
 export const FATES = ["received", "lost", "wall", "dropped", "failed", "died", "open"];
-export const ANSWERS = ["none", "any", "nack", "promise", "accepted", "learned", "learn"];
+export const ANSWERS = [...new Set(["none", "any", "nack", ...Object.values(ANSWERED_BY).flat()])];
 const SHAPES_MOST = 3;
 
 /** Words that are short for a term. @type {Record<string, [string, string]>} */

@@ -7,6 +7,7 @@
 
 import { compareBallots, sameValue } from "../log/lines.js";
 import { addTo, remembering } from "../log/lists.js";
+import { ANSWERED_BY } from "../log/messages.js";
 import { valueText } from "../log/values.js";
 import { firstAt } from "../view/layout.js";
 import { FIELDS, parseQuery } from "./query.js";
@@ -257,14 +258,6 @@ const placesOf = remembering((/** @type {Timeline} */ timeline) => {
   }
   return found;
 });
-
-/** What answers each kind of request. @type {Record<string, string[]>} */
-const ANSWERED_BY = {
-  prepare: ["promise", "nack"],
-  accept: ["accepted", "nack"],
-  learn: ["learned"],
-  status: ["learn"],
-};
 
 /** Whether a message that was sent next answers another. @param {Flight} flight @param {Flight} request */
 function isAnswer({ kind, to }, request) {

@@ -23,7 +23,6 @@ export const SHAPES = /** @type {const} */ ([
   "learn", "timer", "stuck", "refuse", "start", "restart",
 ]);
 export const FIRST_SIGN = 4;
-export const KINDS = /** @type {const} */ (["prepare", "promise", "accept", "accepted", "nack", "learn", "learned", "status"]);
 export const POINTS = /** @type {const} */ ([
   "propose", "quorum", "yield", "chosen", "learned", "all_learned", "kill", "restart", "pause", "resume", "wall", "heal", "violation",
 ]);

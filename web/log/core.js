@@ -5,7 +5,8 @@
 /** @import {Table} from "./columns.js" */
 /** @import {BallotSpan, Choice, Flight, LearnedSpan, NodeSpan, Point, WallSpan} from "./timeline.js" */
 
-import { ENDS, FATES, KINDS, OPEN, POINTS, withRoom } from "./columns.js";
+import { ENDS, FATES, OPEN, POINTS, withRoom } from "./columns.js";
+import { KINDS } from "./messages.js";
 import { Endings, States } from "./states.js";
 import { membersOf } from "./files.js";
 import { Names } from "./names.js";

@@ -4,7 +4,8 @@
 /** @import {Line} from "./types.d.ts" */
 /** @import {Draft} from "./draft.js" */
 
-import { FATES, KINDS, OPEN, codesOf } from "./columns.js";
+import { FATES, OPEN, codesOf } from "./columns.js";
+import { KINDS } from "./messages.js";
 import { addTo } from "./lists.js";
 
 const KIND = codesOf(KINDS);

@@ -16,7 +16,7 @@ import { Flights } from "./flights.js";
 import { ORCHESTRATOR, isLineName } from "./lines.js";
 import { levelOf, sameFanOut } from "./narration.js";
 import { Notes } from "./notes.js";
-import { REPLIES } from "./reducer.js";
+import { REPLIES } from "./messages.js";
 
 const RANKS = { story: 0, detail: 1, quiet: 2 };
 /** Numbers of lines and instances fit into 32 bits. */

@@ -18,12 +18,11 @@ import {
   BLANK, acceptorOf, added, ballotOf, instanceOf, quorum, turned, withAcceptor, withBallot, withInstance, withMembers, withNode, without,
 } from "./copies.js";
 import { NO_BALLOT, ORCHESTRATOR, lineId, sameValue } from "./lines.js";
+import { REPLIES } from "./messages.js";
 import { WALLS, lastFault, withCuts } from "./walls.js";
 
 export { empty, instanceOf, quorum } from "./copies.js";
 
-/** Kinds of message that answer another one. */
-export const REPLIES = new Set(["promise", "accepted", "nack", "learned"]);
 /** Faults that end a process. */
 const CRASHES = new Set(["kill", "stop", "power_loss"]);
 

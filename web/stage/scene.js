@@ -7,6 +7,7 @@
 /** @import {Geometry, Way} from "./geometry.js" */
 
 import { compareBallots } from "../log/lines.js";
+import { ANSWERED_BY } from "../log/messages.js";
 import { instanceOf } from "../log/reducer.js";
 import { shortText } from "../log/values.js";
 import { flightsNow, lostAt } from "../view/fates.js";
@@ -37,7 +38,7 @@ import { widthOf } from "./text.js";
 
 /** Kinds that a newcomer need not know: what a learner confirms, and what one asks who was away. */
 const SMALL_TALK = new Set(["learned", "status"]);
-const ANSWERS = new Set(["promise", "accepted", "nack"]);
+const ANSWERS = new Set([...ANSWERED_BY.prepare, ...ANSWERED_BY.accept]);
 /** A wall stands in the middle of the way; a node that is down at its end. */
 const LOST_PARTS = { walled: 0.5, others: 0.86 };
 /** So long a loss is seen. */

@@ -5,6 +5,7 @@
 /** @import {Core} from "../log/core.js" */
 
 import { FIRST_SIGN, SHAPES, roomier } from "../log/columns.js";
+import { REQUESTS } from "../log/messages.js";
 import { restOf } from "../log/timeline.js";
 import { lostAt } from "./fates.js";
 import { spansOf } from "./seen.js";
@@ -299,8 +300,6 @@ export function wallsBetween(lanes, cuts) {
   });
 }
 
-/** The kinds of message that ask or tell; the others answer. */
-const REQUESTS = new Set(["prepare", "accept", "learn", "status"]);
 /** How far from its addressee's lane something is lost or under way, in gaps between lanes. */
 const OFF_LANE = { walled: 0.5, dropped: 0.35, failed: 0.35, died: 0.15, open: 0.5, received: 0 };
 /** The same for what a node sends to itself: how much of its way it gets. */
