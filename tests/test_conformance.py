@@ -23,7 +23,7 @@ from paxos.conformance import (
     conform,
     conform_in_any_order,
 )
-from paxos.events import Line, line_id
+from paxos.events import Line, line_id, messages
 from paxos.protocol import ROLES, Roles
 from paxos.simulator import Conditions, World
 from paxos.variants import VARIANTS
@@ -77,6 +77,19 @@ class TestWhatTheCoreWrote:
         """Kills, power losses, pauses, cuts, loss and duplicates are no departure."""
         found = conform(rough_world(seed).lines)
         assert found.verdict == OK or not found.step_count, found.as_json()
+
+    def test_a_log_may_be_older_than_a_field(
+        self, world_log: list[Line], monkeypatch: pytest.MonkeyPatch
+    ) -> None:
+        """Only if the catalogue says so; and where the field stands, it is compared."""
+        lines = copy.deepcopy(nodes_of(world_log))
+        nack = lines[find(lines, "nack_sent")]
+        del nack["promised"]
+        assert "promised" in departure(conform(lines))
+        monkeypatch.setitem(messages.OPTIONAL, "nack_sent", ["promised"])
+        assert not conform(lines).departures
+        nack["promised"] = "0.n0"
+        assert "promised" in departure(conform(lines))
 
     def test_a_log_may_end_anywhere(self, world_log: list[Line]) -> None:
         """A crash cuts a step's effects where it will."""

@@ -16,6 +16,7 @@ from paxos.conformance.inputs import (
     stored_of,
 )
 from paxos.events import HEADER, Line, line_id, narrate, node_key, show
+from paxos.events.messages import OPTIONAL
 from paxos.protocol import (
     ROLES,
     Effect,
@@ -411,7 +412,7 @@ class NodeReplay:
             return
         after, effects = before.step(given)
         recorded = record(given, before, effects, after, body.get("cause"))
-        expected = comparable(recorded.given)
+        expected = _as_old_as(body, comparable(recorded.given))
         if body != expected:
             now.departed[number] = _differently(number, line, body, expected)
             return
@@ -431,14 +432,15 @@ class NodeReplay:
             now.departed[number] = Departure(number, line, None, "the core does nothing here")
             return
         first = awaited.popleft()
-        if body == first.line:
+        expected = _as_old_as(body, first.line)
+        if body == expected:
             if isinstance(first.effect, Persist):
                 now.disk[number] = now.disk.get(number, Stored()).with_record(first.effect.record)
             late = _timer_departure(number, line, first, driven)
             if late is not None:
                 now.departed[number] = late
         elif body["event"] == first.line["event"] and body not in [one.line for one in awaited]:
-            now.departed[number] = _differently(number, line, body, first.line)
+            now.departed[number] = _differently(number, line, body, expected)
         else:
             now.departed[number] = _instead(number, line, first.line, "here the core")
 
@@ -448,6 +450,14 @@ class NodeReplay:
 
 def _place(line: Line) -> Place:
     return line["incarnation"], line["seq"]
+
+
+def _as_old_as(body: Line, expected: Line) -> Line:
+    """The core's line without the fields that a message gained after this one was logged."""
+    optional = OPTIONAL.get(body["event"])
+    if not optional:
+        return expected
+    return {name: part for name, part in expected.items() if name in body or name not in optional}
 
 
 def _may_be(found: Stored, state: Stored) -> bool:

@@ -35,6 +35,12 @@ FIELDS: Final[dict[str, dict[str, str]]] = {
 }
 """What each kind carries besides its instance: the fields that both of its ends log."""
 
+OPTIONAL: Final[dict[str, list[str]]] = {
+    event: [name for name in FIELDS[kind] if name not in CATALOGUE["events"][event]["fields"]]
+    for event, kind in (SENT | RECEIVED).items()
+}
+"""By event, the fields of its message whose name has a ``?``: older logs lack them."""
+
 MARKS: Final = ("ballot", "value", "promised", "accepted")
 """The fields by which the step ``deliver`` of a scenario tells messages apart."""
 

@@ -7,6 +7,7 @@ A new field stands in six files: here, the role that fills it, both events of it
 message in ``catalogue.json`` (whose sentences the page shows), ``paxos.proto``,
 ``HandedMessage`` in ``control.proto``, and ``node/codec.py``. All else goes by the
 table in ``kinds``; ``tests/test_message_kinds.py`` fails where one is forgotten.
+Give it a default here and a ``?`` behind its name in the catalogue: older logs lack it.
 """
 
 from dataclasses import dataclass
