@@ -40,7 +40,7 @@ class NodeSilent(Exception):
 
 
 @dataclass(frozen=True, slots=True)
-class Told:
+class ClientAnswer:
     """How a client's operation ended.
 
     Attributes:
@@ -209,7 +209,7 @@ class Clients:
 
     def propose(
         self, node: str, instance: int, value: str, timeout_ms: int, line: tuple[int, int] | None
-    ) -> Told:
+    ) -> ClientAnswer:
         """Ask a node to have a value chosen, and wait for the answer.
 
         Args:
@@ -232,9 +232,9 @@ class Clients:
             return _told_by_error(error)
         outcomes = paxos_pb2.ProposeReply
         if reply.outcome == outcomes.CHOSEN:
-            return Told("ok", reply.value.decode("utf-8"), reply.yours, reply.reason)
+            return ClientAnswer("ok", reply.value.decode("utf-8"), reply.yours, reply.reason)
         outcome = "failed" if reply.outcome == outcomes.FAILED else "unknown"
-        return Told(outcome, None, yours=False, reason=reply.reason)
+        return ClientAnswer(outcome, None, yours=False, reason=reply.reason)
 
     def status(self, node: str, instance: int = 0) -> list[paxos_pb2.InstanceStatus]:
         """What a node has in memory, of one instance or of all, page by page.
@@ -300,13 +300,13 @@ class Clients:
         return self._channels[address]
 
 
-def _told_by_error(error: grpc.RpcError) -> Told:
+def _told_by_error(error: grpc.RpcError) -> ClientAnswer:
     code = _code(error)
     # Refused at the wire: nothing changed, and nothing will. All else may
     # have got through before the call broke.
     definite = code in {"INVALID_ARGUMENT", "OUT_OF_RANGE", "UNIMPLEMENTED"}
     outcome = "failed" if definite else "unknown"
-    return Told(outcome, None, yours=False, reason=f"{code}: {_details(error)}"[:200])
+    return ClientAnswer(outcome, None, yours=False, reason=f"{code}: {_details(error)}"[:200])
 
 
 def _code(error: grpc.RpcError) -> str:
@@ -319,3 +319,6 @@ def _details(error: grpc.RpcError) -> str:
     with contextlib.suppress(AttributeError):
         return str(error.details()).replace("\n", " ")[:160]
     return str(error)
+
+
+Told = ClientAnswer  # Its released name.

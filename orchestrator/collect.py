@@ -11,14 +11,14 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final, Protocol
 
-from orchestrator.aside import COLUMNS, begun
 from orchestrator.journal import NODE as LAB
-from orchestrator.judging import judge_and_explain
+from orchestrator.judging import begun, judge_and_explain
 from orchestrator.leftovers import clear_leftovers, made, part_of, rename_held
 from orchestrator.locks import writing
 from orchestrator.measure import Figures, figures
 from orchestrator.places import Places
-from orchestrator.played import Played
+from orchestrator.played import RunRecord
+from orchestrator.worker import COLUMNS
 from paxos.checker import OK, RULES, VIOLATED, Verdict, merge
 from paxos.events import Line, encode
 from paxos.scenario import Finding, Lines, Run, judge
@@ -107,7 +107,7 @@ def new_run_name(places: Places, scenario: str) -> str:
 
 
 def collect(
-    places: Places, place: Place, played: Played, tell: Callable[[str], None] = lambda _: None
+    places: Places, place: Place, played: RunRecord, tell: Callable[[str], None] = lambda _: None
 ) -> Result:
     """Judge a run, write its folder and point ``logs/latest`` at it.
 
@@ -179,7 +179,7 @@ def _uncollected() -> Iterator[None]:
 def _write_folder(
     folder: Path,
     place: Place,
-    played: Played,
+    played: RunRecord,
     findings: list[Finding],
     rows: dict[str, Figures],
     *,
@@ -212,7 +212,7 @@ def _write_folder(
 
 
 def _judge(
-    place: Place, played: Played, merged: list[Line], rows: dict[str, Figures]
+    place: Place, played: RunRecord, merged: list[Line], rows: dict[str, Figures]
 ) -> list[Finding]:
     lines = Lines(played.instances)
     lines.extend(merged)
@@ -229,7 +229,7 @@ def _judge(
     return [end, *judge(played.scenario, run)]
 
 
-def _write_lines(folder: Path, played: Played) -> None:
+def _write_lines(folder: Path, played: RunRecord) -> None:
     nodes = dict.fromkeys([*played.pieces, *played.watch.nodes()])
     everything: list[Line] = []
     rows: dict[int, bytes] = {}
@@ -241,7 +241,7 @@ def _write_lines(folder: Path, played: Played) -> None:
     _write_bytes(folder / "events.jsonl", (rows[id(line)] for line in merge(everything)))
 
 
-def _table(place: Place, played: Played) -> dict[str, Any]:
+def _table(place: Place, played: RunRecord) -> dict[str, Any]:
     nodes = [node for node in played.watch.nodes() if node != LAB]
     return {
         "v": SCHEMA_VERSION,

@@ -7,7 +7,7 @@ All parts of the indexer write into it: what becomes of messages
 
 from typing import Any
 
-from orchestrator.column_tables import POINT, SHAPE, TABLES, Codes, Table
+from orchestrator.column_tables import POINT, SHAPE, TABLES, Codes, ColumnTable
 from paxos.events.fold import empty
 
 
@@ -28,7 +28,7 @@ class Draft(Codes):
     def __init__(self, members: list[str]) -> None:
         """Before the first line."""
         super().__init__()
-        self.tables = {name: Table(types) for name, types in TABLES.items()}
+        self.tables = {name: ColumnTable(types) for name, types in TABLES.items()}
         self.lines = self.tables["lines"].columns
         self.flights = self.tables["flights"].columns
         self.places: dict[str, int] = {}

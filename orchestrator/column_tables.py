@@ -86,7 +86,7 @@ class TooLarge(ValueError):
     """A log that is of this format, but too large in some number."""
 
 
-class Table:
+class ColumnTable:
     """Columns that grow at their end."""
 
     def __init__(self, types: dict[str, str]) -> None:
@@ -154,3 +154,6 @@ class Codes:
             code = self._quorum_code[key] = len(self.quorums)
             self.quorums.append(names)
         return code
+
+
+Table = ColumnTable  # Its released name.

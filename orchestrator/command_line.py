@@ -202,12 +202,12 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool) -> None:
     with Loading():
         import json
 
-        from orchestrator.judging import judge_path
         from orchestrator.pipes import kept
         from orchestrator.places import Places
         from orchestrator.waiting import waiting
         from orchestrator.wrapping import text_width
         from paxos.checker import OK, VIOLATED, LogFormatError
+        from paxos.judging import judge_path
 
     given = path or (Places.from_environment().logs / "latest",)
     if given[0].is_symlink() and given[0].is_dir() and not as_json:

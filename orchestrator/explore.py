@@ -61,11 +61,7 @@ MESSAGES: Final = "messages"
 
 
 def accused_of(variant: str | None) -> Accused:
-    """The correct protocol, or a broken variant by its name.
-
-    Raises:
-        LabError: there is no such variant.
-    """
+    """A released name; the lab itself asks ``paxos.parts``."""
     return accused_by(parts_of(variant))
 
 
@@ -394,7 +390,7 @@ def explore_asked(
         return _explore_messages(acceptors, given, as_json=as_json)
     if acceptors is not None:
         raise LabError("--acceptors is for the model `messages`; here it is --nodes")
-    accused = accused_of(variant)
+    accused = accused_by(parts_of(variant))
     try:
         chosen = _chosen(model, variant if not given else None)
         # Changed by a bound, it is no longer the model of that name.

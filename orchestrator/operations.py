@@ -5,7 +5,7 @@ from concurrent.futures import Future, wait
 from dataclasses import dataclass
 from typing import Any
 
-from orchestrator.clients import Clients, Told
+from orchestrator.clients import ClientAnswer, Clients
 from orchestrator.journal import INCARNATION, Journal
 
 
@@ -30,7 +30,7 @@ class Operation:
     instance: int
     value: str
     invoked_ns: int
-    ended: "Future[Told]"
+    ended: "Future[ClientAnswer]"
     ended_ns: int | None = None
 
     @property
@@ -39,7 +39,7 @@ class Operation:
         return None if self.ended_ns is None else (self.ended_ns - self.invoked_ns) / 1e6
 
     @property
-    def told(self) -> Told | None:
+    def told(self) -> ClientAnswer | None:
         """What the client was told; ``None`` while it waits."""
         return self.ended.result() if self.ended.done() else None
 
@@ -88,7 +88,7 @@ class Operations:
         )
         self._end(operation, told)
 
-    def _end(self, operation: Operation, told: Told) -> None:
+    def _end(self, operation: Operation, told: ClientAnswer) -> None:
         with self._lock:
             if operation.ended_ns is not None:
                 return
@@ -119,7 +119,9 @@ class Operations:
         for operation in list(self.all):
             self._end(
                 operation,
-                Told("unknown", None, yours=False, reason="the run ended before the answer"),
+                ClientAnswer(
+                    "unknown", None, yours=False, reason="the run ended before the answer"
+                ),
             )
 
     def history(self) -> list[dict[str, Any]]:

@@ -16,7 +16,7 @@ from orchestrator.interrupts import UNDONE, braked
 from orchestrator.layout import DEFAULT_NODE_COUNT
 from orchestrator.narrate import Narrator, make_console
 from orchestrator.places import Places
-from orchestrator.played import Played
+from orchestrator.played import RunRecord
 from orchestrator.runner import Runner, make_whole
 from orchestrator.show import (
     paragraph,
@@ -160,7 +160,7 @@ class Session:
             show_row(self.console, result, self.name_width)
         return result
 
-    def _play(self, scenario: Scenario, world: str, node_count: int) -> tuple[Result, Played]:
+    def _play(self, scenario: Scenario, world: str, node_count: int) -> tuple[Result, RunRecord]:
         run = new_run_name(self.places, scenario.name)
         if world == "sim":
             return self._play_sim(scenario, node_count, run)
@@ -185,7 +185,7 @@ class Session:
             self.state_places.append(cluster.state_place + _reading(world, node_count, unsafe))
         return result, played
 
-    def _tell_briefly(self, played: Played, room: int) -> None:
+    def _tell_briefly(self, played: RunRecord, room: int) -> None:
         watch = played.watch
         lines = [line for node in watch.nodes() for line in watch.of_node(node)]
         named = [played.instances[name] for name in played.scenario.instances]
@@ -216,7 +216,7 @@ class Session:
                 self._cluster.close()
             self._key = self._cluster = self._clients = None
 
-    def _play_sim(self, scenario: Scenario, node_count: int, run: str) -> tuple[Result, Played]:
+    def _play_sim(self, scenario: Scenario, node_count: int, run: str) -> tuple[Result, RunRecord]:
         from orchestrator.sim import play_sim  # noqa: PLC0415 - one world is loaded
 
         place, played = play_sim(scenario, node_count, self._seed, run)

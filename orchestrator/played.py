@@ -11,7 +11,7 @@ from paxos.scenario.model import Measure
 
 
 @dataclass(slots=True)
-class Played:
+class RunRecord:
     """What is left when the steps are done, well or badly.
 
     Attributes:
@@ -57,3 +57,6 @@ def number_instances(scenario: Scenario, first: int) -> dict[str, int]:
 def row_names(measure: Measure) -> list[str]:
     """The names of a measured row's instances."""
     return [f"{measure.row} {number}" for number in range(1, measure.proposals + 1)]
+
+
+Played = RunRecord  # Its released name.

@@ -16,7 +16,7 @@ from orchestrator.interrupts import Brake, braked
 from orchestrator.journal import NODE as LAB
 from orchestrator.journal import Journal
 from orchestrator.operations import Operations
-from orchestrator.played import Played, number_instances
+from orchestrator.played import RunRecord, number_instances
 from orchestrator.ready import await_links, await_serving, running
 from orchestrator.stage import Stage, StepFailed
 from orchestrator.watch import Start, Watch
@@ -73,7 +73,7 @@ def make_whole(cluster: Cluster, clients: Clients) -> list[str]:
     return done
 
 
-def _was_read(played: Played, node: str) -> bool:
+def _was_read(played: RunRecord, node: str) -> bool:
     """Whether the log says already what a node's last incarnation left on its disk."""
     own = played.watch.of_node(node)
     last = own[-1]["incarnation"] if own else int(played.pieces[node][-1]["incarnation"] or 0)
@@ -107,7 +107,7 @@ class Runner:
         run: str,
         on_begin: Callable[[Sequence[int]], None] = lambda _instances: None,
         brake: Brake | None = None,
-    ) -> Played:
+    ) -> RunRecord:
         """Play one scenario; faults are undone when this returns, and when it raises.
 
         The first interrupt ends the steps, and the run is what had happened
@@ -131,7 +131,7 @@ class Runner:
         watch = Watch(instances, self._tell)
         journal = Journal(watch.put)
         operations = Operations(self._clients, journal)
-        played = Played(scenario, run, instances, watch, journal, operations)
+        played = RunRecord(scenario, run, instances, watch, journal, operations)
         follower = self._cluster.follow(watch.put)
         started = time.monotonic()
         try:
@@ -150,7 +150,7 @@ class Runner:
         return played
 
     def _begin(
-        self, played: Played, on_begin: Callable[[Sequence[int]], None] = lambda _instances: None
+        self, played: RunRecord, on_begin: Callable[[Sequence[int]], None] = lambda _instances: None
     ) -> None:
         # A line of this node must be written after the follower began to look:
         # the piece of its log begins with it, and says of which run it is.
@@ -204,7 +204,7 @@ class Runner:
             reason = f"it stays out: {absence.reason}"
             played.journal.write("node_exited", of=node, exit_code=_NOT_STARTED, reason=reason)
 
-    def _number_instances(self, played: Played) -> list[InfoReply]:
+    def _number_instances(self, played: RunRecord) -> list[InfoReply]:
         """Take instances that no node has heard of when its piece of the log begins.
 
         Returns:
@@ -220,7 +220,7 @@ class Runner:
             if all(info.highest_instance < first for info in infos):
                 return infos
 
-    def _restore_settings(self, played: Played) -> None:
+    def _restore_settings(self, played: RunRecord) -> None:
         """Let the run's settings end with it; a node that is down has none any more."""
         first, last = min(played.instances.values()), max(played.instances.values())
         for node in running(self._cluster):
@@ -228,7 +228,7 @@ class Runner:
             with contextlib.suppress(NodeSilent):
                 self._clients.restore_settings(node, first, last)
 
-    def _perform(self, played: Played, brake: Brake) -> None:
+    def _perform(self, played: RunRecord, brake: Brake) -> None:
         settings = dict(played.scenario.settings)
 
         def settle(node: str) -> None:
@@ -256,7 +256,7 @@ class Runner:
         )
 
     def _perform_steps(
-        self, played: Played, faults: Faults, configure: Callable[[dict[str, Any]], None]
+        self, played: RunRecord, faults: Faults, configure: Callable[[dict[str, Any]], None]
     ) -> None:
         stage = Stage(self._cluster, played, faults, self._clients, configure)
         for number, step in enumerate(played.scenario.steps, start=1):
@@ -264,7 +264,7 @@ class Runner:
                 played.journal.write("step_started", step=number, say=step.say)
             stage.perform(number, step)
 
-    def _end(self, played: Played, drain: Callable[[str, float], bool]) -> None:
+    def _end(self, played: RunRecord, drain: Callable[[str, float], bool]) -> None:
         """Name the last line of each node, wait for it, and read the disks of those down."""
         for node in self._present:
             pieces = played.pieces[node]
@@ -296,7 +296,7 @@ class Runner:
                 raise
             return None
 
-    def _let_ends_meet(self, played: Played) -> None:
+    def _let_ends_meet(self, played: RunRecord) -> None:
         """Move the ends that nodes named to where no line within them quotes one behind them.
 
         A cluster may run on meanwhile: another client's wish, a proposer that goes on.
@@ -319,7 +319,7 @@ class Runner:
             for node, (_, last) in moved.items():
                 played.pieces[node][-1]["last"] = last
 
-    def _close_log(self, played: Played) -> None:
+    def _close_log(self, played: RunRecord) -> None:
         """Say in the log itself what the run's table says, for whoever has the log alone."""
         starts: dict[str, tuple[int, int]] = {}
         lines: list[Line] = []
@@ -338,7 +338,7 @@ class Runner:
             lines += own
         played.journal.write(**closing_fields(lines, starts, played.instances))
 
-    def _configure(self, node: str, played: Played, settings: Mapping[str, Any]) -> None:
+    def _configure(self, node: str, played: RunRecord, settings: Mapping[str, Any]) -> None:
         numbers = played.instances.values()
         self._clients.configure(node, min(numbers), max(numbers), dict(settings))
 

@@ -5,11 +5,11 @@ from concurrent.futures import Future
 from dataclasses import dataclass
 from typing import Any
 
-from orchestrator.clients import Told
+from orchestrator.clients import ClientAnswer
 from orchestrator.journal import Journal
 from orchestrator.operations import Operation, Operations
 from orchestrator.parts import parts_of
-from orchestrator.played import Played
+from orchestrator.played import RunRecord
 from orchestrator.watch import Start, Watch
 from paxos.events import Line
 from paxos.scenario import Scenario
@@ -49,7 +49,7 @@ class _Ended(Operations):
         self.all = operations
 
 
-def play_sim(scenario: Scenario, node_count: int, seed: int, run: str) -> tuple[Place, Played]:
+def play_sim(scenario: Scenario, node_count: int, seed: int, run: str) -> tuple[Place, RunRecord]:
     """Play a scenario in virtual time.
 
     Args:
@@ -62,10 +62,10 @@ def play_sim(scenario: Scenario, node_count: int, seed: int, run: str) -> tuple[
         LabError: there is no such variant.
     """
     played = play_in_virtual_time(scenario, node_count, seed, parts_of(scenario.variant))
-    return Place(played.members), _as_played(played, run)
+    return Place(played.members), _as_record(played, run)
 
 
-def _as_played(played: SimulatedRun, run: str) -> Played:
+def _as_record(played: SimulatedRun, run: str) -> RunRecord:
     """The same run in the form from which folders are made."""
     watch = Watch(played.instances)
     watch.begin({node: Start(*start) for node, start in played.starts.items()})
@@ -82,7 +82,7 @@ def _as_played(played: SimulatedRun, run: str) -> Played:
                 pieces[node.name].append(later)
         if node.up:
             pieces[node.name][-1]["last"] = node.seq
-    return Played(
+    return RunRecord(
         scenario=played.scenario,
         run=run,
         instances=played.instances,
@@ -110,5 +110,5 @@ def as_operation(one: virtual.Operation) -> Operation:
         ended_ns=one.ended_ns,
     )
     if one.ended_ns is not None:
-        operation.ended.set_result(Told(one.outcome, one.told, one.yours, one.reason))
+        operation.ended.set_result(ClientAnswer(one.outcome, one.told, one.yours, one.reason))
     return operation

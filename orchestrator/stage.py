@@ -10,7 +10,7 @@ from orchestrator.cluster import Cluster, Exit, LabError
 from orchestrator.faults import REFUSED, Faults
 from orchestrator.interrupts import undisturbed
 from orchestrator.measure import propose_many
-from orchestrator.played import Played, row_names
+from orchestrator.played import RunRecord, row_names
 from paxos.events import line_id
 from paxos.scenario import Lines, Step, learners, sentence
 from paxos.scenario import model as do
@@ -46,7 +46,7 @@ class Stage:
     def __init__(
         self,
         cluster: Cluster,
-        played: Played,
+        played: RunRecord,
         faults: Faults,
         clients: Clients,
         configure: Callable[[dict[str, Any]], None],

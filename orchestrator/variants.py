@@ -10,7 +10,7 @@ from rich.console import Console
 from rich.text import Text
 
 from orchestrator.cluster import LabError
-from orchestrator.explore import Wish, accused_of, run_explore
+from orchestrator.explore import Wish, run_explore
 from orchestrator.narrate import make_console
 from orchestrator.show import paragraph
 from orchestrator.variants_told import diff, smallest
@@ -27,6 +27,7 @@ from orchestrator.variants_trials import (
 )
 from paxos.events import line_id, narrate
 from paxos.explorer import ALWAYS
+from paxos.parts import accused_of, parts_of
 from paxos.variants import VARIANTS, UnknownVariant, Variant, load
 
 _NONE: Final = "-"
@@ -81,7 +82,9 @@ def run_variant(name: str) -> int:
         console.print(Text(row, _DIFF_STYLES.get(row[0], "")), soft_wrap=True)
     console.print()
     if variant.exposed_by is not None:
-        wish = Wish(model_of(variant.exposed_by), accused_of(name), "", LIMIT, ALWAYS, False)
+        wish = Wish(
+            model_of(variant.exposed_by), accused_of(parts_of(name)), "", LIMIT, ALWAYS, False
+        )
         return 0 if run_explore(wish) == 1 else 1
     if variant.in_messages is not None:
         _tell_messages(console, variant)

@@ -4,12 +4,11 @@ from collections.abc import Sequence
 from dataclasses import dataclass, fields
 from typing import Final
 
-from orchestrator.explore import accused_of
-from orchestrator.parts import parts_of
 from paxos.checker import check_lines
 from paxos.explorer import ALWAYS, Explored, Model, explore
 from paxos.explorer.messages import Trace, explore_messages
 from paxos.explorer.schedule import NotPlayable, scenario
+from paxos.parts import accused_of, parts_of
 from paxos.scenario import ScenarioError, parse
 from paxos.simulator.fuzz import Outcome, find
 from paxos.simulator.player import play
@@ -126,7 +125,7 @@ def explore_size(
     variant: str | None, size: Size, until: Sequence[str] = ALWAYS, limit: int = LIMIT
 ) -> Explored:
     """Every schedule of a size, until something is found."""
-    return explore(model_of(size), accused_of(variant), until=until, limit=limit)
+    return explore(model_of(size), accused_of(parts_of(variant)), until=until, limit=limit)
 
 
 def in_messages(variant: Variant) -> Trace | None:
@@ -158,7 +157,11 @@ def replayed(variant: str | None, found: Explored) -> str | None:
     assert name is not None, "something was found"
     try:
         data = scenario(
-            found.traces[name], found.model, accused_of(variant), title="shortest", breaks=name
+            found.traces[name],
+            found.model,
+            accused_of(parts_of(variant)),
+            title="shortest",
+            breaks=name,
         )
         story = parse("shortest", data)
     except (NotPlayable, ScenarioError):

@@ -10,7 +10,7 @@ from rich.console import Console
 from rich.text import Text
 
 from orchestrator.cluster import LabError
-from orchestrator.explore import accused_of, write_scenario
+from orchestrator.explore import write_scenario
 from orchestrator.narrate import make_console
 from orchestrator.parts import parts_of
 from orchestrator.places import Places
@@ -18,6 +18,7 @@ from orchestrator.show import paragraph
 from orchestrator.waiting import waiting
 from paxos.checker import LogFormatError, check_lines, log_files, torn_ends, whole_lines
 from paxos.events import Line, line_id, narrate
+from paxos.parts import accused_of
 from paxos.scenario import ScenarioError, parse
 from paxos.simulator.player import play
 from paxos.whatif import WhatIfError, variant_of, whatif
@@ -59,7 +60,9 @@ def run_whatif(
     known = {name: number for name, number in bounds.items() if number is not None}
     with waiting("Looking at all that can happen from there on ..."):
         try:
-            found = whatif(lines, at, run=table, accused=accused_of(named), torn=torn, **known)
+            found = whatif(
+                lines, at, run=table, accused=accused_of(parts_of(named)), torn=torn, **known
+            )
         except WhatIfError as error:
             raise LabError(str(error)) from error
         played = _played(found)

@@ -10,14 +10,15 @@ from pathlib import Path
 import pytest
 
 from orchestrator import collect as collecting
-from orchestrator.aside import COLUMNS, CONFORMANCE, Work, begun
 from orchestrator.collect import Result, collect
-from orchestrator.judging import judge_and_explain, judge_path
+from orchestrator.judging import Work, begun, judge_and_explain
 from orchestrator.leftovers import aside_of, clear_leftovers, held, made, part_of
 from orchestrator.places import Places
 from orchestrator.sim import play_sim
+from orchestrator.worker import COLUMNS, CONFORMANCE
 from orchestrator.yaml_file import find_scenario, read_scenario
 from paxos.checker import explain_path
+from paxos.judging import judge_path
 
 RUN = "20261128-010203-live"
 

@@ -8,9 +8,9 @@ import pytest
 from click.testing import CliRunner
 
 from orchestrator.__main__ import app
-from orchestrator.judging import judge_path
 from paxos.checker import OK
 from paxos.events import Line, encode, line_id
+from paxos.judging import judge_path
 from tests.test_checker_worlds import rough_world
 
 SEED = 11

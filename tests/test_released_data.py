@@ -15,9 +15,9 @@ import pytest
 
 from node.directories import read_directory
 from node.files import RealFiles
-from orchestrator.judging import judge_path
 from paxos.events import Line, node_key
 from paxos.events.fold import empty, fold
+from paxos.judging import judge_path
 from paxos.recorder import stored_fields
 from paxos.simulator.fuzz import rare_collections
 from paxos.storage import open_storage

@@ -14,11 +14,11 @@ import pytest
 
 from orchestrator.collect import Result
 from orchestrator.core_archive import scenario_data
-from orchestrator.judging import judge_path
 from orchestrator.places import Places
 from orchestrator.play import Session
 from orchestrator.yaml_file import BROKEN, FOLDER, broken_names, read_scenario, scenario_names
 from paxos.checker import OK, VIOLATED
+from paxos.judging import judge_path
 from paxos.variants import GROUPS
 from tests.thorough import IN_CI
 

@@ -24,7 +24,7 @@ from paxos.events import Line, decode, problems
 from paxos.events.fold import NO_BALLOT, empty, fold
 from paxos.explorer import Accused
 from paxos.sandbox.handler import repaired_parts
-from paxos.sandbox.judging import read_lines
+from paxos.sandbox.logs import read_lines
 from paxos.sandbox.recipe import SandboxError
 from paxos.variants import load
 from paxos.whatif import WhatIfError, whatif

@@ -15,11 +15,11 @@ from typing import Any
 
 import pytest
 
+from orchestrator.closed import At, ClosedPart, pieces_of
 from orchestrator.journal import NODE as LAB
-from orchestrator.web.closed import At, ClosedPart, pieces_of
+from orchestrator.judging import Judge
 from orchestrator.web.feed import Bells, Feed
-from orchestrator.web.judge import Judge
-from orchestrator.web.judge_process import Judgement, serve
+from orchestrator.worker import Judgement, serve
 from paxos.checker import check_lines, explain
 from paxos.events import Line, encode
 from tests.web_server import recorded, scripted
@@ -200,11 +200,11 @@ class TestJudge:
         head = json.dumps({"judged_count": 1, "has_more": False, "verdict": 20, "why": 10})
         text = f"input(); print({head!r}); print('{{\"verdict\": ', end='')"
 
-        def begin(_feed: Path) -> "subprocess.Popen[bytes]":
+        def begin(_what: str, _feed: Path) -> "subprocess.Popen[bytes]":
             pipe = subprocess.PIPE
             return subprocess.Popen([sys.executable, "-c", text], stdin=pipe, stdout=pipe)
 
-        monkeypatch.setattr("orchestrator.web.judge._begin", begin)
+        monkeypatch.setattr("orchestrator.judging._begin", begin)
         said: list[dict[str, bytes]] = []
         judge = Judge(tmp_path / "events.jsonl", lambda: feed.size, dict, said.append)
         with contextlib.closing(judge):

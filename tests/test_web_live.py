@@ -14,7 +14,6 @@ from ruamel.yaml import YAML
 
 from orchestrator.__main__ import main
 from orchestrator.cluster import LabError
-from orchestrator.judging import judge_path
 from orchestrator.ledger import Ledger
 from orchestrator.network import Network
 from orchestrator.places import HOME_VARIABLE, Places
@@ -25,6 +24,7 @@ from orchestrator.web.world import LabWorld
 from orchestrator.yaml_file import read_scenario
 from paxos.checker import OK
 from paxos.events import Line
+from paxos.judging import judge_path
 from tests.feed_load import serving_desk
 from tests.web_server import Listener, Page, lab_web, live_run
 

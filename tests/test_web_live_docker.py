@@ -11,9 +11,9 @@ import pytest
 from orchestrator.cluster import Unsafe
 from orchestrator.clusters import bring_up
 from orchestrator.engine import containers_of, unsafe_layout_of, volumes_of
-from orchestrator.judging import judge_path
 from orchestrator.places import Places
 from paxos.checker import OK
+from paxos.judging import judge_path
 from tests.docker_lab import Lab, lab_that_is_up
 from tests.web_server import Listener, Page, lab_web, live_run
 

@@ -7,13 +7,13 @@ from typing import Any
 
 import pytest
 
-from orchestrator.judging import judge_path
 from orchestrator.places import Places
 from orchestrator.web.desk import Desk
 from orchestrator.web.world import LabWorld
 from orchestrator.yaml_file import read_scenario
 from paxos.checker import OK
 from paxos.events import Line
+from paxos.judging import judge_path
 from tests.feed_load import serving_desk
 from tests.pretended import pretend_disk_of_windows
 from tests.web_server import Listener, Page, live_run

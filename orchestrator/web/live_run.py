@@ -23,10 +23,11 @@ from orchestrator.instances import first_free
 from orchestrator.interrupts import undisturbed
 from orchestrator.journal import NODE as LAB
 from orchestrator.journal import Journal
+from orchestrator.judging import Judge
 from orchestrator.leftovers import aside_of, held, rename_held
 from orchestrator.operations import Operations
 from orchestrator.places import Places
-from orchestrator.played import Played
+from orchestrator.played import RunRecord
 from orchestrator.ready import running
 from orchestrator.runner import Runner, make_whole
 from orchestrator.stage import Stage, StepFailed
@@ -35,7 +36,6 @@ from orchestrator.watch import Watch
 from orchestrator.web.commands import InForce, Order, Situation, read_orders, said_of
 from orchestrator.web.desk import Live
 from orchestrator.web.feed import Bells, Feed
-from orchestrator.web.judge import Judge
 from orchestrator.web.notes import Notes, as_yaml
 from orchestrator.web.safety import Refusal, sentence
 from orchestrator.web.seen import Seen, Sight, cut_off
@@ -146,7 +146,7 @@ class LiveRun(Runner):
         operations = Operations(self._clients, journal)
         scenario = self._notes.played(self._situation.instances)
         instances = self._situation.instances
-        self._played = Played(scenario, run, instances, self._watch, journal, operations)
+        self._played = RunRecord(scenario, run, instances, self._watch, journal, operations)
         opened.callback(self._restore_settings, self._played)
         self._judge = Judge(self._folder / FEED, lambda: feed.size, self._table, self._publish)
         opened.callback(self._judge.close)

@@ -9,7 +9,7 @@ first lines of both runs are the same, byte for byte.
 ``recipe`` reading one, with its bounds · ``world`` a world that can be cut at
 a line · ``takeover`` from a moment on by hand · ``play`` the run · ``possible``
 whether a command is · ``held`` what waits for a hand · ``export`` the recipe as
-a scenario · ``judging`` table and verdict · ``running`` all that the page shows ·
+a scenario · ``logs`` table and verdict · ``running`` all that the page shows ·
 ``whatif`` what can still happen · ``ways`` the way there as a recipe ·
 ``repair`` a broken variant with an edited handler · ``border`` JSON in, JSON
 and bytes out, for the worker.
@@ -18,7 +18,7 @@ and bytes out, for the worker.
 from collections.abc import Mapping
 from typing import Any
 
-from paxos.sandbox.judging import judge
+from paxos.sandbox.logs import judge
 from paxos.sandbox.recipe import SandboxError, Stories
 from paxos.sandbox.repair import repair, variants
 from paxos.sandbox.running import fork as fork_among

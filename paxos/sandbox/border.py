@@ -9,7 +9,7 @@ import json
 from collections.abc import Callable, Mapping
 from typing import Any, Final
 
-from paxos.sandbox.judging import judge
+from paxos.sandbox.logs import judge
 from paxos.sandbox.recipe import SandboxError, Stories, quoted
 from paxos.sandbox.repair import repair, variants
 from paxos.sandbox.running import run

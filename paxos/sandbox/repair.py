@@ -11,13 +11,12 @@ from dataclasses import fields, replace
 from typing import Any, Final
 
 from paxos.checker import merge
-from paxos.checker.why import explain
 from paxos.events import encode
 from paxos.explorer import Explored, Model, explore
-from paxos.judging import judge_lines
+from paxos.judging import verdict_and_why
 from paxos.parts import accused_of
 from paxos.sandbox.handler import repaired_parts, told
-from paxos.sandbox.judging import table_of
+from paxos.sandbox.logs import table_of
 from paxos.sandbox.play import Play
 from paxos.sandbox.recipe import SandboxError, Stories, read_recipe
 from paxos.sandbox.stories import bundled_stories
@@ -98,16 +97,15 @@ def _replayed(variant: Variant, parts: Parts, stories: Stories) -> dict[str, Any
     play.perform()
     merged = merge(play.lines)
     table = table_of(play)
-    verdict = judge_lines(merged, table, trusted=True).as_json()
-    first = next(iter(verdict["violations"]), None)
+    judged = verdict_and_why(merged, table, trusted=True)
+    first = next(iter(judged["verdict"]["violations"]), None)
     return {
         "story": story,
         "violation": None if first is None else {"rule": first["rule"], "text": first["sentence"]},
         "stopped": play.failure,
         "lines": b"".join(map(encode, merged)).decode("utf-8"),
         "run": table,
-        "verdict": verdict,
-        "why": explain(merged, table, trusted=True),
+        **judged,
     }
 
 

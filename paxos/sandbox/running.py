@@ -6,12 +6,11 @@ from dataclasses import replace
 from typing import Any, Final
 
 from paxos.checker import merge
-from paxos.checker.why import explain
 from paxos.events import Line, encode, line_id
-from paxos.judging import judge_lines
+from paxos.judging import verdict_and_why
 from paxos.sandbox.export import as_scenario
 from paxos.sandbox.held import waiting
-from paxos.sandbox.judging import table_of
+from paxos.sandbox.logs import table_of
 from paxos.sandbox.play import LINES, REST, TIME, Play
 from paxos.sandbox.recipe import VERSION, Recipe, Stories, forked, read_recipe
 from paxos.scenario import model as do
@@ -56,8 +55,7 @@ def run(recipe: object, stories: Stories) -> tuple[dict[str, Any], bytes]:
         "closing": play.closing,
         "sha256": hashlib.sha256(data).hexdigest(),
         "run": table,
-        "verdict": judge_lines(merged, table, trusted=True).as_json(),
-        "why": explain(merged, table, trusted=True),
+        **verdict_and_why(merged, table, trusted=True),
         "stopped": stopped,
         "stopped_why": _STOPPED[stopped].format(
             lines=checked.most_lines, seconds=checked.most_ms / 1000

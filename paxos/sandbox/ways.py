@@ -12,7 +12,7 @@ from typing import Any, Final
 from paxos.checker import check_lines
 from paxos.events import line_id
 from paxos.explorer import ALWAYS
-from paxos.sandbox.judging import table_of
+from paxos.sandbox.logs import table_of
 from paxos.sandbox.play import Play
 from paxos.sandbox.recipe import (
     MOST_COMMANDS,

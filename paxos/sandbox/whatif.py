@@ -6,7 +6,7 @@ from typing import Any, Final
 from paxos.checker import merge
 from paxos.events import Line, line_id
 from paxos.parts import accused_of, parts_of
-from paxos.sandbox.judging import read_lines, table_of
+from paxos.sandbox.logs import read_lines, table_of
 from paxos.sandbox.play import Play
 from paxos.sandbox.recipe import SandboxError, Stories, quoted, read_recipe, rewound
 from paxos.sandbox.running import commanded, played
