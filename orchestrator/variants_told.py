@@ -1,6 +1,5 @@
 """What is told of a broken variant: what changed, where it was seen, and docs/variants.md."""
 
-import ast
 import difflib
 import inspect
 import re
@@ -15,6 +14,7 @@ from paxos.variants import GROUPS, LIVENESS, TOLD, VARIANTS, InMessages, Size, V
 
 _CONTEXT: Final = 100
 """Rows of a diff around a change: all that a handler has."""
+_DOCSTRING: Final = re.compile(r'^ +""".*?"""\n', re.DOTALL | re.MULTILINE)
 _COMMAND: Final = "paxos-lab variants --docs > docs/variants.md"
 
 Handler = Callable[..., object] | property
@@ -26,6 +26,7 @@ _OPENING: Final = """\
 They show what each rule prevents, and that checker, explorer and simulator find it.
 `make variants` tries all of them and fails if one survives.
 `paxos-lab variant NAME` tells the story of one, and plays its shortest schedule.
+Each is a file below `paxos/variants/`, listed in the `__init__.py` beside it.
 
 *Breaks first* is the rule that the checker reports first from a log.
 *Whole nodes* is the smallest model of the explorer that shows it (nodes / that propose / values / ballots, and where there are any / crashes / faults of a disk), and the steps to it: an input with all of its effects is one step, and so is a crash.
@@ -195,6 +196,18 @@ class Change:
 
 def changes(variant: Variant) -> Iterator[Change]:
     """All that a variant changes, in the order in which it is told."""
+    of_roles = list(_changes_of_roles(variant))
+    yield from of_roles
+    if variant.shown is not None and all(one.broken is not variant.shown[1] for one in of_roles):
+        before, now = variant.shown
+        rows = ([] if before is None else bare_source(before)), bare_source(now)
+        yield Change(now.__name__, _owner(now), now, before, rows)
+    for name, value in variant.settings.items():
+        rows = [f"{name} = {getattr(Settings(), name)}"], [f"{name} = {value}"]
+        yield Change(name, None, None, None, rows)
+
+
+def _changes_of_roles(variant: Variant) -> Iterator[Change]:
     for part in fields(Roles):
         broken, correct = getattr(variant.roles, part.name), getattr(ROLES, part.name)
         if broken is correct:
@@ -203,17 +216,10 @@ def changes(variant: Variant) -> Iterator[Change]:
             for name, member in vars(broken).items():
                 if callable(member) or isinstance(member, property):
                     was = inspect.getattr_static(correct, name)
-                    yield Change(name, broken, member, was, (_source(was), _source(member)))
+                    yield Change(name, broken, member, was, (bare_source(was), bare_source(member)))
         else:
-            rows = _source_of_default(part.name), _source(broken)
+            rows = _source_of_default(part.name), bare_source(broken)
             yield Change(part.name, None, broken, None, rows)
-    if variant.shown is not None:
-        before, now = variant.shown
-        rows = ([] if before is None else _source(before)), _source(now)
-        yield Change(now.__name__, _owner(now), now, before, rows)
-    for name, value in variant.settings.items():
-        rows = [f"{name} = {getattr(Settings(), name)}"], [f"{name} = {value}"]
-        yield Change(name, None, None, None, rows)
 
 
 def _owner(function: Callable[..., object]) -> type | None:
@@ -223,16 +229,12 @@ def _owner(function: Callable[..., object]) -> type | None:
     return found if isinstance(found, type) else None
 
 
-def _source(thing: Handler) -> list[str]:
+def bare_source(thing: Handler) -> list[str]:
     """The source of a function, without its docstring and comments."""
     function = thing.fget if isinstance(thing, property) else thing
     assert function is not None, "a property can be read"
-    rows = textwrap.dedent(inspect.getsource(function)).splitlines()
-    definition = ast.parse("\n".join(rows)).body[0]
-    assert isinstance(definition, ast.FunctionDef), "a handler is a function"
-    first = definition.body[0]
-    if ast.get_docstring(definition) is not None:
-        del rows[first.lineno - 1 : first.end_lineno]
+    source = textwrap.dedent(inspect.getsource(function))
+    rows = _DOCSTRING.sub("", source, count=1).splitlines()
     rows = [row for row in rows if not row.lstrip().startswith("#")]
     # A role's own module must quote its name where it stands for a type.
     return [re.sub(r'tuple\["(\w+)"', r"tuple[\1", row) for row in rows]

@@ -1,6 +1,5 @@
 """A broken variant with an edited handler: repaired, still broken, or refused in a sentence."""
 
-import ast
 import importlib
 import inspect
 import textwrap
@@ -85,6 +84,17 @@ class TestRepaired:
                 "def on_accept(self, source, message):\n    return super().on_accept(source, message)\n",
             ),
             ("skips-phase-1", "def begin(self):\n    return super().begin()\n"),
+            (
+                "skips-phase-1",
+                "class SkipsPhase1(Proposer):\n  def begin(self):\n    return super().begin()\n",
+            ),
+            (
+                "half-quorum",
+                (
+                    "def half(self):\n  return len(self.members) // 2\n"
+                    "@property\ndef quorum(self):\n  return self.half() + 1\n"
+                ),
+            ),
             ("number-reused", "def forget_round(stored):\n    return stored\n"),
             ("reply-before-write", "def reply_first(effects):\n    return effects\n"),
             ("sync-lies", textwrap.dedent(inspect.getsource(Storage.sync))),
@@ -209,6 +219,11 @@ class TestRefused:
             tried(name, source)
         assert sentence in str(refused.value)
 
+    def test_the_correct_function_under_its_own_name_is_refused(self) -> None:
+        """It stands in the variant's file, and yet nothing calls it."""
+        with pytest.raises(SandboxError, match="what is broken here is forget_round"):
+            tried("number-reused", "def keep_round(stored):\n    return stored\n")
+
     def test_there_is_no_such_variant(self) -> None:
         """The nearest names are told."""
         with pytest.raises(SandboxError, match="no variant is called 'nonsense'; the nearest are"):
@@ -218,8 +233,6 @@ class TestRefused:
         """The next run of the variant is broken again: nothing in its module was changed."""
         look_at(monkeypatch, *FEW)
         module, owner = _home(VARIANTS["accept-below-promise"])
-        before = dict(vars(module))
+        before = dict(vars(module)), dict(vars(getattr(module, owner)))
         tried("accept-below-promise", ACCEPT)
-        assert vars(module) == before
-        assert owner is not None
-        assert isinstance(ast.parse(inspect.getsource(getattr(module, owner))), ast.Module)
+        assert (vars(module), vars(getattr(module, owner))) == before

@@ -1,8 +1,13 @@
-"""A broken variant's source with a person's edits in it, compiled.
+"""A broken variant with a person's edits in it.
+
+The variant's file is loaded once more, and the edit is run in that copy: what it
+defines takes the place of what had that name. It is parsed only to be refused in words.
 
 Only the person's own tab runs this, on what that person typed: a handler never
 comes out of a link.
 """
+
+import __future__
 
 import ast
 import inspect
@@ -10,9 +15,10 @@ import sys
 from collections.abc import Callable
 from dataclasses import fields, replace
 from enum import StrEnum
-from types import FunctionType
+from types import ModuleType
 from typing import Any, Final
 
+from paxos import protocol
 from paxos.parts import parts_of
 from paxos.protocol import ROLES, Settings
 from paxos.sandbox.recipe import SandboxError
@@ -23,8 +29,6 @@ from paxos.variants import Variant
 FILE: Final = "<your handler>"
 """Stands for a file's name where an error says its line."""
 MOST_SOURCE: Final = 50_000
-
-_FUTURE: Final = "from __future__ import annotations"
 
 
 def repaired_parts(variant: Variant, source: str) -> Parts:
@@ -42,20 +46,28 @@ def repaired_parts(variant: Variant, source: str) -> Parts:
         return replace(parts_of(variant.name), settings=_edited_settings(variant, source))
     module, owner = _home(variant)
     tree = _parsed(source)
-    namespace = _names_for(module, owner)
-    own = ast.parse(inspect.getsource(module))
-    for node in tree.body:
-        if isinstance(node, ast.ClassDef | ast.FunctionDef):
-            _check_name(node, variant, own, owner)
-    _check_that_it_replaces(tree, variant, own, None if owner is None else getattr(module, owner))
-    body = _merged(own, tree, owner)
-    code = compile(body, FILE, "exec", dont_inherit=True)
+    _check_names(tree, variant, module, owner)
+    names = _loaded_again(module, owner)
+    home = None if owner is None else names[owner]
     try:
-        exec(code, namespace)  # noqa: S102 - the person's own code, in the person's own tab
+        code = compile(tree, FILE, "exec", __future__.annotations.compiler_flag, dont_inherit=True)
+        exec(code, names)  # noqa: S102 - the person's own code, in the person's own tab
     except BaseException as error:
         # What ends a program elsewhere, such as SystemExit, must not end the tab's Python.
         raise SandboxError(told(error)) from error
-    return _parts(variant, module.__name__, namespace)
+    for node in tree.body:
+        # A function that stands alone in the file stays alone; any other is one of the class.
+        if home and isinstance(node, ast.FunctionDef) and node.name not in _own(module):
+            setattr(home, node.name, names[node.name])
+    pieces = {name: names.get(piece.__name__, piece) for name, piece in _pieces(variant).items()}
+    roles = {name: piece for name, piece in pieces.items() if hasattr(ROLES, name)}
+    keeping = {name: piece for name, piece in pieces.items() if name not in roles}
+    return Parts(
+        replace(variant.roles, **roles),
+        replace(variant.keeping, **keeping),
+        dict(variant.settings),
+        variant.name,
+    )
 
 
 def told(error: BaseException) -> str:
@@ -87,25 +99,53 @@ def _pieces(variant: Variant) -> dict[str, Any]:
     return found
 
 
-def _home(variant: Variant) -> tuple[Any, str | None]:
+def _home(variant: Variant) -> tuple[ModuleType, str | None]:
     """The module of what is broken, and the class in it, if it is one."""
-    first: Any = next(iter(_pieces(variant).values()))
-    owner = first.__name__ if isinstance(first, type) else None
+    broken = next(iter(_pieces(variant).values()))
+    if isinstance(broken, type):
+        return sys.modules[broken.__module__], broken.__name__
     if variant.shown is not None:
-        parts = variant.shown[1].__qualname__.split(".")
-        owner = parts[0] if len(parts) > 1 else None
-    return sys.modules[first.__module__], owner
+        broken = variant.shown[1]
+    return sys.modules[broken.__module__], broken.__qualname__.rpartition(".")[0] or None
 
 
-def _names_for(module: Any, owner: str | None) -> dict[str, Any]:
-    """The names that an edit may use: the variant's own module's, and those of the correct class."""
-    found: dict[str, Any] = {}
+def _own(module: ModuleType) -> set[str]:
+    """The classes and functions of a variant's file, with those that it has from another's."""
+    homes = (module.__name__, "paxos.variants.")
+    return {
+        name
+        for name, thing in vars(module).items()
+        if callable(thing) and thing.__module__.startswith(homes)
+    }
+
+
+def _loaded_again(module: ModuleType, owner: str | None) -> dict[str, Any]:
+    """The names of a fresh copy of a variant's file, and the others that an edit may use.
+
+    Those are the protocol's, the correct class's, and those of the files beside it.
+    """
+    above = [] if owner is None else [base.__module__ for base in getattr(module, owner).__mro__]
+    beside = [name for name in list(sys.modules) if name.startswith(f"{module.__package__}.")]
+    names: dict[str, Any] = {}
+    for other in (protocol.__name__, *beside, *reversed(above), module.__name__):
+        names |= vars(sys.modules[other])
+    exec(inspect.getsource(module), names)  # noqa: S102 - our own file
     if owner is not None:
-        for above in reversed(getattr(module, owner).__mro__):
-            if above.__module__.startswith("paxos."):
-                found |= vars(sys.modules[above.__module__])
-    found |= vars(module)
-    return found
+        names["super"] = _super_within(names[owner])
+    return names
+
+
+def _super_within(owner: type) -> Callable[..., object]:
+    """``super`` for a method that is typed without its class, where Python's own finds none."""
+
+    def above(*given: Any) -> object:
+        if not given:
+            caller = sys._getframe(1)
+            known = caller.f_locals
+            given = known.get("__class__", owner), known[caller.f_code.co_varnames[0]]
+        return super(*given)
+
+    return above
 
 
 def _parsed(source: str) -> ast.Module:
@@ -165,85 +205,22 @@ def _setting(name: str, value: object, line: int) -> object:
     return value
 
 
-def _check_name(
-    node: ast.ClassDef | ast.FunctionDef, variant: Variant, own: ast.Module, owner: str | None
-) -> None:
-    """Whether a function or class takes the place of something, or helps one that does."""
-    if isinstance(node, ast.ClassDef) and owner is not None and node.name != owner:
-        names = {part.name for part in own.body if isinstance(part, ast.ClassDef)}
-        if node.name not in names:
-            raise SandboxError(
-                f"line {node.lineno}: {variant.name} has no class {node.name!r}; it is {owner}"
-            )
-
-
-def _check_that_it_replaces(
-    tree: ast.Module, variant: Variant, own: ast.Module, owner: type | None
-) -> None:
+def _check_names(tree: ast.Module, variant: Variant, module: ModuleType, owner: str | None) -> None:
     """Whether any of the functions is one that the core calls; the others help that one."""
     named = [node for node in tree.body if isinstance(node, ast.ClassDef | ast.FunctionDef)]
-    known = {node.name: node for node in own.body if isinstance(node, ast.ClassDef)}
-    alone = [node.name for node in own.body if isinstance(node, ast.FunctionDef)]
-    methods = [] if owner is None else dir(owner)
-    if any(node.name in {*known, *alone, *methods} for node in named):
-        return
-    names = list(dict.fromkeys(piece.__name__ for piece in _pieces(variant).values()))
+    called = _own(module) - {repair.__name__ for repair in variant.repairs.values()}
+    broken = [piece.__name__ for piece in _pieces(variant).values()]
     if owner is not None:
-        names = [
-            part.name for part in known[owner.__name__].body if isinstance(part, ast.FunctionDef)
-        ]
-    raise SandboxError(
-        f"line {named[0].lineno}: nothing calls {named[0].name!r}, so it repairs nothing; "
-        f"what is broken here is {' and '.join(names)}: keep that name"
-    )
-
-
-def _merged(own: ast.Module, edited: ast.Module, owner: str | None) -> ast.Module:
-    """The edits first as they stand, then the class and the functions around them, anew."""
-    classes = {node.name: node for node in own.body if isinstance(node, ast.ClassDef)}
-    known = {node.name for node in own.body if isinstance(node, ast.FunctionDef)}
-    methods: list[ast.FunctionDef] = []
-    body: list[ast.stmt] = list(ast.parse(_FUTURE).body)
-    for node in edited.body:
-        # A function that stands alone in the file stays alone; any other is one of the class.
-        if isinstance(node, ast.FunctionDef) and owner is not None and node.name not in known:
-            methods.append(node)
-        elif isinstance(node, ast.ImportFrom) and node.module == "__future__":
-            continue
-        else:
-            body.append(node)
-    if methods:
-        assert owner is not None, "only a class has methods"
-        whole = classes[owner]
-        names = {method.name for method in methods}
-        kept = [part for part in whole.body if getattr(part, "name", None) not in names]
-        whole.body = [*kept, *methods]
-        body.append(whole)
-    return ast.fix_missing_locations(ast.Module(body, []))
-
-
-def _parts(variant: Variant, module: str, namespace: dict[str, Any]) -> Parts:
-    """The variant's parts, each as it is in the namespace with the edits."""
-
-    def current(piece: Any) -> Any:
-        if piece.__module__ != module:
-            return piece
-        found = namespace[piece.__name__]
-        if isinstance(found, FunctionType) and found.__globals__ is not namespace:
-            # It may call what was edited.
-            found = FunctionType(found.__code__, namespace, found.__name__, found.__defaults__)
-        return found
-
-    pieces: dict[str, Callable[..., Any]] = _pieces(variant)
-    roles = {name: current(piece) for name, piece in pieces.items() if hasattr(ROLES, name)}
-    keeping = {name: current(piece) for name, piece in pieces.items() if hasattr(KEEPING, name)}
-    for name, piece in list(namespace.items()):
-        # And what those call in turn.
-        if isinstance(piece, FunctionType) and piece.__module__ == module:
-            namespace[name] = current(piece)
-    return Parts(
-        replace(variant.roles, **roles),
-        replace(variant.keeping, **keeping),
-        dict(variant.settings),
-        variant.name,
-    )
+        for node in named:
+            if isinstance(node, ast.ClassDef) and node.name not in called:
+                raise SandboxError(
+                    f"line {node.lineno}: {variant.name} has no class {node.name!r}; it is {owner}"
+                )
+        home = getattr(module, owner)
+        called |= set(dir(home))
+        broken = [name for name in vars(home) if not name.startswith("__")]
+    if not any(node.name in called for node in named):
+        raise SandboxError(
+            f"line {named[0].lineno}: nothing calls {named[0].name!r}, so it repairs nothing; "
+            f"what is broken here is {' and '.join(broken)}: keep that name"
+        )

@@ -7,11 +7,12 @@ command line and tests may import this package; the container image does not
 contain it.
 
 ``gallery`` the table · ``variant`` what is told of one · ``acceptors``,
-``proposers``, ``learners``, ``answers``, ``drivers``, ``storages`` the changes.
+``proposers``, ``learners``, ``answers``, ``drivers``, ``storages`` a file for each
+variant: what is broken, what is correct there, and its story.
 """
 
-from paxos.variants.gallery import GROUPS, TOLD, VARIANTS, UnknownVariant, load
-from paxos.variants.variant import LIVENESS, InMessages, Insight, Size, Variant
+from paxos.variants.gallery import GROUPS, VARIANTS, UnknownVariant, load
+from paxos.variants.variant import LIVENESS, TOLD, InMessages, Insight, Size, Variant
 
 __all__ = [
     "GROUPS",

@@ -11,6 +11,9 @@ from paxos.storage import KEEPING, Keeping
 LIVENESS: Final = "liveness"
 """What a variant breaks that is safe, and may never get a value chosen."""
 
+TOLD: Final = "(as told)"
+"""Stands behind what was not looked up where it happened."""
+
 
 class Insight(StrEnum):
     """What the lab exists to show, and a variant takes away."""
@@ -94,8 +97,10 @@ class Variant:
         roles: the roles with the change in them.
         keeping: the storage with the change in it.
         settings: the fields of ``Settings`` that the change is made of.
-        shown: for a change of storage, what was there (if anything) and what
-            is there instead.
+        shown: the real protocol's handler, and the broken one in its place; the first
+            is ``None`` where the broken one is no method.
+        repairs: for each broken function that is no method, one with the same
+            arguments that does what the real protocol does; a test holds it to that.
     """
 
     name: str
@@ -114,3 +119,4 @@ class Variant:
     keeping: Keeping = KEEPING
     settings: Mapping[str, Any] = field(default_factory=dict)
     shown: tuple[Callable[..., object] | None, Callable[..., object]] | None = None
+    repairs: Mapping[Callable[..., object], Callable[..., object]] = field(default_factory=dict)

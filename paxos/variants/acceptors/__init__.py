@@ -1,0 +1,29 @@
+"""Acceptors that break a promise, hide what they accepted, or refuse too much."""
+
+from typing import Final
+
+from paxos.variants.acceptors import (
+    accept_below_promise,
+    accepts_once,
+    promise_not_raised,
+    promise_omits_accepted,
+    promised_as_accepted,
+    strict_accept,
+)
+
+GROUP: Final = (
+    accept_below_promise.VARIANT,
+    promise_not_raised.VARIANT,
+    promise_omits_accepted.VARIANT,
+    promised_as_accepted.VARIANT,
+    strict_accept.VARIANT,
+    accepts_once.VARIANT,
+)
+
+# Released names.
+AcceptsBelowPromise = accept_below_promise.AcceptsBelowPromise
+KeepsPromiseLow = promise_not_raised.KeepsPromiseLow
+AcceptsOnlyAbovePromise = strict_accept.AcceptsOnlyAbovePromise
+AcceptsOnce = accepts_once.AcceptsOnce
+OmitsAccepted = promise_omits_accepted.OmitsAccepted
+ReportsPromised = promised_as_accepted.ReportsPromised

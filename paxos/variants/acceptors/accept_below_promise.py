@@ -1,0 +1,43 @@
+"""The broken variant ``accept-below-promise``."""
+
+from dataclasses import replace
+from typing import Final
+
+from paxos.protocol import Accept, Accepted, Acceptor, Effect, NodeId, Proposal, Roles, Send
+from paxos.variants.variant import InMessages, Insight, Size, Variant
+
+
+class AcceptsBelowPromise(Acceptor):
+    """Phase 2(b) without its condition."""
+
+    __slots__ = ()
+
+    def on_accept(self, source: NodeId, message: Accept) -> tuple[Acceptor, list[Effect]]:
+        """Accept whatever is asked."""
+        accepted = replace(
+            self,
+            promised=max(self.promised, message.ballot),
+            accepted=Proposal(message.ballot, message.value),
+        )
+        reply = Send(source, Accepted(self.instance, message.ballot, message.value))
+        if accepted == self:
+            return self, [reply]
+        return accepted, [accepted._persist(), reply]
+
+
+VARIANT: Final = Variant(
+    name="accept-below-promise",
+    change="An acceptor accepts whatever it is asked to, also below its promise.",
+    breaks="R1",
+    insight=Insight.ONE_VALUE,
+    seen_in="textbooks, as a mistake to avoid",
+    story="Phase 2(b) looks like a plain write. Its condition is all that a promise is worth.",
+    exposed_by=Size(proposing=1, values=1, ballots=2),
+    steps=8,
+    seeds=20,
+    two_values_at=Size(),
+    two_values_steps=14,
+    in_messages=InMessages("R1", 7, 12),
+    roles=Roles(acceptor=AcceptsBelowPromise),
+    shown=(Acceptor.on_accept, AcceptsBelowPromise.on_accept),
+)

@@ -1,0 +1,34 @@
+"""The broken variant ``accepts-once``."""
+
+from typing import Final
+
+from paxos.protocol import Accept, Acceptor, Effect, NodeId, Roles
+from paxos.variants.variant import LIVENESS, Insight, Variant
+
+
+class AcceptsOnce(Acceptor):
+    """Phase 2(b) with "once accepted, always accepted"."""
+
+    __slots__ = ()
+
+    def on_accept(self, source: NodeId, message: Accept) -> tuple[Acceptor, list[Effect]]:
+        """Accept the first proposal, and never another."""
+        if self.accepted is not None and message.ballot != self.accepted.ballot:
+            return self, [self._nack(source, message.ballot)]
+        return super().on_accept(source, message)
+
+
+VARIANT: Final = Variant(
+    name="accepts-once",
+    change="An acceptor accepts one proposal, and never another.",
+    breaks=LIVENESS,
+    insight=Insight.ONE_VALUE,
+    seen_in='"Paxos Made Simple" §2.2',
+    story=(
+        "The paper's own argument: were one proposal all that an acceptor may accept, every "
+        "acceptor could have accepted one, and no majority the same."
+    ),
+    seeds=5,
+    roles=Roles(acceptor=AcceptsOnce),
+    shown=(Acceptor.on_accept, AcceptsOnce.on_accept),
+)

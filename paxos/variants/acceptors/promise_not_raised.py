@@ -1,0 +1,42 @@
+"""The broken variant ``promise-not-raised``."""
+
+from dataclasses import replace
+from typing import Final
+
+from paxos.protocol import Accept, Accepted, Acceptor, Effect, NodeId, Proposal, Roles, Send
+from paxos.variants.variant import InMessages, Insight, Size, Variant
+
+
+class KeepsPromiseLow(Acceptor):
+    """Phase 2(b) that is no promise."""
+
+    __slots__ = ()
+
+    def on_accept(self, source: NodeId, message: Accept) -> tuple[Acceptor, list[Effect]]:
+        """Accept, and go on answering ballots below."""
+        if message.ballot < self.promised:
+            return self, [self._nack(source, message.ballot)]
+        accepted = replace(self, accepted=Proposal(message.ballot, message.value))
+        reply = Send(source, Accepted(self.instance, message.ballot, message.value))
+        if accepted == self:
+            return self, [reply]
+        return accepted, [accepted._persist(), reply]
+
+
+VARIANT: Final = Variant(
+    name="promise-not-raised",
+    change="An acceptor that accepts at a ballot goes on answering ballots below it.",
+    breaks="R1",
+    insight=Insight.ONE_VALUE,
+    seen_in="ScyllaDB #6139",
+    story=(
+        "Conflicting transactions could be chosen when prepare and accept went to different "
+        "quorums: an accept that comes without its prepare must count as a promise."
+    ),
+    exposed_by=Size(proposing=1, values=1, ballots=2),
+    steps=8,
+    seeds=20,
+    in_messages=InMessages("R1", 7, 17, ballots=3, safe_ballots=2),
+    roles=Roles(acceptor=KeepsPromiseLow),
+    shown=(Acceptor.on_accept, KeepsPromiseLow.on_accept),
+)

@@ -1,0 +1,41 @@
+"""The broken variant ``promise-omits-accepted``."""
+
+from dataclasses import replace
+from typing import Final
+
+from paxos.protocol import Acceptor, Effect, NodeId, Prepare, Promise, Roles, Send
+from paxos.variants.variant import TOLD, InMessages, Insight, Size, Variant
+
+
+class OmitsAccepted(Acceptor):
+    """Phase 1(b) without its second half."""
+
+    __slots__ = ()
+
+    def on_prepare(self, source: NodeId, message: Prepare) -> tuple[Acceptor, list[Effect]]:
+        """Promise, and say nothing of what was accepted."""
+        if message.ballot < self.promised:
+            return self, [self._nack(source, message.ballot)]
+        reply = Send(source, Promise(self.instance, message.ballot, None))
+        if message.ballot == self.promised:
+            return self, [reply]
+        promised = replace(self, promised=message.ballot)
+        return promised, [promised._persist(), reply]
+
+
+VARIANT: Final = Variant(
+    name="promise-omits-accepted",
+    change="A promise never reports what its acceptor has accepted.",
+    breaks="R2",
+    insight=Insight.BINDING,
+    seen_in=f"an analysis of EPaxos {TOLD}",
+    story="The second half of a promise carries what was chosen into every later ballot.",
+    exposed_by=Size(proposing=1, values=1, ballots=1),
+    steps=7,
+    seeds=5,
+    two_values_at=Size(),
+    two_values_steps=14,
+    in_messages=InMessages("R2", 7, 12),
+    roles=Roles(acceptor=OmitsAccepted),
+    shown=(Acceptor.on_prepare, OmitsAccepted.on_prepare),
+)

@@ -1,0 +1,43 @@
+"""The broken variant ``promised-as-accepted``."""
+
+from dataclasses import replace
+from typing import Final
+
+from paxos.protocol import Acceptor, Effect, NodeId, Prepare, Promise, Proposal, Roles, Send
+from paxos.variants.variant import InMessages, Insight, Size, Variant
+
+
+class ReportsPromised(Acceptor):
+    """Phase 1(b) with the right value under the wrong number."""
+
+    __slots__ = ()
+
+    def on_prepare(self, source: NodeId, message: Prepare) -> tuple[Acceptor, list[Effect]]:
+        """Report the accepted value as if accepted at the last ballot promised."""
+        if message.ballot < self.promised:
+            return self, [self._nack(source, message.ballot)]
+        accepted = self.accepted and Proposal(self.promised, self.accepted.value)
+        reply = Send(source, Promise(self.instance, message.ballot, accepted))
+        if message.ballot == self.promised:
+            return self, [reply]
+        promised = replace(self, promised=message.ballot)
+        return promised, [promised._persist(), reply]
+
+
+VARIANT: Final = Variant(
+    name="promised-as-accepted",
+    change="A promise reports the accepted value at the number promised, not accepted.",
+    breaks="R2",
+    insight=Insight.BINDING,
+    seen_in="swiftpaxos #3",
+    story=(
+        "Two ballots of a record were written to the same bytes, the second over the first; "
+        "so a value came back with a number that it never had."
+    ),
+    exposed_by=Size(proposing=1, values=1, ballots=2),
+    steps=9,
+    seeds=5,
+    in_messages=InMessages("R2", 9, 18, ballots=3, safe_ballots=2),
+    roles=Roles(acceptor=ReportsPromised),
+    shown=(Acceptor.on_prepare, ReportsPromised.on_prepare),
+)

@@ -1,0 +1,39 @@
+"""The broken variant ``strict-accept``."""
+
+from dataclasses import replace
+from typing import Final
+
+from paxos.protocol import Accept, Accepted, Acceptor, Effect, NodeId, Proposal, Roles, Send
+from paxos.variants.variant import LIVENESS, Insight, Size, Variant
+
+
+class AcceptsOnlyAbovePromise(Acceptor):
+    """Phase 2(b) with > where it should be ≥."""
+
+    __slots__ = ()
+
+    def on_accept(self, source: NodeId, message: Accept) -> tuple[Acceptor, list[Effect]]:
+        """Refuse the very ballot that was promised."""
+        if message.ballot <= self.promised:
+            return self, [self._nack(source, message.ballot)]
+        accepted = replace(
+            self, promised=message.ballot, accepted=Proposal(message.ballot, message.value)
+        )
+        reply = Send(source, Accepted(self.instance, message.ballot, message.value))
+        if accepted == self:
+            return self, [reply]
+        return accepted, [accepted._persist(), reply]
+
+
+VARIANT: Final = Variant(
+    name="strict-accept",
+    change="An acceptor accepts only above its promise, not at it.",
+    breaks=LIVENESS,
+    insight=Insight.PHASES,
+    seen_in="textbooks, as a mistake to avoid",
+    story="Greater than, where it should be at least: nobody accepts what it has promised.",
+    exposed_by=Size(proposing=1, values=1, ballots=1),
+    seeds=5,
+    roles=Roles(acceptor=AcceptsOnlyAbovePromise),
+    shown=(Acceptor.on_accept, AcceptsOnlyAbovePromise.on_accept),
+)

@@ -1,0 +1,46 @@
+"""The broken variant ``answer-when-promised``."""
+
+from dataclasses import replace
+from typing import Final
+
+from paxos.protocol import Answer, Effect, Outcome, Proposer, Roles
+from paxos.variants.variant import Insight, Size, Variant
+
+
+class AnswersWhenPromised(Proposer):
+    """Phase 2(a) that takes its own beginning for its success."""
+
+    __slots__ = ()
+
+    def _push(self) -> tuple[Proposer, list[Effect]]:
+        """Ask for acceptance, and tell every client at once that the value is chosen."""
+        pushed, effects = super()._push()
+        if pushed.pushing is None:
+            return pushed, effects
+        told: list[Effect] = [
+            Answer(
+                self.config.instance, wish.request, Outcome.CHOSEN, wish.value, pushed.pushing, ""
+            )
+            for wish in pushed.wishes
+            if not wish.answered
+        ]
+        wishes = tuple(replace(wish, answered=True) for wish in pushed.wishes)
+        return replace(pushed, wishes=wishes), [*effects, *told]
+
+
+VARIANT: Final = Variant(
+    name="answer-when-promised",
+    change="A client is told that its value is chosen once a quorum has promised.",
+    breaks="R7",
+    insight=Insight.PHASES,
+    seen_in="textbooks, as a mistake to avoid",
+    story=(
+        "A quorum has said yes, and the rest looks like a formality. It said yes to a "
+        "number: until a quorum has accepted, another value may still be chosen."
+    ),
+    exposed_by=Size(proposing=1, values=1, ballots=1),
+    steps=5,
+    seeds=5,
+    roles=Roles(proposer=AnswersWhenPromised),
+    shown=(Proposer._push, AnswersWhenPromised._push),
+)

@@ -1,0 +1,41 @@
+"""The broken variant ``own-value-told``."""
+
+from dataclasses import replace
+from typing import Final
+
+from paxos.protocol import Answer, Effect, Proposal, Proposer, Roles
+from paxos.variants.variant import Insight, Size, Variant
+
+
+class TellsItsClientsValue(Proposer):
+    """The end of an instance, told to each client as its own success."""
+
+    __slots__ = ()
+
+    def on_learned(self, learned: Proposal) -> tuple[Proposer, list[Effect]]:
+        """Tell every client that its own value is chosen, whichever is."""
+        after, effects = super().on_learned(learned)
+        return after, [
+            replace(effect, learned=Proposal(learned.ballot, effect.wanted))
+            if isinstance(effect, Answer)
+            else effect
+            for effect in effects
+        ]
+
+
+VARIANT: Final = Variant(
+    name="own-value-told",
+    change="Each client is told that its own value is chosen, whichever is.",
+    breaks="R7",
+    insight=Insight.BINDING,
+    seen_in="textbooks, as a mistake to avoid",
+    story=(
+        "The ballot went through, so the call returns without an error; that it went "
+        "through with another's value is lost on the way."
+    ),
+    exposed_by=Size(),
+    steps=11,
+    seeds=5,
+    roles=Roles(proposer=TellsItsClientsValue),
+    shown=(Proposer.on_learned, TellsItsClientsValue.on_learned),
+)

@@ -1,0 +1,39 @@
+"""The broken variant ``unknown-as-failed``."""
+
+from dataclasses import replace
+from typing import Final
+
+from paxos.protocol import Answer, Effect, Outcome, Proposer, Roles
+from paxos.variants.variant import Insight, Size, Variant
+
+
+class TellsUnknownAsFailed(Proposer):
+    """The end of a client's patience, taken for the end of its value."""
+
+    __slots__ = ()
+
+    def on_give_up(self, request: int) -> tuple[Proposer, list[Effect]]:
+        """Answer that the value failed, also where an Accept of it is on its way."""
+        after, effects = super().on_give_up(request)
+        return after, [
+            replace(effect, outcome=Outcome.FAILED) if isinstance(effect, Answer) else effect
+            for effect in effects
+        ]
+
+
+VARIANT: Final = Variant(
+    name="unknown-as-failed",
+    change="A client whose time is up is told that its value failed, whatever was sent.",
+    breaks="R7",
+    insight=Insight.RETRIES,
+    seen_in="textbooks, as a mistake to avoid",
+    story=(
+        "Nothing came back in time, so it reads like a failure. The value may be chosen a "
+        "moment later, and whoever believed the answer does the same thing twice."
+    ),
+    exposed_by=Size(proposing=1, values=1, ballots=1),
+    steps=8,
+    seeds=20,
+    roles=Roles(proposer=TellsUnknownAsFailed),
+    shown=(Proposer.on_give_up, TellsUnknownAsFailed.on_give_up),
+)

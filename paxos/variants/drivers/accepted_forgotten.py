@@ -1,0 +1,37 @@
+"""The broken variant ``accepted-forgotten``."""
+
+from dataclasses import replace
+from typing import Final
+
+from paxos.protocol import Roles, Stored
+from paxos.variants.variant import InMessages, Insight, Size, Variant
+
+
+def forget_accepted(stored: Stored) -> Stored:
+    """An acceptor that remembers what it promised, but not what it accepted."""
+    return replace(stored, accepted=None)
+
+
+def keep_accepted(stored: Stored) -> Stored:
+    """What is correct: all that was stored is remembered."""
+    return stored
+
+
+VARIANT: Final = Variant(
+    name="accepted-forgotten",
+    change="An acceptor forgets at a restart what it has accepted.",
+    breaks="R6",
+    insight=Insight.PERSISTENCE,
+    seen_in="ScyllaDB #6149",
+    story=(
+        "What an acceptor had accepted expired after a time; an older proposal, which had "
+        "not, was taken up again."
+    ),
+    exposed_by=Size(proposing=1, values=1, ballots=1, crashes=1),
+    steps=7,
+    seeds=20,
+    in_messages=InMessages("R2", 8, 13),
+    roles=Roles(recover=forget_accepted),
+    shown=(None, forget_accepted),
+    repairs={forget_accepted: keep_accepted},
+)

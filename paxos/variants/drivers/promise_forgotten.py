@@ -1,0 +1,35 @@
+"""The broken variant ``promise-forgotten``."""
+
+from dataclasses import replace
+from typing import Final
+
+from paxos.protocol import Ballot, Roles, Stored
+from paxos.variants.variant import InMessages, Insight, Size, Variant
+
+
+def forget_promise(stored: Stored) -> Stored:
+    """An acceptor that remembers what it accepted, but not what it promised."""
+    accepted = stored.accepted
+    return replace(stored, promised=Ballot.ZERO if accepted is None else accepted.ballot)
+
+
+def keep_promise(stored: Stored) -> Stored:
+    """What is correct: all that was stored is remembered."""
+    return stored
+
+
+VARIANT: Final = Variant(
+    name="promise-forgotten",
+    change="An acceptor forgets its promise at a restart.",
+    breaks="R6",
+    insight=Insight.PERSISTENCE,
+    seen_in="PySyncObj PR 202",
+    story="Its log was kept over a restart, and what it had promised was not.",
+    exposed_by=Size(proposing=1, values=1, ballots=1, crashes=1),
+    steps=3,
+    seeds=5,
+    in_messages=InMessages("R1", 5, 13),
+    roles=Roles(recover=forget_promise),
+    shown=(None, forget_promise),
+    repairs={forget_promise: keep_promise},
+)

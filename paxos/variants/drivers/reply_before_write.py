@@ -1,0 +1,38 @@
+"""The broken variant ``reply-before-write``."""
+
+from typing import Final
+
+from paxos.protocol import AcceptorRecord, Effect, Persist, Roles
+from paxos.variants.variant import Insight, Size, Variant
+
+
+def reply_first(effects: list[Effect]) -> list[Effect]:
+    """Every reply of an acceptor before the write that it relies on."""
+    # A proposer still persists its round first: one change, and no number is reused.
+    writes: list[Effect] = [
+        effect
+        for effect in effects
+        if isinstance(effect, Persist) and isinstance(effect.record, AcceptorRecord)
+    ]
+    return [effect for effect in effects if effect not in writes] + writes
+
+
+def write_first(effects: list[Effect]) -> list[Effect]:
+    """What is correct: effects stay in the order that the roles gave them."""
+    return effects
+
+
+VARIANT: Final = Variant(
+    name="reply-before-write",
+    change="An acceptor replies first and writes afterwards.",
+    breaks="R6",
+    insight=Insight.PERSISTENCE,
+    seen_in="PySyncObj #84",
+    story="It acknowledged what was not on its disk yet: an issue open since 2018.",
+    exposed_by=Size(proposing=1, values=1, ballots=1),
+    steps=2,
+    seeds=5,
+    roles=Roles(arrange=reply_first),
+    shown=(None, reply_first),
+    repairs={reply_first: write_first},
+)

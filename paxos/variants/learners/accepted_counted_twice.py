@@ -1,0 +1,42 @@
+"""The broken variant ``accepted-counted-twice``."""
+
+from typing import Final
+
+from paxos.protocol import Accepted, Effect, Learner, NodeId, Proposal, Roles
+from paxos.variants.learners.small_quorum import _learn_and_tell
+from paxos.variants.variant import InMessages, Insight, Size, Variant
+
+
+class CountsAcceptedTwice(Learner):
+    """§2.3 that counts replies, and not acceptors."""
+
+    __slots__ = ()
+
+    def on_accepted(self, source: NodeId, message: Accepted) -> tuple[Learner, list[Effect]]:
+        """Count the acceptance of an acceptor that is counted already once more."""
+        proposal = Proposal(message.ballot, message.value)
+        counted = self.counted(proposal)
+        if self.learned is None and source in counted and len(counted) + 1 >= self.config.quorum:
+            return _learn_and_tell(self, proposal, counted)
+        return super().on_accepted(source, message)
+
+
+VARIANT: Final = Variant(
+    name="accepted-counted-twice",
+    change="A learner counts an acceptance that arrives twice as those of two acceptors.",
+    breaks="R5",
+    insight=Insight.QUORUMS,
+    seen_in="booth PR 47",
+    story=(
+        "Its learner added up acceptances over renewals, until there were more of them than "
+        "acceptors; from then on it always had a quorum."
+    ),
+    exposed_by=Size(proposing=1, values=1, ballots=1),
+    steps=8,
+    seeds=200,
+    two_values_at=Size(),
+    two_values_steps=15,
+    in_messages=InMessages("R5", 5, 10),
+    roles=Roles(learner=CountsAcceptedTwice),
+    shown=(Learner.on_accepted, CountsAcceptedTwice.on_accepted),
+)

@@ -1,0 +1,41 @@
+"""The broken variant ``across-ballots``."""
+
+from typing import Final
+
+from paxos.protocol import Learner, NodeId, Proposal, Roles
+from paxos.variants.variant import InMessages, Insight, Size, Variant
+
+
+class CountsAcrossBallots(Learner):
+    """§2.3 that asks who accepted the value, and not at which ballot."""
+
+    __slots__ = ()
+
+    def counted(self, proposal: Proposal) -> tuple[NodeId, ...]:
+        """The acceptors known to have accepted this value at any ballot."""
+        return tuple(
+            sorted(
+                {
+                    acceptor
+                    for tally in self.tallies
+                    if tally.proposal.value == proposal.value
+                    for acceptor in tally.acceptors
+                }
+            )
+        )
+
+
+VARIANT: Final = Variant(
+    name="across-ballots",
+    change="A learner counts who accepted a value, at whatever ballots.",
+    breaks="R5",
+    insight=Insight.ONE_VALUE,
+    seen_in="textbooks, as a mistake to avoid",
+    story="A value is chosen at one ballot. A majority that accepted it at two proves nothing.",
+    exposed_by=Size(proposing=1, values=1, ballots=2),
+    steps=14,
+    seeds=5,
+    in_messages=InMessages("R5", 10, None, ballots=3, safe_ballots=3),
+    roles=Roles(learner=CountsAcrossBallots),
+    shown=(Learner.counted, CountsAcrossBallots.counted),
+)

@@ -1,0 +1,50 @@
+"""The broken variant ``small-quorum``."""
+
+from dataclasses import replace
+from typing import Final
+
+from paxos.protocol import Accepted, Effect, LearnedRecord, Learner, NodeId, Proposal, Roles
+from paxos.variants.variant import TOLD, InMessages, Insight, Size, Variant
+
+
+class LearnsTooEarly(Learner):
+    """§2.3 with a quorum that is too small."""
+
+    __slots__ = ()
+
+    def on_accepted(self, source: NodeId, message: Accepted) -> tuple[Learner, list[Effect]]:
+        """Learn as soon as 2·acceptances ≥ n - 1: of five, two are enough."""
+        proposal = Proposal(message.ballot, message.value)
+        acceptors = tuple(sorted({*self.counted(proposal), source}))
+        if self.learned is not None or 2 * len(acceptors) < len(self.config.members) - 1:
+            return super().on_accepted(source, message)
+        # The others ask for a quorum as evidence and ignore this one; the node
+        # itself and its client are deceived.
+        return _learn_and_tell(self, proposal, acceptors)
+
+
+def _learn_and_tell(
+    learner: Learner, proposal: Proposal, acceptors: tuple[NodeId, ...]
+) -> tuple[Learner, list[Effect]]:
+    record = LearnedRecord(learner.config.instance, proposal.ballot, proposal.value, acceptors)
+    learned, effects = learner._learn(record)
+    told = replace(learned, unanswered=learner.config.peers)
+    return told, [*effects, *told._tell(learner.config.peers), told._resend_timer()]
+
+
+VARIANT: Final = Variant(
+    name="small-quorum",
+    change="A learner takes 2·acceptances ≥ n - 1 for a quorum: two of five.",
+    breaks="R5",
+    insight=Insight.MINORITY,
+    seen_in=f"the course dslabs, wrong on purpose {TOLD}",
+    story="A course gives it to its students, to be found by their model checker.",
+    exposed_by=Size(proposing=1, values=1, ballots=1),
+    steps=7,
+    seeds=5,
+    two_values_at=Size(),
+    two_values_steps=14,
+    in_messages=InMessages("R5", 5, 10),
+    roles=Roles(learner=LearnsTooEarly),
+    shown=(Learner.on_accepted, LearnsTooEarly.on_accepted),
+)

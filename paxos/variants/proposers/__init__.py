@@ -1,0 +1,49 @@
+"""Proposers that push the wrong value, count the wrong promises, or give up."""
+
+from typing import Final
+
+from paxos.variants.proposers import (
+    half_quorum,
+    ignore_accepted,
+    late_promise,
+    lowest_report,
+    never_retries,
+    no_backoff,
+    number_reused,
+    number_shared,
+    one_promise,
+    promise_counted_twice,
+    ranges_starve,
+    skips_phase_1,
+    stale_nack,
+    stale_promises,
+)
+
+GROUP: Final = (
+    skips_phase_1.VARIANT,
+    number_shared.VARIANT,
+    number_reused.VARIANT,
+    ignore_accepted.VARIANT,
+    lowest_report.VARIANT,
+    one_promise.VARIANT,
+    half_quorum.VARIANT,
+    stale_promises.VARIANT,
+    promise_counted_twice.VARIANT,
+    late_promise.VARIANT,
+    stale_nack.VARIANT,
+    never_retries.VARIANT,
+    no_backoff.VARIANT,
+    ranges_starve.VARIANT,
+)
+
+# Released names.
+SkipsPhase1 = skips_phase_1.SkipsPhase1
+SharesNumbers = number_shared.SharesNumbers
+IgnoresReports = ignore_accepted.IgnoresReports
+TakesLowestReport = lowest_report.TakesLowestReport
+NeedsOnePromise = one_promise.NeedsOnePromise
+CountsStalePromises = stale_promises.CountsStalePromises
+CountsPromisesTwice = promise_counted_twice.CountsPromisesTwice
+ReopensPhase2 = late_promise.ReopensPhase2
+HeedsStaleNacks = stale_nack.HeedsStaleNacks
+NeverRetries = never_retries.NeverRetries

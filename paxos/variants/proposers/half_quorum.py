@@ -1,0 +1,33 @@
+"""The broken variant ``half-quorum``."""
+
+from typing import Final
+
+from paxos.protocol import Config, Roles
+from paxos.variants.variant import InMessages, Insight, Size, Variant
+
+
+class HalfIsEnough(Config):
+    """Quorums that need not meet when the number of acceptors is even."""
+
+    __slots__ = ()
+
+    @property
+    def quorum(self) -> int:
+        """Half of the acceptors, rounded up."""
+        return (len(self.members) + 1) // 2
+
+
+VARIANT: Final = Variant(
+    name="half-quorum",
+    change="A quorum is half of the acceptors, rounded up: right for odd numbers only.",
+    breaks="R4",
+    insight=Insight.QUORUMS,
+    seen_in="textbooks, as a mistake to avoid",
+    story="(n + 1) // 2 and n // 2 + 1 agree on 3, 5 and 7.",
+    exposed_by=Size(nodes=4, proposing=1, values=1, ballots=1),
+    steps=5,
+    seeds=20,
+    in_messages=InMessages("R4", 4, 12, acceptors=4),
+    roles=Roles(config=HalfIsEnough),
+    shown=(Config.quorum, HalfIsEnough.quorum),
+)

@@ -1,0 +1,34 @@
+"""The broken variant ``ignore-accepted``."""
+
+from typing import Final
+
+from paxos.protocol import Proposer, Report, Roles
+from paxos.variants.variant import TOLD, InMessages, Insight, Size, Variant
+
+
+class IgnoresReports(Proposer):
+    """Phase 2(a) with the client's value always."""
+
+    __slots__ = ()
+
+    def highest_report(self) -> Report | None:
+        """Pretend that no promise reports anything, if a client has a wish."""
+        return None if self.wishes else super().highest_report()
+
+
+VARIANT: Final = Variant(
+    name="ignore-accepted",
+    change="A proposer pushes its client's value, whatever the promises report.",
+    breaks="R4",
+    insight=Insight.BINDING,
+    seen_in=f"NicolasT/paxos 4b144a1 {TOLD}",
+    story="Its client asked for pear; that it must push apple looks like somebody's mistake.",
+    exposed_by=Size(proposing=2, values=2, ballots=2),
+    steps=11,
+    seeds=20,
+    two_values_at=Size(),
+    two_values_steps=14,
+    in_messages=InMessages("R4", 9, 12),
+    roles=Roles(proposer=IgnoresReports),
+    shown=(Proposer.highest_report, IgnoresReports.highest_report),
+)

@@ -1,0 +1,42 @@
+"""The broken variant ``late-promise``."""
+
+from dataclasses import replace
+from typing import Final
+
+from paxos.protocol import Effect, NodeId, Phase, Promise, Proposer, Roles
+from paxos.variants.variant import InMessages, Insight, Size, Variant
+
+
+class ReopensPhase2(Proposer):
+    """Phase 2(a) that is never settled."""
+
+    __slots__ = ()
+
+    def on_promise(self, source: NodeId, message: Promise) -> tuple[Proposer, list[Effect]]:
+        """Begin phase 2 anew, at the same ballot, with every promise that comes late."""
+        if self.phase is not Phase.ACCEPTING or message.ballot != self.ballot:
+            return super().on_promise(source, message)
+        unsettled = replace(self, phase=Phase.PREPARING)
+        pushed, effects = Proposer.on_promise(unsettled, source, message)
+        return (pushed if pushed.phase is Phase.ACCEPTING else self), effects
+
+
+VARIANT: Final = Variant(
+    name="late-promise",
+    change="A promise that comes late begins phase 2 of its ballot anew.",
+    breaks="R3",
+    insight=Insight.NUMBERS,
+    seen_in="happy-simulator",
+    story=(
+        "Every answer beyond the quorum starts phase 2 again, and may bring another value to "
+        "a ballot that has one."
+    ),
+    exposed_by=Size(proposing=2, values=2, ballots=2),
+    steps=13,
+    seeds=50,
+    two_values_at=Size(),
+    two_values_steps=17,
+    in_messages=InMessages("R3", 11, 15),
+    roles=Roles(proposer=ReopensPhase2),
+    shown=(Proposer.on_promise, ReopensPhase2.on_promise),
+)

@@ -1,0 +1,33 @@
+"""The broken variant ``never-retries``."""
+
+from dataclasses import replace
+from typing import Final
+
+from paxos.protocol import Effect, Phase, Proposer, Roles
+from paxos.variants.variant import LIVENESS, Insight, Variant
+
+
+class NeverRetries(Proposer):
+    """One attempt."""
+
+    __slots__ = ()
+
+    def _back_off(self) -> tuple[Proposer, list[Effect]]:
+        """Wait for promises that will not come."""
+        return replace(self, phase=Phase.IDLE), []
+
+
+VARIANT: Final = Variant(
+    name="never-retries",
+    change="A proposer without a quorum does not try again.",
+    breaks=LIVENESS,
+    insight=Insight.RETRIES,
+    seen_in="multi-paxos-example #4",
+    story=(
+        "It waited for a quorum of promises or one of nacks. With some acceptors down, three "
+        "answers of five may be neither."
+    ),
+    seeds=50,
+    roles=Roles(proposer=NeverRetries),
+    shown=(Proposer._back_off, NeverRetries._back_off),
+)

@@ -1,0 +1,39 @@
+"""The broken variant ``number-reused``."""
+
+from dataclasses import replace
+from typing import Final
+
+from paxos.protocol import Roles, Stored
+from paxos.variants.variant import InMessages, Insight, Size, Variant
+
+
+def forget_round(stored: Stored) -> Stored:
+    """A proposer that counts from the beginning after every start."""
+    return replace(stored, round=-1)
+
+
+def keep_round(stored: Stored) -> Stored:
+    """What is correct: all that was stored is remembered."""
+    return stored
+
+
+VARIANT: Final = Variant(
+    name="number-reused",
+    change="A proposer forgets at a restart which rounds it has used.",
+    breaks="R3",
+    insight=Insight.NUMBERS,
+    seen_in="PaxosCluster #1",
+    story=(
+        "It kept no proposal number on disk. Issue 145 of phxpaxos asks how that one does "
+        "without: it begins above what its own acceptor has promised."
+    ),
+    exposed_by=Size(proposing=1, values=1, ballots=2, crashes=1),
+    steps=3,
+    seeds=20,
+    two_values_at=Size(proposing=1, crashes=1),
+    two_values_steps=13,
+    in_messages=InMessages("R3", 5, 9, ballots=1, safe_ballots=0),
+    roles=Roles(recover=forget_round),
+    shown=(None, forget_round),
+    repairs={forget_round: keep_round},
+)

@@ -1,0 +1,43 @@
+"""The broken variant ``number-shared``."""
+
+from dataclasses import replace
+from typing import Final
+
+from paxos.protocol import Ballot, Effect, Phase, Prepare, Proposer, Roles, Send
+from paxos.variants.variant import Insight, Size, Variant
+
+
+class SharesNumbers(Proposer):
+    """Phase 1(a) with numbers that are not its own."""
+
+    __slots__ = ()
+
+    def begin(self) -> tuple[Proposer, list[Effect]]:
+        """Number ballots by their round alone: two proposers may use one number."""
+        begun, effects = super().begin()
+        if begun.phase is not Phase.PREPARING:
+            return begun, effects
+        ballot = Ballot(begun.ballot.round, self.config.members[0])
+        return replace(begun, ballot=ballot), [
+            Send(effect.to, replace(effect.message, ballot=ballot))
+            if isinstance(effect, Send) and isinstance(effect.message, Prepare)
+            else effect
+            for effect in effects
+        ]
+
+
+VARIANT: Final = Variant(
+    name="number-shared",
+    change="A proposer numbers its ballots by round alone, so two may use one number.",
+    breaks="R3",
+    insight=Insight.NUMBERS,
+    seen_in="textbooks, as a mistake to avoid",
+    story="A plain counter or a clock, without the proposer's id: unique until two meet.",
+    exposed_by=Size(proposing=2, values=1, ballots=1),
+    steps=1,
+    seeds=5,
+    two_values_at=Size(),
+    two_values_steps=14,
+    roles=Roles(proposer=SharesNumbers),
+    shown=(Proposer.begin, SharesNumbers.begin),
+)

@@ -1,0 +1,37 @@
+"""The broken variant ``one-promise``."""
+
+from typing import Final
+
+from paxos.protocol import Effect, NodeId, Phase, Promise, Proposer, Roles
+from paxos.variants.variant import TOLD, InMessages, Insight, Size, Variant
+
+
+class NeedsOnePromise(Proposer):
+    """Phase 2(a) with a quorum of one."""
+
+    __slots__ = ()
+
+    def on_promise(self, source: NodeId, message: Promise) -> tuple[Proposer, list[Effect]]:
+        """Ask for acceptance as soon as one acceptor has promised."""
+        counted, effects = super().on_promise(source, message)
+        if counted.phase is Phase.PREPARING and counted.promises:
+            return counted._push()
+        return counted, effects
+
+
+VARIANT: Final = Variant(
+    name="one-promise",
+    change="A proposer asks for acceptance as soon as one acceptor has promised.",
+    breaks="R4",
+    insight=Insight.QUORUMS,
+    seen_in=f"clusters whose quorum sizes were set by hand {TOLD}",
+    story="Quorums of the two phases may differ, but each must meet each.",
+    exposed_by=Size(proposing=1, values=1, ballots=1),
+    steps=3,
+    seeds=5,
+    two_values_at=Size(),
+    two_values_steps=10,
+    in_messages=InMessages("R4", 3, 10),
+    roles=Roles(proposer=NeedsOnePromise),
+    shown=(Proposer.on_promise, NeedsOnePromise.on_promise),
+)

@@ -1,0 +1,38 @@
+"""The broken variant ``skips-phase-1``."""
+
+from typing import Final
+
+from paxos.protocol import Effect, Persist, Phase, Proposer, Roles
+from paxos.variants.variant import InMessages, Insight, Size, Variant
+
+
+class SkipsPhase1(Proposer):
+    """Phase 2 alone."""
+
+    __slots__ = ()
+
+    def begin(self) -> tuple[Proposer, list[Effect]]:
+        """Choose a number and ask for acceptance at once."""
+        begun, effects = super().begin()
+        if begun.phase is not Phase.PREPARING or not self.wishes:
+            return begun, effects
+        pushed, accepts = begun._push()
+        return pushed, [*(e for e in effects if isinstance(e, Persist)), *accepts]
+
+
+VARIANT: Final = Variant(
+    name="skips-phase-1",
+    change="A proposer asks for acceptance at once, without asking for promises.",
+    breaks="R4",
+    insight=Insight.PHASES,
+    seen_in="textbooks, as a mistake to avoid",
+    story="A leader may skip phase 1 for later instances, once it has done it for all of them.",
+    exposed_by=Size(proposing=1, values=1, ballots=1),
+    steps=1,
+    seeds=5,
+    two_values_at=Size(),
+    two_values_steps=6,
+    in_messages=InMessages("R4", 1, 6),
+    roles=Roles(proposer=SkipsPhase1),
+    shown=(Proposer.begin, SkipsPhase1.begin),
+)

@@ -1,0 +1,32 @@
+"""The broken variant ``stale-nack``."""
+
+from dataclasses import replace
+from typing import Final
+
+from paxos.protocol import Effect, Nack, NodeId, Phase, Proposer, Roles
+from paxos.variants.variant import LIVENESS, Insight, Variant
+
+
+class HeedsStaleNacks(Proposer):
+    """A refusal is a refusal."""
+
+    __slots__ = ()
+
+    def on_nack(self, source: NodeId, message: Nack) -> tuple[Proposer, list[Effect]]:
+        """Let a refusal of an older ballot end the phase 2 that is under way."""
+        if message.ballot < self.ballot and self.phase is Phase.ACCEPTING:
+            return replace(self, phase=Phase.IDLE), [self._cancel_patience()]
+        return super().on_nack(source, message)
+
+
+VARIANT: Final = Variant(
+    name="stale-nack",
+    change="A refusal of an older ballot makes a proposer abandon its phase 2.",
+    breaks=LIVENESS,
+    insight=Insight.RETRIES,
+    seen_in="textbooks, as a mistake to avoid",
+    story="A refusal is news about one ballot, and says nothing about the next.",
+    seeds=200,
+    roles=Roles(proposer=HeedsStaleNacks),
+    shown=(Proposer.on_nack, HeedsStaleNacks.on_nack),
+)

@@ -1,0 +1,36 @@
+"""The broken variant ``stale-promises``."""
+
+from dataclasses import replace
+from typing import Final
+
+from paxos.protocol import Effect, NodeId, Promise, Proposer, Roles
+from paxos.variants.variant import InMessages, Insight, Size, Variant
+
+
+class CountsStalePromises(Proposer):
+    """Phase 2(a) without a look at what was promised."""
+
+    __slots__ = ()
+
+    def on_promise(self, source: NodeId, message: Promise) -> tuple[Proposer, list[Effect]]:
+        """Count a promise of whatever ballot for the one under way."""
+        return super().on_promise(source, replace(message, ballot=self.ballot))
+
+
+VARIANT: Final = Variant(
+    name="stale-promises",
+    change="A proposer counts promises of an older ballot for the one under way.",
+    breaks="R4",
+    insight=Insight.QUORUMS,
+    seen_in="MyPaxos #18",
+    story=(
+        "A delayed answer to the first prepare completed the quorum of the second, and two "
+        "values were chosen."
+    ),
+    exposed_by=Size(proposing=1, values=1, ballots=2),
+    steps=6,
+    seeds=20,
+    in_messages=InMessages("R4", 5, 10),
+    roles=Roles(proposer=CountsStalePromises),
+    shown=(Proposer.on_promise, CountsStalePromises.on_promise),
+)

@@ -1,0 +1,78 @@
+"""The broken variant ``corrupt-skipped``."""
+
+from collections.abc import Collection
+from typing import Final
+
+from paxos.protocol import NodeId
+from paxos.storage import (
+    CorruptRecord,
+    Damaged,
+    DiskFaults,
+    Files,
+    Keeping,
+    Recovered,
+    Storage,
+    open_storage,
+)
+from paxos.storage.records import BadRecord, decode_line, encode_line
+from paxos.storage.recovery import located
+from paxos.storage.segments import list_segments, make_segment
+from paxos.variants.variant import Insight, Size, Variant
+
+
+def open_leaving_out(
+    files: Files, cluster: str, node_id: NodeId, members: Collection[NodeId]
+) -> tuple[Storage, Recovered]:
+    """Begin the next incarnation; leave out records that do not verify."""
+    try:
+        return open_storage(files, cluster, node_id, members)
+    except Damaged:
+        with located(files):
+            _leave_out(files)
+        return open_storage(files, cluster, node_id, members)
+
+
+def open_or_refuse(
+    files: Files, cluster: str, node_id: NodeId, members: Collection[NodeId]
+) -> tuple[Storage, Recovered]:
+    """What is correct: a record that does not verify is refused."""
+    return open_storage(files, cluster, node_id, members)
+
+
+def _leave_out(files: Files) -> None:
+    """Write every segment anew without what does not verify, and number the records again."""
+    found = kept = 0
+    for name in list_segments(files.names()):
+        lines: list[bytes] = []
+        data = files.read(name).rstrip(b"\t\n")
+        for line in data.split(b"\n") if data else []:
+            found += 1
+            try:
+                entry = decode_line(line, found)
+            except BadRecord:
+                continue
+            kept += 1
+            lines.append(encode_line(kept, entry))
+        make_segment(files, name, b"".join(lines))
+
+
+LEAVES_OUT: Final = Keeping(open=open_leaving_out, faults=DiskFaults(corrupt=CorruptRecord.OLDER))
+
+
+VARIANT: Final = Variant(
+    name="corrupt-skipped",
+    change="A start leaves out records that do not verify.",
+    breaks="R6",
+    insight=Insight.PERSISTENCE,
+    seen_in="cocagne/paxos durable.py",
+    story=(
+        "It says so itself: a file that turned bad on disk counts as one that was never "
+        "written, the state before is used, and a promise may be broken."
+    ),
+    exposed_by=Size(proposing=1, values=1, ballots=1, crashes=1, disk_faults=1),
+    steps=4,
+    seeds=20,
+    keeping=LEAVES_OUT,
+    shown=(None, open_leaving_out),
+    repairs={open_leaving_out: open_or_refuse},
+)

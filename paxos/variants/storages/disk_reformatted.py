@@ -1,0 +1,64 @@
+"""The broken variant ``disk-reformatted``."""
+
+from collections.abc import Collection
+from typing import Final
+
+from paxos.protocol import NodeId
+from paxos.storage import DiskFaults, Files, Keeping, LostDisk, Recovered, Storage, open_storage
+from paxos.storage.damage import STARTS
+from paxos.storage.records import FormatRecord, IncarnationRecord, encode_line
+from paxos.storage.recovery import located
+from paxos.storage.segments import make_segment, segment_name
+from paxos.variants.variant import Insight, Size, Variant
+
+_FIRST: Final = segment_name(1)
+
+
+def open_or_format(
+    files: Files, cluster: str, node_id: NodeId, members: Collection[NodeId]
+) -> tuple[Storage, Recovered]:
+    """Begin the next incarnation; take a directory without state for that of a new node."""
+    with located(files):
+        if _FIRST not in files.names():
+            _format_again(files, cluster, node_id, members)
+    return open_storage(files, cluster, node_id, members)
+
+
+def open_or_refuse(
+    files: Files, cluster: str, node_id: NodeId, members: Collection[NodeId]
+) -> tuple[Storage, Recovered]:
+    """What is correct: a directory without state is refused."""
+    return open_storage(files, cluster, node_id, members)
+
+
+def _format_again(files: Files, cluster: str, node_id: NodeId, members: Collection[NodeId]) -> None:
+    """Format, but count the starts on: else lines of the log would share their names."""
+    starts = int(files.read(STARTS)) if STARTS in files.names() else 0
+    entries: list[FormatRecord | IncarnationRecord] = [
+        FormatRecord(cluster, node_id, tuple(sorted(members))),
+        *(IncarnationRecord(start) for start in range(1, starts + 1)),
+    ]
+    lines = [encode_line(number, entry) for number, entry in enumerate(entries, 1)]
+    make_segment(files, _FIRST, b"".join(lines))
+
+
+REFORMATS: Final = Keeping(open=open_or_format, faults=DiskFaults(lost=LostDisk.EMPTY))
+
+
+VARIANT: Final = Variant(
+    name="disk-reformatted",
+    change="A node whose disk was lost starts as if it were new.",
+    breaks="R6",
+    insight=Insight.PERSISTENCE,
+    seen_in='"Protocol-Aware Recovery"',
+    story=(
+        "FAST'18 names it among the ways to recover that look safe: delete what is damaged, "
+        "start empty, and answer at once."
+    ),
+    exposed_by=Size(proposing=1, values=1, ballots=1, crashes=1, disk_faults=1),
+    steps=4,
+    seeds=20,
+    keeping=REFORMATS,
+    shown=(None, open_or_format),
+    repairs={open_or_format: open_or_refuse},
+)

@@ -1,0 +1,56 @@
+"""The broken variant ``promises-copied``."""
+
+# ruff: noqa: ARG001 - what is correct has the arguments of what is broken
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from typing import Final
+
+from paxos.protocol import AcceptorRecord, Ballot, Stored
+from paxos.storage import DiskFaults, Keeping, LostDisk, Recovered, Storage
+from paxos.variants.storages.disk_reformatted import open_or_format, open_or_refuse
+from paxos.variants.variant import Insight, Size, Variant
+
+
+def copy_promises(
+    storage: Storage, recovered: Recovered, peers: Sequence[Mapping[int, Stored]]
+) -> Recovered:
+    """Make up for a lost disk: take the highest promise that a peer holds for one's own."""
+    if recovered.instances:
+        return recovered
+    promises: dict[int, Ballot] = {}
+    for held in peers:
+        for number, stored in held.items():
+            promises[number] = max(stored.promised, promises.get(number, Ballot.ZERO))
+    storage.append([AcceptorRecord(number, at, None) for number, at in sorted(promises.items())])
+    storage.sync()
+    copied = {number: Stored(promised=at) for number, at in sorted(promises.items())}
+    return replace(recovered, instances=copied)
+
+
+def copy_nothing(
+    storage: Storage, recovered: Recovered, peers: Sequence[Mapping[int, Stored]]
+) -> Recovered:
+    """What is correct: nothing is taken from peers."""
+    return recovered
+
+
+COPIES: Final = Keeping(
+    open=open_or_format, copy=copy_promises, faults=DiskFaults(lost=LostDisk.COPIES)
+)
+
+
+VARIANT: Final = Variant(
+    name="promises-copied",
+    change="A node whose disk was lost copies a peer's promises, and answers again.",
+    breaks="R6",
+    insight=Insight.PERSISTENCE,
+    seen_in="textbooks, as a mistake to avoid",
+    story="A peer's promise says nothing of what this node had promised, or accepted.",
+    exposed_by=Size(proposing=1, values=1, ballots=1, crashes=1, disk_faults=1),
+    steps=4,
+    seeds=20,
+    keeping=COPIES,
+    shown=(None, copy_promises),
+    repairs={copy_promises: copy_nothing, open_or_format: open_or_refuse},
+)

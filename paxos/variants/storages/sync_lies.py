@@ -1,0 +1,45 @@
+"""The broken variant ``sync-lies``."""
+
+from collections.abc import Collection
+from typing import Final
+
+from paxos.protocol import NodeId
+from paxos.storage import DiskFaults, Files, Keeping, Recovered, Storage, Synced, open_storage
+from paxos.storage.recovery import read_disk
+from paxos.variants.variant import Insight, Size, Variant
+
+
+class NeverSyncs(Storage):
+    """What is written is in the page cache, and looks as if it were on the disk."""
+
+    def sync(self) -> None:
+        """Report success."""
+
+
+def open_lying(
+    files: Files, cluster: str, node_id: NodeId, members: Collection[NodeId]
+) -> tuple[Storage, Recovered]:
+    """Begin the next incarnation, with a sync that does nothing."""
+    _, recovered = open_storage(files, cluster, node_id, members)
+    return NeverSyncs(files, read_disk(files)), recovered
+
+
+LIES: Final = Keeping(open=open_lying, faults=DiskFaults(synced=Synced.CACHED))
+
+
+VARIANT: Final = Variant(
+    name="sync-lies",
+    change="A sync reports success, and leaves what was written in the page cache.",
+    breaks="R6",
+    insight=Insight.PERSISTENCE,
+    seen_in="NATS #7564, #7567",
+    story=(
+        "JetStream acknowledged at once and synced every two minutes; one node's power "
+        "failure was enough for two histories. A kill shows nothing."
+    ),
+    exposed_by=Size(proposing=1, values=1, ballots=1),
+    steps=2,
+    seeds=5,
+    keeping=LIES,
+    shown=(Storage.sync, NeverSyncs.sync),
+)

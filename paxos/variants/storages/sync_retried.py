@@ -1,0 +1,59 @@
+"""The broken variant ``sync-retried``."""
+
+from collections.abc import Collection
+from typing import Final
+
+from paxos.protocol import NodeId
+from paxos.storage import (
+    DiskFaults,
+    FailedSync,
+    Files,
+    Keeping,
+    Recovered,
+    Storage,
+    StorageFailed,
+    open_storage,
+)
+from paxos.storage.recovery import read_disk
+from paxos.variants.variant import Insight, Size, Variant
+
+
+class RetriesSync(Storage):
+    """After a failed sync the kernel calls the bytes clean: the second one syncs nothing."""
+
+    def sync(self) -> None:
+        """Try a sync that failed once more."""
+        try:
+            super().sync()
+        except StorageFailed:
+            self._failure = None
+            super().sync()
+
+
+def open_retrying(
+    files: Files, cluster: str, node_id: NodeId, members: Collection[NodeId]
+) -> tuple[Storage, Recovered]:
+    """Begin the next incarnation, with a sync that is tried again."""
+    _, recovered = open_storage(files, cluster, node_id, members)
+    return RetriesSync(files, read_disk(files)), recovered
+
+
+RETRIES: Final = Keeping(open=open_retrying, faults=DiskFaults(failed_sync=FailedSync.GOES_ON))
+
+
+VARIANT: Final = Variant(
+    name="sync-retried",
+    change="A sync that failed is tried again, and its success believed.",
+    breaks="R6",
+    insight=Insight.PERSISTENCE,
+    seen_in='"fsyncgate", PostgreSQL 2018',
+    story=(
+        "After a failed sync the kernel may drop the bytes and call them clean: the second "
+        "try succeeds over nothing."
+    ),
+    exposed_by=Size(proposing=1, values=1, ballots=1, disk_faults=1),
+    steps=2,
+    seeds=50,
+    keeping=RETRIES,
+    shown=(Storage.sync, RetriesSync.sync),
+)

@@ -1,0 +1,68 @@
+"""The broken variant ``written-in-place``."""
+
+from collections.abc import Collection, Sequence
+from typing import Final
+
+from paxos.protocol import NodeId, Record
+from paxos.storage import DiskFaults, Files, Keeping, Recovered, Storage, TornRecord, open_storage
+from paxos.storage.damage import STARTS
+from paxos.storage.recovery import located, read_disk
+from paxos.storage.segments import segment_name
+from paxos.variants.storages.disk_reformatted import _FIRST, _format_again
+from paxos.variants.variant import Insight, Size, Variant
+
+
+class WritesInPlace(Storage):
+    """``open(name, "w")``: the old state is gone before the new one is there."""
+
+    def append(self, records: Sequence[Record]) -> list[int]:
+        """Empty the file, and write all that it held, and the records, into it again."""
+        name = segment_name(self._index)
+        held = self._files.read(name)
+        _truncate(self._files, name)
+        self._files.write(name, 0, held)
+        return super().append(records)
+
+
+def open_in_place(
+    files: Files, cluster: str, node_id: NodeId, members: Collection[NodeId]
+) -> tuple[Storage, Recovered]:
+    """Begin the next incarnation; take an empty file, or a first part of one, for a new one."""
+    with located(files):
+        if _FIRST in files.names() and not files.read(_FIRST).endswith(b"\t\n"):
+            _format_again(files, cluster, node_id, members)
+    _, recovered = open_storage(files, cluster, node_id, members)
+    with located(files):
+        files.write(STARTS, 0, b"%d\n" % recovered.incarnation)
+        files.sync(STARTS)
+        files.sync_directory()
+    return WritesInPlace(files, read_disk(files)), recovered
+
+
+def _truncate(files: Files, name: str) -> None:
+    # Storage has no verb that shortens a file, for it never does that. An
+    # empty one under the same name is what a truncated one looks like.
+    files.write("truncated", 0, b"")
+    files.rename("truncated", name)
+    files.sync_directory()
+
+
+IN_PLACE: Final = Keeping(open=open_in_place, faults=DiskFaults(torn=TornRecord.EMPTY))
+
+
+VARIANT: Final = Variant(
+    name="written-in-place",
+    change="State is written by emptying its file and filling it again.",
+    breaks="R6",
+    insight=Insight.PERSISTENCE,
+    seen_in="RedisRaft #127",
+    story=(
+        "It asks what a crash in the middle of a write leaves, and wants the state that "
+        "changes in a file of its own, and the log only appended to."
+    ),
+    exposed_by=Size(proposing=1, values=1, ballots=1, crashes=1, disk_faults=1),
+    steps=7,
+    seeds=5,
+    keeping=IN_PLACE,
+    shown=(Storage.append, WritesInPlace.append),
+)
