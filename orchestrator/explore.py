@@ -16,10 +16,10 @@ from rich.table import Table
 from rich.text import Text
 
 from orchestrator.cluster import LabError
-from orchestrator.explore_command import LIMIT
 from orchestrator.interrupts import at_interrupt, interruptible
 from orchestrator.machine import peak_mib
 from orchestrator.narrate import make_console
+from orchestrator.options import STATE_LIMIT as LIMIT
 from orchestrator.parts import parts_of
 from orchestrator.places import Places
 from orchestrator.play import Session

@@ -1,13 +1,12 @@
 """``paxos-lab explore`` as it is typed; the work is done in :mod:`orchestrator.explore`."""
 
 import sys
-from typing import Any, Final
+from typing import Any
 
 import click
 
 from orchestrator.loading import Loading
-
-LIMIT: Final = 50_000_000
+from orchestrator.options import STATE_LIMIT
 
 
 def _complete_model(_context: Any, _parameter: Any, incomplete: str) -> list[str]:
@@ -32,7 +31,7 @@ def _complete_model(_context: Any, _parameter: Any, incomplete: str) -> list[str
 @click.option("--reduce", "reduced", is_flag=True, help="Drop messages that can do nothing.")
 @click.option("--engine", type=click.Choice(["plain", "arrays"]), help="Default: arrays.")
 @click.option(
-    "--limit", type=click.IntRange(min=1), help=f"States; then it stops. Default: {LIMIT:,}."
+    "--limit", type=click.IntRange(min=1), help=f"States; then it stops. Default: {STATE_LIMIT:,}."
 )
 @click.option(
     "--until",

@@ -7,6 +7,9 @@ import click
 
 Command = Callable[..., None]
 
+STATE_LIMIT: Final = 50_000_000
+"""Where a search stops without ``--limit``."""
+
 NODES: Final = click.option(
     "--nodes", type=click.Choice(["3", "5", "7", "9"]), help="How many nodes the cluster has."
 )

@@ -16,6 +16,7 @@ from typing import Any, Final
 
 import click
 
+from orchestrator import started_python
 from orchestrator.places import PROJECT
 from orchestrator.typed import typed
 
@@ -95,6 +96,12 @@ def fetch(folder: Path = FOLDER) -> str | None:
     return found if isinstance(found, str) else None
 
 
+def start_ahead(folder: Path = FOLDER) -> None:
+    """Keep a started Python for the tabs; only files that are the pinned ones are run."""
+    if not isinstance(pyodide_files(folder), str):
+        started_python.make(folder)
+
+
 @lru_cache(maxsize=32)
 def _digest(path: Path, _size: int, _mtime_ns: int) -> str:
     """The SHA-256 of a file; read again only when size or time have changed."""
@@ -114,9 +121,6 @@ def main() -> None:
     if trouble is not None:
         print(f"error: {trouble}", file=sys.stderr)
         sys.exit(2)
-    # It needs the address of Pyodide from here.
-    from orchestrator.started_python import start_ahead  # noqa: PLC0415
-
     start_ahead()
     print(sandbox_json()["why"])
 

@@ -15,7 +15,6 @@ from pathlib import Path
 from typing import Final
 
 from orchestrator.core_archive import core_zip
-from orchestrator.pyodide import FOLDER, pyodide_files
 
 NAME: Final = "started.bin"
 """Its address beside Pyodide's own files."""
@@ -23,17 +22,17 @@ _SCRIPT: Final = "started.mjs"
 _LIMIT_S: Final = 120.0
 
 
-def started_python(folder: Path = FOLDER) -> Path | None:
+def started_python(folder: Path) -> Path | None:
     """The file that belongs to today's core and Pyodide, if there is one."""
     path = _place(folder)
     return path if path.is_file() else None
 
 
-def start_ahead(folder: Path = FOLDER) -> None:
+def make(folder: Path) -> None:
     """Make that file, unless it is there or cannot be had."""
     node = shutil.which("node")
     path = _place(folder)
-    if path.is_file() or node is None or isinstance(pyodide_files(folder), str):
+    if path.is_file() or node is None:
         return
     # A folder that cannot be written to, a Node.js that is too old: then tabs start it.
     with contextlib.suppress(OSError, subprocess.SubprocessError):

@@ -346,13 +346,13 @@ class TestStartedAhead:
     ) -> None:
         """A memory with yesterday's core in it would run yesterday's protocol."""
         assert started_python.started_python(folder) is None
-        started_python.start_ahead(folder)
+        pyodide.start_ahead(folder)
         first = started_python.started_python(folder)
         assert first is not None
         assert first.read_text("utf-8") == "core.zip"
         monkeypatch.setattr(started_python, "core_zip", lambda: b"another")
         assert started_python.started_python(folder) is None
-        started_python.start_ahead(folder)
+        pyodide.start_ahead(folder)
         assert list(first.parent.iterdir()) == [started_python.started_python(folder)]
 
     @pytest.mark.parametrize("node", [None, "#!/bin/sh\nexit 1\n"])
@@ -364,7 +364,7 @@ class TestStartedAhead:
             (tmp_path / "node").unlink()
         else:
             (tmp_path / "node").write_text(node, "utf-8")
-        started_python.start_ahead(folder)
+        pyodide.start_ahead(folder)
         assert started_python.started_python(folder) is None
         assert not list(folder.glob("node_modules/.started/*"))
 

@@ -115,14 +115,15 @@ def _pyodide(request: Request) -> Response:
 
 def _started(_request: Request) -> Response:
     """What is empty is none: a browser would complain of a file that is missing."""
+    from orchestrator.pyodide import FOLDER
     from orchestrator.started_python import started_python
 
-    path = started_python()
+    path = started_python(FOLDER)
     return Response() if path is None else file_response(path)
 
 
 def _start_ahead() -> None:
-    from orchestrator.started_python import start_ahead
+    from orchestrator.pyodide import start_ahead
 
     start_ahead()
 
