@@ -17,14 +17,13 @@ from collections.abc import Callable, Iterable
 from typing import Any, Final
 
 from paxos.events.lines import Line, line_id, node_key
+from paxos.events.messages import REPLIES
 
 State = dict[str, Any]
 
 NO_BALLOT: Final = "0.n0"
 _BLANK: Final = {"promised": NO_BALLOT, "accepted": None}
 _UNSEEN: Final = {"status": "unseen", "incarnation": 1, "ended_by": None, "gate": []}
-_REPLIES: Final = frozenset({"promise", "accepted", "nack", "learned"})
-"""Kinds of message that answer another one."""
 _CRASHES: Final = frozenset({"kill", "stop", "power_loss"})
 _WALLS: Final = frozenset({"isolate", "partition", "cut", "cut one way"})
 
@@ -244,7 +243,7 @@ def _on_sent(state: State, line: Line, name: str) -> State:
         "value": line.get("value"),
         "accepted": line.get("accepted"),
         "promised": line.get("promised"),
-        "in_reply_to": answers if kind in _REPLIES else None,
+        "in_reply_to": answers if kind in REPLIES else None,
         "held_at": None,
     }
     state = {**state, "messages": [*state["messages"], message]}
