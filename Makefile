@@ -164,6 +164,11 @@ stubs: setup-dev ## Write node/wire's stubs anew from proto/
 stubs-check: setup-dev ## Compare node/wire's stubs with proto/
 	@$(PY) -m node.wire.generate --check
 
+.PHONY: schema
+schema: setup ## Write scenarios/schema.json anew from the table of verbs
+	@text=$$($(PY) -c 'from paxos.scenario.schema import schema_text; print(schema_text())') \
+		&& printf '%s\n' "$$text" > scenarios/schema.json
+
 .PHONY: lock
 lock: ## Solve the locked requirements anew (UPGRADE=1 for newer versions)
 	@UPGRADE='$(UPGRADE)' bash .ci/lock

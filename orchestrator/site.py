@@ -32,6 +32,7 @@ from orchestrator.web.derived import CannotMake, Derived
 from orchestrator.web.files import PageError, find_run, list_runs, page_files
 from orchestrator.web.safety import policy_of
 from paxos.events import CATALOGUE
+from paxos.scenario import verbs
 
 MARK: Final = ".paxos-lab-site"
 """Lies in every folder that was made here: only such a one is emptied."""
@@ -117,6 +118,7 @@ def make_site(out: Path, logs: Path, runs: Sequence[str] = ()) -> Made:
     writer = _Writer(out)
     _write_page(writer)
     writer.json("catalogue.json", CATALOGUE)
+    writer.json("verbs.json", verbs.for_page())
     writer.json("live.json", _NOT_LIVE)
     _write_runs(writer, logs, chosen)
     stories = _write_stories(writer)

@@ -77,6 +77,7 @@ class TestFolder:
             "index.html",
             "main.js",
             "catalogue.json",
+            "verbs.json",
             "runs.json",
             "stories.json",
             "variants.json",

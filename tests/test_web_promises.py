@@ -16,13 +16,13 @@ from orchestrator.layout import Layout
 from orchestrator.places import Places
 from orchestrator.roster import Roster
 from orchestrator.web import serve
-from orchestrator.web.commands import _WAITS
 from orchestrator.web.desk import Desk, Live, NoWorld
 from orchestrator.web.feed import Feed
 from orchestrator.web.made import Made
 from orchestrator.web.stream import BATCH_S, EventStream
 from orchestrator.web.world import LabWorld
 from paxos.scenario.steps import VERBS
+from paxos.scenario.verbs import WAITS
 from tests.feed_load import serving_desk
 from tests.web_server import Page, live_run, recorded, serving, write_run
 
@@ -202,7 +202,7 @@ def test_a_live_run_waits_for_nothing(tmp_path: Path) -> None:
         "exits": {"node": "n1"},
         "refuses": {"start": "n1"},
     }
-    assert set(waits) == set(_WAITS)
+    assert set(waits) == set(WAITS)
     assert set(waits) <= set(VERBS)
     places = Places(tmp_path)
     desk = Desk(LabWorld(places, "local", 3))

@@ -5,6 +5,7 @@
 /** @import {App} from "./state.js" */
 /** @import {Catalogue} from "./log/types.d.ts" */
 
+import { setVerbs } from "./command/verbs.js";
 import * as change from "./state.js";
 import { compareDrawn } from "./compare/index.js";
 import { learnDrawn } from "./learn/drawn.js";
@@ -206,7 +207,7 @@ async function begin() {
   update((now) => ({ ...now, busy: words.loadingPage }));
   draw(get());
   try {
-    catalogue = await getJson("catalogue.json");
+    [catalogue] = await Promise.all([getJson("catalogue.json"), getJson("verbs.json").then(setVerbs)]);
     offers = fetchOffers();
     await address.follow();
     void live.ask();

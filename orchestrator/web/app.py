@@ -41,6 +41,7 @@ from orchestrator.web.safety import (
 )
 from orchestrator.web.stream import EventStream
 from paxos.events.lines import CATALOGUE
+from paxos.scenario import verbs
 
 _CURSOR_DIGITS: Final = 15
 
@@ -127,7 +128,11 @@ def _page_routes() -> list[Route]:
     def catalogue_json(_request: Request) -> Response:
         return Response(catalogue, media_type="application/json")
 
+    def verbs_json(_request: Request) -> Response:
+        return JSONResponse(verbs.for_page())
+
     return [
+        Route("/verbs.json", verbs_json, methods=["GET"]),
         Route("/catalogue.json", catalogue_json, methods=["GET"]),
         Route("/{path:path}", page_file, methods=["GET"]),
     ]

@@ -15,56 +15,27 @@ from orchestrator.cluster import Condition, Pair
 from orchestrator.roster import Roster
 from orchestrator.typed import typed
 from orchestrator.web.safety import Refusal, sentence
-from paxos.scenario import Names, ScenarioError, Step, read_step
+from paxos.scenario import Names, ScenarioError, Step, read_step, steps, verbs
 from paxos.scenario import model as do
+from paxos.scenario.obstacles import NOT_IN_FORCE, ClusterState, Obstacle, able_nodes, obstacles
+from paxos.scenario.verb import DOWN, PAUSED, RUNNING, Place
 
-_ALWAYS: Final = (
-    "propose",
-    "kill",
-    "stop",
-    "start",
-    "restart",
-    "pause",
-    "resume",
-    "power_loss",
-    "partition",
-    "isolate",
-    "cut",
-    "cut_one_way",
-    "heal",
-    "hold",
-    "release",
-    "drop",
-    "delay",
-    "duplicate",
-    "reorder",
-    "failpoint",
-    "configure",
-)
-_WAITS: Final = ("wait", "await", "learned", "exits", "refuses", "measure")
-_BY_HAND: Final = ("deliver", "fire")
-BESIDE: Final = frozenset({"say", "limit_s"})
+BESIDE: Final = frozenset(one.name for one in steps.BESIDE)
 """What may stand beside the verb of a step."""
 _NEW: Final = "new"
 _INSTANCE: Final = re.compile(r"[a-z][a-z0-9-]{0,30}")
-_WANTED: Final = {
-    "kill": Condition.RUNNING,
-    "stop": Condition.RUNNING,
-    "power_loss": Condition.RUNNING,
-    "pause": Condition.RUNNING,
-    "resume": Condition.PAUSED,
-    "start": Condition.EXITED,
-}
+_STATUS: Final = {Condition.RUNNING: RUNNING, Condition.PAUSED: PAUSED, Condition.EXITED: DOWN}
 _INSTEAD: Final = {
-    Condition.RUNNING: "it runs",
-    Condition.PAUSED: "it is paused: resume it first",
-    Condition.EXITED: "it is down: start it first",
+    RUNNING: "it runs",
+    PAUSED: "it is paused: resume it first",
+    DOWN: "it is down: start it first",
 }
 _NOTHING_TO: Final = {
-    Condition.RUNNING: "No node runs.",
-    Condition.PAUSED: "No node is paused.",
-    Condition.EXITED: "No node is down.",
+    RUNNING: "No node runs.",
+    PAUSED: "No node is paused.",
+    DOWN: "No node is down.",
 }
+_DOING: Final = {"failpoint": "arm a failpoint at", "disk_fault": "hurt the disk of"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,7 +59,7 @@ class InForce:
             if action.fault == "cut":
                 shape = action.name.removeprefix("cut ")
             return {"name": action.name, "verb": action.fault, "text": shape}
-        verb = "cut_one_way" if action.action == "cut" else action.action
+        verb = verbs.verb_of(action).name
         return {"name": action.name, "verb": verb, "text": do.gate_text(action)}
 
 
@@ -115,7 +86,8 @@ class Situation:
     @property
     def verbs(self) -> tuple[str, ...]:
         """What can be commanded."""
-        return (*_ALWAYS, "disk_fault") if self.hurts_disks else _ALWAYS
+        live = verbs.allowed(Place.LIVE)
+        return tuple(verb for verb in live if self.hurts_disks or verb != "disk_fault")
 
     @property
     def current(self) -> str:
@@ -159,12 +131,13 @@ def read_orders(
         Refusal: it is none, or not possible now.
     """
     verb = _verb(data, situation)
-    if verb == "restart":
-        first = read_orders({"stop": data[verb]}, situation, conditions)
+    if verbs.VERBS[verb].stands_for:
+        end, begin = verbs.VERBS[verb].stands_for
+        first = read_orders({end: data[verb]}, situation, conditions)
         assert isinstance(first[0].step.action, do.Command), "a stop is a command"
         nodes = list(first[0].step.action.nodes)
         ended = {**conditions, **dict.fromkeys(nodes, Condition.EXITED)}
-        return [*first, *read_orders({"start": nodes}, situation, ended)]
+        return [*first, *read_orders({begin: nodes}, situation, ended)]
     data, new_instance = _completed(data, verb, situation)
     instances = (*situation.instances, *([new_instance] if new_instance else []))
     try:
@@ -173,26 +146,19 @@ def read_orders(
     except ScenarioError as error:
         raise Refusal(400, sentence(str(error))) from error
     _need_possible(step.action, situation.roster)
+    state = _state(situation, conditions)
+    for obstacle in obstacles(step.action, state):
+        raise Refusal(409, _sentence(verb, obstacle))
     order = Order(step, (data,), new_instance)
     match step.action:
         case do.Command():
-            return [_command(order, step.action, conditions)]
+            return [_command(order, step.action, state)]
         case do.Cut():
             return _cut(order, step.action, situation)
         case do.GateRule(name=name) if name in situation.in_force:
             raise Refusal(409, f"A fault named {name!r} is in force: heal it, or choose a name.")
         case do.Heal():
             return [_heal(order, step.action, situation)]
-        case do.Release(name=name):
-            held = situation.in_force.get(name)
-            if held is None or not isinstance(held.action, do.GateRule):
-                raise Refusal(409, f"No rule named {name!r} is in force.")
-        case do.Failpoint(node=node):
-            _check(node, "arm a failpoint at", Condition.RUNNING, conditions)
-        case do.DiskFault(node=node, fault=fault):
-            down = fault in {"corrupt", "lose"}
-            wanted = Condition.EXITED if down else Condition.RUNNING
-            _check(node, "hurt the disk of", wanted, conditions)
         case do.Configure(settings) if not settings:
             raise Refusal(400, "To configure is to name a setting, at least one.")
         case _:
@@ -231,17 +197,13 @@ def _need_possible(action: do.Action, roster: Roster | None) -> None:
 
 
 def _verb(data: Mapping[str, Any], situation: Situation) -> str:
-    verbs = [name for name in data if name not in BESIDE]
-    if len(verbs) != 1:
+    given = [name for name in data if name not in BESIDE]
+    if len(given) != 1:
         raise Refusal(400, f"A command has one verb of {', '.join(situation.verbs)}.")
-    verb = str(verbs[0])
-    if verb in _WAITS:
+    verb = str(given[0])
+    if verb in verbs.WAITS:
         raise Refusal(400, f"A live run waits for nothing, so there is no {verb}: watch the lines.")
-    if verb in _BY_HAND:
-        instead = {
-            "deliver": "hold messages, and release the first of them",
-            "fire": "hold or drop messages until a node's patience runs out",
-        }[verb]
+    if verb in verbs.VERBS and (instead := verbs.VERBS[verb].instead):
         raise Refusal(
             400,
             f"Messages and timers of a live run move by themselves, so none can be handed over: "
@@ -299,24 +261,27 @@ def _unique(name: Any, taken: set[str]) -> Any:
     return found
 
 
-def _command(order: Order, action: do.Command, conditions: Mapping[str, Condition]) -> Order:
-    wanted = _WANTED[action.verb]
-    if not action.nodes:
-        nodes = tuple(node for node, condition in conditions.items() if condition is wanted)
-        if not nodes:
-            raise Refusal(409, _NOTHING_TO[wanted])
-    else:
-        nodes = tuple(dict.fromkeys(action.nodes))
-        for node in nodes:
-            _check(node, action.verb.replace("_", " "), wanted, conditions)
+def _command(order: Order, action: do.Command, state: ClusterState) -> Order:
+    nodes = tuple(dict.fromkeys(action.nodes)) or able_nodes(action, state)
+    if not nodes:
+        raise Refusal(409, _NOTHING_TO[verbs.verb_of(action).needs[0]])
     step = replace(order.step, action=do.Command(action.verb, nodes))
     return Order(step, ({action.verb: list(nodes)},))
 
 
-def _check(node: str, what: str, wanted: Condition, conditions: Mapping[str, Condition]) -> None:
-    found = conditions[node]
-    if found is not wanted:
-        raise Refusal(409, f"Cannot {what} {node}: {_INSTEAD[found]}.")
+def _state(situation: Situation, conditions: Mapping[str, Condition]) -> ClusterState:
+    cuts = {name for name, one in situation.in_force.items() if isinstance(one.action, do.Cut)}
+    nodes = {node: _STATUS[condition] for node, condition in conditions.items()}
+    return ClusterState(nodes, cuts, situation.in_force.keys() - cuts, reaches_paused=False)
+
+
+def _sentence(verb: str, obstacle: Obstacle) -> str:
+    reason, name = obstacle
+    if reason in _INSTEAD:
+        return f"Cannot {_DOING.get(verb, verb.replace('_', ' '))} {name}: {_INSTEAD[reason]}."
+    if reason == NOT_IN_FORCE:
+        return f"No {'rule' if verb == 'release' else 'fault'} named {name!r} is in force."
+    return "No fault of the network is in force."
 
 
 def _cut(order: Order, cut: do.Cut, situation: Situation) -> list[Order]:
@@ -352,11 +317,6 @@ def _as_rules(name: str, ends: Sequence[str]) -> tuple[Mapping[str, Any], ...]:
 
 
 def _heal(order: Order, heal: do.Heal, situation: Situation) -> Order:
-    unknown = [name for name in heal.names if name not in situation.in_force]
-    if unknown:
-        raise Refusal(409, f"No fault named {unknown[0]!r} is in force.")
-    if not situation.in_force:
-        raise Refusal(409, "No fault of the network is in force.")
     if not heal.names:
         return Order(order.step, ({"heal": "all"},))
     file_names = [name for fault in heal.names for name in situation.in_force[fault].file_names]

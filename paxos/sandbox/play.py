@@ -48,7 +48,7 @@ class Refused:
 
 
 @dataclass(slots=True)
-class Told:
+class Transcript:
     """What was done, for :mod:`paxos.sandbox.export`.
 
     Attributes:
@@ -72,6 +72,9 @@ class Told:
     done: list[Mapping[str, Any]] = field(default_factory=list)
     inexact: str = ""
     link_only: str = ""
+
+
+Told = Transcript  # Its released name.
 
 
 class Play:
@@ -111,7 +114,7 @@ class Play:
         self.closing = 0
         self.is_early = False
         self.failure: str | None = None
-        self.told = Told()
+        self.told = Transcript()
         self._possible = Possible(world, self.stage.faults)
         self._known_down: set[str] = set()
         self._noticed = 0

@@ -8,23 +8,19 @@ from dataclasses import replace
 
 from paxos.events import node_key
 from paxos.scenario import model as do
+from paxos.scenario.obstacles import DYING, Obstacle, able_nodes, obstacles
+from paxos.scenario.verb import DOWN, PAUSED, RUNNING
+from paxos.scenario.verbs import verb_of
 from paxos.simulator.faults import Faults, NotPossible
-from paxos.simulator.node import Node
 from paxos.simulator.world import World
 
 
 class Possible:
-    """Looks at commands before they are carried out.
-
-    Args:
-        world: where.
-        faults: what is in force.
-    """
+    """Looks at commands before they are carried out."""
 
     def __init__(self, world: World, faults: Faults) -> None:
         self._world = world
         self._faults = faults
-        self._names = tuple(node.name for node in world.nodes.values())
         self._cut_counts: dict[str, int] = {}
 
     def spelt_out(self, action: do.Action) -> do.Action:
@@ -35,10 +31,9 @@ class Possible:
         """
         if not isinstance(action, do.Command) or action.nodes:
             return action
-        verb = action.verb
-        able = tuple(n for n in self._names if _why_not(verb, self._node(n)) is None)
+        able = able_nodes(action, self._faults.state())
         if not able:
-            raise NotPossible(f"there is no node to {verb.replace('_', ' ')}")
+            raise NotPossible(f"there is no node to {action.verb.replace('_', ' ')}")
         return replace(action, nodes=able)
 
     def checked(self, action: do.Action) -> do.Action:
@@ -48,36 +43,21 @@ class Possible:
             NotPossible: things are not as they must be for it.
         """
         faults = self._faults
-        match action:
-            case do.Command(verb, nodes):
-                for name in nodes:
-                    why = _why_not(verb, self._node(name))
-                    if why is not None:
-                        raise NotPossible(why)
-            case do.Failpoint(node=name) if not self._node(name).up:
-                raise NotPossible(f"{name} is down")
-            case do.Heal(names):
-                self._look_for_faults(names)
-            case do.Release(name=name):
-                self._look_for_faults((name,))
-                if not faults.allows(action):
-                    raise NotPossible(f"not so many messages are held by {name!r}")
-            case do.DiskFault(name, "corrupt") if not self._node(name).up:
-                if not faults.allows(action):
-                    raise NotPossible(f"the disk of {name} holds no sound record to be damaged")
-            case do.Cut(name=name):
-                return self._beside_others(action)
-            case _:
-                pass
-        return action
-
-    def _look_for_faults(self, names: tuple[str, ...]) -> None:
-        in_force = self._faults.in_force
-        if not in_force:
-            raise NotPossible("no fault of the network is in force")
-        for name in names:
-            if name not in in_force:
-                raise NotPossible(f"no fault {name!r} is in force; there are {', '.join(in_force)}")
+        if isinstance(action, do.DiskFault):
+            # Whatever else is against it, the disk says when it is tried.
+            is_up = self._world.nodes[node_key(action.node)].up
+            if action.fault == "corrupt" and not is_up and not faults.allows(action):
+                raise NotPossible(f"the disk of {action.node} holds no sound record to be damaged")
+            return action
+        if (
+            isinstance(action, do.Release)
+            and action.name in faults.in_force
+            and not faults.allows(action)
+        ):
+            raise NotPossible(f"not so many messages are held by {action.name!r}")
+        for obstacle in obstacles(action, faults.state()):
+            raise NotPossible(_sentence(verb_of(action).name, obstacle, faults.in_force))
+        return self._beside_others(action) if isinstance(action, do.Cut) else action
 
     def _beside_others(self, cut: do.Cut) -> do.Cut:
         """A cut under a name of its own: one of the same name would end the one before it."""
@@ -87,20 +67,18 @@ class Possible:
         self._cut_counts[cut.name] = count
         return replace(cut, name=f"{cut.name}-{count}")
 
-    def _node(self, name: str) -> Node:
-        return self._world.nodes[node_key(name)]
 
-
-def _why_not(verb: str, node: Node) -> str | None:
-    """Why a node cannot be commanded so; ``None`` if it can."""
-    if verb == "start":
-        return f"{node.name} runs already" if node.up else None
-    if not node.up:
-        return f"{node.name} is down"
-    if verb == "resume":
-        return None if node.paused else f"{node.name} is not paused"
-    if verb in {"pause", "stop"} and node.paused:
-        return f"{node.name} is paused" + (" already" if verb == "pause" else ", and hears nothing")
-    if node.dying:
-        return f"{node.name} is about to end"
-    return None
+def _sentence(verb: str, obstacle: Obstacle, in_force: tuple[str, ...]) -> str:
+    of_node = {
+        RUNNING: "runs already" if verb == "start" else "is not paused",
+        PAUSED: {"start": "runs already", "pause": "is paused already"}.get(
+            verb, "is paused, and hears nothing"
+        ),
+        DOWN: "is down",
+        DYING: "is about to end",
+    }
+    if obstacle.reason in of_node:
+        return f"{obstacle.name} {of_node[obstacle.reason]}"
+    if not in_force:
+        return "no fault of the network is in force"
+    return f"no fault {obstacle.name!r} is in force; there are {', '.join(in_force)}"

@@ -9,10 +9,21 @@ from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
 from paxos.parts import parts_of
-from paxos.scenario import Names, Path, Scenario, ScenarioError, Step, dotted, parse, read_step
+from paxos.scenario import (
+    Names,
+    Path,
+    Scenario,
+    ScenarioError,
+    Step,
+    dotted,
+    parse,
+    read_step,
+    verbs,
+)
 from paxos.scenario import model as do
 from paxos.scenario.reading import Fields, Node
 from paxos.scenario.steps import read_settings
+from paxos.scenario.verb import Place
 from paxos.simulator.parts import CORRECT, Parts
 from paxos.simulator.player import row_names
 from paxos.variants import UnknownVariant
@@ -36,11 +47,10 @@ DEFAULT_MS: Final = 120_000
 INSTANCE: Final = "fruit"
 """The name of the instance where a recipe names none, as in a scenario."""
 
-WAITS: Final = ("await", "wait", "learned", "exits", "refuses", "measure")
+WAITS: Final = verbs.WAITS
 """Steps that command nothing, or that take time: a recipe's time passes by itself."""
-MESSAGE_VERBS: Final = ("drop_message", "delay_message", "duplicate_message", "deliver_message")
+MESSAGE_VERBS: Final = tuple(verb.name for verb in verbs.IN_FLIGHT)
 """What the sandbox alone can do to one message in flight, named by the line that sent it."""
-RESTART: Final = "restart"
 BY_HAND: Final = "by_hand"
 """From this command on every message and every timer waits for a hand.
 
@@ -51,8 +61,9 @@ Stories = Mapping[str, Any]
 """Scenarios as plain data, by name (``partition``, ``broken/number-reused-shortest``)."""
 
 
-Told = Mapping[str, Any]
+RunReport = Mapping[str, Any]
 """What :func:`paxos.sandbox.running.run` tells of a run."""
+Told = RunReport  # Its released name.
 
 
 class SandboxError(Exception):
@@ -156,7 +167,7 @@ def read_recipe(data: object, stories: Stories) -> Recipe:
         raise SandboxError(_told(error)) from error
 
 
-def kept(recipe: Mapping[str, Any], told: Told, at: int) -> list[dict[str, Any]]:
+def kept(recipe: Mapping[str, Any], told: RunReport, at: int) -> list[dict[str, Any]]:
     """The commands of which the first lines of a log show something, in plain data.
 
     Args:
@@ -178,7 +189,7 @@ def kept(recipe: Mapping[str, Any], told: Told, at: int) -> list[dict[str, Any]]
 
 
 def forked(
-    recipe: Mapping[str, Any], told: Told, at: int, step: Mapping[str, Any]
+    recipe: Mapping[str, Any], told: RunReport, at: int, step: Mapping[str, Any]
 ) -> dict[str, Any]:
     """The recipe of a fork: what was done up to a line, then one thing more.
 
@@ -192,7 +203,9 @@ def forked(
     return {**recipe, "commands": commands}
 
 
-def rewound(recipe: Mapping[str, Any], told: Told, at: int, *, is_manual: bool) -> dict[str, Any]:
+def rewound(
+    recipe: Mapping[str, Any], told: RunReport, at: int, *, is_manual: bool
+) -> dict[str, Any]:
     """The recipe of a run up to a line; from there on everything waits for a hand.
 
     Args:
@@ -390,12 +403,14 @@ def _command(entry: Node, names: Names, *, ends_story: bool) -> Command:
             return _takes_over(node, after, names, ends_story=ends_story)
         if verb in MESSAGE_VERBS:
             return Command(after, on_message=_on_message(node, verb, names))
-        if verb == RESTART:
-            ways = [{way: data[verb]} for way in ("stop", "start")]
+        if verb in verbs.VERBS and verbs.VERBS[verb].stands_for:
+            ways = [{way: data[verb]} for way in verbs.VERBS[verb].stands_for]
             return Command(after, tuple((_step(way, node.path, names), way) for way in ways))
-    for verb in WAITS:
-        if verb in data:
+    for verb in data:
+        if verb in WAITS:
             raise node.error(f"a recipe has commands only, and {verb} waits for something")
+        if verb in verbs.VERBS and Place.RECIPE not in verbs.VERBS[verb].places:
+            raise node.error(f"a recipe cannot {verb}")
     return Command(after, ((_step(data, node.path, names), data),))
 
 
@@ -418,8 +433,4 @@ def _takes_over(node: Node, after: int, names: Names, *, ends_story: bool) -> Co
 def _on_message(node: Node, verb: str, names: Names) -> OnMessage:
     if names.manual:
         raise node.error(f"where every message waits for a hand, deliver one; there is no {verb}")
-    fields = node.fields(verb)
-    if verb == "delay_message":
-        delay = fields[verb].fields("message", "delay_ms")
-        return OnMessage(verb, delay["message"].text(), delay["delay_ms"].whole(1, 600_000))
-    return OnMessage(verb, fields[verb].text())
+    return OnMessage(verb, **verbs.VERBS[verb].read(node.fields(verb)[verb], names))

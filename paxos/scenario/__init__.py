@@ -10,8 +10,8 @@ from paxos.scenario.judge import Finding, Run, judge, learners
 from paxos.scenario.model import VERSION, Scenario, Step
 from paxos.scenario.parse import describe, parse
 from paxos.scenario.pattern import Lines, Pattern, Sight, sentence
-from paxos.scenario.reading import Path, ScenarioError, dotted
-from paxos.scenario.steps import Names, read_step
+from paxos.scenario.reading import Names, Path, ScenarioError, dotted
+from paxos.scenario.steps import read_step
 
 __all__ = [
     "VERSION",

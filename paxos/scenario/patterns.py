@@ -1,8 +1,9 @@
 """Patterns as they stand in a file, held against the catalogue of events."""
 
-from typing import Any
+from typing import Any, Final
 
 from paxos.events import CATALOGUE, HEADER
+from paxos.scenario import shapes
 from paxos.scenario.pattern import (
     Above,
     Condition,
@@ -13,9 +14,10 @@ from paxos.scenario.pattern import (
     Pattern,
     Sight,
 )
-from paxos.scenario.reading import Node, ScenarioError
+from paxos.scenario.reading import Names, Node, ScenarioError
 
 _OWN = ("event", "count", "each")
+_MOST_COUNT = 10_000
 
 
 def read_sight(node: Node, instances: tuple[str, ...]) -> Sight:
@@ -49,10 +51,9 @@ def _read_pattern(node: Node, instances: tuple[str, ...], *, absent: bool) -> Pa
     if not isinstance(node.data, dict):
         raise node.error("a line is described by a mapping with `event` and its fields")
     event = Node(node.data.get("event"), (*node.path, "event")).text()
-    entry = CATALOGUE["events"].get(event)
-    if entry is None:
+    if event not in CATALOGUE["events"]:
         raise ScenarioError((*node.path, "event"), f"no such event: {event!r}")
-    known = {name.removesuffix("?") for name in entry["fields"]} | set(HEADER)
+    known = _fields_of(event)
     conditions: list[tuple[str, Condition]] = []
     for path, data in node.data.items():
         if path in _OWN:
@@ -65,7 +66,7 @@ def _read_pattern(node: Node, instances: tuple[str, ...], *, absent: bool) -> Pa
         conditions.append((str(path), _read_condition(place)))
     count, each = 1, None
     if "count" in node.data:
-        count = Node(node.data["count"], (*node.path, "count")).whole(1, 10_000)
+        count = Node(node.data["count"], (*node.path, "count")).whole(1, _MOST_COUNT)
     if "each" in node.data:
         each = Node(node.data["each"], (*node.path, "each")).text()
         if each.split(".", 1)[0] not in known:
@@ -97,3 +98,72 @@ def _variable(node: Node) -> str:
     if not text.startswith("$") or not text[1:].isidentifier():
         raise node.error(f"{text!r} is no $name")
     return text[1:]
+
+
+def _fields_of(event: str) -> set[str]:
+    return {name.removesuffix("?") for name in CATALOGUE["events"][event]["fields"]} | set(HEADER)
+
+
+def _write_sight(sight: Sight, _names: Names) -> Any:
+    entries = []
+    for pattern in sight:
+        data: dict[str, Any] = {"event": pattern.event}
+        data |= {path: _write_condition(condition) for path, condition in pattern.conditions}
+        if pattern.count > 1:
+            data["count"] = pattern.count
+        if pattern.each is not None:
+            data["each"] = pattern.each
+        entries.append({"absent": data} if pattern.absent else data)
+    return entries[0] if len(entries) == 1 else entries
+
+
+def _write_condition(condition: Condition) -> Any:
+    match condition:
+        case Is((value,)) if value != "*" and not str(value).startswith(("$", "[")):
+            return value
+        case Is(values):
+            return list(values)
+        case Given():
+            return "*"
+        case Named(name):
+            return f"${name}"
+        case Above(name):
+            return {"above": f"${name}"}
+        case Contains(part):
+            return {"contains": part}
+
+
+def pattern_schema() -> shapes.Schema:
+    """The JSON Schema of one pattern: an event, and conditions on the fields that it has."""
+    paths = {event: "|".join(sorted({*_fields_of(event), *_OWN})) for event in CATALOGUE["events"]}
+    return {
+        "type": "object",
+        "properties": {
+            "event": {"description": "An event of the log.", "enum": list(paths)},
+            "count": {"description": "So many such lines.", **shapes.whole(1, _MOST_COUNT).schema},
+            "each": {"description": "They differ in this field.", **shapes.TEXT.schema},
+        },
+        "required": ["event"],
+        "additionalProperties": {"propertyNames": {"enum": ["above", "contains"]}, "minItems": 1},
+        "allOf": [
+            {
+                "if": {"properties": {"event": {"const": event}}, "required": ["event"]},
+                "then": {"propertyNames": {"pattern": rf"^({known})(\.|$)"}},
+            }
+            for event, known in paths.items()
+        ],
+    }
+
+
+_PATTERN: Final = shapes.defined("pattern")
+_ENTRY: Final = {
+    "if": {"type": "object", "required": ["absent"]},
+    "then": {"properties": {"absent": _PATTERN}, "additionalProperties": False},
+    "else": _PATTERN,
+}
+SIGHT: Final = shapes.Shape(
+    "lines",
+    {"if": {"type": "array"}, "then": {"items": _ENTRY, "minItems": 1}, "else": _PATTERN},
+    lambda node, names: read_sight(node, names.instances),
+    _write_sight,
+)

@@ -147,3 +147,32 @@ class Fields:
     def texts(self, name: str, *, among: tuple[str, ...] = ()) -> tuple[str, ...]:
         """One text or several; none when the field is missing."""
         return self[name].texts(among=among) if name in self else ()
+
+
+@dataclass(frozen=True, slots=True)
+class Names:
+    """The nodes and instances that a file may speak of, and whether it delivers by hand."""
+
+    members: tuple[str, ...]
+    instances: tuple[str, ...]
+    manual: bool = False
+
+    def node(self, node: Node) -> str:
+        """The name of one node.
+
+        Raises:
+            ScenarioError: there is no such node.
+        """
+        return node.text(among=self.members)
+
+    def nodes(self, fields: Fields, name: str) -> tuple[str, ...]:
+        """The names of several nodes; ``all`` and a missing field are no names."""
+        if name not in fields or fields[name].data == "all":
+            return ()
+        return fields[name].texts(among=self.members)
+
+    def instance(self, fields: Fields) -> str:
+        """The instance that is named, or the first one."""
+        if "instance" not in fields:
+            return self.instances[0]
+        return fields["instance"].text(among=self.instances)

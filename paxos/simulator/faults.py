@@ -14,10 +14,11 @@ from paxos.scenario.model import (
     DiskFault,
     Failpoint,
     GateRule,
-    Heal,
     Release,
     gate_text,
 )
+from paxos.scenario.obstacles import DYING, NOTHING_IN_FORCE, ClusterState, obstacles
+from paxos.scenario.verb import DOWN, PAUSED, RUNNING
 from paxos.simulator.gate import Held
 from paxos.simulator.network import Way
 from paxos.simulator.node import EXIT_KILLED, Node
@@ -57,26 +58,31 @@ class Faults:
         """The names of the cuts and rules in force."""
         return (*self._cuts, *self._rules)
 
+    def state(self) -> ClusterState:
+        """How things are."""
+        nodes = self._world.nodes.values()
+        return ClusterState(
+            {node.name: PAUSED if node.paused else RUNNING if node.up else DOWN for node in nodes},
+            tuple(self._cuts),
+            tuple(self._rules),
+            dying=[node.name for node in nodes if node.dying],
+        )
+
     def allows(self, action: Action) -> bool:
         """Whether a command can be carried out as things are."""
+        # A plan may heal where nothing is wrong, and pause a node on its way to its end.
+        pauses = isinstance(action, Command) and action.verb == "pause"
+        harmless = DYING if pauses else NOTHING_IN_FORCE
+        if any(found.reason != harmless for found in obstacles(action, self.state())):
+            return False
+        # What disks and gates hold only the simulator can see beforehand.
         match action:
-            case Command(verb, nodes):
-                return all(_allows(verb, self._node(name)) for name in nodes)
-            case Failpoint():
-                return self._node(action.node).up
             case DiskFault(name, "recover"):
                 return not self._against_recovery(self._node(name))
-            case DiskFault():
-                node = self._node(action.node)
-                if action.fault in {"fail_sync", "tear"}:
-                    return node.up
-                return not node.up and node.disk.is_sound(with_promise=action.fault == "corrupt")
-            case Heal(names):
-                return all(name in self.in_force for name in names)
-            case Release():
-                return action.name in self._rules and (
-                    action.first is None or len(self._fitting(action)) >= action.first
-                )
+            case DiskFault(name, "corrupt" | "lose" as fault):
+                return self._node(name).disk.is_sound(with_promise=fault == "corrupt")
+            case Release(first=int(first)):
+                return len(self._fitting(action)) >= first
             case _:
                 return True
 
@@ -398,21 +404,6 @@ class Faults:
         if not node.up:
             raise NotPossible(f"{name} is down")
         return node
-
-
-def _allows(verb: str, node: Node) -> bool:
-    match verb:
-        case "start":
-            return not node.up
-        case "resume":
-            return node.paused
-        case "pause":
-            return node.up and not node.paused
-        case "stop":
-            return node.up and not node.paused and not node.dying
-        case _:
-            # One that is about to end is left to it: its log must tell of that end.
-            return node.up and not node.dying
 
 
 def _reason(node: Node) -> str:

@@ -1,21 +1,39 @@
 // The small forms behind the buttons that need more than a click.
 
 /** @import {App} from "../state.js" */
-/** @import {World, CommandActs} from "./panel.js" */
+/** @import {World, CommandActs} from "./steps.js" */
+/** @import {Offer} from "./verbs.js" */
 
 import { typed } from "../field.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
-import { DISK_FAULTS, FAILPOINTS, MESSAGE_KINDS, RULES, SETTINGS, configureStep, cutStep, freeName, order, partitionStep, proposeStep, ruleStep } from "./steps.js";
+import { cutStep, formStep, freeName, keyOf, optionsOf, order, partitionStep, proposeStep } from "./steps.js";
+import { offers } from "./verbs.js";
 import { command as said } from "./words.js";
 
-/** The form that is open, if it is one of these. @param {string[]} names @param {App} app @param {World} world @param {string | null} node @param {CommandActs} act @returns {unknown} */
-export function forms(names, app, world, node, act) {
+/**
+ * The forms that are more than the inputs of their verb.
+ * @type {Record<string, (app: App, world: World, act: CommandActs, verb: Offer, node: string) => unknown>}
+ */
+const OWN = { propose, partition, cut, rule, release, disk_fault: oneClick, configure };
+
+/** The name of a verb's form; null where a click is enough. @param {Offer} verb */
+export function formOf({ name, button }) {
+  if (button.group === "rule") return "rule";
+  return name in OWN || button.inputs.length > 0 ? name : null;
+}
+
+/** The form that is open, if it is that of one of these. @param {Offer[]} verbs @param {App} app @param {World} world @param {string | null} node @param {CommandActs} act @returns {unknown} */
+export function forms(verbs, app, world, node, act) {
   const name = app.command.form ?? "";
-  if (!names.includes(name)) return nothing;
-  const ofAll = { partition, cut, rule, release, configure }[name];
-  const ofNode = { propose, disk, failpoint }[name];
-  if (ofAll !== undefined) return ofAll(app, world, act);
-  return node === null ? html`<p class="muted small">${said.chooseNode}</p>` : ofNode?.(app, world, node, act);
+  const verb = verbs.find((one) => formOf(one) === name);
+  if (verb === undefined) return nothing;
+  const ofNode = verb.button.group === "node";
+  if (ofNode && node === null) return html`<p class="muted small">${said.chooseNode}</p>`;
+  if (name in OWN) return OWN[name](app, world, act, verb, node ?? "");
+  return form(
+    () => order(formStep(verb, act.now().command.fields, ofNode ? node : null, world.members), world, act),
+    html`${inputs(app, world, act, verb)} <button class="primary">${said.give}</button>`,
+  );
 }
 
 /** Options that are called what they are. @param {string[]} names @returns {[string, string][]} */
@@ -37,10 +55,10 @@ function giveIf(step, act) {
 
 /**
  * @param {App} app @param {CommandActs} act @param {string} name @param {string} label
- * @param {[string, string][]} options
+ * @param {[string, string][]} options @param {string} [first] which is chosen at first
  */
-function select(app, act, name, label, options) {
-  const chosen = app.command.fields[name] ?? options[0][0];
+function select(app, act, name, label, options, first) {
+  const chosen = app.command.fields[name] ?? (first || options[0][0]);
   return html`<span class="field">
     <label class="muted" for="command-${name}">${label}</label>
     <select id="command-${name}" @change=${(/** @type {Event} */ event) => act.fill(name, typed(event))}>
@@ -49,17 +67,25 @@ function select(app, act, name, label, options) {
   </span>`;
 }
 
-/** @param {App} app @param {CommandActs} act @param {string} name @param {string} label @param {string} usual */
-function number(app, act, name, label, usual) {
-  return html`<span class="field" title=${said.settingHints[name] ?? nothing}>
-    <label class="muted" for="command-${name}">${label}</label>
-    <input id="command-${name}" type="number" min="1" placeholder=${usual || said.asItIs}
-      .value=${app.command.fields[name] ?? usual} @input=${(/** @type {Event} */ event) => act.fill(name, typed(event))} />
-  </span>`;
+/** What a verb asks for. @param {App} app @param {World} world @param {CommandActs} act @param {Offer} verb */
+function inputs(app, world, act, verb) {
+  return verb.button.inputs.map((input) => {
+    const { label, blank, first, hint } = input;
+    const name = keyOf(input);
+    const field = verb.fields[input.field];
+    /** @type {[string, string][]} */
+    const options = optionsOf(input, field, world.members).map((one) => [one.name, one.label]);
+    if (options.length > 0) return select(app, act, name, label, blank ? [["", blank], ...options] : options, first);
+    return html`<span class="field" title=${hint || nothing}>
+      <label class="muted" for="command-${name}">${label}</label>
+      <input id="command-${name}" type=${field.kind === "whole" ? "number" : "text"} min=${field.schema.minimum ?? nothing} placeholder=${first || blank}
+        .value=${app.command.fields[name] ?? first} @input=${(/** @type {Event} */ event) => act.fill(name, typed(event))} />
+    </span>`;
+  });
 }
 
-/** @param {App} app @param {World} world @param {string} node @param {CommandActs} act */
-function propose(app, world, node, act) {
+/** @param {App} app @param {World} world @param {CommandActs} act @param {Offer} _verb @param {string} node */
+function propose(app, world, act, _verb, node) {
   const value = app.command.fields.value ?? said.valueHint;
   return form(
     () => {
@@ -127,23 +153,16 @@ function marks(app, world, act, how) {
 
 /** @param {App} app @param {World} world @param {CommandActs} act */
 function rule(app, world, act) {
-  const { fields } = app.command;
-  const rules = RULES.filter((verb) => world.knows(verb));
-  const verbOf = (/** @type {Record<string, string | undefined>} */ filled) => rules.find((one) => one === filled.rule) ?? rules[0];
-  const verb = verbOf(fields);
-  const nodes = plain(world.members);
+  const rules = offers(world, "rule");
+  const chosen = (/** @type {App} */ now) => rules.find(({ name }) => name === now.command.fields.rule) ?? rules[0];
   return form(
     () => {
-      const filled = act.now().command.fields;
-      const chosen = verbOf(filled);
-      act.give(ruleStep(chosen, filled, freeName(chosen, world.faults.map((fault) => fault.name))));
+      const verb = chosen(act.now());
+      const name = freeName(verb.name, world.faults.map((fault) => fault.name));
+      order({ [verb.name]: { name, ...formStep(verb, act.now().command.fields, null, world.members)[verb.name] } }, world, act);
     },
     html`
-      ${select(app, act, "rule", said.what, rules.map((one) => [one, said.rules[one]]))}
-      ${select(app, act, "kinds", said.kinds, [["", said.anyKind], ...plain(MESSAGE_KINDS)])}
-      ${select(app, act, "from", said.from, [["", said.anyone], ...nodes])} ${select(app, act, "to", said.to, [["", said.anyone], ...nodes])}
-      ${["drop", "duplicate", "reorder"].includes(verb) ? number(app, act, "percent", said.percent, "100") : nothing}
-      ${["delay", "reorder"].includes(verb) ? number(app, act, "delay_ms", said.delay, "50") : nothing}
+      ${select(app, act, "rule", said.what, rules.map(({ name, button }) => [name, button.label]))} ${inputs(app, world, act, chosen(app))}
       <button class="primary">${said.give}</button>
     `,
   );
@@ -165,55 +184,37 @@ function release(_app, world, act) {
   `;
 }
 
-/** @param {App} _app @param {World} world @param {string} node @param {CommandActs} act */
-function disk(_app, world, node, act) {
+/** A button for each option of the verb's one input. @param {App} _app @param {World} world @param {CommandActs} act @param {Offer} verb @param {string} node */
+function oneClick(_app, world, act, verb, node) {
+  const [input] = verb.button.inputs;
   return html`
     <ul class="plain form">
-      ${DISK_FAULTS.map(
-        (fault) => html`<li>
-          <button @click=${() => order({ disk_fault: { node, fault } }, world, act)}>${said.diskFaults[fault]}</button>
-          <span class="small muted">${said.diskFaultHints[fault]}</span>
+      ${input.options.map(
+        ({ name, label, hint }) => html`<li>
+          <button @click=${() => order(formStep(verb, { [keyOf(input)]: name }, node), world, act)}>${label}</button>
+          <span class="small muted">${hint}</span>
         </li>`,
       )}
     </ul>
   `;
 }
 
-/** Settings, each as it is unless it is filled in. @param {App} app @param {World} _world @param {CommandActs} act */
-function configure(app, _world, act) {
+/** Settings, each as it is unless it is filled in. @param {App} app @param {World} world @param {CommandActs} act @param {Offer} verb */
+function configure(app, world, act, verb) {
+  const step = (/** @type {App} */ now) => formStep(verb, now.command.fields, null);
+  const isEmpty = (/** @type {App} */ now) => Object.keys(step(now)[verb.name]).length === 0;
   const send = () => {
-    const step = configureStep(act.now().command.fields);
-    if (step === null) return;
-    act.give(step);
+    if (isEmpty(act.now())) return;
+    act.give(step(act.now()));
     // They are in force now: the next change begins with none of them.
-    for (const [name] of SETTINGS) act.fill(name, "");
+    for (const input of verb.button.inputs) act.fill(keyOf(input), "");
   };
   return form(
     send,
     html`
       <p class="small muted wide">${said.configureHow}</p>
-      ${SETTINGS.map(([name, options]) =>
-        options === "number"
-          ? number(app, act, name, said.settings[name], "")
-          : select(app, act, name, said.settings[name], [["", said.asItIs], ...options.map((one) => /** @type {[string, string]} */ ([one, said.settingOptions[one]]))]),
-      )}
-      <button class="primary" ?disabled=${configureStep(app.command.fields) === null}>${said.give}</button>
-    `,
-  );
-}
-
-/** @param {App} app @param {World} _world @param {string} node @param {CommandActs} act */
-function failpoint(app, _world, node, act) {
-  return form(
-    () => {
-      const { point = FAILPOINTS[0], kind, crash } = act.now().command.fields;
-      act.give({ failpoint: { node, point, ...(kind ? { kind } : {}), ...(crash === "power" ? { power: true } : {}) } });
-    },
-    html`
-      ${select(app, act, "point", said.point, FAILPOINTS.map((point) => [point, said.failpoints[point]]))}
-      ${select(app, act, "kind", said.kinds, [["", said.anyKind], ...plain(MESSAGE_KINDS)])}
-      ${select(app, act, "crash", said.crash, [["kill", said.crashes.kill], ["power", said.crashes.power]])}
-      <button class="primary">${said.give}</button>
+      ${inputs(app, world, act, verb)}
+      <button class="primary" ?disabled=${isEmpty(app)}>${said.give}</button>
     `,
   );
 }

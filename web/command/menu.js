@@ -2,11 +2,12 @@
 
 /** @import {App} from "../state.js" */
 /** @import {State} from "../log/types.d.ts" */
-/** @import {CommandActs, World} from "./panel.js" */
+/** @import {CommandActs, World} from "./steps.js" */
 
 import { html } from "../vendor/lit-html/lit-html.js";
 import { forms } from "./forms.js";
 import { asking, nodeButtons } from "./panel.js";
+import { offers } from "./verbs.js";
 import { command as said } from "./words.js";
 
 const OFTEN = new Set(["propose", "kill", "start", "pause", "resume"]);
@@ -17,16 +18,17 @@ const OFTEN = new Set(["propose", "kill", "start", "pause", "resume"]);
  */
 export function nodeMenu(app, state, world, node, act, held) {
   const buttons = nodeButtons(app, state, world, node, act);
-  const of = (/** @type {boolean} */ often) => buttons.filter(({ verb }) => OFTEN.has(verb) === often).map(({ button }) => button);
+  const of = (/** @type {boolean} */ often) => buttons.filter(({ verb }) => OFTEN.has(verb.name) === often).map(({ button }) => button);
+  const verbs = (/** @type {boolean} */ often) => offers(world, "node").filter(({ name }) => OFTEN.has(name) === often);
   return html`
     <div class="node-menu" role="group" aria-label=${said.titleTo(node)}>
       ${asking(app, world, act)}
       <div class="buttons">${of(true)}</div>
-      ${forms(["propose"], app, world, node, act)}
-      <details ?open=${["disk", "failpoint"].includes(app.command.form ?? "")}>
+      ${forms(verbs(true), app, world, node, act)}
+      <details ?open=${verbs(false).some(({ name }) => name === app.command.form)}>
         <summary>${said.more}</summary>
         <div class="buttons">${of(false)}</div>
-        ${forms(["disk", "failpoint"], app, world, node, act)}
+        ${forms(verbs(false), app, world, node, act)}
       </details>
       ${held}
     </div>

@@ -3,37 +3,15 @@
 
 /** @import {App} from "../state.js" */
 /** @import {State} from "../log/types.d.ts" */
-/** @import {Step} from "./state.js" */
+/** @import {CommandActs, World} from "./steps.js" */
+/** @import {Offer} from "./verbs.js" */
 
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { prose } from "../shell/prose.js";
-import { forms } from "./forms.js";
-import { order, targetsOf } from "./steps.js";
+import { formOf, forms } from "./forms.js";
+import { formStep, order, targetsOf } from "./steps.js";
+import { offers, verbOf } from "./verbs.js";
 import { command as said } from "./words.js";
-
-/**
- * @typedef {object} World what can be commanded here
- * @property {string[]} members
- * @property {(verb: string) => boolean} knows whether it can be done here
- * @property {boolean} real whether it hits something outside of this page
- * @property {string} kind "docker", "local" or "sandbox"
- * @property {string[]} instances names that a proposal may go to; empty when there is only one
- * @property {{name: string, text: string, held: boolean}[]} faults in force
- * @property {boolean} manual whether every message waits for a hand
- */
-
-/**
- * @typedef {object} CommandActs
- * @property {() => App} now the present state, which may not be drawn yet
- * @property {(step: Step) => void} give
- * @property {(step: Step) => void} ask give it once it has been confirmed
- * @property {() => void} confirm
- * @property {() => void} leave
- * @property {(form: string | null) => void} open a form
- * @property {(name: string, value: string) => void} fill
- * @property {(node: string) => void} node select it
- * @property {(node: string) => void} mark put it on the other side
- */
 
 /**
  * @param {App} app @param {State | null} state @param {World} world @param {CommandActs} act
@@ -41,14 +19,14 @@ import { command as said } from "./words.js";
  */
 export function commandPanel(app, state, world, act, held = nothing) {
   const node = app.node !== null && world.members.includes(app.node) ? app.node : null;
-  const form = (/** @type {string[]} */ ...names) => forms(names, app, world, node, act);
+  const form = (/** @type {string[]} */ ...groups) => forms(offers(world, ...groups), app, world, node, act);
   return html`
     <div class="commands">
       <h3>${node === null ? said.title : said.titleTo(node)}</h3>
       ${world.manual ? nothing : picker(app, world, act)} ${node === null && !world.manual ? html`<p class="small muted">${said.chooseFirst}</p>` : nothing}
       ${answers(app)} ${asking(app, world, act)} ${held} ${world.manual ? picker(app, world, act) : nothing} ${node === null ? nothing : html`<div class="buttons">${nodeButtons(app, state, world, node, act).map(({ button }) => button)}</div>`}
-      ${form("propose", "disk", "failpoint")} ${world.manual ? nothing : toNetwork(app, world, act)}
-      ${form("partition", "cut", "rule", "release")} ${toAll(app, world, act)} ${form("configure")}
+      ${form("node")} ${section(said.toCluster, offers(world, "network", "rule"), app, world, act)}
+      ${form("network", "rule")} ${section(said.toAll, offers(world, "all"), app, world, act)} ${form("all")}
     </div>
   `;
 }
@@ -67,71 +45,45 @@ function picker(app, world, act) {
 /**
  * What can be done to a node as it is, each with its button.
  * @param {App} app @param {State | null} state @param {World} world @param {string} node @param {CommandActs} act
- * @returns {{verb: string, button: unknown}[]}
+ * @returns {{verb: Offer, button: unknown}[]}
  */
 export function nodeButtons(app, state, world, node, act) {
   const status = state?.nodes[node]?.status ?? "up";
-  const down = status === "down";
-  const button = (/** @type {string} */ verb, /** @type {string} */ name, /** @type {string | undefined} */ form) => {
-    const hint = said.hints[verb] ?? "";
-    if (form !== undefined) return html`<button aria-expanded=${app.command.form === form} @click=${() => act.open(form)}>${name}</button>`;
-    // A form that closes moves these buttons: the second half of a double click is no order.
-    const click = (/** @type {MouseEvent} */ event) => (event.detail < 2 ? order({ [verb]: node }, world, act) : undefined);
-    return html`<button title=${hint} @click=${click}>${name}</button>`;
-  };
-  /** @type {[string, string, string?][]} */
-  const verbs = down
-    ? [["start", said.start]]
-    : [
-        ["propose", said.propose, "propose"],
-        ["kill", said.kill],
-        status === "paused" ? ["resume", said.resume] : ["pause", said.pause],
-        ["stop", said.stop],
-        ["restart", said.restart],
-        ["power_loss", said.powerLoss],
-      ];
-  if (!world.manual) verbs.push(["isolate", said.isolate]);
-  verbs.push(["disk_fault", said.disk, "disk"]);
-  if (!down) verbs.push(["failpoint", said.failpoint, "failpoint"]);
-  return verbs.filter(([verb]) => world.knows(verb)).map(([verb, name, form]) => ({ verb, button: button(verb, name, form) }));
+  const is = status === "down" || status === "paused" ? status : "running";
+  return offers(world, "node")
+    .filter(({ needs, button: { shown } }) => (shown.length > 0 ? shown : needs).includes(is))
+    .map((verb) => ({ verb, button: button(verb, app, world, node, act) }));
 }
 
-/** @param {App} app @param {World} world @param {CommandActs} act */
-function toNetwork(app, world, act) {
-  const open = (/** @type {string} */ form, /** @type {string} */ name) =>
-    html`<button aria-expanded=${app.command.form === form} @click=${() => act.open(form)}>${name}</button>`;
+/** @param {string} title @param {Offer[]} verbs @param {App} app @param {World} world @param {CommandActs} act */
+function section(title, verbs, app, world, act) {
+  if (verbs.length === 0) return nothing;
+  // The rules of the gates share a form, and so a button.
+  const others = offers(world, "rule").slice(1);
   return html`
-    <h3>${said.toCluster}</h3>
-    <div class="buttons">
-      ${world.knows("partition") ? open("partition", said.partition) : nothing}
-      ${world.knows("cut") ? open("cut", said.cut) : nothing}
-      ${world.knows("heal") ? html`<button ?disabled=${world.faults.length === 0} @click=${() => act.give({ heal: "all" })}>${said.heal}</button>` : nothing}
-      ${world.knows("drop") ? open("rule", said.rule) : nothing}
-      ${world.knows("release") ? html`<button ?disabled=${world.faults.length === 0} aria-expanded=${app.command.form === "release"} @click=${() => act.open("release")}>${said.release}</button>` : nothing}
-    </div>
+    <h3>${title}</h3>
+    <div class="buttons">${verbs.filter((verb) => !others.includes(verb)).map((verb) => button(verb, app, world, null, act))}</div>
   `;
 }
 
-/** What holds for every node. @param {App} app @param {World} world @param {CommandActs} act */
-function toAll(app, world, act) {
-  if (!world.knows("configure")) return nothing;
-  return html`
-    <h3>${said.toAll}</h3>
-    <div class="buttons">
-      <button aria-expanded=${app.command.form === "configure"} @click=${() => act.open("configure")}>${said.configure}</button>
-      ${world.kind !== "sandbox" || world.manual ? nothing : html`<button title=${said.hints.by_hand} @click=${() => act.give({ by_hand: true })}>${said.byHand}</button>`}
-    </div>
-  `;
+/** It opens the verb's form, or gives the step where there is nothing to ask. @param {Offer} verb @param {App} app @param {World} world @param {string | null} node @param {CommandActs} act */
+function button(verb, app, world, node, act) {
+  const { group, label, hint } = verb.button;
+  const idle = group === "network" && verb.role === "repair" && world.faults.length === 0;
+  const form = formOf(verb);
+  if (form !== null) return html`<button ?disabled=${idle} aria-expanded=${app.command.form === form} @click=${() => act.open(form)}>${group === "rule" ? said.rule : label}</button>`;
+  // A form that closes moves the buttons of a node: the second half of a double click is no order.
+  const click = (/** @type {MouseEvent} */ event) => (node === null || event.detail < 2 ? order(formStep(verb, {}, node), world, act) : undefined);
+  return html`<button ?disabled=${idle} title=${hint || nothing} @click=${click}>${label}</button>`;
 }
 
 /** @param {App} app @param {World} world @param {CommandActs} act */
 export function asking(app, world, act) {
   const { asking: one } = app.command;
   if (one === null) return nothing;
-  const verb = Object.keys(one.step)[0];
   return html`
     <div class="asking" role="alertdialog" aria-labelledby="asking-text">
-      <p id="asking-text">${said.hits(one.step, said.hitsWhere(world.kind, targetsOf(one.step)))} ${said.hints[verb] ?? ""}</p>
+      <p id="asking-text">${said.hits(one.text, said.hitsWhere(world.kind, targetsOf(one.step)))} ${verbOf(one.step)?.button?.hint ?? ""}</p>
       <div class="group">
         <button class="danger" id="confirm" @click=${act.confirm}>${said.give}</button>
         <button @click=${act.leave}>${said.leave}</button>

@@ -1,30 +1,45 @@
 // Commands as steps of a scenario (docs/scenarios.md), made of what a form
 // holds. The live server and the sandbox read the very same steps.
 
-/** @import {CommandActs, World} from "./panel.js" */
+/** @import {App} from "../state.js" */
 /** @import {Step} from "./state.js" */
+/** @import {Field, Input, Offer, Option} from "./verbs.js" */
 
-export const MESSAGE_KINDS = ["prepare", "promise", "accept", "accepted", "nack", "learn"];
-export const RULES = /** @type {const} */ (["drop", "delay", "duplicate", "reorder", "hold", "cut_one_way"]);
-export const DISK_FAULTS = /** @type {const} */ (["fail_sync", "tear", "corrupt", "lose"]);
-export const FAILPOINTS = /** @type {const} */ (["before_write", "before_sync", "after_sync", "between_sends", "after_reply"]);
-/** What ends a process or touches its disk: on real containers it is done only after a yes. */
-const DESTRUCTIVE = new Set(["kill", "stop", "restart", "power_loss", "disk_fault"]);
+import { verbOf } from "./verbs.js";
 
-/** @param {Step} step */
-export function verbOf(step) {
-  return Object.keys(step).find((name) => name !== "say" && name !== "limit_s") ?? "";
-}
+/**
+ * @typedef {object} World what can be commanded here
+ * @property {string[]} members
+ * @property {(verb: string) => boolean} knows whether it can be done here
+ * @property {boolean} real whether it hits something outside of this page
+ * @property {string} kind "docker", "local" or "sandbox"
+ * @property {string[]} instances names that a proposal may go to; empty when there is only one
+ * @property {{name: string, text: string, held: boolean}[]} faults in force
+ * @property {boolean} manual whether every message waits for a hand
+ */
+
+/**
+ * @typedef {object} CommandActs
+ * @property {() => App} now the present state, which may not be drawn yet
+ * @property {(step: Step) => void} give
+ * @property {(step: Step) => void} ask give it once it has been confirmed
+ * @property {() => void} confirm
+ * @property {() => void} leave
+ * @property {(form: string | null) => void} open a form
+ * @property {(name: string, value: string) => void} fill
+ * @property {(node: string) => void} node select it
+ * @property {(node: string) => void} mark put it on the other side
+ */
 
 /** Do it, or ask first when it would hit something real. @param {Step} step @param {World} world @param {CommandActs} act */
 export function order(step, world, act) {
-  if (world.real && DESTRUCTIVE.has(verbOf(step))) act.ask(step);
+  if (world.real && verbOf(step)?.button?.confirmed) act.ask(step);
   else act.give(step);
 }
 
 /** The nodes that a step acts on, as far as it names any. @param {Step} step @returns {string[]} */
 export function targetsOf(step) {
-  const body = step[verbOf(step)];
+  const body = step[verbOf(step)?.name ?? ""];
   if (typeof body === "string") return [body];
   if (Array.isArray(body)) return body.flat().filter((one) => typeof one === "string");
   return [body?.node ?? body?.at].filter((one) => typeof one === "string");
@@ -50,56 +65,44 @@ export function cutStep(ends) {
   return ends.length === 2 ? { cut: ends } : null;
 }
 
+/** Under which name a form keeps what is filled in. @param {Input} input */
+export const keyOf = ({ key, field }) => key || field;
+
+/** What can be chosen; nothing where it is typed. @param {Input} input @param {Field} field @param {string[]} members @returns {Option[]} */
+export function optionsOf({ options }, { kind, many, schema }, members) {
+  if (options.length > 0) return options;
+  if (kind === "truth") return [false, true].map((value) => ({ name: String(value), label: String(value), value }));
+  /** @type {string[]} */
+  const names = kind === "node" ? members : ((many ? schema.anyOf?.[0] : schema)?.enum ?? []);
+  return names.map((name) => ({ name, label: name }));
+}
+
 /**
- * A rule of the gates.
- * @param {string} verb one of `RULES`
- * @param {Record<string, string>} fields kinds, from, to; percent, delay_ms, copies
- * @param {string} name no other rule has it
+ * The step of a button, or of its form. What is left blank is left out.
+ * @param {Offer} verb @param {Record<string, string>} filled by the keys of its inputs
+ * @param {string | null} node the one that it is done to @param {string[]} [members]
  * @returns {Step}
  */
-export function ruleStep(verb, fields, name) {
+export function formStep({ name, bare, fields, button }, filled, node, members = []) {
+  if (bare !== null && button.inputs.length === 0) return { [name]: fields[bare].kind === "truth" ? true : (node ?? "all") };
+  const target = Object.keys(fields).find((one) => fields[one].kind === "node");
   /** @type {Record<string, any>} */
-  const rule = { name };
-  if (fields.kinds) rule.kinds = [fields.kinds];
-  if (fields.from) rule.from = [fields.from];
-  if (fields.to) rule.to = [fields.to];
-  if (["drop", "duplicate", "reorder"].includes(verb)) rule.percent = whole(fields.percent, 100, 1, 100);
-  if (verb === "delay") rule.delay_ms = whole(fields.delay_ms, 50, 1, 600_000);
-  if (verb === "reorder") rule.delay_most_ms = whole(fields.delay_ms, 50, 1, 600_000);
-  return { [verb]: rule };
-}
-
-/** Settings of instances, as a scenario has them: what each can be; a number is one of milliseconds. */
-export const SETTINGS = /** @type {const} */ ([
-  ["number_scheme", ["rounds", "interleaved", "ranges"]],
-  ["patience_ms", "number"],
-  ["backoff", ["yes", "no"]],
-  ["backoff_base_ms", "number"],
-  ["backoff_most_ms", "number"],
-  ["own_ballots", ["yes", "no"]],
-]);
-const SETTING_MOST_MS = 600_000;
-
-/**
- * Other settings at every node: of those that are left empty none.
- * @param {Record<string, string>} fields by the name of the setting @returns {Step | null} null where nothing is to be changed
- */
-export function configureStep(fields) {
-  /** @type {Record<string, any>} */
-  const settings = {};
-  for (const [name, options] of SETTINGS) {
-    const text = (fields[name] ?? "").trim();
-    if (text === "") continue;
-    if (options === "number") settings[name] = whole(text, 1, 1, SETTING_MOST_MS);
-    else settings[name] = name === "number_scheme" ? text : text === "yes";
+  const body = node === null || target === undefined ? {} : { [target]: node };
+  for (const input of button.inputs) {
+    const field = fields[input.field];
+    const options = optionsOf(input, field, members);
+    const text = filled[keyOf(input)]?.trim() || input.first || (input.blank ? "" : options[0]?.name);
+    if (!text) continue;
+    const value = field.kind === "whole" ? whole(text, input, field) : (options.find((one) => one.name === text)?.value ?? text);
+    if (value !== false || field.schema.default !== false) body[input.field] = field.many ? [value] : value;
   }
-  return Object.keys(settings).length === 0 ? null : { configure: settings };
+  return { [name]: bare !== null && bare in body ? body[bare] : body };
 }
 
-/** @param {string | undefined} text @param {number} usual @param {number} least @param {number} most */
-function whole(text, usual, least, most) {
-  const number = Number.parseInt(text ?? "", 10);
-  return Number.isInteger(number) ? Math.min(Math.max(number, least), most) : usual;
+/** @param {string} text @param {Input} input @param {Field} field */
+function whole(text, { first }, { schema }) {
+  const number = Number.parseInt(text, 10);
+  return Math.min(Math.max(Number.isInteger(number) ? number : Number(first), schema.minimum), schema.maximum);
 }
 
 /**

@@ -4,13 +4,14 @@
 /** @import {App} from "../state.js" */
 /** @import {State} from "../log/types.d.ts" */
 /** @import {Step} from "../command/state.js" */
-/** @import {World} from "../command/panel.js" */
+/** @import {World} from "../command/steps.js" */
 /** @import {Acts} from "./acts.js" */
 
 import { answered, filled, formToggled, given } from "../command/state.js";
 import { nodeMenu } from "../command/menu.js";
 import { commandPanel } from "../command/panel.js";
 import { order, partitionStep } from "../command/steps.js";
+import { inRecipe, told } from "../command/verbs.js";
 import { command as said } from "../command/words.js";
 import { live as liveSaid } from "../live/words.js";
 import { drawn } from "../field.js";
@@ -25,9 +26,6 @@ import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { marksAt } from "../view/judgement.js";
 import { sentenceOf } from "./acts.js";
 import { prose } from "./prose.js";
-
-/** What the sandbox's engine does not do, by itself or by hand. */
-const NOT_BY_HAND = new Set(["partition", "isolate", "cut", "heal", "drop", "delay", "duplicate", "reorder", "hold", "release", "cut_one_way"]);
 
 /**
  * @param {Acts} acts
@@ -47,7 +45,7 @@ export function makeCommands(acts, live, sandbox) {
     if (mode !== "live" && mode !== "sandbox") return acts.announce(sandboxSaid.recorded);
     nextId += 1;
     const id = nextId;
-    const text = said.said(step);
+    const text = told(step);
     set((now) => given(now, { id, step, text }));
     // The panel tells what becomes of it, to a screen reader too.
     update((now) => ({ ...now, picked: [], panel: "do", ...(change.isStaged(now) ? { node: null, selected: -1 } : {}) }));
@@ -65,7 +63,7 @@ export function makeCommands(acts, live, sandbox) {
     now: get,
     give,
     ask(/** @type {Step} */ step) {
-      set((now) => ({ ...now, asking: { step, text: said.said(step) }, form: null }));
+      set((now) => ({ ...now, asking: { step, text: told(step) }, form: null }));
       update((now) => ({ ...now, panel: "do" }));
       // Enter then does it; Escape leaves it.
       void drawn().then(() => document.getElementById("confirm")?.focus());
@@ -90,7 +88,7 @@ export function makeCommands(acts, live, sandbox) {
     if (world !== null) return { world, by: act };
     if (app.timeline === null || app.mode === "live" || recipeOf(app) === null) return null;
     const { members } = app.timeline;
-    return { world: { members, real: false, kind: "sandbox", instances: [], manual: false, faults: [], knows: () => true }, by: forking };
+    return { world: { members, real: false, kind: "sandbox", instances: [], manual: false, faults: [], knows: (verb) => inRecipe(verb, false) }, by: forking };
   }
 
   /** @param {import("../keys.js").Command} key */
@@ -176,7 +174,7 @@ function worldOf(app) {
   const manual = isByHandAt(branch, atEnd(app) ? Infinity : app.cursor + 1);
   return {
     ...{ members: app.timeline.members, real: false, kind: "sandbox", instances: [], manual },
-    knows: (verb) => !manual || !NOT_BY_HAND.has(verb),
+    knows: (verb) => inRecipe(verb, manual),
     faults: atEnd(app) ? branch.faults.map(asFault) : faultsIn(app),
   };
 }

@@ -1,0 +1,153 @@
+"""What stands behind those verbs for which a plain record of fields is not enough."""
+
+from collections.abc import Mapping
+from dataclasses import replace
+from typing import Any, Final
+
+from paxos.scenario import model as do
+from paxos.scenario import shapes
+from paxos.scenario.reading import Fields, Names, Node
+from paxos.scenario.shapes import BALLOT, MS, NODE, TEXT, TRUTH, Field, Shape, Values, record
+
+# --- settings: those that are given, in the order of the file -------------------------
+
+SCHEMES: Final = ("rounds", "interleaved", "ranges")
+_SETTINGS: Final = record(
+    Field("number_scheme", shapes.choice(SCHEMES), "How a proposer makes its numbers.", None),
+    Field("backoff", TRUTH, "Whether a proposer waits by chance before it tries again.", None),
+    Field(
+        "backoff_base_ms",
+        MS,
+        "The longest wait before its second attempt; it doubles with every further one.",
+        None,
+    ),
+    Field("backoff_most_ms", MS, "Where the doubling ends.", None),
+    Field("patience_ms", MS, "How long a proposer waits for a quorum in either phase.", None),
+    Field("own_ballots", TRUTH, "Whether a node may begin a ballot without a client.", None),
+)
+
+
+def _settings(node: Node, names: Names) -> tuple[tuple[str, Any], ...]:
+    values = _SETTINGS.read(node, names)
+    return tuple((name, values[name]) for name in node.data)
+
+
+SETTINGS: Final = replace(
+    _SETTINGS, kind="settings", read=_settings, write=lambda pairs, _: dict(pairs)
+)
+
+# --- cuts: each is read as the groups that can still talk -----------------------------
+
+_GROUPS: Final = shapes.listed(shapes.several(NODE), minItems=2)
+
+
+def _sides(node: Node, names: Names) -> Any:
+    groups = _GROUPS.read(node, names)
+    if len(groups) < 2:
+        raise node.error("a partition has at least two groups of nodes")
+    return groups
+
+
+def _link(node: Node, names: Names) -> tuple[tuple[str, ...], ...]:
+    ends = node.texts(among=names.members)
+    if len(set(ends)) != 2 or len(ends) != 2:
+        raise node.error("a link has two ends: name two different nodes")
+    return do.Cut.link("", ends[0], ends[1], names.members).groups
+
+
+SIDES: Final = replace(_GROUPS, kind="groups", read=_sides)
+LINK: Final = Shape(
+    "node",
+    shapes.listed(NODE, minItems=2, maxItems=2, uniqueItems=True).schema,
+    _link,
+    lambda groups, _: [group[0] for group in groups],
+    many=True,
+)
+ISOLATED: Final = replace(
+    NODE,
+    read=lambda node, names: do.Cut.isolation("", names.node(node), names.members).groups,
+    write=lambda groups, _: groups[0][0],
+)
+
+# --- a message: its kind says which fields it has -------------------------------------
+
+_KIND: Final = Field("kind", shapes.choice(do.CARRIED), "The kind of the message.")
+_ENVELOPE: Final = (
+    _KIND,
+    Field("from", NODE, "Who sent it, maybe the addressee itself.", kept_as="source"),
+    Field("to", NODE, "Whom it is for."),
+    shapes.IN_INSTANCE,
+    Field("again", TRUTH, "Take one that was delivered before.", False),
+)
+_CARRIED: Final = (
+    Field("ballot", BALLOT, "Its ballot, where its kind has one."),
+    Field("value", TEXT, "The value of an accept, accepted or learn.", None),
+    Field("promised", BALLOT, "How high a nack says to go.", None),
+    Field(
+        "accepted",
+        shapes.or_word(BALLOT, do.NO_PAIR, do.NO_PAIR),
+        "The ballot of the pair that a promise reports, or none.",
+        None,
+    ),
+)
+_MESSAGES: Final = {
+    kind: record(*_ENVELOPE, *(one for one in _CARRIED if one.name in carried))
+    for kind, carried in do.CARRIED.items()
+}
+_ANY_MESSAGE: Final = record(
+    *_ENVELOPE,
+    *(replace(one, default=None) for one in _CARRIED),
+    allOf=[
+        {
+            "if": {"properties": {"kind": {"const": kind}}, "required": ["kind"]},
+            "then": {
+                "propertyNames": {"enum": [one.name for one in message.fields]},
+                "required": message.schema["required"],
+            },
+        }
+        for kind, message in _MESSAGES.items()
+    ],
+)
+
+
+def _message(node: Node, names: Names) -> Values:
+    data = node.data if isinstance(node.data, Mapping) else {}
+    kind = _KIND.shape.read(Node(data.get("kind"), (*node.path, "kind")), names)
+    return {"ballot": None, **_MESSAGES[kind].read(node, names)}
+
+
+MESSAGE: Final = replace(_ANY_MESSAGE, read=_message)
+
+# --- an exit: the node alone, where a failpoint has ended it --------------------------
+
+_CODE: Final = Field("code", shapes.whole(1, 255), "137: a failpoint; 4: its disk failed.", 137)
+_EXIT: Final = record(Field("node", NODE, "Which node."), _CODE)
+
+
+def _read_exit(node: Node, names: Names) -> Any:
+    return _EXIT.read(node, names) if isinstance(node.data, Mapping) else {"node": names.node(node)}
+
+
+def _write_exit(values: Values, names: Names) -> Any:
+    return values["node"] if values["code"] == _CODE.default else _EXIT.write(values, names)
+
+
+EXIT: Final = replace(
+    _EXIT, schema={"anyOf": [NODE.schema, _EXIT.schema]}, read=_read_exit, write=_write_exit
+)
+
+# --- fields that must go together -----------------------------------------------------
+
+CHOOSING: Final = ("kinds", "from", "to")
+
+
+def check_release(given: Fields) -> None:
+    """Refuse a choice of messages that does not say how many."""
+    if "first" not in given and any(name in given for name in CHOOSING):
+        raise given.error("`kinds`, `from` and `to` choose the `first` so many: give `first`, too")
+
+
+def check_delay(given: Fields) -> None:
+    """Refuse a longest delay that is below the shortest."""
+    if "delay_ms" in given and "delay_most_ms" in given:
+        given["delay_most_ms"].whole(given["delay_ms"].data, shapes.MOST_MS)

@@ -1,0 +1,209 @@
+"""The shapes that data in a scenario has: each knows how it is read, written and described.
+
+A shape is said once, and gives the reader, the writer, the JSON Schema and what the page
+must know to offer it. A :func:`record` is a shape that is made of named fields.
+"""
+
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass, field, replace
+from typing import Any, Final
+
+from paxos.events import LogFormatError, ballot_key
+from paxos.scenario.reading import Fields, Names, Node
+
+Values = dict[str, Any]
+"""What was read of a record, by the attributes of its fields."""
+Schema = Mapping[str, Any]
+REQUIRED: Final = object()
+ALL: Final = "all"
+
+
+def _plain(value: Any, names: Names) -> Any:
+    return [_plain(entry, names) for entry in value] if isinstance(value, tuple) else value
+
+
+@dataclass(frozen=True, slots=True)
+class Shape:
+    """What may stand at one place of a file.
+
+    Attributes:
+        kind: what it is, for whoever offers it: ``text``, ``whole``, ``node``, ``record``, ...
+        schema: takes all that ``read`` takes, and refuses what is wrong in any scenario.
+        read: plain data to a value; raises a ``ScenarioError`` that knows the place.
+        write: that value back to plain data.
+        many: whether a list of its kind may stand there.
+        words: how values are told that are not told as they are written.
+        fields: those of a record.
+    """
+
+    kind: str
+    schema: Schema
+    read: Callable[[Node, Names], Any]
+    write: Callable[[Any, Names], Any] = _plain
+    many: bool = False
+    words: Mapping[str, str] = field(default_factory=dict)
+    fields: tuple["Field", ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class Field:
+    """A named place in a record.
+
+    Attributes:
+        default: its value where it is left out, or a function that makes it of the
+            required fields and the names; ``help`` then says how.
+        kept_as: what the model calls it, where that is not its name.
+    """
+
+    name: str
+    shape: Shape
+    help: str
+    default: Any = REQUIRED
+    kept_as: str = ""
+
+    @property
+    def attribute(self) -> str:
+        """What the model calls it."""
+        return self.kept_as or self.name
+
+    @property
+    def schema(self) -> Schema:
+        """That of its shape, with its help, and its default where that can be written."""
+        default = {"default": self.default} if isinstance(self.default, int) else {}
+        return {"description": self.help, **self.shape.schema, **default}
+
+    def read(self, given: Fields, names: Names, values: Values) -> Any:
+        """Its value among what is given, or its default."""
+        if self.name in given or self.default is REQUIRED:
+            return self.shape.read(given[self.name], names)
+        return self.usual(values, names)
+
+    def usual(self, values: Values, names: Names) -> Any:
+        """Its default, beside these values."""
+        return self.default(values, names) if callable(self.default) else self.default
+
+
+def read_fields(fields: Iterable[Field], given: Fields, names: Names) -> Values:
+    """Read each field by itself; the required ones first, for defaults are made of them."""
+    values: Values = {}
+    for one in sorted(fields, key=lambda one: one.default is not REQUIRED):
+        values[one.attribute] = one.read(given, names, values)
+    return values
+
+
+def record(
+    *fields: Field, check: Callable[[Fields], object] | None = None, **keywords: Any
+) -> Shape:
+    """A mapping of these fields and no others; its value is :data:`Values`.
+
+    ``check`` refuses fields that don't go together, and ``keywords`` say so in the schema.
+    """
+
+    def read(node: Node, names: Names) -> Values:
+        given = node.fields(*(one.name for one in fields))
+        values = read_fields(fields, given, names)
+        if check is not None:
+            check(given)
+        return values
+
+    def write(values: Values, names: Names) -> dict[str, Any]:
+        # What is empty, and would be taken for granted, is left out.
+        return {
+            one.name: one.shape.write(value, names)
+            for one in fields
+            if (value := values.get(one.attribute)) or value != one.usual(values, names)
+        }
+
+    required = [one.name for one in fields if one.default is REQUIRED]
+    schema = {
+        "type": "object",
+        "properties": {one.name: one.schema for one in fields},
+        **({"required": required} if required else {}),
+        "additionalProperties": False,
+        **keywords,
+    }
+    return Shape("record", schema, read, write, fields=fields)
+
+
+def whole(least: int, most: int) -> Shape:
+    """An integer within bounds."""
+    schema = {"type": "integer", "minimum": least, "maximum": most}
+    return Shape("whole", schema, lambda node, _: node.whole(least, most))
+
+
+def choice(among: Iterable[str]) -> Shape:
+    """One of some words."""
+    words = tuple(among)
+    return Shape("choice", {"enum": list(words)}, lambda node, _: node.text(among=words))
+
+
+def listed(shape: Shape, **keywords: Any) -> Shape:
+    """A list; its value is a tuple."""
+    return Shape(
+        "list",
+        {"type": "array", "items": shape.schema, **keywords},
+        lambda node, names: tuple(shape.read(entry, names) for entry in node.items()),
+    )
+
+
+def several(shape: Shape, **keywords: Any) -> Shape:
+    """One, or a list that is not empty; its value is a tuple."""
+    entries = listed(shape, minItems=1, **keywords)
+
+    def read(node: Node, names: Names) -> Any:
+        if not isinstance(node.data, list):
+            return (shape.read(node, names),)
+        if not node.data:
+            raise node.error("this list is empty")
+        return entries.read(node, names)
+
+    return Shape(shape.kind, {"anyOf": [shape.schema, entries.schema]}, read, many=True)
+
+
+def or_word(shape: Shape, word: str, value: Any, told: str = "") -> Shape:
+    """The same, or a word that stands for a value."""
+    return replace(
+        shape,
+        schema={"anyOf": [{"const": word}, shape.schema]},
+        read=lambda node, names: value if node.data == word else shape.read(node, names),
+        write=lambda found, names: word if found == value else shape.write(found, names),
+        words={word: told or word},
+    )
+
+
+def defined(name: str) -> Schema:
+    """Points to what the schema of a file defines once."""
+    return {"allOf": [{"$ref": f"#/definitions/{name}"}]}
+
+
+def _ballot(node: Node, _names: Names) -> str:
+    text = node.text()
+    try:
+        ballot_key(text)
+    except LogFormatError as error:
+        raise node.error(f"a ballot is a round and a node, 2.n1 say, and no {text!r}") from error
+    return text
+
+
+def _number(node: Node, _names: Names) -> float:
+    if isinstance(node.data, bool) or not isinstance(node.data, int | float):
+        raise node.error(f"this must be a number, not {node.data!r}")
+    return float(node.data)
+
+
+TEXT: Final = Shape("text", {"type": "string", "pattern": r"\S"}, lambda node, _: node.text())
+TRUTH: Final = Shape("truth", {"type": "boolean"}, lambda node, _: node.truth())
+NUMBER: Final = Shape("number", {"type": "number"}, _number)
+MOST_MS: Final = 600_000
+MS: Final = whole(1, MOST_MS)
+BALLOT: Final = Shape("ballot", {"type": "string", "pattern": r"^\s*\d+\.[ng]\d+\s*$"}, _ballot)
+NODE: Final = Shape(
+    "node", {"type": "string", "pattern": "^n[1-9]$"}, lambda node, names: names.node(node)
+)
+NODES: Final = or_word(several(NODE), ALL, (), "every node")
+INSTANCE: Final = Shape(
+    "instance", TEXT.schema, lambda node, names: node.text(among=names.instances)
+)
+IN_INSTANCE: Final = Field(
+    "instance", INSTANCE, "In which instance; else the first.", lambda _, names: names.instances[0]
+)

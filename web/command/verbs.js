@@ -1,0 +1,60 @@
+// The table of verbs (paxos/scenario/verbs.py, which comes as verbs.json), and
+// a step in its words. paxos/scenario/verb.py says what each entry means.
+
+/** @import {Step} from "./state.js" */
+
+import { words } from "../words.js";
+import { command as said } from "./words.js";
+
+/**
+ * @typedef {{kind: string, many: boolean, words: Record<string, string>, schema: Record<string, any>}} Field
+ * @typedef {{name: string, label: string, hint?: string, value?: boolean | null}} Option
+ * @typedef {{field: string, key: string, label: string, options: Option[], blank: string, first: string, hint: string}} Input
+ * @typedef {{group: string, label: string, hint: string, inputs: Input[], shown: string[], confirmed: boolean}} Button
+ * @typedef {{name: string, role: string, told: string, places: string[], manual: boolean | null, needs: string[], bare: string | null, fields: Record<string, Field>, button: Button | null}} Verb
+ * @typedef {Verb & {button: Button}} Offer
+ */
+
+/** @type {Verb[]} */
+let table = [];
+
+/** Once, before a run is opened. @param {Verb[]} verbs */
+export function setVerbs(verbs) {
+  table = verbs;
+}
+
+/** @param {Step} step */
+export const verbOf = (step) => table.find(({ name }) => name in step);
+
+/** The verbs that have a button in one of these groups, and can be done here. @param {{knows: (verb: string) => boolean}} world @param {string[]} groups */
+export const offers = (world, ...groups) => /** @type {Offer[]} */ (table.filter(({ name, button }) => groups.includes(button?.group ?? "") && world.knows(name)));
+
+/** Whether the sandbox can do it. @param {string} name @param {boolean} manual whether every message waits for a hand */
+export const inRecipe = (name, manual) => table.some((verb) => verb.name === name && verb.places.includes("recipe") && verb.manual !== !manual);
+
+const HOLE = /\{(\w+)(\?)?\}/g;
+
+/** A step in words. @param {Step} step */
+export function told(step) {
+  const verb = verbOf(step);
+  if (!verb?.told) return JSON.stringify(step);
+  const given = verb.bare === null ? step[verb.name] : { [verb.bare]: step[verb.name] };
+  const fits = (/** @type {string} */ part) => [...part.matchAll(HOLE)].every(([, name]) => given[name]);
+  return verb.told
+    .replace(/\[(.*?)\]/g, (_, parts) => parts.split("|").find(fits) ?? "")
+    .replace(HOLE, (_, name, silent) => (silent ? "" : valueTold(verb, name, given[name] ?? verb.fields[name].schema.default)));
+}
+
+/** @param {Verb} verb @param {string} name */
+const inputOf = (verb, name) => verb.button?.inputs.find(({ field }) => field === name);
+
+/** @param {Verb} verb @param {string} name of a field @param {any} value @returns {string} */
+function valueTold(verb, name, value) {
+  const { kind = "text", words: own = {} } = verb.fields[name] ?? {};
+  if (kind === "groups") return value.map((/** @type {string[]} */ side) => [side].flat().join(" ")).join(" | ");
+  if (kind === "settings") return words.joined(Object.keys(value).map((one) => said.setting(inputOf(verb, one)?.label ?? one, valueTold(verb, one, value[one]))));
+  if (Array.isArray(value)) return kind === "choice" ? value.join(", ") : words.joined(value);
+  if (Object.hasOwn(own, value)) return own[value];
+  const option = inputOf(verb, name)?.options.find((one) => (one.value ?? one.name) === value);
+  return option?.label.toLowerCase() ?? (kind === "choice" ? String(value).replaceAll("_", " ") : String(value));
+}
