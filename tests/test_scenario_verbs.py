@@ -4,7 +4,9 @@ import pytest
 from jsonschema import Draft7Validator
 
 from orchestrator.yaml_file import FOLDER, read_with_data
+from paxos.protocol.config import CORE_NAMES
 from paxos.scenario import Names, ScenarioError, parse, read_step, shapes, verbs
+from paxos.scenario.model import CARRIED
 from paxos.scenario.obstacles import ClusterState, able_nodes, obstacles
 from paxos.scenario.schema import json_schema, schema_text
 from paxos.scenario.steps import write_step
@@ -171,3 +173,10 @@ def test_all_means_the_nodes_that_a_world_can_reach():
     assert able_nodes(kill, ClusterState(NODES)) == ("n1", "n2", "n4")
     assert able_nodes(kill, real) == ("n1", "n4")
     assert able_nodes(resume, real) == ("n2",)
+
+
+def test_the_table_agrees_with_the_core_and_the_catalogue():
+    """Its settings exist, and `deliver` can ask for all that tells messages apart."""
+    assert {one.name for one in verbs.VERBS["configure"].shape.fields} <= set(CORE_NAMES)
+    carried = {name for names in CARRIED.values() for name in names}
+    assert carried <= {one.name for one in verbs.VERBS["deliver"].fields}
