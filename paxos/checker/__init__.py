@@ -10,7 +10,7 @@ It shares no code with the roles that it judges: it reads lines
 ``order``    happened-before, and one sequence for the lines of many writers;
 ``history``  what each acceptor promised and accepted, what was chosen, and
              where lines are missing;
-``rules``    R1 to R7, agreement, validity: a function each;
+``rules``    what breaks a rule: a function each;
 ``facts``    what a rule hands out of what it judges by, if it is asked why;
 ``judged``   every rule applied, for the verdict and for who asks why;
 ``verdict``  ``ok``, ``violated`` or ``unknown``, for people and programs;

@@ -25,6 +25,7 @@ from paxos.checker.order import (
 from paxos.checker.reader import ORCHESTRATOR, Log, Span
 from paxos.checker.table import Piece, Told
 from paxos.events import Line, ballot_key, line_id, logged_value, show
+from paxos.events.rules import RULEBOOK
 
 BallotKey = tuple[int, int]
 ValueKey = str | tuple[int, str]
@@ -32,10 +33,9 @@ Pair = tuple[BallotKey, ValueKey]
 """A ballot and a value, in a form that can be compared."""
 
 # Every node plays every role, so a line that is missing may matter to any rule.
-ALL_RULES: Final = ()
-"""What a doubt names that is one of every rule: only ``rules`` knows which there are."""
-# A batch whose end is not known only hides what went to disk unsaid.
-_OPEN_END_RULES: Final = ("R6", "agreement", "validity")
+ALL_RULES: Final = tuple(RULEBOOK)
+_OPEN_END_RULES: Final = tuple(name for name, rule in RULEBOOK.items() if rule.needs_last_batch)
+_QUORUM_RULES: Final = tuple(name for name, rule in RULEBOOK.items() if rule.needs_members)
 
 _ACCEPTOR: Final = frozenset(
     {"prepare_received", "accept_received", "promise_sent", "accepted_sent", "nack_sent"}
@@ -121,7 +121,7 @@ class Durable:
 
 @dataclass(frozen=True, slots=True)
 class Doubt:
-    """Why some rules cannot be judged to the end; in a verdict it names them all."""
+    """Why some rules cannot be judged to the end."""
 
     rules: tuple[str, ...]
     reason: str
@@ -368,7 +368,7 @@ class History:
             elif line["event"] == "run_started":
                 said.setdefault(tuple(line["members"]), line_id(line))
         if not said:
-            self._doubt(("R4", "R5", "agreement", "validity"), "no line says who the members are")
+            self._doubt(_QUORUM_RULES, "no line says who the members are")
             return ()
         for what, places in (("members", said), ("clusters", clusters)):
             if len(places) > 1:

@@ -320,7 +320,6 @@ def judge(log: Log) -> Verdict:
     if not event_count:
         doubts.insert(0, Doubt(ALL_RULES, _NOTHING if log.line_count else _EMPTY))
     doubts[:0] = _of_other_runs(log, doubts)
-    doubts = [doubt if doubt.rules else replace(doubt, rules=tuple(RULES)) for doubt in doubts]
     broken = {violation.rule for violation in violations}
     doubted = {rule for doubt in doubts for rule in doubt.rules}
     rules = {

@@ -44,6 +44,7 @@ from paxos.checker.rules import Violation
 from paxos.checker.stuck import find_stuck
 from paxos.checker.table import Run
 from paxos.events import Line, line_id, show
+from paxos.events.rules import RULEBOOK
 
 LIMIT: Final = 20_000
 """How many answers are given at most, unless the caller says otherwise."""
@@ -94,13 +95,6 @@ _KIND_OF_FACT: Final = {
     OneChosen: "chosen",
     Wished: "chosen",
     Answered: "answer",
-}
-_KIND_OF_RULE: Final = {
-    "R4": "accept",
-    "R5": "learned",
-    "R7": "answer",
-    "agreement": "chosen",
-    "validity": "chosen",
 }
 _KIND_OF_EVENT: Final = {
     "promise_sent": "promise",
@@ -254,10 +248,10 @@ def _as_json(answer: _Answer, broadcasts: Mapping[Broadcast, list[str]]) -> dict
 
 
 def _of_violation(violation: Violation) -> _Answer:
-    if violation.rule == "R6":
-        kind = "durable" if violation.part == "a" else "recovered"
+    if (violation.rule, violation.part) == ("R6", "b"):
+        kind = "recovered"
     else:
-        kind = _KIND_OF_RULE.get(violation.rule) or _KIND_OF_EVENT[violation.at["event"]]
+        kind = RULEBOOK[violation.rule].kind or _KIND_OF_EVENT[violation.at["event"]]
     return _Answer(
         violation.place,
         kind,

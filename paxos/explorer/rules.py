@@ -2,7 +2,7 @@
 
 R1 to R4 and R6 are about what one node does, so they are judged once per
 step when a table is filled. Agreement, validity, R5 and R7 need several nodes;
-for them a node is summed up as :class:`Facts`. Nothing is shared with
+for them a node is summed up as :class:`Facts`. Only names are shared with
 :mod:`paxos.checker`, which judges the counterexample's log once more.
 """
 
@@ -10,6 +10,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
+from paxos.events.rules import RULEBOOK
 from paxos.explorer.node import Local, Pair
 from paxos.protocol import (
     Accept,
@@ -28,15 +29,13 @@ from paxos.protocol import (
 )
 
 ALWAYS: Final = ("R1", "R2", "R3", "R4", "R5", "R6", "R7", "agreement", "validity")
-"""What must hold in every state, in the order in which it is told."""
+"""What must hold in every state, in the order in which it is told.
+
+These are the rules that this file judges, and not all that there may be: of any other
+a search must not say that it holds.
+"""
 TITLES: Final = {
-    "R1": "promise kept",
-    "R2": "honest promise",
-    "R3": "one value per ballot",
-    "R4": "justified accept",
-    "R5": "justified learning",
-    "R6": "durable before reply",
-    "R7": "honest answer",
+    **{name: RULEBOOK[name].title for name in ALWAYS},
     "agreement": "at most one value is chosen, and learned",
     "validity": "a chosen value was wished for",
     "chosen": "a value can be chosen",

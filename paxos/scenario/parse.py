@@ -3,6 +3,7 @@
 from dataclasses import replace
 from typing import Final
 
+from paxos.events.rules import RULEBOOK
 from paxos.scenario import contents, shapes
 from paxos.scenario import model as do
 from paxos.scenario.model import Answer, Knows, Measured, Scenario
@@ -13,7 +14,7 @@ from paxos.scenario.steps import STEPS
 
 NODE_COUNTS = (3, 4, 5, 7, 9)
 """The sizes of cluster; 4 shows what is wrong with even ones, and has no containers."""
-RULES = ("R1", "R2", "R3", "R4", "R5", "R6", "R7", "agreement", "validity", "liveness")
+RULES = (*RULEBOOK, "liveness")
 """What a scenario with a broken variant may break first."""
 
 

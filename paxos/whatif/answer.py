@@ -6,6 +6,7 @@ from typing import Any, Final
 
 from paxos.conformance import restored
 from paxos.events import Line
+from paxos.events.rules import RULEBOOK
 from paxos.explorer import ALWAYS, Accused
 from paxos.protocol import ROLES, Proposal
 from paxos.storage import DiskFaults
@@ -103,7 +104,7 @@ def whatif(
         return answer | {
             "verdict": ALREADY,
             "sentence": f"{wrong.rule} is broken: {wrong.sentence}",
-            "properties": {name: "broken" for name in ALWAYS if name in known},
+            "properties": {name: "broken" for name in RULEBOOK if name in known},
         }
     if now.doubts:
         return answer | {"sentence": f"what is so at {moment.name} is not known: {now.doubts[0]}"}

@@ -21,12 +21,14 @@ from paxos.checker.rules.findings import (
     NO_BALLOT,
     Findings,
     acceptors_of,
+    judges,
     proposal_text,
     reply_name,
 )
 from paxos.events import Line, line_id
 
 
+@judges("R1")
 def promise_kept(history: History, tell: Tell | None = None) -> Findings:
     """R1: once an acceptor has promised b, it sends no Promise and no Accepted below b.
 
@@ -120,6 +122,7 @@ def _report_unsaid(
     )
 
 
+@judges("R2")
 def honest_promise(history: History, tell: Tell | None = None) -> Findings:
     """R2: a Promise carries the highest-numbered pair that its acceptor has accepted.
 

@@ -17,7 +17,7 @@ from paxos.checker.history import (
     value_key,
 )
 from paxos.checker.order import key_of
-from paxos.checker.rules.findings import Findings, lines_of
+from paxos.checker.rules.findings import Findings, judges, lines_of
 from paxos.checker.rules.learners import not_accepted_before
 from paxos.events import Line, line_id, show
 
@@ -25,6 +25,7 @@ Request = tuple[str, int, int]
 """A node, its start, and the number that it gave to a client's request."""
 
 
+@judges("R7")
 def honest_answer(history: History, tell: Tell | None = None) -> Findings:
     """R7: what a client is told is so.
 

@@ -17,12 +17,14 @@ from paxos.checker.rules.findings import (
     NO_BALLOT,
     Findings,
     acceptors_of,
+    judges,
     proposal_text,
     reply_name,
 )
 from paxos.events import Line, line_id
 
 
+@judges("R6")
 def durable_before_reply(history: History, tell: Tell | None = None) -> Findings:
     """R6 (a) and (b): what is said is on disk first, and a restart gives it back."""
     said, recovered = reply_was_durable(history, tell), disk_is_honest(history, tell)

@@ -1,12 +1,13 @@
 """What a rule finds, and what the rules share: the steps they go through, and their words."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 from typing import Final, Protocol
 
 from paxos.checker.facts import Fact, Found, Tell
 from paxos.checker.history import BallotKey, Doubt, Durable, History, InstanceHistory, quoted
 from paxos.events import Line, line_id, narrate
+from paxos.events.rules import RULEBOOK
 
 NO_BALLOT: Final[BallotKey] = (0, 0)
 """Below every ballot: none yet."""
@@ -126,6 +127,22 @@ class Rule(Protocol):
 
     def __call__(self, history: History, tell: Tell | None = None) -> Findings:
         """Apply the rule."""
+
+
+FUNCTIONS: Final[dict[str, Rule]] = {}
+"""What :func:`judges` has marked, by the rule's short name."""
+
+
+def judges(name: str) -> Callable[[Rule], Rule]:
+    """Mark the function that judges a rule."""
+
+    def mark(function: Rule) -> Rule:
+        assert name in RULEBOOK, f"{name} has no entry in paxos/events/rules.py"
+        assert name not in FUNCTIONS, f"two functions judge {name}"
+        FUNCTIONS[name] = function
+        return function
+
+    return mark
 
 
 def acceptors_of(

@@ -2,10 +2,11 @@
 
 from paxos.checker.facts import Learnt, Tell
 from paxos.checker.history import History, InstanceHistory, Pair, pair_of
-from paxos.checker.rules.findings import Findings, lines_of, proposal_text
+from paxos.checker.rules.findings import Findings, judges, lines_of, proposal_text
 from paxos.events import Line, line_id, show
 
 
+@judges("R5")
 def justified_learning(history: History, tell: Tell | None = None) -> Findings:
     """R5: before a node learns v, a quorum of distinct acceptors has accepted v at one ballot.
 

@@ -13,10 +13,11 @@ from paxos.checker.history import (
     shown_value,
     value_key,
 )
-from paxos.checker.rules.findings import Findings
+from paxos.checker.rules.findings import Findings, judges
 from paxos.events import Line, line_id, show
 
 
+@judges("agreement")
 def agreement(history: History, tell: Tell | None = None) -> Findings:
     """At most one value is chosen per instance, and every learned value is that value.
 
@@ -101,6 +102,7 @@ def _told(line: Line, value: str | Line) -> str:
     return f"{line['node']} learned {quoted(value)} ({line_id(line)})"
 
 
+@judges("validity")
 def validity(history: History, tell: Tell | None = None) -> Findings:
     """A chosen value was proposed by a client before.
 

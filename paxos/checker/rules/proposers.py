@@ -17,10 +17,11 @@ from paxos.checker.history import (
     value_key,
 )
 from paxos.checker.order import named
-from paxos.checker.rules.findings import NO_BALLOT, Findings, lines_of
+from paxos.checker.rules.findings import NO_BALLOT, Findings, judges, lines_of
 from paxos.events import Line, line_id, show
 
 
+@judges("R3")
 def one_value_per_ballot(history: History, tell: Tell | None = None) -> Findings:
     """R3: all Accept requests of a ballot carry one value; a ballot is begun once.
 
@@ -169,6 +170,7 @@ def _judge_senders(
     return {order_of(ballot) for _, ballot in first}
 
 
+@judges("R4")
 def justified_accept(history: History, tell: Tell | None = None) -> Findings:
     """R4: a quorum's Promises, and the highest pair that they report, justify an Accept.
 
