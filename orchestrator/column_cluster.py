@@ -1,7 +1,7 @@
 """When nodes were up, and where walls stood: what concerns every instance.
 
-A part of the indexer, and the one that folds with the reducer itself
-(``paxos/events/fold.py``). The twin of ``web/log/cluster.js``.
+A part of the indexer, and the one that follows :mod:`paxos.events.cluster`.
+The twin of ``web/log/cluster.js``.
 """
 
 from typing import Any, Final
@@ -10,27 +10,10 @@ from orchestrator.column_draft import Draft
 from orchestrator.column_flights import Flights
 from orchestrator.column_notes import Notes
 from orchestrator.column_tables import OPEN, SHAPE
-from paxos.events import Line
-from paxos.events.fold import empty, fold
+from paxos.events import Line, cluster
 
-_SHARED: Final = frozenset(
-    {
-        "run_started",
-        "node_started",
-        "node_ready",
-        "node_stopped",
-        "failpoint_hit",
-        "power_lost",
-        "node_exited",
-        "disk_read",
-        "gate_changed",
-        "fault_applied",
-        "fault_undone",
-    }
-)
+_SHARED: Final = cluster.EVENTS | {"node_ready", "disk_read"}
 """What these say concerns every instance."""
-
-_WALLS: Final = frozenset({"isolate", "partition", "cut", "cut one way"})
 
 
 class Cluster:
@@ -50,7 +33,7 @@ class Cluster:
         self.walls: list[dict[str, Any]] = []
         self._open_node: dict[str, int] = {}
         self._heard: set[int] = set()
-        self._see_nodes(empty([]), 0)
+        self._see_nodes(cluster.empty(), 0)
 
     def see(self, line: Line, at: int, node: int) -> bool:
         """What a line says about nodes and walls; whether it concerns every instance."""
@@ -60,11 +43,7 @@ class Cluster:
             return False
         self._heard.add(node)
         before = self._draft.world
-        # A disk that was read is about instances; of the first line of a node
-        # only counts that it is there.
-        folds = event in _SHARED and event != "disk_read"
-        heard = {name: line[name] for name in ("v", "node", "incarnation", "seq", "at_ns")}
-        after = fold(before, line if folds else {**heard, "event": "timer_set"})
+        after = cluster.follow(before, line)
         for point in after["turning_points"]:
             self._draft.point(at, point["kind"], 0)
         self._draft.world = {**after, "turning_points": []}
@@ -76,17 +55,15 @@ class Cluster:
                 self.walls[-1]["to"] = at
             if after["cuts"]:
                 self.walls.append({"cuts": after["cuts"], "from": at, "to": OPEN})
-        for name, view in after["nodes"].items():
-            was = before["nodes"].get(name)
-            if view["status"] == "down" and (was is None or was["status"] != "down"):
-                self._lose_process(name, line, at)
+        for name in cluster.gone_down(before, after):
+            self._lose_process(name, line, at)
         if event == "node_started":
             self._lose_process(line["node"], line, at)
             self._flights.lose_earlier(line, at, node)
             self._draft.lines["shape"][at] = SHAPE[
                 "restart" if line["incarnation"] > 1 else "start"
             ]
-        if event == "fault_applied" and line["fault"] in _WALLS:
+        if cluster.raises_wall(line):
             self._flights.lose_at_walls(line, at)
         return True
 

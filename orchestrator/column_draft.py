@@ -8,7 +8,7 @@ All parts of the indexer write into it: what becomes of messages
 from typing import Any
 
 from orchestrator.column_tables import POINT, SHAPE, TABLES, Codes, ColumnTable
-from paxos.events.fold import empty
+from paxos.events.cluster import empty
 
 
 class Draft(Codes):
@@ -22,7 +22,7 @@ class Draft(Codes):
         lines: the columns of the table of lines.
         flights: those of the table of messages.
         places: from a line's name to its place.
-        world: nodes, faults and walls, as the fold has them, without its turning points.
+        world: nodes, faults and walls, as ``paxos.events.cluster`` has them, without turning points.
     """
 
     def __init__(self, members: list[str]) -> None:

@@ -8,7 +8,7 @@ from typing import Any
 from orchestrator.column_draft import Draft
 from orchestrator.column_tables import END, OPEN, SHAPE
 from paxos.events import Line
-from paxos.events.fold import NO_BALLOT
+from paxos.events.lines import NO_BALLOT
 
 _State = list[Any]
 """An acceptor: has it its memory; promised, accepted ballot and value there; the same on disk."""

@@ -12,23 +12,7 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from paxos.checker.history import History, order_of
-from paxos.events import Line, line_id, node_key, show
-from paxos.events.fold import State, everybody_up, fold
-
-_WORLD: Final = frozenset(
-    {
-        "run_started",
-        "node_started",
-        "node_stopped",
-        "failpoint_hit",
-        "power_lost",
-        "node_exited",
-        "gate_changed",
-        "fault_applied",
-        "fault_undone",
-    }
-)
-"""Lines that say who is up and what passes between whom."""
+from paxos.events import Line, cluster, line_id, node_key, show
 
 AT_THE_END: Final = "where the log ends,"
 """Begins what is told at a wish and is so much later: none of it was so when the client asked."""
@@ -94,7 +78,7 @@ class _Trail:
     messages: dict[Key, list[Line]] = field(default_factory=dict)
     received: dict[str, Line] = field(default_factory=dict)
     gated: dict[str, list[Line]] = field(default_factory=dict)
-    worlds: list[State] = field(default_factory=list)
+    worlds: list[cluster.State] = field(default_factory=list)
     since: list[int] = field(default_factory=list)
     used: dict[tuple[int, str], list[Line]] = field(default_factory=dict)
 
@@ -157,13 +141,13 @@ class _Judge:
 
     def _follow(self, instances: set[int]) -> _Trail:
         trail = _Trail()
-        world = everybody_up(self._members)
+        world = cluster.everybody_up(self._members)
         trail.worlds.append(world)
         trail.since.append(-1)
         for place, line in enumerate(self._history.order.lines):
             event = line["event"]
-            if event in _WORLD:
-                world = fold(world, line)
+            if event in cluster.EVENTS:
+                world = cluster.follow(world, line)
                 trail.worlds.append(world)
                 trail.since.append(place)
             elif event in _AT_THE_GATE:
@@ -307,6 +291,6 @@ class _Judge:
             status.get("status", ""), ""
         )
 
-    def _world(self, place: int) -> State:
+    def _world(self, place: int) -> cluster.State:
         """How the world is at a place."""
         return self._trail.worlds[bisect_right(self._trail.since, place) - 1]

@@ -10,22 +10,19 @@ lines say, not what any one node knows. What is *chosen* follows
 ``docs/log-format.md``'s words: a majority on disk at one ballot, or the reply
 where one runs ahead of the disk. ``web/log/types.d.ts`` names every field.
 
-It judges nothing: that is the checker's part, which shares no code with this.
+It is for those tests and for users' programs. The lab itself needs only who is up
+and which walls stand (:mod:`paxos.events.cluster`), to which this adds messages and instances.
 """
 
 from collections.abc import Callable, Iterable
 from typing import Any, Final
 
-from paxos.events.lines import Line, line_id, node_key
+from paxos.events import cluster
+from paxos.events.cluster import State, turned
+from paxos.events.lines import NO_BALLOT, Line, line_id, node_key
 from paxos.events.messages import REPLIES
 
-State = dict[str, Any]
-
-NO_BALLOT: Final = "0.n0"
 _BLANK: Final = {"promised": NO_BALLOT, "accepted": None}
-_UNSEEN: Final = {"status": "unseen", "incarnation": 1, "ended_by": None, "gate": []}
-_CRASHES: Final = frozenset({"kill", "stop", "power_loss"})
-_WALLS: Final = frozenset({"isolate", "partition", "cut", "cut one way"})
 
 
 def empty(members: Iterable[str] = ()) -> State:
@@ -34,28 +31,21 @@ def empty(members: Iterable[str] = ()) -> State:
     Args:
         members: the acceptors, where something else than the log has named them.
     """
-    state: State = {
+    return {
         "line_count": 0,
         "last": None,
         "run": None,
-        "members": [],
-        "nodes": {},
+        **cluster.empty(members),
         "instances": {},
         "messages": [],
         "failed_calls": [],
         "lost_count": 0,
-        "faults": [],
-        "cuts": [],
-        "turning_points": [],
     }
-    return _with_members(state, list(members))
 
 
 def everybody_up(members: Iterable[str]) -> State:
-    """The same where every member is known to run: for a fold of the lines about nodes alone."""
-    state = empty(members)
-    nodes = {name: {**view, "status": "up"} for name, view in state["nodes"].items()}
-    return {**state, "nodes": nodes}
+    """The same where every member is known to run."""
+    return empty() | cluster.everybody_up(members)
 
 
 def quorum(state: State) -> int:
@@ -66,7 +56,12 @@ def quorum(state: State) -> int:
 def fold(state: State, line: Line) -> State:
     """Fold one line, which must be one of this format, and return the next state."""
     name = line_id(line)
-    state = _heard({**state, "line_count": state["line_count"] + 1, "last": name}, line)
+    before = {**state, "line_count": state["line_count"] + 1, "last": name}
+    state = cluster.follow(before, line)
+    for node in cluster.gone_down(before, state):
+        state = _lost_with_process(state, node)
+    if cluster.raises_wall(line):
+        state = _lost_at_walls(state)
     event = line["event"]
     if handler := _HANDLERS.get(event):
         return handler(state, line, name)
@@ -79,21 +74,19 @@ def fold(state: State, line: Line) -> State:
 
 def _on_run_started(state: State, line: Line, _name: str) -> State:
     run = {field: line[field] for field in ("run", "scenario", "title", "world")}
-    return {**_with_members(state, line["members"]), "run": run}
+    return {**state, "run": run}
 
 
-def _on_node_started(state: State, line: Line, name: str) -> State:
+def _on_node_started(state: State, line: Line, _name: str) -> State:
     node, incarnation = line["node"], line["incarnation"]
-    state = _lost_with_process(_with_members(state, line["members"]), node)
-    state = _with_node(state, node, status="up", incarnation=incarnation, ended_by=None, gate=[])
+    state = _lost_with_process(state, node)
 
     def old(message: State) -> bool:
         sent_by: int = int(message["line"].split("/")[1])
         return bool(message["source"] == node) and sent_by < incarnation
 
     # What an earlier incarnation sent and nobody has received died with its connections.
-    state = _lost(_with_cuts(state), old)
-    return _turned(state, name, "restart", None) if incarnation > 1 else state
+    return _lost(state, old)
 
 
 def _on_state_recovered(state: State, line: Line, name: str) -> State:
@@ -131,7 +124,7 @@ def _on_disk_read(state: State, line: Line, name: str) -> State:
 
 
 def _on_propose_received(state: State, line: Line, name: str) -> State:
-    return _turned(_remembered(state, line), name, "propose", line["instance"])
+    return turned(_remembered(state, line), name, "propose", line["instance"])
 
 
 def _on_state_persisted(state: State, line: Line, name: str) -> State:
@@ -168,48 +161,11 @@ def _on_message_released(state: State, line: Line, _name: str) -> State:
     return _with_held(state, line.get("message"), None)
 
 
-def _on_gate_changed(state: State, line: Line, _name: str) -> State:
-    return _with_cuts(_with_node(state, line["node"], gate=line["rules"]))
-
-
-def _on_fault_applied(state: State, line: Line, name: str) -> State:
-    fault, targets = line["fault"], line["targets"]
-    entry = {field: line[field] for field in ("fault", "targets", "mechanism", "detail")}
-    state = {**state, "faults": [*state["faults"], {**entry, "line": name}]}
-    if fault in _CRASHES:
-        for node in targets:
-            state = _ended(state, node, fault, name)
-        return state
-    if fault == "pause":
-        return _turned(_with_status(state, targets, "up", "paused"), name, "pause", None)
-    if fault in _WALLS:
-        return _turned(_lost_at_walls(_with_cuts(state)), name, "wall", None)
-    return state
-
-
-def _on_fault_undone(state: State, line: Line, name: str) -> State:
-    index = _last_fault(state["faults"], line)
-    faults = [fault for position, fault in enumerate(state["faults"]) if position != index]
-    state = {**state, "faults": faults}
-    if line["fault"] == "pause":
-        resumed = _with_status(state, line["targets"], "paused", "up")
-        return _turned(resumed, name, "resume", None)
-    if line["fault"] in _WALLS:
-        return _turned(_with_cuts(state), name, "heal", None)
-    return state
-
-
 _HANDLERS: Final[dict[str, Callable[[State, Line, str], State]]] = {
     "run_started": _on_run_started,
     "node_started": _on_node_started,
     "state_recovered": _on_state_recovered,
     "node_ready": _on_node_ready,
-    "node_stopped": lambda state, line, name: _ended(state, line["node"], "stop", name),
-    "failpoint_hit": lambda state, line, name: _ended(
-        state, line["node"], "power_loss" if line.get("power") else "failpoint", name
-    ),
-    "power_lost": lambda state, line, name: _ended(state, line["node"], "power_loss", name),
-    "node_exited": lambda state, line, name: _ended(state, line["of"], "exit", name),
     "disk_read": _on_disk_read,
     "propose_received": _on_propose_received,
     "state_persisted": _on_state_persisted,
@@ -218,9 +174,6 @@ _HANDLERS: Final[dict[str, Callable[[State, Line, str], State]]] = {
     "message_dropped": _on_message_dropped,
     "message_held": _on_message_held,
     "message_released": _on_message_released,
-    "gate_changed": _on_gate_changed,
-    "fault_applied": _on_fault_applied,
-    "fault_undone": _on_fault_undone,
 }
 
 
@@ -295,7 +248,7 @@ def _pushes(state: State, line: Line, name: str) -> State:
         wanted=line.get("wanted"),
     )
     yields = first and "wanted" in line
-    return _turned(state, name, "yield", instance) if yields else state
+    return turned(state, name, "yield", instance) if yields else state
 
 
 def _on_received(state: State, line: Line, name: str) -> State:
@@ -323,7 +276,7 @@ def _heard_reply(state: State, line: Line, name: str) -> State:
         have = line.get("have", _added(before, line["source"]))
         state = _with_ballot(state, instance, line["ballot"], promises_heard=have)
         complete = len(before) < line.get("quorum", quorum(state)) <= len(have)
-        return _turned(state, name, "quorum", instance) if complete else state
+        return turned(state, name, "quorum", instance) if complete else state
     if line["event"] == "accepted_received":
         before = _ballot_of(state, instance, line["ballot"])["accepts_heard"]
         have = line.get("have", _added(before, line["source"]))
@@ -402,7 +355,7 @@ def _accepted(state: State, instance: int, node: str, pair: State | None, name: 
         return state
     choice = {"ballot": ballot, "value": value, "acceptors": tally["acceptors"], "line": name}
     state = _with_instance(state, instance, chosen=[*chosen, choice])
-    return _turned(state, name, "violation" if chosen else "chosen", instance)
+    return turned(state, name, "violation" if chosen else "chosen", instance)
 
 
 def _learned(state: State, instance: int, node: str, known: State, name: str) -> State:
@@ -417,36 +370,11 @@ def _learned(state: State, instance: int, node: str, known: State, name: str) ->
     choices = [one["value"] for one in view["chosen"]]
     agreed = all(value == known["value"] for value in values)
     if not agreed or (choices and known["value"] not in choices):
-        return _turned(state, name, "violation", instance)
+        return turned(state, name, "violation", instance)
     if len(learned_at) == 1:
-        return _turned(state, name, "learned", instance)
+        return turned(state, name, "learned", instance)
     everyone = len(learned_at) == len(state["members"])
-    return _turned(state, name, "all_learned", instance) if everyone else state
-
-
-# --- nodes, crashes, walls -----------------------------------------------------
-
-
-def _heard(state: State, line: Line) -> State:
-    """Any line tells that its node lives, and names a node."""
-    node = line["node"]
-    if node == "orchestrator":
-        return state
-    known = state["nodes"].get(node)
-    if known is not None and known["status"] != "unseen":
-        return state
-    if not state["members"] and node.startswith("n"):
-        state = _with_members(state, [node])
-    return _with_node(state, node, status="up", incarnation=line["incarnation"])
-
-
-def _ended(state: State, node: str, how: str, name: str) -> State:
-    view = state["nodes"].get(node)
-    if view is not None and view["status"] == "down":
-        # The first word is the vaguest where only the exit was seen from outside.
-        return _with_node(state, node, ended_by=how) if view["ended_by"] == "exit" else state
-    state = _with_node(state, node, status="down", ended_by=how, gate=[])
-    return _turned(_with_cuts(_lost_with_process(state, node)), name, "kill", None)
+    return turned(state, name, "all_learned", instance) if everyone else state
 
 
 def _lost_with_process(state: State, node: str) -> State:
@@ -470,110 +398,7 @@ def _lost_with_process(state: State, node: str) -> State:
     return _lost(state, gone)
 
 
-def _with_status(state: State, targets: list[str], old: str, new: str) -> State:
-    for node in targets:
-        if node in state["nodes"] and state["nodes"][node]["status"] == old:
-            state = _with_node(state, node, status=new)
-    return state
-
-
-def _last_fault(faults: list[State], line: Line) -> int | None:
-    """The fault that a ``fault_undone`` ends: the last one that fits it best."""
-    for fields in (("fault", "targets", "detail"), ("fault", "targets")):
-        for index in reversed(range(len(faults))):
-            if all(faults[index][field] == line[field] for field in fields):
-                return index
-    return None
-
-
-def _with_cuts(state: State) -> State:
-    """Work out anew between which nodes nothing gets through."""
-    cuts: set[tuple[str, str]] = set()
-    members = state["members"]
-    for fault in state["faults"]:
-        if fault["fault"] == "cut one way":
-            cuts.update(_one_way(fault, members))
-        elif fault["fault"] in _WALLS:
-            pairs = _both_ways(fault, members)
-            cuts.update((one, other) for one, other in pairs)
-            cuts.update((other, one) for one, other in pairs)
-    for node, view in state["nodes"].items():
-        for rule in view["gate"]:
-            cuts.update(_cut_by_rule(members, node, rule))
-    ordered = sorted(cuts, key=lambda pair: (node_key(pair[0]), node_key(pair[1])))
-    return {**state, "cuts": [f"{source}>{to}" for source, to in ordered]}
-
-
-def _both_ways(fault: State, members: list[str]) -> list[tuple[str, str]]:
-    """The pairs between which nothing passes in either direction."""
-    targets, detail = fault["targets"], fault["detail"]
-    if "pairs" in detail:
-        return [(one, other) for one, other in detail["pairs"]]
-    rest = [node for node in members if node not in targets]
-    match fault["fault"]:
-        case "isolate":
-            return _across([*([node] for node in targets), rest])
-        case "partition":
-            return _across(detail.get("sides", [targets, rest]))
-        case _:
-            return []
-
-
-def _one_way(fault: State, members: list[str]) -> list[tuple[str, str]]:
-    """The pairs (source, addressee) of which the first cannot be heard by the second."""
-    detail = fault["detail"]
-    # A rule about some kinds of message only is no wall.
-    if "kinds" in detail:
-        return []
-    if "ways" in detail:
-        return [(source, to) for source, to in detail["ways"]]
-    sources, targets = detail.get("from", members), detail.get("to", members)
-    return [(source, to) for source in sources for to in targets if source != to]
-
-
-def _across(sides: list[list[str]]) -> list[tuple[str, str]]:
-    return [
-        (one, other)
-        for index, side in enumerate(sides)
-        for another in sides[index + 1 :]
-        for one in side
-        for other in another
-    ]
-
-
-def _cut_by_rule(members: list[str], node: str, rule: State) -> list[tuple[str, str]]:
-    """A rule of a node's gate that loses every message of every kind is a cut, too."""
-    if rule.get("action") != "cut" or rule.get("kinds") or rule.get("first_instance"):
-        return []
-
-    def fits(wanted: object, name: str) -> bool:
-        return wanted in (None, 0, name) or str(wanted) == name[1:]
-
-    pairs = []
-    for other in members:
-        for source, to in ((node, other), (other, node)):
-            if node != other and fits(rule.get("source"), source) and fits(rule.get("to"), to):
-                pairs.append((source, to))
-    return pairs
-
-
 # --- small copies --------------------------------------------------------------
-
-
-def _with_members(state: State, members: list[str]) -> State:
-    missing = [node for node in members if node not in state["members"]]
-    if not missing:
-        return state
-    everyone = sorted({*state["members"], *missing}, key=node_key)
-    nodes = {**state["nodes"]}
-    for node in everyone:
-        nodes.setdefault(node, _UNSEEN)
-    return {**state, "members": everyone, "nodes": nodes}
-
-
-def _with_node(state: State, node: str, **change: Any) -> State:
-    view = {**state["nodes"].get(node, _UNSEEN), **change}
-    return {**state, "nodes": {**state["nodes"], node: view}}
 
 
 def _instance_of(state: State, instance: int | str) -> State:
@@ -625,11 +450,6 @@ def _with_ballot(state: State, instance: int | str, ballot: str, **change: Any) 
     view = {**_ballot_of(state, instance, ballot), **change}
     ballots = {**_instance_of(state, instance)["ballots"], ballot: view}
     return _with_instance(state, instance, ballots=ballots)
-
-
-def _turned(state: State, name: str, kind: str, instance: int | None) -> State:
-    point = {"line": name, "kind": kind, "instance": instance}
-    return {**state, "turning_points": [*state["turning_points"], point]}
 
 
 def _added(nodes: list[str], node: str) -> list[str]:

@@ -18,6 +18,8 @@ CATALOGUE: Final[dict[str, Any]] = json.loads(
 SCHEMA_VERSION: Final[int] = CATALOGUE["version"]
 HEADER: Final[tuple[str, ...]] = tuple(CATALOGUE["header"])
 
+NO_BALLOT: Final = "0.n0"
+"""Below every ballot, as lines spell it."""
 LONG_VALUE_BYTES: Final = 256
 """A value of more UTF-8 bytes than this stands in the log as length and digest."""
 

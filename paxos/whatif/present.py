@@ -17,8 +17,8 @@ from paxos.conformance import (
     replay_of,
     stored_of,
 )
-from paxos.events import Line, line_id, node_key
-from paxos.events.fold import NO_BALLOT, State, everybody_up, fold
+from paxos.events import Line, cluster, line_id, node_key
+from paxos.events.lines import NO_BALLOT
 from paxos.explorer import Accused, Envelope
 from paxos.explorer import node as nodes
 from paxos.explorer.node import DiskState, Ghost, Pair
@@ -41,17 +41,6 @@ from paxos.protocol import (
 from paxos.storage import CorruptRecord, DiskFaults, Synced
 from paxos.whatif.moment import Moment, WhatIfError
 
-_WORLD: Final = frozenset(
-    {
-        "node_started",
-        "node_stopped",
-        "failpoint_hit",
-        "power_lost",
-        "node_exited",
-        "fault_applied",
-        "fault_undone",
-    }
-)
 _MEMBERS: Final = frozenset({"node_started", "run_started"})
 _SENT: Final = frozenset(
     {"prepare_sent", "promise_sent", "accept_sent", "accepted_sent", "nack_sent", "learn_sent"}
@@ -163,7 +152,7 @@ class _Reconstruction:
         }
         for name, trace in self._traces.items():
             trace.votes = moment.run is None or not moment.run.begins_without_vote(name)
-        self._world: State = everybody_up(moment.members)
+        self._world = cluster.everybody_up(moment.members)
         self._values: dict[str, None] = {}
         self._assumed: list[str] = []
         # Of a node that is down as well: what it sent, and what is on its disk, is from its lines.
@@ -173,8 +162,8 @@ class _Reconstruction:
         for line in self._moment.before:
             if line["event"] in _MEMBERS:
                 self._take_members(line)
-            if line["event"] in _WORLD:
-                self._world = fold(self._world, line)
+            if line["event"] in cluster.EVENTS:
+                self._world = cluster.follow(self._world, line)
                 self._take_fault(line)
             trace = self._traces.get(line["node"])
             if trace is not None:

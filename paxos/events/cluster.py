@@ -1,0 +1,237 @@
+"""Who is up, and which walls stand, as far as the lines of a log say.
+
+:func:`follow` is pure. A state is plain JSON and is never changed once it exists. Its
+fields are some of the page's (``web/log/types.d.ts``); any others are carried along.
+"""
+
+from collections.abc import Callable, Iterable
+from typing import Any, Final
+
+from paxos.events.lines import Line, line_id, node_key
+
+State = dict[str, Any]
+
+_UNSEEN: Final = {"status": "unseen", "incarnation": 1, "ended_by": None, "gate": []}
+_CRASHES: Final = frozenset({"kill", "stop", "power_loss"})
+_WALLS: Final = frozenset({"isolate", "partition", "cut", "cut one way"})
+
+
+def empty(members: Iterable[str] = ()) -> State:
+    """The state before the first line, with the acceptors if something else has named them."""
+    state: State = {"members": [], "nodes": {}, "faults": [], "cuts": [], "turning_points": []}
+    return _with_members(state, list(members))
+
+
+def everybody_up(members: Iterable[str]) -> State:
+    """The same where every member is known to run: for who follows :data:`EVENTS` alone."""
+    state = empty(members)
+    nodes = {name: {**view, "status": "up"} for name, view in state["nodes"].items()}
+    return {**state, "nodes": nodes}
+
+
+def follow(state: State, line: Line) -> State:
+    """The state behind one more line, which must be one of this format."""
+    state = _heard(state, line)
+    handler = _HANDLERS.get(line["event"])
+    return state if handler is None else handler(state, line, line_id(line))
+
+
+def gone_down(before: State, after: State) -> list[str]:
+    """The nodes that are down in one state, and were not in the one before."""
+    return [
+        node
+        for node, view in after["nodes"].items()
+        if view["status"] == "down" and before["nodes"].get(node, _UNSEEN)["status"] != "down"
+    ]
+
+
+def raises_wall(line: Line) -> bool:
+    """Whether a line tells of a fault that cuts nodes off from each other."""
+    return line["event"] == "fault_applied" and line["fault"] in _WALLS
+
+
+def turned(state: State, name: str, kind: str, instance: int | None) -> State:
+    """The state with one more turning point, at the line of this name."""
+    point = {"line": name, "kind": kind, "instance": instance}
+    return {**state, "turning_points": [*state["turning_points"], point]}
+
+
+def _on_node_started(state: State, line: Line, name: str) -> State:
+    node, incarnation = line["node"], line["incarnation"]
+    state = _with_members(state, line["members"])
+    state = _with_node(state, node, status="up", incarnation=incarnation, ended_by=None, gate=[])
+    state = _with_cuts(state)
+    return turned(state, name, "restart", None) if incarnation > 1 else state
+
+
+def _on_gate_changed(state: State, line: Line, _name: str) -> State:
+    return _with_cuts(_with_node(state, line["node"], gate=line["rules"]))
+
+
+def _on_fault_applied(state: State, line: Line, name: str) -> State:
+    fault, targets = line["fault"], line["targets"]
+    entry = {field: line[field] for field in ("fault", "targets", "mechanism", "detail")}
+    state = {**state, "faults": [*state["faults"], {**entry, "line": name}]}
+    if fault in _CRASHES:
+        for node in targets:
+            state = _ended(state, node, fault, name)
+        return state
+    if fault == "pause":
+        return turned(_with_status(state, targets, "up", "paused"), name, "pause", None)
+    if fault in _WALLS:
+        return turned(_with_cuts(state), name, "wall", None)
+    return state
+
+
+def _on_fault_undone(state: State, line: Line, name: str) -> State:
+    index = _last_fault(state["faults"], line)
+    faults = [fault for position, fault in enumerate(state["faults"]) if position != index]
+    state = {**state, "faults": faults}
+    if line["fault"] == "pause":
+        resumed = _with_status(state, line["targets"], "paused", "up")
+        return turned(resumed, name, "resume", None)
+    if line["fault"] in _WALLS:
+        return turned(_with_cuts(state), name, "heal", None)
+    return state
+
+
+_HANDLERS: Final[dict[str, Callable[[State, Line, str], State]]] = {
+    "run_started": lambda state, line, _name: _with_members(state, line["members"]),
+    "node_started": _on_node_started,
+    "node_stopped": lambda state, line, name: _ended(state, line["node"], "stop", name),
+    "failpoint_hit": lambda state, line, name: _ended(
+        state, line["node"], "power_loss" if line.get("power") else "failpoint", name
+    ),
+    "power_lost": lambda state, line, name: _ended(state, line["node"], "power_loss", name),
+    "node_exited": lambda state, line, name: _ended(state, line["of"], "exit", name),
+    "gate_changed": _on_gate_changed,
+    "fault_applied": _on_fault_applied,
+    "fault_undone": _on_fault_undone,
+}
+EVENTS: Final = frozenset(_HANDLERS)
+"""Those that say who is up and what passes between whom; others only that their writer lives."""
+
+
+def _heard(state: State, line: Line) -> State:
+    """Any line tells that its node lives, and names a node."""
+    node = line["node"]
+    if node == "orchestrator":
+        return state
+    known = state["nodes"].get(node)
+    if known is not None and known["status"] != "unseen":
+        return state
+    if not state["members"] and node.startswith("n"):
+        state = _with_members(state, [node])
+    return _with_node(state, node, status="up", incarnation=line["incarnation"])
+
+
+def _ended(state: State, node: str, how: str, name: str) -> State:
+    view = state["nodes"].get(node)
+    if view is not None and view["status"] == "down":
+        # The first word is the vaguest where only the exit was seen from outside.
+        return _with_node(state, node, ended_by=how) if view["ended_by"] == "exit" else state
+    state = _with_node(state, node, status="down", ended_by=how, gate=[])
+    return turned(_with_cuts(state), name, "kill", None)
+
+
+def _with_status(state: State, targets: list[str], old: str, new: str) -> State:
+    for node in targets:
+        if node in state["nodes"] and state["nodes"][node]["status"] == old:
+            state = _with_node(state, node, status=new)
+    return state
+
+
+def _last_fault(faults: list[State], line: Line) -> int | None:
+    """The fault that a ``fault_undone`` ends: the last one that fits it best."""
+    for fields in (("fault", "targets", "detail"), ("fault", "targets")):
+        for index in reversed(range(len(faults))):
+            if all(faults[index][field] == line[field] for field in fields):
+                return index
+    return None
+
+
+def _with_cuts(state: State) -> State:
+    """Work out anew between which nodes nothing gets through."""
+    cuts: set[tuple[str, str]] = set()
+    members = state["members"]
+    for fault in state["faults"]:
+        if fault["fault"] == "cut one way":
+            cuts.update(_one_way(fault, members))
+        elif fault["fault"] in _WALLS:
+            pairs = _both_ways(fault, members)
+            cuts.update((one, other) for one, other in pairs)
+            cuts.update((other, one) for one, other in pairs)
+    for node, view in state["nodes"].items():
+        for rule in view["gate"]:
+            cuts.update(_cut_by_rule(members, node, rule))
+    ordered = sorted(cuts, key=lambda pair: (node_key(pair[0]), node_key(pair[1])))
+    return {**state, "cuts": [f"{source}>{to}" for source, to in ordered]}
+
+
+def _both_ways(fault: State, members: list[str]) -> list[tuple[str, str]]:
+    """The pairs between which nothing passes in either direction."""
+    targets, detail = fault["targets"], fault["detail"]
+    if "pairs" in detail:
+        return [(one, other) for one, other in detail["pairs"]]
+    rest = [node for node in members if node not in targets]
+    match fault["fault"]:
+        case "isolate":
+            return _across([*([node] for node in targets), rest])
+        case "partition":
+            return _across(detail.get("sides", [targets, rest]))
+        case _:
+            return []
+
+
+def _one_way(fault: State, members: list[str]) -> list[tuple[str, str]]:
+    """The pairs (source, addressee) of which the first cannot be heard by the second."""
+    detail = fault["detail"]
+    # A rule about some kinds of message only is no wall.
+    if "kinds" in detail:
+        return []
+    if "ways" in detail:
+        return [(source, to) for source, to in detail["ways"]]
+    sources, targets = detail.get("from", members), detail.get("to", members)
+    return [(source, to) for source in sources for to in targets if source != to]
+
+
+def _across(sides: list[list[str]]) -> list[tuple[str, str]]:
+    return [
+        (one, other)
+        for index, side in enumerate(sides)
+        for another in sides[index + 1 :]
+        for one in side
+        for other in another
+    ]
+
+
+def _cut_by_rule(members: list[str], node: str, rule: State) -> list[tuple[str, str]]:
+    """A rule of a node's gate that loses every message of every kind is a cut, too."""
+    if rule.get("action") != "cut" or rule.get("kinds") or rule.get("first_instance"):
+        return []
+
+    def fits(wanted: object, name: str) -> bool:
+        return wanted in (None, 0, name) or str(wanted) == name[1:]
+
+    pairs = []
+    for other in members:
+        for source, to in ((node, other), (other, node)):
+            if node != other and fits(rule.get("source"), source) and fits(rule.get("to"), to):
+                pairs.append((source, to))
+    return pairs
+
+
+def _with_members(state: State, members: list[str]) -> State:
+    missing = [node for node in members if node not in state["members"]]
+    if not missing:
+        return state
+    everyone = sorted({*state["members"], *missing}, key=node_key)
+    nodes = {**state["nodes"]}
+    for node in everyone:
+        nodes.setdefault(node, _UNSEEN)
+    return {**state, "members": everyone, "nodes": nodes}
+
+
+def _with_node(state: State, node: str, **change: Any) -> State:
+    view = {**state["nodes"].get(node, _UNSEEN), **change}
+    return {**state, "nodes": {**state["nodes"], node: view}}
