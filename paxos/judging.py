@@ -11,7 +11,14 @@ from paxos.checker import Run, Verdict, check_lines, load_run, log_files, run_to
 from paxos.checker.reader import Log, load
 from paxos.checker.verdict import judge
 from paxos.checker.why import ALSO, explain, explain_log
-from paxos.conformance import SKIPPED, Conformance, OutOfOrder, Table, conform, conform_in_any_order
+from paxos.conformance import (
+    SKIPPED,
+    Conformance,
+    OutOfOrder,
+    RunSetup,
+    conform,
+    conform_in_any_order,
+)
 from paxos.events import Line
 
 _MIXED: Final = "lines of several runs have the same names"
@@ -92,11 +99,11 @@ def _replayed(
     return found.as_json()
 
 
-def replay_table(run: Run | None) -> Table | None:
+def replay_table(run: Run | None) -> RunSetup | None:
     """What a replay must know of the runner's table."""
     if run is None:
         return None
-    return Table(
+    return RunSetup(
         members=run.members,
         instances=frozenset(run.instances.values()),
         begins={

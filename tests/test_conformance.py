@@ -19,7 +19,7 @@ from paxos.conformance import (
     UNKNOWN,
     Conformance,
     OutOfOrder,
-    Table,
+    RunSetup,
     conform,
     conform_in_any_order,
 )
@@ -459,7 +459,7 @@ class TestPieces:
         lines = nodes_of(rough_world(SEED).lines)
         began = [line for line in lines if line["node"] == "n1" and line["incarnation"] == 1]
         begin = next(line for line in began if line["event"] == "node_ready")
-        table = Table(
+        table = RunSetup(
             members=tuple(began[0]["members"]),
             instances=frozenset({1}),
             begins={"n1": (1, begin["seq"])},
@@ -469,7 +469,7 @@ class TestPieces:
         found = conform(rest, table)
         assert (found.verdict, found.reasons) == (OK, ())
         assert conform(began, table) == found
-        unknown = conform(rest, Table(table.members, table.instances, table.begins, settings={}))
+        unknown = conform(rest, RunSetup(table.members, table.instances, table.begins, settings={}))
         assert unknown.verdict == UNKNOWN
         assert unknown.reasons == (f"nothing says with which settings n1 ran at {line_id(begin)}",)
 

@@ -19,8 +19,8 @@ _TOLD: Final = 20
 
 
 @dataclass(frozen=True, slots=True)
-class Table:
-    """What a run's ``run.json`` says, as far as it is needed here.
+class RunSetup:
+    """How a run began: what a replay must know of its ``run.json``.
 
     Attributes:
         members: the acceptors, by name.
@@ -35,6 +35,9 @@ class Table:
     begins: Mapping[str, Place]
     settings: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
     variant: str | None = None
+
+
+Table = RunSetup  # its released name
 
 
 @dataclass(frozen=True, slots=True)
@@ -90,7 +93,7 @@ class Conformance:
         }
 
 
-def conform(lines: Iterable[Line], table: Table | None = None) -> Conformance:
+def conform(lines: Iterable[Line], table: RunSetup | None = None) -> Conformance:
     """Replay a log through the core.
 
     Args:
@@ -123,13 +126,13 @@ def conform(lines: Iterable[Line], table: Table | None = None) -> Conformance:
     )
 
 
-def conform_in_any_order(lines: Iterable[Line], table: Table | None = None) -> Conformance:
+def conform_in_any_order(lines: Iterable[Line], table: RunSetup | None = None) -> Conformance:
     """The same for lines in any order, which takes room for all of them."""
     return conform(sorted(lines, key=lambda line: (line["incarnation"], line["seq"])), table)
 
 
 def replay_of(
-    node: str, table: Table | None, roles: Roles = ROLES, *, any_disk: bool = False
+    node: str, table: RunSetup | None, roles: Roles = ROLES, *, any_disk: bool = False
 ) -> NodeReplay:
     """A replay of a node's lines that none were given to yet.
 
@@ -153,7 +156,7 @@ def replay_of(
 
 
 def _judge(
-    replays: list[NodeReplay], departures: tuple[Departure, ...], table: Table | None
+    replays: list[NodeReplay], departures: tuple[Departure, ...], table: RunSetup | None
 ) -> tuple[str, list[str]]:
     variants = {variant for replay in replays for variant in replay.variants}
     if table is not None and table.variant is not None:
