@@ -8,7 +8,8 @@ from pathlib import Path
 from typing import Any, Final
 
 from paxos.checker import Run, Verdict, check_lines, load_run, log_files, run_told, whole_lines
-from paxos.checker.reader import Log, load
+from paxos.checker.log import Log
+from paxos.checker.reader import load
 from paxos.checker.verdict import judge
 from paxos.checker.why import ALSO, explain, explain_log
 from paxos.conformance import (

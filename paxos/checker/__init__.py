@@ -4,12 +4,13 @@ It shares no code with the roles that it judges: it reads lines
 (:mod:`paxos.events`) and knows nothing of who wrote them. The way through it:
 
 ``table``    what the run says of itself, in ``run.json`` or in its own lines;
-``sources``  files in the forms in which they come to plain lines;
-``reader``   files and lines to a :class:`~paxos.checker.reader.Log`;
-``strangers``  which of the logs that lie together are of another run;
+``manifest`` which lines a log must hold by that, to be whole;
+``reader``   files and lines to a ``log``: ``sources`` unwraps files, ``parsing`` checks
+             a line, the ``collector`` sorts lines to their writers;
+``strangers``  which of the logs that lie together are of another run, also by ``quotes``;
 ``order``    happened-before, and one sequence for the lines of many writers;
-``history``  what each acceptor promised and accepted, what was chosen, and
-             where lines are missing;
+``gaps``     where lines are missing;
+``history``  what each acceptor promised and accepted, and what was chosen;
 ``rules``    what breaks a rule: a function each;
 ``facts``    what a rule hands out of what it judges by, if it is asked why;
 ``judged``   every rule applied, for the verdict and for who asks why;
@@ -21,7 +22,8 @@ It shares no code with the roles that it judges: it reads lines
 it unknown.
 """
 
-from paxos.checker.history import Chosen, Doubt
+from paxos.checker.gaps import Doubt
+from paxos.checker.history import Chosen
 from paxos.checker.order import merge
 from paxos.checker.reader import load_run, log_files, torn_ends, whole_lines
 from paxos.checker.rules import RULES, Violation

@@ -1,9 +1,7 @@
 """What happened in each instance, derived from the lines: the rules' only input.
 
 *Chosen* is computed here, from what acceptors did (their replies and their
-disks), never from what a learner says. And here it is decided how whole each
-node's log is: a rule may take the absence of a line for a fact only where
-lines cannot be missing.
+disks), never from what a learner says.
 """
 
 from bisect import bisect_left
@@ -12,30 +10,17 @@ from dataclasses import dataclass, field
 from functools import cached_property, lru_cache
 from typing import Final
 
-from paxos.checker.order import (
-    START,
-    Key,
-    Order,
-    incarnation_of,
-    key_at,
-    key_of,
-    name_at,
-    named,
-)
-from paxos.checker.reader import ORCHESTRATOR, Log, Span
-from paxos.checker.table import Piece, Told
-from paxos.events import Line, ballot_key, line_id, logged_value, show
-from paxos.events.rules import RULEBOOK
+from paxos.checker.gaps import ALL_RULES as ALL_RULES  # noqa: PLC0414 - it was released here
+from paxos.checker.gaps import Doubt, Gaps, NodeLog
+from paxos.checker.log import ORCHESTRATOR, Log
+from paxos.checker.order import START, Order, key_of, named
+from paxos.checker.table import Bookends
+from paxos.events import Line, ballot_key, logged_value, show
 
 BallotKey = tuple[int, int]
 ValueKey = str | tuple[int, str]
 Pair = tuple[BallotKey, ValueKey]
 """A ballot and a value, in a form that can be compared."""
-
-# Every node plays every role, so a line that is missing may matter to any rule.
-ALL_RULES: Final = tuple(RULEBOOK)
-_OPEN_END_RULES: Final = tuple(name for name, rule in RULEBOOK.items() if rule.needs_last_batch)
-_QUORUM_RULES: Final = tuple(name for name, rule in RULEBOOK.items() if rule.needs_members)
 
 _ACCEPTOR: Final = frozenset(
     {"prepare_received", "accept_received", "promise_sent", "accepted_sent", "nack_sent"}
@@ -43,17 +28,8 @@ _ACCEPTOR: Final = frozenset(
 _PROPOSER: Final = frozenset({"prepare_sent", "promise_received", "accept_sent", "nack_received"})
 _LEARNT: Final = frozenset({"value_learned", "propose_answered", "propose_completed"})
 _WISHES: Final = frozenset({"propose_received", "propose_invoked"})
-_ENDS: Final = frozenset({"kill", "power_loss", "stop"})
-_OWN_ENDS: Final = frozenset({"failpoint_hit", "power_lost"})
 _FIRST_GUEST: Final = 101
 _HEARSAY: Final = frozenset({"accepted_received", "learn_received"})
-
-
-def _is_end_of(line: Line, node: str) -> bool:
-    """Whether the runner says that a node's process is gone."""
-    if line["event"] == "fault_applied":
-        return line["fault"] in _ENDS and node in line["targets"]
-    return line["event"] == "node_exited" and bool(line["of"] == node)
 
 
 @lru_cache(maxsize=1 << 16)
@@ -120,16 +96,6 @@ class Durable:
 
 
 @dataclass(frozen=True, slots=True)
-class Doubt:
-    """Why some rules cannot be judged to the end."""
-
-    rules: tuple[str, ...]
-    reason: str
-    node: str | None = None
-    instance: int | None = None
-
-
-@dataclass(frozen=True, slots=True)
 class Chosen:
     """A quorum of distinct acceptors has accepted one pair.
 
@@ -147,35 +113,6 @@ class Chosen:
     def moment(self) -> Line:
         """The line with which the quorum was complete."""
         return list(self.acceptances.values())[-1]
-
-
-@dataclass(slots=True)
-class NodeLog:
-    """One node's lines, and what may be missing.
-
-    Attributes:
-        lines: its used lines, in order.
-        gaps: (where, why) for each place at which lines are missing, in order.
-        open_end: why it is not known how its last incarnation's last batch ended.
-        ends_at: its last line.
-        last_named: the last line that the runner saw; later ones are hearsay
-            that other logs need not match.
-    """
-
-    lines: list[Line] = field(default_factory=list)
-    gaps: list[tuple[Key, str]] = field(default_factory=list)
-    open_end: str | None = None
-    ends_at: Key = START
-    last_named: Key | None = None
-
-    @property
-    def is_whole(self) -> bool:
-        """Whether no line is missing anywhere."""
-        return not self.gaps
-
-    def is_whole_until(self, key: Key) -> bool:
-        """Whether no line is missing before this one."""
-        return not self.gaps or key < self.gaps[0][0]
 
 
 @dataclass
@@ -224,36 +161,32 @@ class History:
 
     Attributes:
         log: the lines that it is made of.
-        members: the acceptors; empty when no line and no table names them.
-        quorum: how many of them it takes, or 0 when they are not known.
-        nodes: every writer but the runner; a member without lines is there too.
+        members, voteless, nodes, doubts, silent: as :class:`Gaps` finds them.
+        quorum: how many members it takes, or 0 when they are not known.
         instances: those that are judged, by number.
-        doubts: what is missing.
-        silent: (node, where, why) for each start between two others of which there is
-            no line, and which nobody quotes.
-
-    Args:
-        log: the lines.
-        silence_hides: whether such a start may have done something. A node may end
-            before its first line, and has done nothing then.
     """
 
     def __init__(self, log: Log, *, silence_hides: bool = False) -> None:
-        self._silence_hides = silence_hides
-        self.silent: list[tuple[str, Key, str]] = []
         self.log: Final = log
         self.run: Final = log.run
         self.order: Final = Order(log.lines)
-        self.doubts: list[Doubt] = []
-        self.members: Final = self._find_members()
+        self._gaps = gaps = Gaps(log, self.order, silence_hides=silence_hides)
+        self.members: Final = gaps.members
+        self.voteless: Final = gaps.voteless
+        self.nodes: Final = gaps.nodes
+        self.doubts: list[Doubt] = gaps.doubts
+        self.silent: Final = gaps.silent
         self.quorum: Final = len(self.members) // 2 + 1 if self.members else 0
-        self.nodes: dict[str, NodeLog] = self._node_logs()
-        self._look_for_gaps()
         self.instances: dict[int, InstanceHistory] = {}
         self._fill()
         for instance in self.instances.values():
             self._find_acceptances(instance)
             self._find_chosen(instance)
+
+    @property
+    def told(self) -> Bookends | None:
+        """What the log says of itself, where no file says it."""
+        return None if self.run is None else self.run.told
 
     @cached_property
     def all_whole(self) -> bool:
@@ -263,18 +196,6 @@ class History:
     def is_whole_until(self, line: Line) -> bool:
         """Whether nothing of its writer's log is missing before a line."""
         return self.nodes[line["node"]].is_whole_until(key_of(line))
-
-    @cached_property
-    def voteless(self) -> dict[str, Line | None]:
-        """The recovered nodes, each with its first start without a vote; ``None`` if before the log."""
-        found: dict[str, Line | None] = {}
-        for node, own in self.nodes.items():
-            if self.run is not None and self.run.begins_without_vote(node):
-                found[node] = None
-            for line in own.lines:
-                if line["event"] == "node_started" and not line.get("votes", True):
-                    found.setdefault(node, line)
-        return found
 
     def votes_at(self, node: str, step: Line | Durable) -> bool:
         """Whether a node still has its vote at one of its steps. No later start gives it back."""
@@ -317,8 +238,7 @@ class History:
 
     def was_seen_by_runner(self, line: Line) -> bool:
         """Whether a line stands within the end of its node's log that the runner named, if any."""
-        own = self.nodes.get(line["node"])
-        return own is None or own.last_named is None or key_of(line) <= own.last_named
+        return self._gaps.was_seen_by_runner(line)
 
     def lost_before(self, line: Line) -> str | None:
         """A node of whose lines this one follows from some that its log no longer holds.
@@ -353,291 +273,6 @@ class History:
             sent = self.find(line["cause"]) if "cause" in line else None
             if sent is not None:
                 yield sent
-
-    # --- who takes part, and whose log is how whole -------------------------------------
-
-    def _find_members(self) -> tuple[str, ...]:
-        said: dict[tuple[str, ...], str] = {}
-        clusters: dict[str, str] = {}
-        if self.run is not None and not self.run.is_told:
-            said[self.run.members] = "run.json"
-        for line in self.order.lines:
-            if line["event"] == "node_started":
-                said.setdefault(tuple(line["members"]), line_id(line))
-                clusters.setdefault(line["cluster"], line_id(line))
-            elif line["event"] == "run_started":
-                said.setdefault(tuple(line["members"]), line_id(line))
-        if not said:
-            self._doubt(_QUORUM_RULES, "no line says who the members are")
-            return ()
-        for what, places in (("members", said), ("clusters", clusters)):
-            if len(places) > 1:
-                first, second, *_ = places.values()
-                self._doubt(ALL_RULES, f"{first} and {second} are of different {what}")
-        return next(iter(said))
-
-    def _node_logs(self) -> dict[str, NodeLog]:
-        names = dict.fromkeys([*self.members, *self.log.spans])
-        return {
-            node: NodeLog(lines=self.log.lines.get(node, []))
-            for node in names
-            if node != ORCHESTRATOR
-        }
-
-    def _doubt(self, rules: tuple[str, ...], reason: str, node: str | None = None) -> None:
-        self.doubts.append(Doubt(rules, reason, node))
-
-    def _look_for_gaps(self) -> None:
-        for node, own in self.nodes.items():
-            self._measure(node, own)
-        self._find_lines_only_quoted()
-        if self.told is not None:
-            self._compare_with_told(self.told)
-        for node, key, reason in self.log.clashes:
-            if node in self.nodes:
-                self.nodes[node].gaps.append((key, reason))
-        for node, reason in self.log.strays.items():
-            if node in self.nodes:
-                self.nodes[node].gaps.append((START, reason))
-        for node, key, reason in self.silent if self._silence_hides else ():
-            self.nodes[node].gaps.append((key, reason))
-        for node, own in self.nodes.items():
-            own.gaps.sort()
-            for _, reason in own.gaps[:3]:
-                self._doubt(ALL_RULES, reason, node)
-            if own.open_end and not own.gaps:
-                self._doubt(_OPEN_END_RULES, own.open_end, node)
-
-    def _measure(self, node: str, own: NodeLog) -> None:
-        """Compare the lines that are there with those that must be."""
-        spans = self.log.spans.get(node, {})
-        if spans:
-            own.ends_at = key_at(max(spans), spans[max(spans)].last)
-        pieces = {number: Piece(number, 1, None) for number in sorted(spans)}
-        if self.run is None or self.run.is_told:
-            begin = next(iter(self._begins(node)), Piece(1, 1, None))
-            if begin.incarnation in spans:
-                pieces[begin.incarnation] = begin
-            self._measure_without_table(node, own, sorted(spans), begin.incarnation)
-            if self.told is not None:
-                # Where these begin the table says too; what begins with it is compared below.
-                pieces |= {piece.incarnation: piece for piece in self.told.pieces.get(node, ())}
-        elif node not in self.run.pieces:
-            own.gaps.append((START, f"the run's table names no piece of {node}'s log"))
-        else:
-            # Incarnations that the runner never met are in the file only.
-            pieces |= {piece.incarnation: piece for piece in self.run.pieces[node]}
-        for incarnation, piece in pieces.items():
-            self._measure_piece(node, own, piece, spans.get(incarnation))
-        if not spans or max(pieces) not in spans:
-            return
-        final = pieces[max(pieces)]
-        told = () if self.run is None or self.run.is_told else self.run.pieces.get(node, ())
-        if told and final.incarnation > told[-1].incarnation:
-            # A start behind the run's end shows how the last incarnation ended.
-            own.last_named = key_at(told[-1].incarnation + 1, 0)
-        elif final.last is not None and self.told is None:
-            own.last_named = key_at(final.incarnation, final.last)
-        else:
-            if final.last is not None:
-                own.last_named = key_at(final.incarnation, final.last)
-            self._look_at_end(node, own, final.incarnation)
-
-    @property
-    def told(self) -> Told | None:
-        """What the log says of itself, where no file says it."""
-        return None if self.run is None else self.run.told
-
-    def _compare_with_told(self, told: Told) -> None:
-        """A log that says itself how whole it is must not look whole for having been cut.
-
-        Its lines may have been changed or cut by whoever handed it on. So what they
-        say must agree, and no line may point at something that they deny.
-        """
-        for complaint in told.complaints:
-            self._doubt(ALL_RULES, complaint)
-        if told.closed is None and not told.complaints:
-            self._doubt(
-                ALL_RULES,
-                "no line closes this log, so its end may be missing: what it shows is so far in order",
-            )
-        if self.log.unnamed is not None:
-            name = line_id(self.log.unnamed)
-            self._doubt(ALL_RULES, f"{name} is of an instance that {told.closed} does not name")
-        for node, name in self.log.early.items():
-            if node in self.nodes:
-                reason = f"{name} is of this run, but {told.started} says that it began later"
-                self.nodes[node].gaps.append((START, reason))
-        begins = {node: piece.begin for node, (piece, *_) in self._all_begins().items()}
-        quoted: set[str] = set()
-        for line in self.order.lines:
-            if "cause" not in line:
-                continue
-            node, key = named(line["cause"])
-            if node in self.nodes and node not in quoted and key < begins.get(node, START):
-                quoted.add(node)
-                reason = (
-                    f"{line_id(line)} quotes {line['cause']}, but {told.started} says that "
-                    f"the log of {node} begins with {name_at(node, begins[node])}"
-                )
-                self.nodes[node].gaps.append((START, reason))
-        self._measure_runner(told)
-
-    def _measure_runner(self, told: Told) -> None:
-        """The runner's lines between the two by which a log says how whole it is."""
-        _, key = named(told.started)
-        incarnation = incarnation_of(key)
-        span = self.log.spans.get(ORCHESTRATOR, {}).get(incarnation)
-        first = key - key_at(incarnation, 0)
-        for begin, end in span.holes(first) if span is not None else ():
-            which = f"lines {begin} to {end} of the runner are"
-            if begin == end:
-                which = f"line {name_at(ORCHESTRATOR, key_at(incarnation, begin))} is"
-            self._doubt(ALL_RULES, f"{which} missing")
-
-    def _all_begins(self) -> dict[str, tuple[Piece, ...]]:
-        own = {} if self.run is None else self.run.pieces
-        return {node: pieces for node, pieces in own.items() if pieces}
-
-    def _begins(self, node: str) -> tuple[Piece, ...]:
-        return () if self.run is None else self.run.pieces.get(node, ())
-
-    def _measure_without_table(
-        self, node: str, own: NodeLog, found: list[int], expected: int
-    ) -> None:
-        """A log that no table describes begins where it says, or with the first line ever.
-
-        From there on each incarnation follows the one before it.
-        """
-        if not found:
-            own.gaps.append((START, f"the log of {node} is missing"))
-        for incarnation in found:
-            if incarnation > expected:
-                lost = f"its incarnation {expected}"
-                if incarnation - 1 > expected:
-                    lost = f"its incarnations {expected} to {incarnation - 1}"
-                reason = f"the log of {node} holds no line of {lost}"
-                # A recovery counts on from a number that is safe, not from the last one.
-                since = self.voteless.get(node)
-                may_skip = incarnation != found[0] or (
-                    since is not None and since["incarnation"] == incarnation
-                )
-                quoted = self._quoted.get(node, set())
-                if may_skip and quoted.isdisjoint(range(expected, incarnation)):
-                    self.silent.append((node, key_at(expected, 0), reason))
-                else:
-                    own.gaps.append((key_at(expected, 0), reason))
-            expected = incarnation + 1
-
-    @cached_property
-    def _quoted(self) -> dict[str, set[int]]:
-        """The incarnations of each node of which some line quotes a line."""
-        found: dict[str, set[int]] = {}
-        for line in self.order.lines:
-            if "cause" in line:
-                node, key = named(line["cause"])
-                found.setdefault(node, set()).add(incarnation_of(key))
-        return found
-
-    def _measure_piece(self, node: str, own: NodeLog, piece: Piece, span: Span | None) -> None:
-        incarnation = piece.incarnation
-        if span is None:
-            own.gaps.append(
-                (
-                    key_at(incarnation, 0),
-                    f"the log of {node} holds no line of its incarnation {incarnation}",
-                )
-            )
-            return
-        for first, last in span.holes(piece.first):
-            own.gaps.append(
-                (
-                    key_at(incarnation, first),
-                    f"lines {first} to {last} of {node}'s incarnation {incarnation} are missing"
-                    if first < last
-                    else f"line {node}/{incarnation}/{first} is missing",
-                )
-            )
-        if piece.last is not None and span.last < piece.last:
-            torn = self._torn(node)
-            own.gaps.append(
-                (
-                    key_at(incarnation, span.last + 1),
-                    f"the log of {node} ends at {node}/{incarnation}/{span.last}, "
-                    f"and the run saw it until {node}/{incarnation}/{piece.last}"
-                    + (f" ({torn})" if torn else ""),
-                )
-            )
-
-    def _look_at_end(self, node: str, own: NodeLog, incarnation: int) -> None:
-        """Whether it is known how a last incarnation, which nobody named an end of, ended."""
-        last = own.lines[-1] if own.lines else None
-        runner = self.log.lines.get(ORCHESTRATOR, [])
-        if (last is not None and last["event"] == "node_stopped") or any(
-            line["event"] == "disk_read"
-            and line["of"] == node
-            and line["incarnation_read"] >= incarnation
-            for line in runner
-        ):
-            return
-        end = name_at(node, own.ends_at)
-        torn = self._torn(node)
-        if torn is not None:
-            own.gaps.append((own.ends_at + 1, f"{torn}, so nobody knows what followed {end}"))
-            return
-        # Without a table it may run on: then what it has logged is all there is.
-        if (
-            (self.run is not None and not self.run.is_told)
-            or (last is not None and last["event"] in _OWN_ENDS)
-            or any(
-                _is_end_of(line, node)
-                and (last is None or self.order.place(line) > self.order.place(last))
-                for line in runner
-            )
-        ):
-            own.open_end = (
-                f"{node} ended at {end} and did not come back; without a disk_read line "
-                "nobody knows what its last batch left on disk"
-            )
-
-    def _torn(self, node: str) -> str | None:
-        # A file of several nodes may lack lines of each.
-        return self.log.torn.get(node) or self.log.torn.get("")
-
-    def _find_lines_only_quoted(self) -> None:
-        """Lines that others quote, and that this log would hold if it went on.
-
-        The ends that a log names itself go together: no line within them quotes one
-        behind them. What stands behind them is hearsay, and may.
-        """
-        seen: dict[str, dict[int, Line]] = {}
-        for line in self.order.lines:
-            if "cause" not in line:
-                continue
-            if self.told is not None and not self.was_seen_by_runner(line):
-                continue
-            node, key = named(line["cause"])
-            incarnation = incarnation_of(key)
-            span = self.log.spans.get(node, {}).get(incarnation)
-            if node in self.nodes and span is not None and key > key_at(incarnation, span.last):
-                seen.setdefault(node, {}).setdefault(incarnation, line)
-        for node, quotes in seen.items():
-            own = self.nodes[node]
-            for incarnation, line in quotes.items():
-                # Beyond the end that the runner named lies what the run did not see.
-                # Ends that run.json names need not go together: older runs' do not.
-                if (
-                    self.told is None
-                    and own.last_named is not None
-                    and incarnation >= incarnation_of(own.last_named)
-                ):
-                    continue
-                last = key_at(incarnation, self.log.spans[node][incarnation].last)
-                reason = (
-                    f"{line_id(line)} quotes {line['cause']}, but the log of {node} "
-                    f"holds nothing behind {name_at(node, last)}"
-                )
-                own.gaps.append((last + 1, reason))
 
     # --- what happened in each instance -------------------------------------------------
 

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 
 from paxos.checker.facts import Fact
 from paxos.checker.history import History
-from paxos.checker.reader import Log
+from paxos.checker.log import Log
 from paxos.checker.rules import RULES
 from paxos.checker.rules.findings import Findings, Violation
 

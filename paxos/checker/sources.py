@@ -18,6 +18,11 @@ from typing import BinaryIO, Final, cast
 
 from paxos.events import LogFormatError
 
+MERGED: Final = "events.jsonl"
+GZ: Final = ".gz"
+NODE_FILE: Final = re.compile(r"(n[1-9][0-9]*|g[1-9]|orchestrator)\.jsonl(?:\.gz)?")
+"""The name of a file that is one writer's own."""
+
 LINE_LIMIT_BYTES: Final = 1 << 26
 """No line of a log is as long; it would have to be held as a whole."""
 UNPACKED_LIMIT_BYTES: Final = 1 << 33
@@ -49,6 +54,11 @@ _PACKED: Final = {
     b"\x28\xb5\x2f\xfd": "packed with zstd",
 }
 _TAR_MARK_AT: Final = 257
+
+
+def plain_name(file: Path) -> str:
+    """What a file is called when it is not packed."""
+    return file.name.removesuffix(GZ)
 
 
 def raw_lines(path: Path) -> Iterator[tuple[int, bytes]]:

@@ -1,186 +1,224 @@
 """Which of the logs that lie together are of another run.
 
-A line that receives a message quotes the one that sent it, and in one run both
-say the same. A file of another run among them has lines of the same names that
-say something else, so quotes do not fit: most of its own, or none in the order
-of a clock that all had in common. A node that lies about one message is no
-such file, and stays for the rules to judge.
+The surest witness is asked first: the run that each log names, the merged log beside
+them, the runner's table, and last what they quote (:mod:`paxos.checker.quotes`).
 """
 
 import json
-from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from array import array
+from collections import Counter
+from collections.abc import Callable, Collection, Iterable, Mapping
+from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any, Final
 
-from paxos.checker.order import Key, key_of, named
-from paxos.checker.sources import raw_lines
-from paxos.events import Line, line_id, logged_value
-from paxos.events.messages import FIELDS
-
-_SENT: Final[Mapping[str, tuple[str, tuple[str, ...]]]] = {
-    "propose_received": ("propose_invoked", ("value",)),
-    **{f"{kind}_received": (f"{kind}_sent", tuple(has)) for kind, has in FIELDS.items() if has},
-}
-"""For each message as received: how it was sent, and what both lines must say alike."""
-
-# Worlds in which all lines are of one clock, with by how much it may be set back meanwhile.
-# The lab's own clock and that of the containers may be two.
-_SET_BACK_NS: Final = {"sim": 0, "local": 1_000_000_000}
-_LEAST_WRONG_COUNT: Final = 2
+from paxos.checker.log import ORCHESTRATOR, Log, Span
+from paxos.checker.order import Key, incarnation_of, key_at, name_at
+from paxos.checker.quotes import compare_quotes
+from paxos.checker.sources import GZ, MERGED, NODE_FILE, plain_name, raw_lines
+from paxos.checker.table import (
+    STARTED,
+    TABLE,
+    VIRTUAL,
+    Piece,
+    ends_told,
+)
+from paxos.events import (
+    Line,
+    line_id,
+)
 
 
 @dataclass(slots=True)
-class _Quotes:
-    """What one node quotes of another.
+class Clues:
+    """What reading shows of where each writer's lines come from.
 
     Attributes:
-        sound: how many lines are as they are quoted.
-        wrong: how many are there and say something else.
-        early: how many messages arrived before they were sent.
-        lost: how many are not there.
-        shown: the first quote that is wrong or early, and why.
-        missed: the first that is lost.
+        homes: the first file that holds lines of it.
+        identities: the run of which its log says that it is.
+        earlier: what the last of its lines from before this run says of that.
+        others: its lines of instances that are not judged.
+        samples: some lines of each file.
+        closing: the runner's ``log_closed``.
     """
 
-    sound: int = 0
-    wrong: int = 0
-    early: int = 0
-    lost: int = 0
-    shown: str = ""
-    missed: str = ""
+    homes: dict[str, Path] = field(default_factory=dict)
+    identities: dict[str, str] = field(default_factory=dict)
+    earlier: dict[str, str] = field(default_factory=dict)
+    others: "dict[str, array[Key]]" = field(default_factory=dict)
+    samples: dict[Path, list[bytes]] = field(default_factory=dict)
+    closing: Line | None = None
 
 
-def find_strangers(
-    lines: Mapping[str, Sequence[Line]],
-    is_there: Callable[[str, Key], bool],
-    world: str,
-    odd_ends: Collection[str] = (),
-) -> tuple[dict[str, str], dict[str, str]]:
-    """The writers whose logs are of another run than the others'.
+def find_strangers(log: Log, clues: Clues) -> dict[str, str]:
+    """The writers whose logs are of another run than the rest, each with a sentence.
 
-    Args:
-        lines: of each writer, those that a rule can use, in its order.
-        is_there: whether a line of this writer and key was read, used or not.
-        world: where the run was played, as far as that is known.
-        odd_ends: those that end elsewhere than the runner says. Of them one wrong quote is
-            enough.
-
-    Returns:
-        For each of them a quote that shows it. Then the same for those that fit no
-        other log because what they quote, or others of them, is not there: these may
-        also have been cut.
+    Those that only may be are noted in the log's ``misfits``.
     """
-    set_back = _SET_BACK_NS.get(world)
-    quotes = _compare(lines, is_there, set_back)
-    found: dict[str, str] = {}
-    while True:
-        odd = {
-            node: its
-            for node, its in _sums(quotes, found).items()
-            if its.wrong >= max(_LEAST_WRONG_COUNT, its.sound)
-            or (its.wrong and node in odd_ends)
-            or (its.early and (set_back == 0 or its.early * 4 >= its.sound))
+    return _Comparison(log, clues).strangers()
+
+
+class _Comparison:
+    def __init__(self, log: Log, clues: Clues) -> None:
+        self._log = log
+        self._clues = clues
+        # Who has no line of this run is of the one that it names last.
+        self._identities = clues.earlier | clues.identities
+        self._odd_ends: dict[str, str] = {}
+
+    def strangers(self) -> dict[str, str]:
+        log = self._log
+        if found := self._compare_identities():
+            return found
+        if self._identities.keys() >= log.lines.keys():
+            # Each says of itself that it is of this run.
+            return self._compare_with_table()
+        merged = None if log.strangers else self._compare_with_merged()
+        if merged:
+            return merged
+        found = self._compare_with_table()
+        # Lines of one file came together, and what the merged log confirms did, too.
+        if found or merged is not None or len(set(self._clues.homes.values())) < 2:
+            return found
+        if found := self._compare_with_pieces():
+            return found
+        shown, misfits = compare_quotes(log.lines, self._is_there, _world_of(log), self._odd_ends)
+        log.misfits = {
+            node: f"{self._name_log(node)} fits no log beside it, and may be of another run: "
+            f"{quote}"
+            for node, quote in misfits.items()
         }
-        if not odd:
-            break
-        node = max(odd, key=lambda one: (_share(odd[one]), odd[one].wrong, one))
-        found[node] = odd[node].shown
-    misfits = {
-        node: its.missed
-        for node, its in _sums(quotes, found).items()
-        if not its.sound and its.lost >= _LEAST_WRONG_COUNT
-    }
-    return found, misfits
+        return {
+            node: f"{self._name_log(node)} is of another run than the logs beside it: {quote}"
+            for node, quote in shown.items()
+        }
 
+    def _compare_identities(self) -> dict[str, str]:
+        """The writers whose logs say that they are of another run than most others."""
+        counts = Counter(self._identities.values())
+        if len(counts) < 2:
+            return {}
+        lab = self._identities.get(ORCHESTRATOR)
+        ours = max(counts, key=lambda identity: (counts[identity], identity == lab))
+        return {
+            node: f"{self._name_log(node)} is of another run than the logs beside it: it says so "
+            f"where it begins ({identity}, and not {ours})"
+            for node, identity in self._identities.items()
+            if identity != ours
+        }
 
-def _sums(quotes: Mapping[tuple[str, str], _Quotes], gone: Collection[str]) -> dict[str, _Quotes]:
-    """What each has to do with all others, be it that it quotes them or that they quote it."""
-    sums: dict[str, _Quotes] = {}
-    for pair, its in quotes.items():
-        if any(node in gone for node in pair):
-            continue
-        for node in pair:
-            known = sums.setdefault(node, _Quotes())
-            known.sound += its.sound
-            known.wrong += its.wrong
-            known.early += its.early
-            known.lost += its.lost
-            known.shown = known.shown or its.shown
-            known.missed = known.missed or its.missed
-    return sums
+    def _compare_with_merged(self) -> dict[str, str] | None:
+        """Where a run's folder has its log twice, both must say the same.
 
+        Returns:
+            A sentence for each node whose file does not; ``None`` where that cannot be told.
+        """
+        own = {
+            path: rows
+            for path, rows in self._clues.samples.items()
+            if NODE_FILE.fullmatch(path.name)
+        }
+        folders = {path.parent for path in own}
+        merged = [folder / name for folder in folders for name in (MERGED, MERGED + GZ)]
+        beside = [path for path in merged if path.is_file() and path not in self._clues.samples]
+        if len(folders) != 1 or not beside:
+            return None
+        differ = _differ_from_merged(own, beside[0])
+        if differ is None:
+            return None
+        return {
+            plain_name(path).removesuffix(".jsonl"): f"{path.name} is of another run than the "
+            f"files beside it: {beside[0].name} has another {name}"
+            for path, name in differ.items()
+        }
 
-def _share(its: _Quotes) -> float:
-    odd = its.wrong + its.early
-    return odd / (odd + its.sound)
+    def _compare_with_table(self) -> dict[str, str]:
+        """The runner's own lines must be of the run that its table describes."""
+        run, lines = self._log.run, self._log.lines.get(ORCHESTRATOR, ())
+        started = next((line for line in lines if line["event"] == STARTED), None)
+        if run is None or run.is_told or started is None:
+            return {}
+        reason = run.differs_from(started, self._clues.closing)
+        if reason is None:
+            return {}
+        name = self._name_log(ORCHESTRATOR)
+        return {ORCHESTRATOR: f"{name} is of another run than {TABLE}: {reason}"}
 
-
-def _compare(
-    lines: Mapping[str, Sequence[Line]],
-    is_there: Callable[[str, Key], bool],
-    set_back: int | None,
-) -> dict[tuple[str, str], _Quotes]:
-    """Hold each message as received against the line that sent it."""
-    sent = {node: {key_of(line): line for line in own} for node, own in lines.items()}
-    quotes: dict[tuple[str, str], _Quotes] = {}
-    for node, own in lines.items():
-        for line in own:
-            cause = line.get("cause")
-            kind = _SENT.get(line["event"])
-            if cause is None or kind is None:
+    def _compare_with_pieces(self) -> dict[str, str]:
+        """Each node's log must be of the lines that the runner says to be the run's."""
+        log = self._log
+        if log.run is None:
+            return {}
+        closed = {} if self._clues.closing is None else ends_told(self._clues.closing)
+        pieces = {**log.run.pieces, **closed}
+        known = [node for node, its in pieces.items() if its and node in self._clues.homes]
+        # In virtual time nothing follows what was named.
+        is_exact = log.run.world == VIRTUAL and bool(closed)
+        found, short, odd = {}, {}, self._odd_ends
+        for node in known:
+            if node in log.strangers:
                 continue
-            sender, key = named(cause)
-            if sender == node or sender not in sent:
+            spans = log.spans.get(node, {})
+            if not any(_has_line_of(spans.get(piece.incarnation), piece) for piece in pieces[node]):
+                begin = name_at(node, pieces[node][0].begin)
+                found[node] = f"the run has {begin} and what follows, and this log no such line"
                 continue
-            its = quotes.get((sender, node))
-            if its is None:
-                its = quotes[sender, node] = _Quotes()
-            said = sent[sender].get(key)
-            if said is None:
-                # What is not there proves nothing: a log may have been cut.
-                wrong, early = is_there(sender, key), False
-            else:
-                wrong = not _is_same(said, line, node, kind)
-                early = set_back is not None and said["at_ns"] > line["at_ns"] + set_back
-            its.wrong += wrong
-            its.early += early
-            if wrong or early:
-                what = "where something else stands" if wrong else "which was written later"
-            elif said is None:
-                its.lost += 1
-                its.missed = its.missed or f"{line_id(line)} quotes {cause}, which is not there"
-                continue
-            else:
-                its.sound += 1
-                continue
-            its.shown = its.shown or f"{line_id(line)} quotes {cause}, {what}"
-    return quotes
+            ends = {piece.incarnation: piece.last for piece in closed.get(node, ())}
+            own = {number: span.last for number, span in spans.items()}
+            if is_exact and (beyond := self._keys_beyond(node, ends)):
+                found[node] = f"the run ended before {name_at(node, min(beyond))}"
+            elif any(own.get(number, 0) < (last or 0) for number, last in ends.items()):
+                short[node] = f"the run has more lines of {node}"
+        odd |= short
+        is_read = ORCHESTRATOR in self._clues.homes and ORCHESTRATOR not in log.strangers
+        if is_read and len(found | odd) * 2 > len(known) > 1:
+            # Where a run goes on, whoever cut the logs may have left the runner's whole.
+            if not found and not is_exact and not log.early:
+                odd[ORCHESTRATOR] = "it names other ends"
+                return {}
+            name, reason = self._name_log(ORCHESTRATOR), next(iter((found | odd).values()))
+            return {ORCHESTRATOR: f"{name} is of another run than the logs beside it: {reason}"}
+        return {
+            node: f"{self._name_log(node)} is of another run than the runner's log: {reason}"
+            for node, reason in found.items()
+        }
+
+    def _keys_beyond(self, node: str, ends: Mapping[int, int | None]) -> set[Key]:
+        """The lines behind a node's ends, but for those that others caused in their instances."""
+        keys = {
+            key_at(incarnation, seq)
+            for incarnation, span in self._log.spans.get(node, {}).items()
+            if span.last > (ends.get(incarnation) or 0)
+            for seq in span.numbers
+            if seq > (ends.get(incarnation) or 0)
+        }
+        return keys.difference(self._clues.others.get(node, ()))
+
+    def _name_log(self, node: str) -> str:
+        """How a writer's log is called: by its file, if that is its own."""
+        home = self._clues.homes[node]
+        is_own = sum(path == home for path in self._clues.homes.values()) == 1
+        return home.name if is_own else f"what {home.name} holds of {node}"
+
+    def _is_there(self, node: str, key: Key) -> bool:
+        """Whether a line was read, used or not."""
+        span = self._log.spans.get(node, {}).get(incarnation_of(key))
+        seq = key - key_at(incarnation_of(key), 0)
+        return span is not None and span.has_any(seq, seq)
 
 
-def _is_same(said: Line, line: Line, node: str, kind: tuple[str, tuple[str, ...]]) -> bool:
-    event, fields = kind
-    return (
-        said["event"] == event
-        and said["to"] == node
-        and said["instance"] == line["instance"]
-        and all(
-            said.get(name) == line.get(name) or _logged(said.get(name)) == _logged(line.get(name))
-            for name in fields
-        )
-    )
+def _has_line_of(span: Span | None, piece: Piece) -> bool:
+    return span is not None and span.has_any(piece.first, piece.last)
 
 
-def _logged(field: Any) -> Any:
-    """A value, or a pair with one, as nodes log it: the runner may spell a long one out."""
-    if isinstance(field, str):
-        return logged_value(field)
-    if isinstance(field, dict) and "value" in field:
-        return {**field, "value": _logged(field["value"])}
-    return field
+def _world_of(log: Log) -> str:
+    """Where the run was played, by its table or by its first line."""
+    if log.run is not None:
+        return log.run.world
+    worlds = [line["world"] for line in log.lines.get(ORCHESTRATOR, ()) if line["event"] == STARTED]
+    return worlds[0] if worlds else ""
 
 
-def differ_from_merged(
+def _differ_from_merged(
     samples: Mapping[Path, Collection[bytes]], merged: Path
 ) -> dict[Path, str] | None:
     """The files of single nodes that say something else than the merged log beside them.

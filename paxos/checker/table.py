@@ -4,6 +4,8 @@
 the same in two of its lines: ``run_started``, which cannot know where the logs
 of the nodes end, and ``log_closed``, which can. What both say must agree. Where
 the logs end ``log_closed`` alone says, so that is as good as whoever handed it on.
+
+Here these forms are read; what follows from them is in :mod:`paxos.checker.manifest`.
 """
 
 from collections.abc import Iterable, Iterator, Mapping
@@ -38,8 +40,8 @@ class Piece:
 
 
 @dataclass(frozen=True, slots=True)
-class Told:
-    """What the log's own lines say beside the table.
+class Bookends:
+    """The two lines that open and close a log, and what they say beside the table.
 
     Attributes:
         started: the line that says where the logs begin.
@@ -52,6 +54,9 @@ class Told:
     closed: str | None
     pieces: Mapping[str, tuple[Piece, ...]]
     complaints: tuple[str, ...]
+
+
+Told = Bookends  # its released name
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,7 +83,7 @@ class Run:
     pieces: Mapping[str, tuple[Piece, ...]]
     settings: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
     variant: str | None = None
-    told: Told | None = None
+    told: Bookends | None = None
 
     @property
     def is_told(self) -> bool:
@@ -184,11 +189,11 @@ def _run_of(started: Line, closings: list[Line]) -> Run:
         raise LogFormatError(f"{where} names no lines by which logs begin") from error
     run = Run.parse({**started, "pieces": pieces}, where)
     if not closings:
-        return replace(run, told=Told(where, None, {}, ()))
+        return replace(run, told=Bookends(where, None, {}, ()))
     closed = line_id(closings[0])
     if len(closings) > 1:
         what = f"{closed} and {line_id(closings[1])} both close this log"
-        return replace(run, told=Told(where, None, {}, (what,)))
+        return replace(run, told=Bookends(where, None, {}, (what,)))
     try:
         instances = _instances(closings[0]["instances"])
         ended = {node: _with_ends(node, its) for node, its in closings[0]["pieces"].items()}
@@ -197,7 +202,7 @@ def _run_of(started: Line, closings: list[Line]) -> Run:
     complaints = tuple(_complaints(run, where, closed, instances, ended))
     # A run may begin further instances, which the first line cannot know.
     known = {**run.instances, **instances}
-    return replace(run, instances=known, told=Told(where, closed, ended, complaints))
+    return replace(run, instances=known, told=Bookends(where, closed, ended, complaints))
 
 
 def ends_told(closed: Line) -> dict[str, tuple[Piece, ...]]:

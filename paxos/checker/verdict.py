@@ -13,9 +13,11 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any, Final
 
-from paxos.checker.history import ALL_RULES, Chosen, Doubt, History
+from paxos.checker.gaps import ALL_RULES, Doubt, doubts_of_other_runs
+from paxos.checker.history import Chosen, History
 from paxos.checker.judged import apply_rules
-from paxos.checker.reader import ORCHESTRATOR, Log, collect, load
+from paxos.checker.log import Log
+from paxos.checker.reader import collect, load
 from paxos.checker.rules import RULES, Violation
 from paxos.checker.table import Run
 from paxos.events import Line, line_id, show
@@ -319,7 +321,7 @@ def judge(log: Log) -> Verdict:
     event_count = sum(instance.line_count for instance in history.instances.values())
     if not event_count:
         doubts.insert(0, Doubt(ALL_RULES, _NOTHING if log.line_count else _EMPTY))
-    doubts[:0] = _of_other_runs(log, doubts)
+    doubts[:0] = doubts_of_other_runs(log, doubts)
     broken = {violation.rule for violation in violations}
     doubted = {rule for doubt in doubts for rule in doubt.rules}
     rules = {
@@ -359,25 +361,6 @@ def judge(log: Log) -> Verdict:
             if line["event"] == "expectation_checked"
         ),
     )
-
-
-def _of_other_runs(log: Log, doubts: Sequence[Doubt]) -> list[Doubt]:
-    """That logs do not belong together, where something is in doubt for it."""
-    found = []
-    if len(log.runs) > 1 and (doubts or log.is_mixed):
-        names = " and ".join(f"{name!r:.80}" for name in log.runs[:2])
-        more = ", …" if len(log.runs) > 2 else ""
-        reason = f"these are lines of {len(log.runs)} runs ({names}{more}): check each by itself"
-        found.append(Doubt(ALL_RULES, reason))
-    if log.other_table:
-        found.append(Doubt(ALL_RULES, log.other_table))
-    if ORCHESTRATOR in log.strangers:
-        found.append(Doubt(ALL_RULES, log.strangers[ORCHESTRATOR], ORCHESTRATOR))
-    doubted = {doubt.node for doubt in doubts}
-    found += [
-        Doubt(ALL_RULES, reason, node) for node, reason in log.misfits.items() if node in doubted
-    ]
-    return found
 
 
 _EMPTY: Final = "the log is empty"

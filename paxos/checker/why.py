@@ -39,7 +39,8 @@ from paxos.checker.history import (
     value_key,
 )
 from paxos.checker.judged import apply_rules
-from paxos.checker.reader import Log, collect, load
+from paxos.checker.log import Log
+from paxos.checker.reader import collect, load
 from paxos.checker.rules import Violation
 from paxos.checker.stuck import find_stuck
 from paxos.checker.table import Run

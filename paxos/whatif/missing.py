@@ -1,6 +1,6 @@
 """Which lines are missing of what a node did up to a moment.
 
-Where lines are missing is what the checker finds (:mod:`paxos.checker.history`).
+Where lines are missing is what the checker finds (:mod:`paxos.checker.gaps`).
 Here it is decided which of that is of the past. A log that is handed in only up
 to the present lacks what was still to come, and nothing else.
 """
@@ -9,8 +9,9 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from paxos.checker import Run, Verdict
-from paxos.checker.history import History, NodeLog
-from paxos.checker.order import Key, key_of, name_at, named
+from paxos.checker.gaps import Gaps, NodeLog, quote_behind_end
+from paxos.checker.manifest import Manifest
+from paxos.checker.order import Key, Order, key_of, named
 from paxos.checker.reader import collect
 from paxos.events import Line, line_id
 
@@ -44,16 +45,17 @@ def missing_lines(
     ]
     if not doubtful:
         return ()
-    history = History(collect(merged, run, trusted=True))
+    log = collect(merged, run, trusted=True)
+    gaps = Gaps(log, Order(log.lines))
     ahead: dict[str, Key] = {}
     for line in merged[place + 1 :]:
         ahead.setdefault(line["node"], key_of(line))
     is_finished = any(line["event"] in _LAST_WORDS for line in merged)
     found: list[str] = []
     for node in doubtful:
-        own = history.nodes[node]
+        own = gaps.nodes[node]
         if node not in latest:
-            found += _of_no_line(node, own, merged, run)
+            found += _of_no_line(node, own, merged, log.manifest)
             continue
         for key, reason in own.gaps:
             # Just before its next line it may be of the past or not: nobody knows.
@@ -65,11 +67,7 @@ def missing_lines(
                 found.append(reason)
         key, line = quoted.get(node, (0, merged[0]))
         if not own.gaps and own.last_named is None and key > own.ends_at:
-            end = name_at(node, own.ends_at)
-            found.append(
-                f"{line_id(line)} quotes {line['cause']}, but the log of {node} "
-                f"holds nothing behind {end}"
-            )
+            found.append(quote_behind_end(line, node, own.ends_at))
     return tuple(dict.fromkeys(found))
 
 
@@ -84,9 +82,11 @@ def _last_quoted(merged: Sequence[Line]) -> dict[str, tuple[Key, Line]]:
     return quoted
 
 
-def _of_no_line(node: str, own: NodeLog, merged: Sequence[Line], run: Run | None) -> Iterator[str]:
+def _of_no_line(
+    node: str, own: NodeLog, merged: Sequence[Line], manifest: Manifest
+) -> Iterator[str]:
     """A node of which there is no line at all is new, unless anything says that it ran."""
-    if run is not None and run.pieces.get(node):
+    if node in manifest.begins:
         # A piece begins where the run does, so no present lacks all of it.
         yield own.gaps[0][1]
         return

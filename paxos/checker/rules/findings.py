@@ -5,7 +5,8 @@ from dataclasses import dataclass, field
 from typing import Final, Protocol
 
 from paxos.checker.facts import Fact, Found, Tell
-from paxos.checker.history import BallotKey, Doubt, Durable, History, InstanceHistory, quoted
+from paxos.checker.gaps import Doubt
+from paxos.checker.history import BallotKey, Durable, History, InstanceHistory, quoted
 from paxos.events import Line, line_id, narrate
 from paxos.events.rules import RULEBOOK
 

@@ -1,0 +1,199 @@
+"""Lines, as they come, to a log: sorted to their writers, and cut to what the manifest names."""
+
+from array import array
+from collections.abc import Mapping
+from pathlib import Path
+from sys import intern
+from typing import Final
+
+from paxos.checker.log import ORCHESTRATOR, Log, Span
+from paxos.checker.order import key_at, key_of, name_at, named
+from paxos.checker.parsing import parse_line
+from paxos.checker.sources import NODE_FILE, raw_lines
+from paxos.checker.strangers import Clues
+from paxos.checker.table import CLOSED, STARTED, Piece, Run
+from paxos.events import Line, LogFormatError, line_id
+
+# So many lines of each file are compared with the merged log, and ever fewer of the later ones.
+_SAMPLED_COUNT: Final = 256
+_NOBODY: Final[Mapping[str, str]] = {}
+_INTERNED: Final = ("node", "event", "ballot", "source", "to")
+
+
+class Collector:
+    """Keeps the lines of the ``used`` events, counts all, and leaves out those of ``strangers``.
+
+    Attributes:
+        clues: what it has noticed of where the lines come from.
+    """
+
+    def __init__(
+        self, run: Run | None, used: frozenset[str], strangers: Mapping[str, str] = _NOBODY
+    ) -> None:
+        self._log = Log(run=run, strangers=dict(strangers), strays=dict(strangers))
+        self._manifest = self._log.manifest
+        self._first = self._manifest.first_lines()
+        self._used = used
+        instances = self._manifest.instances
+        # Lines of no instance are used too.
+        self._judged = None if instances is None else {None, *instances}
+        self._other_instances: set[int] = set()
+        self.clues: Final = Clues()
+
+    def take_file(self, path: Path) -> None:
+        """Take every line of a file.
+
+        Raises:
+            LogFormatError: the text says which line is none, and why.
+        """
+        owner = NODE_FILE.fullmatch(path.name)
+        homes, strangers = self.clues.homes, self._log.strangers
+        samples = self.clues.samples.setdefault(path, [])
+        next_sample = 1
+        for number, raw in raw_lines(path):
+            if number >= next_sample:
+                samples.append(raw)
+                next_sample = number + 1 + number // _SAMPLED_COUNT
+            try:
+                line = parse_line(raw, self._used)
+            except ValueError as error:
+                # Half a line and nothing before it is another kind of file.
+                if number > 1 and not raw.endswith(b"\n"):
+                    self._take_torn(path, owner[1] if owner else "")
+                    continue
+                raise LogFormatError(f"{path}:{number} is no line of a log: {error}") from error
+            if owner and line["node"] != owner[1]:
+                self._log.strays.setdefault(
+                    owner[1],
+                    f"{path.name}:{number} is a line of {line['node']}, not of {owner[1]}",
+                )
+            if line["node"] not in homes:
+                homes[line["node"]] = path
+            if line["node"] in strangers:
+                continue
+            for name in _INTERNED:
+                if isinstance(line.get(name), str):
+                    line[name] = intern(line[name])
+            self.take(line)
+
+    def _take_torn(self, path: Path, owner: str) -> None:
+        self._log.torn[owner] = f"the last line of {path.name} is torn"
+
+    def take(self, line: Line) -> None:
+        """Take a line that is of this format."""
+        node = intern(line["node"])
+        if self._judged is not None:
+            instance = line.get("instance")
+            if type(instance) is int and instance not in self._judged:
+                self.clues.others.setdefault(node, array("Q")).append(key_of(line))
+                self._other_instances.add(instance)
+        if key_of(line) < self._first.get(node, 0):
+            self._leave_out(line)
+            return
+        log = self._log
+        log.line_count += 1
+        spans = log.spans.setdefault(node, {})
+        span = spans.get(line["incarnation"])
+        if span is None:
+            span = spans[line["incarnation"]] = Span()
+        span.numbers.append(line["seq"])
+        if "identity" in line:
+            self.clues.identities.setdefault(node, str(line["identity"]))
+        if not self._is_used(line):
+            self._look_for_instance(line)
+            return
+        log.lines.setdefault(node, []).append(line)
+
+    def _leave_out(self, line: Line) -> None:
+        """A line from before the run; one of its own instances is not from before."""
+        if "identity" in line:
+            self.clues.earlier[line["node"]] = str(line["identity"])
+        instance = line.get("instance")
+        if isinstance(instance, int | float) and instance in (self._manifest.instances or ()):
+            self._log.outside_count += line["event"] in self._used
+            if self._manifest.is_in_log:
+                self._log.early.setdefault(line["node"], line_id(line))
+
+    def _look_for_instance(self, line: Line) -> None:
+        """A client's wish, or its answer, in an instance that the runner does not name."""
+        if line["event"] == CLOSED:
+            self.clues.closing = line
+        started = self._manifest.started
+        if started is None or self._manifest.closed is None:
+            return
+        if line["node"] != ORCHESTRATOR or line["event"] not in self._used:
+            return
+        known = self._log.unnamed
+        begin = named(started)[1]
+        if key_of(line) > begin and (known is None or key_of(line) < key_of(known)):
+            self._log.unnamed = line
+
+    def _is_used(self, line: Line) -> bool:
+        if line["event"] not in self._used or line.get("record", "acceptor") != "acceptor":
+            return False
+        return self._judged is None or line.get("instance") in self._judged
+
+    def finish(self, files: tuple[Path, ...]) -> Log:
+        """The log of all that was taken."""
+        log = self._log
+        log.files = files
+        # One may be there twice.
+        log.other_line_count = sum(len(set(keys)) for keys in self.clues.others.values())
+        log.other_instance_count = len(self._other_instances)
+        began: list[Line] = []
+        for line in log.lines.get(ORCHESTRATOR, ()):
+            if line["event"] == STARTED and line not in began:
+                began.append(line)
+        log.runs = tuple(line["run"] for line in began)
+        for node, lines in log.lines.items():
+            lines.sort(key=key_of)
+            log.lines[node] = self._distinct(node, lines)
+        for spans in log.spans.values():
+            for span in spans.values():
+                span.numbers = array("Q", sorted(span.numbers))
+        if self._manifest.is_final:
+            for node, pieces in self._manifest.pieces.items():
+                if pieces and node in log.spans:
+                    self._trim(node, pieces[-1])
+        return log
+
+    def _trim(self, node: str, final: Piece) -> None:
+        """Take away what a later run left in the same file.
+
+        What stands unbroken behind the end that the runner named is kept: other
+        nodes may have been seen for longer, and quote it. Of a start that
+        followed an incarnation's end, what it recovered is kept.
+        """
+        log = self._log
+        spans = log.spans[node]
+        last = key_at(final.incarnation + 1, 0)
+        if final.last is not None:
+            span = spans.get(final.incarnation, Span())
+            beyond = next((hole for hole, _ in span.holes(final.last + 1)), None)
+            last = key_at(final.incarnation, beyond - 1) if beyond is not None else last
+        else:
+            following = min((number for number in spans if number > final.incarnation), default=0)
+            for line in log.lines.get(node, []):
+                if line["incarnation"] == following and line["event"] == "node_ready":
+                    last = key_of(line)
+        own = log.lines.get(node, [])
+        log.lines[node] = [line for line in own if key_of(line) <= last]
+        log.outside_count += sum("instance" in line for line in own[len(log.lines[node]) :])
+        for incarnation in list(spans):
+            kept = [seq for seq in spans[incarnation].numbers if key_at(incarnation, seq) <= last]
+            spans[incarnation].numbers = array("Q", kept)
+            if not kept:
+                del spans[incarnation]
+
+    def _distinct(self, node: str, lines: list[Line]) -> list[Line]:
+        """Without repeats; two different lines of one name are a clash."""
+        kept: list[Line] = []
+        for line in lines:
+            if not kept or key_of(kept[-1]) != key_of(line):
+                kept.append(line)
+            elif kept[-1] != line:
+                key = key_of(line)
+                self._log.clashes.append(
+                    (node, key, f"two different lines are named {name_at(node, key)}")
+                )
+        return kept

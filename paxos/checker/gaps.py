@@ -1,0 +1,383 @@
+"""Where lines are missing: a log held against its manifest, and against what it quotes.
+
+A rule may take the absence of a line for a fact only where lines cannot be missing.
+"""
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from functools import cached_property
+from typing import Final
+
+from paxos.checker.log import ORCHESTRATOR, Log, Span
+from paxos.checker.order import START, Key, Order, incarnation_of, key_at, key_of, name_at, named
+from paxos.checker.table import Piece
+from paxos.events import Line, line_id
+from paxos.events.rules import RULEBOOK
+
+# Every node plays every role, so a line that is missing may matter to any rule.
+ALL_RULES: Final = tuple(RULEBOOK)
+_OPEN_END_RULES: Final = tuple(name for name, rule in RULEBOOK.items() if rule.needs_last_batch)
+_QUORUM_RULES: Final = tuple(name for name, rule in RULEBOOK.items() if rule.needs_members)
+
+_ENDS: Final = frozenset({"kill", "power_loss", "stop"})
+_OWN_ENDS: Final = frozenset({"failpoint_hit", "power_lost"})
+
+
+@dataclass(frozen=True, slots=True)
+class Doubt:
+    """Why some rules cannot be judged to the end."""
+
+    rules: tuple[str, ...]
+    reason: str
+    node: str | None = None
+    instance: int | None = None
+
+
+@dataclass(slots=True)
+class NodeLog:
+    """One node's lines, and what may be missing.
+
+    Attributes:
+        lines: its used lines, in order.
+        gaps: (where, why) for each place at which lines are missing, in order.
+        open_end: why it is not known how its last incarnation's last batch ended.
+        ends_at: its last line.
+        last_named: the last line that the runner saw; later ones are hearsay
+            that other logs need not match.
+    """
+
+    lines: list[Line] = field(default_factory=list)
+    gaps: list[tuple[Key, str]] = field(default_factory=list)
+    open_end: str | None = None
+    ends_at: Key = START
+    last_named: Key | None = None
+
+    @property
+    def is_whole(self) -> bool:
+        """Whether no line is missing anywhere."""
+        return not self.gaps
+
+    def is_whole_until(self, key: Key) -> bool:
+        """Whether no line is missing before this one."""
+        return not self.gaps or key < self.gaps[0][0]
+
+
+class Gaps:
+    """Who takes part in a log, and whose lines are how whole.
+
+    Attributes:
+        members: the acceptors; empty when no line and no table names them.
+        nodes: every writer but the runner; a member without lines is there too.
+        doubts: what is missing.
+        silent: (node, where, why) for each start between two others of which there is
+            no line, and which nobody quotes.
+            A node may end before its first line, and has done nothing then: it is a
+            gap only with ``silence_hides``.
+    """
+
+    def __init__(self, log: Log, order: Order, *, silence_hides: bool = False) -> None:
+        self._log = log
+        self._order = order
+        self._manifest = log.manifest
+        self._silence_hides = silence_hides
+        self.silent: list[tuple[str, Key, str]] = []
+        self.doubts: list[Doubt] = []
+        self.members: Final = self._find_members()
+        self.nodes: dict[str, NodeLog] = self._node_logs()
+        self._look_for_gaps()
+
+    @cached_property
+    def voteless(self) -> dict[str, Line | None]:
+        """The recovered nodes, each with its first start without a vote; ``None`` if before the log."""
+        found: dict[str, Line | None] = {}
+        for node, own in self.nodes.items():
+            if self._log.run is not None and self._log.run.begins_without_vote(node):
+                found[node] = None
+            for line in own.lines:
+                if line["event"] == "node_started" and not line.get("votes", True):
+                    found.setdefault(node, line)
+        return found
+
+    def was_seen_by_runner(self, line: Line) -> bool:
+        """Whether a line stands within the end of its node's log that the runner named, if any."""
+        own = self.nodes.get(line["node"])
+        return own is None or own.last_named is None or key_of(line) <= own.last_named
+
+    def _find_members(self) -> tuple[str, ...]:
+        said: dict[tuple[str, ...], str] = {}
+        clusters: dict[str, str] = {}
+        if self._log.run is not None and self._manifest.is_final:
+            said[self._log.run.members] = "run.json"
+        for line in self._order.lines:
+            if line["event"] == "node_started":
+                said.setdefault(tuple(line["members"]), line_id(line))
+                clusters.setdefault(line["cluster"], line_id(line))
+            elif line["event"] == "run_started":
+                said.setdefault(tuple(line["members"]), line_id(line))
+        if not said:
+            self._doubt(_QUORUM_RULES, "no line says who the members are")
+            return ()
+        for what, places in (("members", said), ("clusters", clusters)):
+            if len(places) > 1:
+                first, second, *_ = places.values()
+                self._doubt(ALL_RULES, f"{first} and {second} are of different {what}")
+        return next(iter(said))
+
+    def _node_logs(self) -> dict[str, NodeLog]:
+        names = dict.fromkeys([*self.members, *self._log.spans])
+        return {
+            node: NodeLog(lines=self._log.lines.get(node, []))
+            for node in names
+            if node != ORCHESTRATOR
+        }
+
+    def _doubt(self, rules: tuple[str, ...], reason: str, node: str | None = None) -> None:
+        self.doubts.append(Doubt(rules, reason, node))
+
+    def _look_for_gaps(self) -> None:
+        for node, own in self.nodes.items():
+            self._measure(node, own)
+        self._find_lines_only_quoted()
+        for flaw in self._manifest.flaws:
+            self._doubt(ALL_RULES, flaw)
+        if self._manifest.started is not None:
+            self._look_for_denied_lines()
+            self._measure_runner(self._manifest.started)
+        for node, key, reason in self._log.clashes:
+            if node in self.nodes:
+                self.nodes[node].gaps.append((key, reason))
+        for node, reason in self._log.strays.items():
+            if node in self.nodes:
+                self.nodes[node].gaps.append((START, reason))
+        for node, key, reason in self.silent if self._silence_hides else ():
+            self.nodes[node].gaps.append((key, reason))
+        for node, own in self.nodes.items():
+            own.gaps.sort()
+            for _, reason in own.gaps[:3]:
+                self._doubt(ALL_RULES, reason, node)
+            if own.open_end and not own.gaps:
+                self._doubt(_OPEN_END_RULES, own.open_end, node)
+
+    def _measure(self, node: str, own: NodeLog) -> None:
+        """Compare the lines that are there with those that must be."""
+        manifest = self._manifest
+        spans = self._log.spans.get(node, {})
+        if spans:
+            own.ends_at = key_at(max(spans), spans[max(spans)].last)
+        if not manifest.is_final:
+            self._measure_starts(node, own, sorted(spans))
+        elif node not in manifest.pieces:
+            own.gaps.append((START, f"the run's table names no piece of {node}'s log"))
+        pieces = manifest.due(node, spans)
+        for incarnation, piece in pieces.items():
+            self._measure_piece(node, own, piece, spans.get(incarnation))
+        if not spans or max(pieces) not in spans:
+            return
+        final = pieces[max(pieces)]
+        own.last_named = manifest.last_named(node, final)
+        # A closing line names an end of a killed node, too.
+        if own.last_named is None or manifest.is_in_log:
+            self._look_at_end(node, own, final.incarnation)
+
+    def _look_for_denied_lines(self) -> None:
+        """A log that says itself how whole it is must not look whole for having been cut.
+
+        Its lines may have been changed or cut by whoever handed it on. So what they
+        say must agree, and no line may point at something that they deny.
+        """
+        started, closed = self._manifest.started, self._manifest.closed
+        if self._log.unnamed is not None:
+            name = line_id(self._log.unnamed)
+            self._doubt(ALL_RULES, f"{name} is of an instance that {closed} does not name")
+        for node, name in self._log.early.items():
+            if node in self.nodes:
+                reason = f"{name} is of this run, but {started} says that it began later"
+                self.nodes[node].gaps.append((START, reason))
+        begins = self._manifest.first_lines()
+        quoted: set[str] = set()
+        for line in self._order.lines:
+            if "cause" not in line:
+                continue
+            node, key = named(line["cause"])
+            if node in self.nodes and node not in quoted and key < begins.get(node, START):
+                quoted.add(node)
+                reason = (
+                    f"{line_id(line)} quotes {line['cause']}, but {started} says that "
+                    f"the log of {node} begins with {name_at(node, begins[node])}"
+                )
+                self.nodes[node].gaps.append((START, reason))
+
+    def _measure_runner(self, started: str) -> None:
+        """The runner's lines between the two by which a log says how whole it is."""
+        _, key = named(started)
+        incarnation = incarnation_of(key)
+        span = self._log.spans.get(ORCHESTRATOR, {}).get(incarnation)
+        first = key - key_at(incarnation, 0)
+        for begin, end in span.holes(first) if span is not None else ():
+            which = f"lines {begin} to {end} of the runner are"
+            if begin == end:
+                which = f"line {name_at(ORCHESTRATOR, key_at(incarnation, begin))} is"
+            self._doubt(ALL_RULES, f"{which} missing")
+
+    def _measure_starts(self, node: str, own: NodeLog, found: list[int]) -> None:
+        """From where a log must begin, each incarnation follows the one before it."""
+        expected = self._manifest.first_piece(node).incarnation
+        if not found:
+            own.gaps.append((START, f"the log of {node} is missing"))
+        for incarnation in found:
+            if incarnation > expected:
+                lost = f"its incarnation {expected}"
+                if incarnation - 1 > expected:
+                    lost = f"its incarnations {expected} to {incarnation - 1}"
+                reason = f"the log of {node} holds no line of {lost}"
+                # A recovery counts on from a number that is safe, not from the last one.
+                since = self.voteless.get(node)
+                may_skip = incarnation != found[0] or (
+                    since is not None and since["incarnation"] == incarnation
+                )
+                quoted = self._quoted.get(node, set())
+                if may_skip and quoted.isdisjoint(range(expected, incarnation)):
+                    self.silent.append((node, key_at(expected, 0), reason))
+                else:
+                    own.gaps.append((key_at(expected, 0), reason))
+            expected = incarnation + 1
+
+    @cached_property
+    def _quoted(self) -> dict[str, set[int]]:
+        """The incarnations of each node of which some line quotes a line."""
+        found: dict[str, set[int]] = {}
+        for line in self._order.lines:
+            if "cause" in line:
+                node, key = named(line["cause"])
+                found.setdefault(node, set()).add(incarnation_of(key))
+        return found
+
+    def _measure_piece(self, node: str, own: NodeLog, piece: Piece, span: Span | None) -> None:
+        incarnation = piece.incarnation
+        if span is None:
+            own.gaps.append(
+                (
+                    key_at(incarnation, 0),
+                    f"the log of {node} holds no line of its incarnation {incarnation}",
+                )
+            )
+            return
+        for first, last in span.holes(piece.first):
+            own.gaps.append(
+                (
+                    key_at(incarnation, first),
+                    f"lines {first} to {last} of {node}'s incarnation {incarnation} are missing"
+                    if first < last
+                    else f"line {node}/{incarnation}/{first} is missing",
+                )
+            )
+        if piece.last is not None and span.last < piece.last:
+            torn = self._torn(node)
+            own.gaps.append(
+                (
+                    key_at(incarnation, span.last + 1),
+                    f"the log of {node} ends at {node}/{incarnation}/{span.last}, "
+                    f"and the run saw it until {node}/{incarnation}/{piece.last}"
+                    + (f" ({torn})" if torn else ""),
+                )
+            )
+
+    def _look_at_end(self, node: str, own: NodeLog, incarnation: int) -> None:
+        """Whether it is known how a last incarnation, which nobody named an end of, ended."""
+        last = own.lines[-1] if own.lines else None
+        runner = self._log.lines.get(ORCHESTRATOR, [])
+        if (last is not None and last["event"] == "node_stopped") or any(
+            line["event"] == "disk_read"
+            and line["of"] == node
+            and line["incarnation_read"] >= incarnation
+            for line in runner
+        ):
+            return
+        end = name_at(node, own.ends_at)
+        torn = self._torn(node)
+        if torn is not None:
+            own.gaps.append((own.ends_at + 1, f"{torn}, so nobody knows what followed {end}"))
+            return
+        # Without a table it may run on: then what it has logged is all there is.
+        if (
+            self._manifest.is_final
+            or (last is not None and last["event"] in _OWN_ENDS)
+            or any(
+                _is_end_of(line, node)
+                and (last is None or self._order.place(line) > self._order.place(last))
+                for line in runner
+            )
+        ):
+            own.open_end = (
+                f"{node} ended at {end} and did not come back; without a disk_read line "
+                "nobody knows what its last batch left on disk"
+            )
+
+    def _torn(self, node: str) -> str | None:
+        # A file of several nodes may lack lines of each.
+        return self._log.torn.get(node) or self._log.torn.get("")
+
+    def _find_lines_only_quoted(self) -> None:
+        """Lines that others quote, and that this log would hold if it went on.
+
+        The ends that a log names itself go together: no line within them quotes one
+        behind them. What stands behind them is hearsay, and may.
+        """
+        seen: dict[str, dict[int, Line]] = {}
+        for line in self._order.lines:
+            if "cause" not in line:
+                continue
+            if self._manifest.is_in_log and not self.was_seen_by_runner(line):
+                continue
+            node, key = named(line["cause"])
+            incarnation = incarnation_of(key)
+            span = self._log.spans.get(node, {}).get(incarnation)
+            if node in self.nodes and span is not None and key > key_at(incarnation, span.last):
+                seen.setdefault(node, {}).setdefault(incarnation, line)
+        for node, quotes in seen.items():
+            own = self.nodes[node]
+            for incarnation, line in quotes.items():
+                # Beyond the end that the runner named lies what the run did not see.
+                # Ends that run.json names need not go together: older runs' do not.
+                if (
+                    not self._manifest.is_in_log
+                    and own.last_named is not None
+                    and incarnation >= incarnation_of(own.last_named)
+                ):
+                    continue
+                last = key_at(incarnation, self._log.spans[node][incarnation].last)
+                own.gaps.append((last + 1, quote_behind_end(line, node, last)))
+
+
+def quote_behind_end(line: Line, node: str, end: Key) -> str:
+    """The sentence for a line whose cause would stand behind the end of a node's log."""
+    return (
+        f"{line_id(line)} quotes {line['cause']}, but the log of {node} "
+        f"holds nothing behind {name_at(node, end)}"
+    )
+
+
+def doubts_of_other_runs(log: Log, doubts: Sequence[Doubt]) -> list[Doubt]:
+    """That logs do not belong together, where something is in doubt for it."""
+    found = []
+    if len(log.runs) > 1 and (doubts or log.is_mixed):
+        names = " and ".join(f"{name!r:.80}" for name in log.runs[:2])
+        more = ", …" if len(log.runs) > 2 else ""
+        reason = f"these are lines of {len(log.runs)} runs ({names}{more}): check each by itself"
+        found.append(Doubt(ALL_RULES, reason))
+    if log.other_table:
+        found.append(Doubt(ALL_RULES, log.other_table))
+    if ORCHESTRATOR in log.strangers:
+        found.append(Doubt(ALL_RULES, log.strangers[ORCHESTRATOR], ORCHESTRATOR))
+    doubted = {doubt.node for doubt in doubts}
+    found += [
+        Doubt(ALL_RULES, reason, node) for node, reason in log.misfits.items() if node in doubted
+    ]
+    return found
+
+
+def _is_end_of(line: Line, node: str) -> bool:
+    """Whether the runner says that a node's process is gone."""
+    if line["event"] == "fault_applied":
+        return line["fault"] in _ENDS and node in line["targets"]
+    return line["event"] == "node_exited" and bool(line["of"] == node)

@@ -1,0 +1,104 @@
+"""One line from its bytes, checked as far as the rules rely on it."""
+
+import json
+from collections.abc import Collection
+from typing import Any, Final
+
+from paxos.checker.log import ORCHESTRATOR
+from paxos.checker.table import (
+    TOO_LARGE,
+)
+from paxos.events import (
+    CATALOGUE,
+    HEADER,
+    SCHEMA_VERSION,
+    Line,
+    LogFormatError,
+    decode,
+    has_half_character,
+    problems,
+)
+from paxos.events.lines import KINDS
+
+_NAMES: Final = ("cause", "message", "ballot", "promised", "reported_ballot")
+_PAIRS: Final = ("accepted", "learned")
+_NO_PAIR: Final = {"ballot": ""}
+# Numbers and names of more characters than these are no log's: rounds, seqs and
+# incarnations have at most 18 digits.
+_NAME_CHARACTERS: Final = 48
+# Of the usual names a look-up is enough; others are checked in full.
+_WRITERS: Final = frozenset({ORCHESTRATOR, *(f"n{number}" for number in range(1, 100))})
+_decoder: Final = json.JSONDecoder()
+
+
+def parse_line(raw: bytes, used: Collection[str]) -> Line:
+    """Read a line; of one that is not used only the header is checked.
+
+    Raises:
+        LogFormatError: it is no line of this format.
+    """
+    try:
+        line = _decoder.decode(raw.decode("utf-8"))
+    except (ValueError, RecursionError):
+        return decode(raw)  # which says what is wrong
+    if has_half_character(raw, line):
+        return decode(raw)
+    if isinstance(line, dict) and isinstance(line.get("event"), str):
+        event = line["event"]
+        if event in used:
+            line.pop("before", None)
+            line.pop("after", None)
+        elif event in CATALOGUE["events"] and _has_header(line):
+            return line
+    return checked_line(line)
+
+
+def checked_line(line: Any) -> Line:
+    """The same line, if it is one.
+
+    Raises:
+        LogFormatError: it is no line of this format.
+    """
+    found = problems(line) or _more_problems(line)
+    if found:
+        raise LogFormatError("; ".join(found))
+    checked: Line = line
+    return checked
+
+
+def _has_header(line: Line) -> bool:
+    """Whether the header is as it must be; for the many lines that are only counted."""
+    counts = (line.get("incarnation"), line.get("seq"))
+    return (
+        line.get("v") == SCHEMA_VERSION
+        and isinstance(line.get("node"), str)
+        and line["node"] in _WRITERS
+        and KINDS["int"](line.get("at_ns"))
+        and all(type(count) is int and 0 < count < TOO_LARGE for count in counts)
+    )
+
+
+def _more_problems(line: Line) -> list[str]:
+    """What the catalogue leaves open: sizes, and the items of a ``disk_read``."""
+    if max(line["incarnation"], line["seq"]) >= TOO_LARGE:
+        return ["incarnation or seq is too large to be a count"]
+    for name in _NAMES:
+        if len(line.get(name) or "") > _NAME_CHARACTERS:
+            return [f"{line['event']}.{name} is too long to be a name or a ballot"]
+    for name in _PAIRS:
+        if len((line.get(name) or _NO_PAIR)["ballot"]) > _NAME_CHARACTERS:
+            return [f"{line['event']}.{name}.ballot is too long to be a ballot"]
+    return _disk_problems(line) if line["event"] == "disk_read" else []
+
+
+def _disk_problems(line: Line) -> list[str]:
+    """Each item of a ``disk_read`` must be a ``state_recovered`` without its header."""
+    header = {name: line[name] for name in HEADER}
+    for item in line["instances"]:
+        if not isinstance(item, dict):
+            return ["disk_read.instances is no list of objects"]
+        recovered = {**item, **header, "event": "state_recovered"}
+        found = problems(recovered) or _more_problems(recovered)
+        if found:
+            return [f"disk_read.instances: {'; '.join(found)}"]
+    return []
