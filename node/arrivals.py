@@ -4,15 +4,7 @@ import asyncio
 from dataclasses import dataclass
 
 from node.log import LineName
-from paxos.protocol import (
-    Input,
-    LinkUp,
-    Message,
-    ProposeRequested,
-    Received,
-    Started,
-    TimeoutFired,
-)
+from paxos import protocol
 from paxos.protocol.kinds import message_kind
 
 
@@ -23,12 +15,11 @@ class Reply:
     Attributes:
         message: the answer; ``None`` when there is none.
         line: the line that sent it.
-        reason: why there is no answer.
         stopping: whether that is because the node stops.
         no_room: whether that is because the node holds all that it may.
     """
 
-    message: Message | None
+    message: protocol.Message | None
     line: LineName | None
     reason: str = ""
     stopping: bool = False
@@ -40,13 +31,12 @@ class Arrival:
     """An input on its way to the core.
 
     Attributes:
-        given: the input.
         cause: the line that sent it, if it is a message and that is known.
         reply: for a request: where the answer goes.
         left: for a request: done once the answer has been given to the wire.
     """
 
-    given: Input
+    given: protocol.Input
     cause: LineName | None = None
     reply: asyncio.Future[Reply] | None = None
     left: asyncio.Future[None] | None = None
@@ -54,7 +44,7 @@ class Arrival:
     @property
     def instance(self) -> int:
         """The instance that it is for."""
-        if isinstance(self.given, Received):
+        if isinstance(self.given, protocol.Received):
             return self.given.message.instance
         return self.given.instance
 
@@ -62,13 +52,13 @@ class Arrival:
     def kind(self) -> str:
         """The input's name, as failpoints know it."""
         match self.given:
-            case Received(_, message):
+            case protocol.Received(_, message):
                 return message_kind(message)
-            case ProposeRequested():
+            case protocol.ProposeRequested():
                 return "propose"
-            case TimeoutFired():
+            case protocol.TimeoutFired():
                 return "timeout"
-            case LinkUp():
+            case protocol.LinkUp():
                 return "link_up"
-            case Started():
+            case protocol.Started():
                 return "started"

@@ -24,10 +24,7 @@ class Catchup:
     """Asks each peer when its link comes up, until it has answered or the link is down again.
 
     Args:
-        driver: knows what was learned already.
-        carrier: carries the questions.
         log: takes ``status_sent``.
-        tasks: runs the questions.
         pause_ms: the first pause after a question without an answer; doubles.
     """
 

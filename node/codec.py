@@ -15,28 +15,7 @@ from google.protobuf.message import Message as Protobuf
 
 from node.log import LineName
 from node.wire import paxos_pb2 as wire
-from paxos.protocol import (
-    GUESTS,
-    Accept,
-    Accepted,
-    Answer,
-    Ballot,
-    Instance,
-    Learn,
-    Learned,
-    LearnedRecord,
-    Message,
-    Nack,
-    NodeId,
-    Outcome,
-    Pass,
-    Prepare,
-    Promise,
-    Proposal,
-    Status,
-    majority,
-    node_name,
-)
+from paxos import protocol
 
 VALUE_LIMIT_BYTES: Final = 64 * 1024
 """The longest value. Part of the wire contract: all nodes must agree on it."""
@@ -51,9 +30,9 @@ SKIP_LIMIT_COUNT: Final = 1000
 """How many ranges a ``Status`` may ask to leave out."""
 
 _OUTCOMES: Final = {
-    Outcome.CHOSEN: wire.ProposeReply.CHOSEN,
-    Outcome.FAILED: wire.ProposeReply.FAILED,
-    Outcome.UNKNOWN: wire.ProposeReply.UNKNOWN,
+    protocol.Outcome.CHOSEN: wire.ProposeReply.CHOSEN,
+    protocol.Outcome.FAILED: wire.ProposeReply.FAILED,
+    protocol.Outcome.UNKNOWN: wire.ProposeReply.UNKNOWN,
 }
 
 
@@ -79,8 +58,8 @@ class WireError(Exception):
 class Asked:
     """A request of the protocol, with its sender and the line that sent it."""
 
-    source: NodeId
-    message: Message
+    source: protocol.NodeId
+    message: protocol.Message
     cause: LineName | None
 
 
@@ -106,7 +85,7 @@ class Question:
         cause: the line that sent it.
     """
 
-    source: NodeId
+    source: protocol.NodeId
     instance: int
     after: int
     skip: tuple[tuple[int, int], ...]
@@ -125,19 +104,14 @@ class Question:
 class Answered:
     """A message that came in a reply, and the line that sent it."""
 
-    message: Message
+    message: protocol.Message
     cause: LineName | None
 
 
 class Codec:
-    """Reads and writes messages as one node of one cluster sees them.
+    """Reads and writes messages as one node of one cluster sees them."""
 
-    Args:
-        node_id: whose border this is.
-        members: the acceptors of the cluster.
-    """
-
-    def __init__(self, node_id: NodeId, members: tuple[NodeId, ...]) -> None:
+    def __init__(self, node_id: protocol.NodeId, members: tuple[protocol.NodeId, ...]) -> None:
         self._node_id = node_id
         self._members = members
 
@@ -155,11 +129,11 @@ class Codec:
         match request:
             case wire.PrepareRequest():
                 ballot = self._own_ballot(request, source)
-                return Asked(source, Prepare(instance, ballot), cause)
+                return Asked(source, protocol.Prepare(instance, ballot), cause)
             case wire.AcceptRequest():
                 ballot = self._own_ballot(request, source)
                 value = _value(request.value)
-                return Asked(source, Accept(instance, ballot, value), cause)
+                return Asked(source, protocol.Accept(instance, ballot, value), cause)
             case wire.LearnRequest():
                 return Asked(source, self._learn(instance, request), cause)
 
@@ -167,7 +141,6 @@ class Codec:
         """Read a client's wish.
 
         Args:
-            request: what came in.
             default_timeout_ms: for a client that names no timeout.
             most_ms: the longest timeout that is allowed.
 
@@ -222,42 +195,42 @@ class Codec:
     # --- replies that go out --------------------------------------------------
 
     @staticmethod
-    def prepare_reply(message: Message, line: LineName) -> wire.PrepareReply:
+    def prepare_reply(message: protocol.Message, line: LineName) -> wire.PrepareReply:
         """What answers a ``Prepare``."""
         match message:
-            case Promise():
+            case protocol.Promise():
                 promise = wire.Promise(
                     ballot=_ballot_out(message.ballot),
                     accepted=_proposal_out(message.accepted),
                 )
                 return wire.PrepareReply(promise=promise, line=_line_out(line))
-            case Nack():
+            case protocol.Nack():
                 return wire.PrepareReply(nack=_nack_out(message), line=_line_out(line))
             case _:
                 raise AssertionError(f"{message} answers no Prepare")
 
     @staticmethod
-    def accept_reply(message: Message, line: LineName) -> wire.AcceptReply:
+    def accept_reply(message: protocol.Message, line: LineName) -> wire.AcceptReply:
         """What answers an ``Accept``."""
         match message:
-            case Accepted(_, ballot, value):
+            case protocol.Accepted(_, ballot, value):
                 accepted = wire.Accepted(ballot=_ballot_out(ballot), value=value.encode())
                 return wire.AcceptReply(accepted=accepted, line=_line_out(line))
-            case Nack():
+            case protocol.Nack():
                 return wire.AcceptReply(nack=_nack_out(message), line=_line_out(line))
             case _:
                 raise AssertionError(f"{message} answers no Accept")
 
     @staticmethod
-    def learn_reply(message: Message, line: LineName) -> wire.LearnReply:
+    def learn_reply(message: protocol.Message, line: LineName) -> wire.LearnReply:
         """What answers a ``Learn``."""
-        assert isinstance(message, Learned), f"{message} answers no Learn"
+        assert isinstance(message, protocol.Learned), f"{message} answers no Learn"
         return wire.LearnReply(line=_line_out(line))
 
     @staticmethod
-    def learned_status(message: Message, line: LineName) -> wire.InstanceStatus:
+    def learned_status(message: protocol.Message, line: LineName) -> wire.InstanceStatus:
         """What answers a node's ``Status`` about one instance."""
-        assert isinstance(message, Learn), f"{message} answers no Status"
+        assert isinstance(message, protocol.Learn), f"{message} answers no Status"
         return wire.InstanceStatus(
             instance=message.instance,
             learned=_learned_out(message),
@@ -265,7 +238,7 @@ class Codec:
         )
 
     @staticmethod
-    def memory_status(instance: Instance) -> wire.InstanceStatus:
+    def memory_status(instance: protocol.Instance) -> wire.InstanceStatus:
         """What answers a client's ``Status`` about one instance: all that memory holds."""
         known = instance.learner.learned
         return wire.InstanceStatus(
@@ -276,7 +249,7 @@ class Codec:
         )
 
     @staticmethod
-    def propose_reply(answer: Answer) -> wire.ProposeReply:
+    def propose_reply(answer: protocol.Answer) -> wire.ProposeReply:
         """What answers a client's ``Propose``."""
         chosen = answer.learned
         if chosen is None:
@@ -292,18 +265,18 @@ class Codec:
     # --- requests that go out -------------------------------------------------
 
     def request(
-        self, message: Message, line: LineName
+        self, message: protocol.Message, line: LineName
     ) -> wire.PrepareRequest | wire.AcceptRequest | wire.LearnRequest | wire.StatusRequest:
         """What carries a request of the core to a peer."""
         match message:
-            case Prepare(instance, ballot):
+            case protocol.Prepare(instance, ballot):
                 return wire.PrepareRequest(
                     instance=instance,
                     source=self._node_id,
                     ballot=_ballot_out(ballot),
                     line=_line_out(line),
                 )
-            case Accept(instance, ballot, value):
+            case protocol.Accept(instance, ballot, value):
                 return wire.AcceptRequest(
                     instance=instance,
                     source=self._node_id,
@@ -311,7 +284,7 @@ class Codec:
                     value=value.encode(),
                     line=_line_out(line),
                 )
-            case Learn(instance, ballot, value, acceptors):
+            case protocol.Learn(instance, ballot, value, acceptors):
                 return wire.LearnRequest(
                     instance=instance,
                     source=self._node_id,
@@ -320,12 +293,12 @@ class Codec:
                     acceptors=acceptors,
                     line=_line_out(line),
                 )
-            case Status(instance):
+            case protocol.Status(instance):
                 return self.status_request(line, instance=instance)
             case _:
                 raise AssertionError(f"{message} is a reply and belongs to a request")
 
-    def passed_wish(self, wish: Pass, line: LineName) -> wire.ProposeRequest:
+    def passed_wish(self, wish: protocol.Pass, line: LineName) -> wire.ProposeRequest:
         """What carries a client's wish to a voter."""
         return wire.ProposeRequest(
             instance=wish.instance,
@@ -353,13 +326,10 @@ class Codec:
 
     # --- replies that come in -------------------------------------------------
 
-    def answers(self, asked: Message, source: NodeId, reply: Protobuf) -> list[Answered]:
+    def answers(
+        self, asked: protocol.Message, source: protocol.NodeId, reply: Protobuf
+    ) -> list[Answered]:
         """Read a peer's reply.
-
-        Args:
-            asked: the request that it answers.
-            source: the peer.
-            reply: what came back.
 
         Raises:
             WireError: it is none that a correct peer sends.
@@ -371,28 +341,28 @@ class Codec:
                 if reply.WhichOneof("reply") == "promise":
                     accepted = None
                     if reply.promise.HasField("accepted"):
-                        accepted = Proposal(
+                        accepted = protocol.Proposal(
                             self._ballot(reply.promise.accepted),
                             _value(reply.promise.accepted.value),
                         )
                     ballot = self._ballot(reply.promise)
-                    return [Answered(Promise(instance, ballot, accepted), cause)]
+                    return [Answered(protocol.Promise(instance, ballot, accepted), cause)]
                 return [Answered(self._nack(instance, reply), cause)]
             case wire.AcceptReply():
                 cause = _line(reply, source)
                 if reply.WhichOneof("reply") == "accepted":
                     ballot = self._ballot(reply.accepted)
                     value = _value(reply.accepted.value)
-                    return [Answered(Accepted(instance, ballot, value), cause)]
+                    return [Answered(protocol.Accepted(instance, ballot, value), cause)]
                 return [Answered(self._nack(instance, reply), cause)]
             case wire.LearnReply():
-                return [Answered(Learned(instance), _line(reply, source))]
+                return [Answered(protocol.Learned(instance), _line(reply, source))]
             case wire.StatusReply():
                 return self.learned_answers(source, reply)
             case _:
                 raise AssertionError(f"no reply of the protocol: {type(reply)}")
 
-    def learned_answers(self, source: NodeId, reply: wire.StatusReply) -> list[Answered]:
+    def learned_answers(self, source: protocol.NodeId, reply: wire.StatusReply) -> list[Answered]:
         """Read the learned values out of a peer's answer to a ``Status``.
 
         Raises:
@@ -412,16 +382,16 @@ class Codec:
     def _peers(self) -> str:
         return ", ".join(str(node) for node in self._members if node != self._node_id)
 
-    def _source(self, source: NodeId) -> NodeId:
+    def _source(self, source: protocol.NodeId) -> protocol.NodeId:
         if source == self._node_id:
             raise WireError(
-                "own id", f"source is {source}: {node_name(source)} is this node itself"
+                "own id", f"source is {source}: {protocol.node_name(source)} is this node itself"
             )
-        if source not in self._members and source not in GUESTS:
+        if source not in self._members and source not in protocol.GUESTS:
             raise WireError(
                 "unknown node",
                 f"source is {source}: it must be a peer of this node, {self._peers()}, "
-                f"or a guest, {GUESTS[0]} to {GUESTS[-1]}",
+                f"or a guest, {protocol.GUESTS[0]} to {protocol.GUESTS[-1]}",
             )
         return source
 
@@ -435,40 +405,42 @@ class Codec:
         | wire.Accepted
         | wire.Nack
         | wire.Proposal,
-    ) -> Ballot:
+    ) -> protocol.Ballot:
         if not holder.HasField("ballot"):
             raise WireError("no ballot", "ballot is missing")
         return self._checked_ballot(holder.ballot)
 
-    def _checked_ballot(self, ballot: wire.Ballot) -> Ballot:
+    def _checked_ballot(self, ballot: wire.Ballot) -> protocol.Ballot:
         if ballot.round > NUMBER_LIMIT:
             raise WireError("impossible ballot", f"ballot.round is {ballot.round}, above 2^53 - 1")
-        if ballot.node_id not in self._members and ballot.node_id not in GUESTS:
+        if ballot.node_id not in self._members and ballot.node_id not in protocol.GUESTS:
             raise WireError(
                 "impossible ballot",
                 f"ballot.node_id is {ballot.node_id}: neither a member of this cluster nor a guest",
             )
-        return Ballot(ballot.round, ballot.node_id)
+        return protocol.Ballot(ballot.round, ballot.node_id)
 
     def _own_ballot(
-        self, request: wire.PrepareRequest | wire.AcceptRequest, source: NodeId
-    ) -> Ballot:
+        self, request: wire.PrepareRequest | wire.AcceptRequest, source: protocol.NodeId
+    ) -> protocol.Ballot:
         ballot = self._ballot(request)
         if ballot.node_id != source:
             raise WireError(
                 "another's ballot",
-                f"ballot {ballot} belongs to {node_name(ballot.node_id)}, and "
-                f"{node_name(source)} asks: a proposer uses ballots of its own only",
+                f"ballot {ballot} belongs to {protocol.node_name(ballot.node_id)}, and "
+                f"{protocol.node_name(source)} asks: a proposer uses ballots of its own only",
             )
         return ballot
 
-    def _nack(self, instance: int, reply: wire.PrepareReply | wire.AcceptReply) -> Nack:
+    def _nack(self, instance: int, reply: wire.PrepareReply | wire.AcceptReply) -> protocol.Nack:
         if reply.WhichOneof("reply") != "nack":
             raise WireError("empty reply", "the reply holds no answer")
         ballot = self._ballot(reply.nack)
-        return Nack(instance, ballot, self._checked_ballot(reply.nack.promised))
+        return protocol.Nack(instance, ballot, self._checked_ballot(reply.nack.promised))
 
-    def _learn(self, instance: int, learned: wire.LearnRequest | wire.LearnedValue) -> Learn:
+    def _learn(
+        self, instance: int, learned: wire.LearnRequest | wire.LearnedValue
+    ) -> protocol.Learn:
         ballot = self._ballot(learned)
         value = _value(learned.value)
         acceptors = tuple(sorted(set(learned.acceptors)))
@@ -480,14 +452,14 @@ class Codec:
                 "no quorum",
                 f"acceptors names {strangers[0]}, which is no acceptor of this cluster",
             )
-        quorum = majority(len(self._members))
+        quorum = protocol.majority(len(self._members))
         if len(acceptors) < quorum:
             raise WireError(
                 "no quorum",
                 f"acceptors names {len(acceptors)} of {len(self._members)}; "
                 f"a quorum of {quorum} must have accepted the value",
             )
-        return Learn(instance, ballot, value, acceptors)
+        return protocol.Learn(instance, ballot, value, acceptors)
 
 
 def _instance(number: int) -> int:
@@ -535,11 +507,11 @@ def _line(
     | wire.AcceptReply
     | wire.LearnReply
     | wire.InstanceStatus,
-    source: NodeId,
+    source: protocol.NodeId,
 ) -> LineName | None:
     """The line that sent a message; ``source`` 0 is the orchestrator as a client."""
     # A guest keeps no log: a line that it names is nowhere to be found.
-    if not holder.HasField("line") or source in GUESTS:
+    if not holder.HasField("line") or source in protocol.GUESTS:
         return None
     incarnation, seq = holder.line.incarnation, holder.line.seq
     if incarnation < 1 or not 1 <= seq <= NUMBER_LIMIT:
@@ -547,28 +519,28 @@ def _line(
             "impossible line",
             f"line is {incarnation}/{seq}: incarnations and lines count from 1",
         )
-    return LineName(node_name(source) if source else "orchestrator", incarnation, seq)
+    return LineName(protocol.node_name(source) if source else "orchestrator", incarnation, seq)
 
 
 def _line_out(line: LineName) -> wire.LogLine:
     return wire.LogLine(incarnation=line.incarnation, seq=line.seq)
 
 
-def _ballot_out(ballot: Ballot) -> wire.Ballot:
+def _ballot_out(ballot: protocol.Ballot) -> wire.Ballot:
     return wire.Ballot(round=ballot.round, node_id=ballot.node_id)
 
 
-def _proposal_out(proposal: Proposal | None) -> wire.Proposal | None:
+def _proposal_out(proposal: protocol.Proposal | None) -> wire.Proposal | None:
     if proposal is None:
         return None
     return wire.Proposal(ballot=_ballot_out(proposal.ballot), value=proposal.value.encode())
 
 
-def _nack_out(nack: Nack) -> wire.Nack:
+def _nack_out(nack: protocol.Nack) -> wire.Nack:
     return wire.Nack(ballot=_ballot_out(nack.ballot), promised=_ballot_out(nack.promised))
 
 
-def _learned_out(known: Learn | LearnedRecord) -> wire.LearnedValue:
+def _learned_out(known: protocol.Learn | protocol.LearnedRecord) -> wire.LearnedValue:
     return wire.LearnedValue(
         ballot=_ballot_out(known.ballot),
         value=known.value.encode(),

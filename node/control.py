@@ -57,14 +57,9 @@ class ControlService:
     Args:
         config: who this is, and the limits.
         log: takes ``settings_changed``; knows the last line.
-        driver: its instances are configured here.
-        gate: its rules are set here.
-        links: which peers can be reached.
         peers: called by ``Probe``.
-        failpoints: armed here.
         files: may be made to fail.
         hand: in manual mode, what messages and timers wait in.
-        stop: asks the node to stop.
     """
 
     def __init__(

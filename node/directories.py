@@ -60,8 +60,6 @@ def make_ready(root: Path, cluster: str, members: tuple[NodeId, ...]) -> Survey:
 
     Args:
         root: holds a directory for each node, n1, n2, …
-        cluster: the cluster's name.
-        members: its nodes.
 
     Raises:
         DiskLost: no majority of the disks is sound.

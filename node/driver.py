@@ -38,22 +38,8 @@ from node.failpoints import Failpoints
 from node.log import LineName, Log
 from node.room import Room, sharing, value_of
 from node.timers import TimerKey, Timers
+from paxos import protocol
 from paxos.chance import Chance
-from paxos.protocol import (
-    ROLES,
-    Answer,
-    Instance,
-    LinkUp,
-    Message,
-    NodeId,
-    ProposeRequested,
-    Received,
-    Roles,
-    Settings,
-    Started,
-    Stored,
-    Timer,
-)
 from paxos.recorder import record
 
 EARLY_LIMIT_S: Final = failing.EARLY_LIMIT_S  # Released under this name.
@@ -66,14 +52,9 @@ class Driver:
     """Drives all instances of one node.
 
     Args:
-        node_id: which node.
-        members: the acceptors of the cluster.
         settings: of instances that have none of their own.
-        log: takes every line.
-        disk: takes every record.
         failpoints: for ``node/failing.py``, which alone asks them.
         chance: draws the length of timers.
-        transport: carries messages away.
         batch_limit_count: how many instances share one sync at most.
         queue_limit_count: how many inputs wait before :attr:`full`.
         roles: what plays the roles; a broken variant's, maybe.
@@ -84,9 +65,9 @@ class Driver:
 
     def __init__(
         self,
-        node_id: NodeId,
-        members: tuple[NodeId, ...],
-        settings: Settings,
+        node_id: protocol.NodeId,
+        members: tuple[protocol.NodeId, ...],
+        settings: protocol.Settings,
         log: Log,
         disk: DiskThread,
         failpoints: Failpoints,
@@ -94,7 +75,7 @@ class Driver:
         transport: Transport,
         batch_limit_count: int,
         queue_limit_count: int,
-        roles: Roles = ROLES,
+        roles: protocol.Roles = protocol.ROLES,
         *,
         timers_run: bool = True,
         room: Room | None = None,
@@ -105,7 +86,9 @@ class Driver:
         self._node_id = node_id
         self._members = members
         self._settings = settings
-        self._own_settings: list[tuple[int, int, Callable[[Settings], Settings]]] = []
+        self._own_settings: list[
+            tuple[int, int, Callable[[protocol.Settings], protocol.Settings]]
+        ] = []
         self._log = log
         self._transport = transport
         self._batch_limit_count = batch_limit_count
@@ -116,7 +99,7 @@ class Driver:
             log, disk, transport, self._timers, chance, voters, self._answer, node_id, failpoints
         )
 
-        self.instances: dict[int, Instance] = {}
+        self.instances: dict[int, protocol.Instance] = {}
         self._highest_instance = 0
         self._unsettled: set[int] = set()
         self._queues: dict[int, deque[Arrival]] = {}
@@ -125,14 +108,14 @@ class Driver:
         self._resting = asyncio.Event()
         self._stopping = False
         self._request_count = 0
-        self._requests: dict[int, asyncio.Future[Answer | Reply | None]] = {}
+        self._requests: dict[int, asyncio.Future[protocol.Answer | Reply | None]] = {}
 
     # --- what goes in ---------------------------------------------------------
 
-    def recover(self, stored: Mapping[int, Stored]) -> None:
+    def recover(self, stored: Mapping[int, protocol.Stored]) -> None:
         """Take over what the disk holds, before :meth:`run`."""
         for number, what in stored.items():
-            instance = Instance.recovered(
+            instance = protocol.Instance.recovered(
                 number,
                 self._node_id,
                 self._members,
@@ -143,7 +126,7 @@ class Driver:
             self._room.count(instance)
             self._adopt(number, instance)
             if not instance.settled:
-                self.put(Arrival(Started(number)))
+                self.put(Arrival(protocol.Started(number)))
 
     def put(self, arrival: Arrival) -> None:
         """Queue an input. Inputs of one instance are taken in the order they came."""
@@ -161,26 +144,24 @@ class Driver:
 
     async def ask(
         self,
-        source: NodeId,
-        message: Message,
+        source: protocol.NodeId,
+        message: protocol.Message,
         cause: LineName | None,
         left: asyncio.Future[None] | None = None,
     ) -> Reply:
         """Give a request to the core and wait for its answer.
 
         Args:
-            source: who asks.
-            message: what it asks.
             cause: the line that sent it.
             left: the caller says here that the answer has left.
         """
         reply: asyncio.Future[Reply] = asyncio.get_running_loop().create_future()
-        self.put(Arrival(Received(source, message), cause, reply, left))
+        self.put(Arrival(protocol.Received(source, message), cause, reply, left))
         return await asyncio.shield(reply)
 
     async def propose(
         self, instance: int, value: str, timeout_ms: int, cause: LineName | None
-    ) -> Answer | Reply | None:
+    ) -> protocol.Answer | Reply | None:
         """Give a client's wish to the core and wait for its outcome.
 
         Returns:
@@ -189,23 +170,27 @@ class Driver:
         """
         self._request_count += 1
         request = self._request_count
-        answer: asyncio.Future[Answer | Reply | None] = asyncio.get_running_loop().create_future()
+        answer: asyncio.Future[protocol.Answer | Reply | None] = (
+            asyncio.get_running_loop().create_future()
+        )
         if self._stopping:
             return None
         self._requests[request] = answer
-        self.put(Arrival(ProposeRequested(instance, request, value, timeout_ms), cause))
+        self.put(Arrival(protocol.ProposeRequested(instance, request, value, timeout_ms), cause))
         return await asyncio.shield(answer)
 
-    def fire(self, instance: int, timer: Timer, token: int) -> bool:
+    def fire(self, instance: int, timer: protocol.Timer, token: int) -> bool:
         """Let a timer run out that is set and doesn't run; whether there is such a one."""
         return self._timers.fire((instance, timer, token))
 
-    def link_up(self, peer: NodeId) -> None:
+    def link_up(self, peer: protocol.NodeId) -> None:
         """Tell every instance that may care that a peer can be reached again."""
         for number in sorted(self._unsettled):
-            self.put(Arrival(LinkUp(number, peer)))
+            self.put(Arrival(protocol.LinkUp(number, peer)))
 
-    def configure(self, first: int, last: int, change: Callable[[Settings], Settings]) -> None:
+    def configure(
+        self, first: int, last: int, change: Callable[[protocol.Settings], protocol.Settings]
+    ) -> None:
         """Change the settings of a range of instances, those to come included."""
         self._own_settings.append((first, last, change))
         self._settle(first, last)
@@ -265,7 +250,7 @@ class Driver:
         )
 
     @property
-    def settings(self) -> Settings:
+    def settings(self) -> protocol.Settings:
         """The settings of instances that have none of their own."""
         return self._settings
 
@@ -283,7 +268,7 @@ class Driver:
         """Wait until that is so."""
         await self._resting.wait()
 
-    def settings_of(self, number: int) -> Settings:
+    def settings_of(self, number: int) -> protocol.Settings:
         """The settings of an instance."""
         settings = self._settings
         for first, last, change in self._own_settings:
@@ -346,7 +331,7 @@ class Driver:
         """Give an input to the core; ``None`` where there is no room for what would come of it."""
         number = arrival.instance
         known = self.instances.get(number)
-        before = known or Instance.new(
+        before = known or protocol.Instance.new(
             number,
             self._node_id,
             self._members,
@@ -368,12 +353,12 @@ class Driver:
 
     def _turn_away(self, arrival: Arrival, refusal: Reply) -> None:
         """The core is pure, so a step that is not adopted never was: its message counts as lost."""
-        if isinstance(arrival.given, ProposeRequested):
+        if isinstance(arrival.given, protocol.ProposeRequested):
             self._requests.pop(arrival.given.request).set_result(refusal)
         elif arrival.reply is not None:
             arrival.reply.set_result(refusal)
 
-    def _adopt(self, number: int, instance: Instance) -> None:
+    def _adopt(self, number: int, instance: protocol.Instance) -> None:
         self.instances[number] = instance
         self._highest_instance = max(self._highest_instance, number)
         if instance.settled:
@@ -381,12 +366,12 @@ class Driver:
         else:
             self._unsettled.add(number)
 
-    def _answer(self, answer: Answer) -> None:
+    def _answer(self, answer: protocol.Answer) -> None:
         self._requests.pop(answer.request).set_result(answer)
 
-    def _reachable(self, timer: Timer) -> tuple[NodeId, ...]:
+    def _reachable(self, timer: protocol.Timer) -> tuple[protocol.NodeId, ...]:
         """Whom the core may turn to when this timer has run out."""
-        if timer is Timer.PASS:
+        if timer is protocol.Timer.PASS:
             return () if self._voters is None else self._voters.voters()
         return self._transport.reachable()
 

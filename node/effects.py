@@ -13,28 +13,18 @@ from node.arrivals import Arrival, Reply
 from node.disk import DiskThread
 from node.log import LineName, Log
 from node.timers import Timers
+from paxos import protocol
 from paxos.chance import Chance
 from paxos.events import Line
-from paxos.protocol import (
-    Answer,
-    CancelTimer,
-    Effect,
-    Ignore,
-    Message,
-    NodeId,
-    Pass,
-    Persist,
-    Received,
-    Send,
-    SetTimer,
-)
 from paxos.protocol.kinds import answers
 
 
 class Transport(Protocol):
     """What carries messages away."""
 
-    def send(self, to: NodeId, message: Message, line: LineName) -> asyncio.Future[None]:
+    def send(
+        self, to: protocol.NodeId, message: protocol.Message, line: LineName
+    ) -> asyncio.Future[None]:
         """Take a message for its addressee; nothing is promised.
 
         Returns:
@@ -42,7 +32,7 @@ class Transport(Protocol):
         """
         ...
 
-    def reachable(self) -> tuple[NodeId, ...]:
+    def reachable(self) -> tuple[protocol.NodeId, ...]:
         """The peers whose link is up, in order."""
         ...
 
@@ -54,11 +44,11 @@ class Transport(Protocol):
 class Voters(Protocol):
     """Where a node without a vote turns with its clients' wishes."""
 
-    def voters(self) -> tuple[NodeId, ...]:
+    def voters(self) -> tuple[protocol.NodeId, ...]:
         """The peers that vote and whose link is up, in order."""
         ...
 
-    def pass_on(self, wish: Pass, line: LineName) -> None:
+    def pass_on(self, wish: protocol.Pass, line: LineName) -> None:
         """Take a wish for a voter; nothing is promised."""
         ...
 
@@ -72,10 +62,10 @@ class Step:
     """
 
     arrival: Arrival
-    effects: tuple[Effect, ...]
+    effects: tuple[protocol.Effect, ...]
     lines: tuple[Line | None, ...]
     done: int = 0
-    leaving: list[tuple[NodeId, asyncio.Future[None]]] = field(default_factory=list)
+    leaving: list[tuple[protocol.NodeId, asyncio.Future[None]]] = field(default_factory=list)
 
     @property
     def finished(self) -> bool:
@@ -83,7 +73,7 @@ class Step:
         return self.done == len(self.effects)
 
     @property
-    def next(self) -> Effect:
+    def next(self) -> protocol.Effect:
         """The first that is not."""
         return self.effects[self.done]
 
@@ -93,7 +83,7 @@ class Write:
     """A record on its way to the disk."""
 
     step: Step
-    persist: Persist
+    persist: protocol.Persist
     line: Line
 
 
@@ -113,7 +103,7 @@ class Effects:
     timers: Timers
     chance: Chance
     voters: Voters | None
-    answer: Callable[[Answer], None]
+    answer: Callable[[protocol.Answer], None]
 
     async def carry_out(self, steps: list[Step]) -> None:
         """Carry out all effects of a batch; its records share one sync."""
@@ -134,7 +124,7 @@ class Effects:
         for step in steps:
             while not step.finished:
                 effect = step.next
-                if isinstance(effect, Persist):
+                if isinstance(effect, protocol.Persist):
                     written.append(self._collect(step, effect))
                     if effect.sync:
                         break
@@ -146,9 +136,9 @@ class Effects:
 
     def _waits_for_sync(self, step: Step) -> bool:
         """Nothing is said before the batch is durable, even by a step that writes nothing."""
-        return isinstance(step.next, Send | Answer)
+        return isinstance(step.next, protocol.Send | protocol.Answer)
 
-    def _collect(self, step: Step, persist: Persist) -> Write:
+    def _collect(self, step: Step, persist: protocol.Persist) -> Write:
         line = step.lines[step.done]
         assert line is not None, f"a record without a line: {persist}"
         if not persist.sync:
@@ -169,7 +159,7 @@ class Effects:
     def _up_to_record(self, step: Step) -> bool:
         """Carry out what comes after the sync, up to a further record; whether that was all."""
         while not step.finished:
-            if isinstance(step.next, Persist):
+            if isinstance(step.next, protocol.Persist):
                 return False
             self._perform(step)
         self._conclude(step)
@@ -179,7 +169,7 @@ class Effects:
         """Whoever asked and got no answer is told why."""
         reply = step.arrival.reply
         if reply is not None and not reply.done():
-            reasons = [e.reason for e in step.effects if isinstance(e, Ignore)]
+            reasons = [e.reason for e in step.effects if isinstance(e, protocol.Ignore)]
             reply.set_result(Reply(None, None, "; ".join(reasons)))
 
     def _perform(self, step: Step) -> None:
@@ -187,37 +177,41 @@ class Effects:
         effect, line = step.next, step.lines[step.done]
         step.done += 1
         match effect:
-            case Send(to, message):
+            case protocol.Send(to, message):
                 assert line is not None, f"a message without a line: {message}"
                 ended = self._send(step.arrival, to, message, self.log.write(line))
                 if ended is not None:
                     step.leaving.append((to, ended))
-            case SetTimer():
+            case protocol.SetTimer():
                 assert line is not None, f"a timer without a line: {effect}"
                 after_ms = self.chance.between(effect.least_ms, effect.most_ms)
                 self.log.write({**line, "after_ms": after_ms})
                 self.timers.set((effect.instance, effect.timer, effect.token), after_ms)
-            case CancelTimer(instance, timer, token):
+            case protocol.CancelTimer(instance, timer, token):
                 assert line is not None, f"a timer without a line: {effect}"
                 self.log.write(line)
                 self.timers.cancel((instance, timer, token))
-            case Answer():
+            case protocol.Answer():
                 assert line is not None, f"an answer without a line: {effect}"
                 self.log.write(line)
                 self.answer(effect)
-            case Pass():
+            case protocol.Pass():
                 assert line is not None, f"a wish without a line: {effect}"
                 assert self.voters is not None, "it goes to a voter that could be reached"
                 self.voters.pass_on(effect, self.log.write(line))
-            case Persist() | Ignore():
-                assert not isinstance(effect, Persist), "records go by way of the disk"
+            case protocol.Persist() | protocol.Ignore():
+                assert not isinstance(effect, protocol.Persist), "records go by way of the disk"
 
     def _send(
-        self, arrival: Arrival, to: NodeId, message: Message, line: LineName
+        self, arrival: Arrival, to: protocol.NodeId, message: protocol.Message, line: LineName
     ) -> asyncio.Future[None] | None:
         """A reply goes to the call that waits for it, all else to the transport."""
         given, reply = arrival.given, arrival.reply
-        if isinstance(given, Received) and given.source == to and answers(message, given.message):
+        if (
+            isinstance(given, protocol.Received)
+            and given.source == to
+            and answers(message, given.message)
+        ):
             if reply is None or reply.done():
                 raise AssertionError(f"{message} answers nothing that waits")
             reply.set_result(Reply(message, line))

@@ -49,11 +49,9 @@ class _Written:
     """A write that no sync has made durable.
 
     Attributes:
-        file: which file.
         offset: where, in bytes.
         old: what was there before; less than was written where the file ended.
         old_byte_count: how long the file was.
-        byte_count: how much was written.
         lost: a sync of it failed. It counts as clean, and is on no disk.
     """
 
@@ -81,7 +79,6 @@ class _Named:
 
     Attributes:
         old: the name that the file had; ``None`` for a new file.
-        new: the name that it got.
         replaced: the file that had this name, and its content.
     """
 
@@ -99,11 +96,7 @@ class Loss:
 
 
 class Unsynced:
-    """What a process has done to its directory and not synced, in order, so that it can be undone.
-
-    Args:
-        folder: the directory.
-    """
+    """What a process has done to its directory and not synced, in order, so that it can be undone."""
 
     def __init__(self, folder: Path) -> None:
         self._folder = folder
@@ -221,11 +214,7 @@ class Unsynced:
 
 
 class RealFiles:
-    """One flat directory; implements :class:`paxos.storage.Files`.
-
-    Args:
-        folder: the directory.
-    """
+    """One flat directory; implements :class:`paxos.storage.Files`."""
 
     def __init__(self, folder: Path) -> None:
         self._folder = folder

@@ -68,7 +68,6 @@ class Gate:
         """Replace all rules. What a removed rule held stays held.
 
         Args:
-            rules: the new ones.
             identity: of a run that begins with this line.
         """
         self._rules = tuple(rules)

@@ -32,10 +32,6 @@ class Hand:
     """What the core has sent and the orchestrator has not taken yet; the way in for both.
 
     Implements :class:`node.effects.Transport`.
-
-    Args:
-        node_id: this node.
-        members: the acceptors of the cluster.
     """
 
     def __init__(self, node_id: NodeId, members: tuple[NodeId, ...]) -> None:

@@ -66,8 +66,6 @@ class Peer:
     """One other member, and the channel to it.
 
     Args:
-        node_id, address: which member, and where.
-        config: the limits of time.
         identity: that of this node's cluster. Every call names it, for another
             process may be at the address since the greeting.
 
@@ -172,9 +170,6 @@ class Links:
     and nobody asked, until it is up.
 
     Args:
-        node_id: this node.
-        peers: the other members.
-        gate: may cut a link.
         write: takes a line without its header.
     """
 
@@ -246,13 +241,8 @@ class Carrier:
     Implements :class:`node.effects.Transport` and :class:`node.effects.Voters`.
 
     Args:
-        node_id: this node.
-        peers: the other members.
         codec: reads and writes what goes over the wire.
-        gate: passed by every message.
-        links: which peers can be reached.
         log: takes ``call_failed``.
-        tasks: runs the calls.
     """
 
     def __init__(

@@ -39,7 +39,6 @@ class Refusals:
     comes ``interval_ms`` later at the earliest and says how many there were.
 
     Args:
-        log: takes the lines.
         interval_ms: how far apart lines of one kind are at least.
     """
 

@@ -45,7 +45,6 @@ class Replacement:
     Attributes:
         incarnation: that of the node's next start.
         aside: the folder within its directory that holds the old disk; empty if nothing was left.
-        voters: the nodes that still vote.
     """
 
     incarnation: int
@@ -60,9 +59,6 @@ def replace_disk(
 
     Args:
         root: holds a directory for each node; the others may be in use.
-        cluster: the cluster's name.
-        members: its nodes.
-        node_id: whose disk.
         above: the highest incarnation of the node that any log or peer knows.
 
     Raises:

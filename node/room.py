@@ -8,17 +8,7 @@ import sys
 from dataclasses import replace
 from typing import Final
 
-from paxos.protocol import (
-    Accept,
-    Accepted,
-    Input,
-    Instance,
-    Learn,
-    Promise,
-    Proposal,
-    ProposeRequested,
-    Received,
-)
+from paxos import protocol
 
 LEARNED_BYTES: Final = 2_048
 """What an instance takes beside its values, at most, once its value is known."""
@@ -41,16 +31,18 @@ class Room:
         self._limit_bytes = limit_bytes
         self._taken_bytes = 0
 
-    def count(self, recovered: Instance) -> None:
+    def count(self, recovered: protocol.Instance) -> None:
         """Count what a disk held, whatever the limit: that was promised."""
         self._taken_bytes += _weight(recovered)
 
-    def take(self, given: Input, before: Instance | None, after: Instance) -> str:
+    def take(
+        self, given: protocol.Input, before: protocol.Instance | None, after: protocol.Instance
+    ) -> str:
         """Count what a step adds, and return nothing; or say why it must not be made."""
         growth = _weight(after) - (0 if before is None else _weight(before))
         # What a member speaks of is open in the cluster, though it is news here.
         is_open = before is not None or (
-            isinstance(given, Received) and given.source in after.config.members
+            isinstance(given, protocol.Received) and given.source in after.config.members
         )
         most = self._limit_bytes + (self._limit_bytes // 4 if is_open else 0)
         if growth > 0 and self._taken_bytes + growth > most:
@@ -63,43 +55,49 @@ class Room:
         return ""
 
 
-def value_of(given: Input) -> str:
+def value_of(given: protocol.Input) -> str:
     """The value that an input brings; empty for none."""
     match given:
         case (
-            ProposeRequested(value=value)
-            | Received(message=Accept(value=value) | Accepted(value=value) | Learn(value=value))
-            | Received(message=Promise(accepted=Proposal(value=value)))
+            protocol.ProposeRequested(value=value)
+            | protocol.Received(
+                message=protocol.Accept(value=value)
+                | protocol.Accepted(value=value)
+                | protocol.Learn(value=value)
+            )
+            | protocol.Received(message=protocol.Promise(accepted=protocol.Proposal(value=value)))
         ):
             return value
         case _:
             return ""
 
 
-def sharing(given: Input, instance: Instance) -> Input:
+def sharing(given: protocol.Input, instance: protocol.Instance) -> protocol.Input:
     """The same input, with the very text that the instance holds where its value is equal."""
     value = value_of(given)
     if len(value) < _SHARED_FROM_CHARACTERS:
         return given
     held = next((one for one in _values(instance) if one == value), value)
     match given:
-        case ProposeRequested():
+        case protocol.ProposeRequested():
             return replace(given, value=held)
-        case Received(message=Accept() | Accepted() | Learn() as message):
+        case protocol.Received(
+            message=protocol.Accept() | protocol.Accepted() | protocol.Learn() as message
+        ):
             return replace(given, message=replace(message, value=held))
-        case Received(message=Promise(accepted=Proposal(at)) as promise):
-            return replace(given, message=replace(promise, accepted=Proposal(at, held)))
+        case protocol.Received(message=protocol.Promise(accepted=protocol.Proposal(at)) as promise):
+            return replace(given, message=replace(promise, accepted=protocol.Proposal(at, held)))
         case _:
             return given
 
 
-def _weight(instance: Instance) -> int:
+def _weight(instance: protocol.Instance) -> int:
     own = OPEN_BYTES if instance.learner.learned is None else LEARNED_BYTES
     # Not the length in UTF-8: one emoji makes every character of a text four bytes wide.
     return own + sum(map(sys.getsizeof, _values(instance)))
 
 
-def _values(instance: Instance) -> set[str]:
+def _values(instance: protocol.Instance) -> set[str]:
     proposer, learner = instance.proposer, instance.learner
     holders = (
         instance.acceptor.accepted,

@@ -69,7 +69,6 @@ async def serve(config: Config, played: NodeParts = CORRECT) -> int:
     """Run a node until it is told to stop.
 
     Args:
-        config: all settings.
         played: the roles and the storage; a broken variant's, maybe.
 
     Returns:
@@ -106,11 +105,7 @@ class Node:
     """The parts of a running node.
 
     Args:
-        config: all settings.
-        roles: what plays the roles.
         files: the directory under the storage, which may lose power.
-        storage: the open state directory.
-        recovered: what it held.
     """
 
     def __init__(

@@ -45,7 +45,6 @@ def handlers(
     Args:
         service: what ``proto/`` says of it.
         behaviours: what each method does; raises ``Refused`` or ``WireError``.
-        refusals: told of what was refused.
         tasks: ends the process for what no behaviour should raise.
     """
     assert set(behaviours) == set(service.methods_by_name), "a method is missing"
@@ -113,9 +112,6 @@ class PaxosService:
     """``Prepare``, ``Accept``, ``Learn``, ``Propose`` and ``Status``.
 
     Args:
-        config: the limits.
-        codec: reads and writes messages.
-        driver: answers them.
         log: takes the line of a question about all instances.
         identity, votes: as the node's disk says.
     """

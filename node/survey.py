@@ -14,16 +14,8 @@ from pathlib import Path
 from typing import Any, Final, Self
 
 from node.files import LOCK, RealFiles
+from paxos import storage
 from paxos.protocol import NodeId, majority, node_name
-from paxos.storage import (
-    Damaged,
-    NotCommitted,
-    NotFormatted,
-    Recovered,
-    StorageError,
-    Unsupported,
-    read_storage,
-)
 from paxos.storage.errors import StrayFile
 from paxos.storage.formatting import read_prepared
 from paxos.storage.records import FormatRecord
@@ -111,31 +103,31 @@ def survey(root: Path, cluster: str, members: tuple[NodeId, ...]) -> Survey:
     return Survey(identity, tuple(findings))
 
 
-def read_steadily(files: RealFiles) -> Recovered:
+def read_steadily(files: RealFiles) -> storage.Recovered:
     """Read, again if need be: a node that runs may be writing."""
     complaint = ""
     for _ in range(READ_ATTEMPT_COUNT - 1):
         try:
-            return read_storage(files)
-        except Damaged as error:
+            return storage.read_storage(files)
+        except storage.Damaged as error:
             # What a writer causes moves on with it.
             if str(error) == complaint:
                 raise
             complaint = str(error)
         time.sleep(READ_PAUSE_S)
-    return read_storage(files)
+    return storage.read_storage(files)
 
 
 def _look(folder: Path, cluster: str, node_id: NodeId, members: tuple[NodeId, ...]) -> Finding:
     try:
         found = _read(RealFiles(folder))
-    except NotFormatted:
+    except storage.NotFormatted:
         return Finding(node_id, Health.LOST, "its disk is lost")
-    except StorageError as error:
+    except storage.StorageError as error:
         healths = {
-            Damaged: Health.DAMAGED,
+            storage.Damaged: Health.DAMAGED,
             StrayFile: Health.DAMAGED,
-            Unsupported: Health.UNSUPPORTED,
+            storage.Unsupported: Health.UNSUPPORTED,
         }
         health = healths.get(type(error), Health.UNREADABLE)
         what = str(error).removeprefix(f"{folder}: ").partition(". ")[0]
@@ -166,8 +158,8 @@ def _hindrance(folder: Path) -> str:
     return "full" if total and free < needed else ""
 
 
-def _read(files: RealFiles) -> Recovered | FormatRecord:
+def _read(files: RealFiles) -> storage.Recovered | FormatRecord:
     try:
         return read_steadily(files)
-    except NotCommitted:
+    except storage.NotCommitted:
         return read_prepared(files)

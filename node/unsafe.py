@@ -21,8 +21,6 @@ class NodeParts:
     """What a node is made of beside its own code.
 
     Attributes:
-        roles: what plays the roles.
-        keeping: how the state is opened.
         settings: fields of the core's settings that differ.
     """
 

@@ -38,7 +38,6 @@ class DecisionTimes:
 
     Attributes:
         world: ``local`` or ``docker``.
-        node_count: how many nodes.
         decision_count: how many values were proposed, one after another.
         sync_p50_us: a node's sync after an append into a preallocated file, on
             the file system of ``state/``.

@@ -35,8 +35,6 @@ class ByHand:
     """Delivers messages and lets timers run out, one at a time.
 
     Args:
-        cluster: where.
-        clients: asks its nodes.
         instances: the scenario's names of instances.
     """
 

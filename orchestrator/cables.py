@@ -20,8 +20,6 @@ class DockerCables:
     Implements ``Cables``.
 
     Args:
-        api: the engine.
-        layout: the cluster.
         removed: the nodes that have no container, and so no end of any cable.
     """
 

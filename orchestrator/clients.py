@@ -88,8 +88,6 @@ class Clients:
         """Who a node is, how far its log has come, and what is in force.
 
         Args:
-            node: who is asked.
-            timeout_s: for how long.
             below: ``highest_instance`` is the highest below this one; 0: of all.
 
         Raises:
@@ -121,8 +119,6 @@ class Clients:
         """Replace all rules of a node's gate; the number of the line that says so.
 
         Args:
-            node: whose gate.
-            rules: the new ones.
             identity: of a run that begins with that line.
         """
         request = control_pb2.SetGateRequest(rules=rules, identity=identity)
@@ -161,7 +157,6 @@ class Clients:
         """Let the disk of a node fail once; the node is marked unsafe.
 
         Args:
-            node: which node.
             fault: ``fail_sync`` or ``tear``.
         """
         number = control_pb2.FailDiskRequest.Fault.Value(fault.upper())
@@ -213,9 +208,6 @@ class Clients:
         """Ask a node to have a value chosen, and wait for the answer.
 
         Args:
-            node: which node is asked.
-            instance: in which instance.
-            value: what this client wants.
             timeout_ms: how long it waits for an answer.
             line: incarnation and seq of the log line that announced it, if one did.
         """

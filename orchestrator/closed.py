@@ -39,7 +39,6 @@ class ClosedPart:
         """Take lines; those of each writer in their order.
 
         Args:
-            lines: what has come.
             now_ns: when, by the clock of :meth:`advance`.
         """
         for line in lines:

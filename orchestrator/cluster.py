@@ -132,7 +132,6 @@ class Cluster(Protocol):
 
     Attributes:
         world: ``local`` or ``docker``.
-        members: its nodes, in order.
         roster: who of them takes part and votes, as :meth:`muster` found last.
         outlives_run: whether it runs on when the lab ends, so that a node that
             was killed must be started again before.
@@ -205,7 +204,6 @@ class Cluster(Protocol):
         """Do something to the state directory of a node that is down.
 
         Args:
-            node: whose.
             hurt: is given the directory; says what it did.
 
         Returns:

@@ -94,8 +94,6 @@ def start_majority(places: Places, node_count: int, say: Say) -> Roster:
     """Start the nodes whose disks are sound; returns when they are healthy, and their links ready.
 
     Args:
-        places: where the lock is kept.
-        node_count: how many nodes.
         say: told one sentence about each step, as it begins.
 
     Raises:
@@ -231,9 +229,6 @@ class UnsafeDockerCluster(DockerCluster):
     Their image, names, addresses and disks are others than those of `make up`.
 
     Args:
-        places: where the lock is kept.
-        node_count: how many nodes.
-        unsafe: what makes them so.
         say: told one sentence about each step, as it begins.
 
     Raises:
@@ -312,8 +307,6 @@ def _remove_old(api: docker.APIClient, layout: Layout, wanted: Mapping[str, str]
     """Remove containers that an earlier start was about to replace, and those to be replaced now.
 
     Args:
-        api: the engine.
-        layout: the cluster.
         wanted: the hash that each container should have, for Compose 1, which can't
             replace one on newer engines.
     """
@@ -403,10 +396,7 @@ class Belongings:
 
     Attributes:
         containers: those of nodes and of the service that makes disks.
-        networks: cables and control networks.
-        volumes: the disks.
         notes: volumes that say whose a cluster is.
-        images: of nodes.
         folders: below ``state/``.
         others: a sentence about each cluster of another home, none of which is here.
     """
@@ -456,7 +446,6 @@ def take_down(places: Places, node_counts: Sequence[int], say: Say) -> Belonging
 
     Args:
         places: whose clusters; those of other homes are left alone.
-        node_counts: their sizes.
         say: told one sentence about each step, as it begins.
 
     Returns:
@@ -531,7 +520,6 @@ def everything(
 
     Args:
         places: where ``state/`` is.
-        node_counts: of which clusters.
         engine: whether to ask one.
         images: whether those of the nodes belong to it.
     """

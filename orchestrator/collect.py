@@ -47,15 +47,11 @@ class Result:
     """A run and what became of it.
 
     Attributes:
-        scenario: its name.
         node_count: how many nodes it ran on.
-        folder: where its log is.
-        verdict: what the rules say.
         findings: what became of the scenario's expectations.
         figures: the measured rows, by name.
         breaks: the rule that a broken variant was to break first, if any.
         failure: why the steps stopped early, if they did.
-        elapsed_s: how long the steps took.
     """
 
     scenario: str
@@ -115,9 +111,6 @@ def collect(
     or not there.
 
     Args:
-        places: where the folder is made.
-        place: where it was played.
-        played: the run.
         tell: is told in a sentence what is done next; a long run takes a while.
     """
     clear_leftovers(places.logs)

@@ -38,7 +38,6 @@ class Indexer(Draft):
 
     Attributes:
         steps: where steps of the scenario begin, and what each says.
-        count: how many lines there are.
         clocks: what is known of the writers' clocks.
     """
 

@@ -84,7 +84,6 @@ def encode_columns(data: bytes, members: list[str], name: str) -> bytes:
     """The index of a log.
 
     Args:
-        data: the log.
         members: the acceptors, where ``run.json`` names them.
         name: how the log is called in a sentence about it.
 

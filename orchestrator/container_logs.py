@@ -30,9 +30,7 @@ class ContainerFollower:
     """Brings the lines of each node from now on, over all its starts.
 
     Args:
-        api: the engine.
         containers: each node's container; it is there, but need not run.
-        sink: gets the lines.
         last_count: how many of the lines that are there already come first;
             a few are always wanted, because a stream begins a moment late.
     """

@@ -27,7 +27,6 @@ class Point:
 
     Attributes:
         step: of which step of the scenario, in its own words; may be empty.
-        text: its sentence.
         rank: the lower, the sooner it is told: what it weighs, then how often its like has been.
     """
 
@@ -49,9 +48,7 @@ def digest(lines: Iterable[Line], instances: Collection[int], room: int, width: 
 
     Args:
         lines: all of them, in any order.
-        instances: those that are told of.
         room: how many rows there may be.
-        width: of a row.
     """
     points = list(_points(lines, instances))
     told: set[int] = set()

@@ -84,7 +84,6 @@ class DockerCluster:
 
     Args:
         places: where the lock is kept, so that no two runs hurt one cluster.
-        node_count: how many nodes.
         only_look: take no lock; for those that change nothing.
         layout: its names and addresses; those of `make up` if ``None``.
 
@@ -365,7 +364,6 @@ def need_answer(node: str, address: str) -> None:
 
     Args:
         node: one that serves, as Docker says.
-        address: where its port should be.
 
     Raises:
         LabError: nothing answers there.
@@ -409,8 +407,6 @@ def copy_state(api: docker.APIClient, container: str, folder: str, target: Path)
     """Copy a state directory out of a container, which may have ended or never have run.
 
     Args:
-        api: the engine.
-        container: whose.
         folder: where it is in the container.
         target: becomes a folder with its files; one that is there is replaced.
 
@@ -442,10 +438,7 @@ def write_state(api: docker.APIClient, container: str, folder: str, source: Path
     """Write files into the state directory of a container that has ended.
 
     Args:
-        api: the engine.
-        container: whose.
         folder: where it is in the container.
-        source: a folder with the files.
 
     Raises:
         LabError: the engine refused.

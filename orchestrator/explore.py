@@ -24,19 +24,7 @@ from orchestrator.parts import parts_of
 from orchestrator.places import Places
 from orchestrator.play import Session
 from orchestrator.show import paragraph
-from paxos.explorer import (
-    ALWAYS,
-    MODELS,
-    TITLES,
-    VALUES,
-    Accused,
-    Ended,
-    Explored,
-    Model,
-    ModelError,
-    NotReducible,
-    explore,
-)
+from paxos import explorer
 from paxos.explorer.messages import MOST_ACCEPTORS, explore_messages
 from paxos.explorer.schedule import NotPlayable, scenario, told_move
 from paxos.parts import accused_of as accused_by
@@ -60,7 +48,7 @@ MESSAGES: Final = "messages"
 """The name of the model that is explored in another way: the messages of ``Paxos.tla``."""
 
 
-def accused_of(variant: str | None) -> Accused:
+def accused_of(variant: str | None) -> explorer.Accused:
     """A released name; the lab itself asks ``paxos.parts``."""
     return accused_by(parts_of(variant))
 
@@ -69,8 +57,8 @@ def accused_of(variant: str | None) -> Accused:
 class Wish:
     """What was asked for on the command line."""
 
-    model: Model
-    accused: Accused
+    model: explorer.Model
+    accused: explorer.Accused
     engine: str
     limit: int
     until: tuple[str, ...]
@@ -89,7 +77,7 @@ def run_explore(wish: Wish) -> int:
     paragraph(console, f"Every schedule of {subject} with {wish.model.bounds}.", "bold")
     with _watched(quiet=wish.as_json) as progress:
         try:
-            found = explore(
+            found = explorer.explore(
                 wish.model,
                 wish.accused,
                 engine=wish.engine,
@@ -97,7 +85,7 @@ def run_explore(wish: Wish) -> int:
                 limit=wish.limit,
                 watch=progress,
             )
-        except (ModelError, NotReducible) as error:
+        except (explorer.ModelError, explorer.NotReducible) as error:
             raise LabError(str(error)) from error
     _show(console, found)
     played = _play_counterexample(console, found, wish)
@@ -204,13 +192,13 @@ def _cpu_seconds() -> float:
 # What was found.
 
 
-def _show(console: Console, found: Explored) -> None:
+def _show(console: Console, found: explorer.Explored) -> None:
     progress = found.progress
     table = Table(box=None, show_header=False, pad_edge=False)
     for name, verdict in found.verdicts.items():
         trace = found.traces.get(name)
         steps = "" if trace is None else f"after {len(trace)} steps"
-        table.add_row(f"  {name}", TITLES[name], Text(verdict, _STYLES[verdict]), steps)
+        table.add_row(f"  {name}", explorer.TITLES[name], Text(verdict, _STYLES[verdict]), steps)
     console.print(table)
     rate = progress.distinct / progress.seconds if progress.seconds else 0
     paragraph(
@@ -222,30 +210,30 @@ def _show(console: Console, found: Explored) -> None:
     paragraph(console, _how_it_ended(found))
 
 
-def _how_it_ended(found: Explored) -> str:
+def _how_it_ended(found: explorer.Explored) -> str:
     match found.ended:
-        case Ended.COMPLETE:
+        case explorer.Ended.COMPLETE:
             names = [_BOUND_NAMES[name] for name in found.met_bounds]
             met = " and ".join([", ".join(names[:-1]), names[-1]] if names[1:] else names)
             beyond = f" The bound on {met} was met: beyond it nothing is known." if met else ""
             return f"That is every state within the bounds.{beyond}"
-        case Ended.FOUND:
+        case explorer.Ended.FOUND:
             return "It stopped at the level at which it found what it looked for."
-        case Ended.LIMIT:
+        case explorer.Ended.LIMIT:
             return (
                 f"It met its limit, with {found.progress.frontier:,} states at the front: what "
                 "is not broken so far is unknown. A higher --limit goes on."
             )
-        case Ended.TOO_LARGE:
+        case explorer.Ended.TOO_LARGE:
             return f"It ended early: {found.why}. What is not broken so far is unknown."
-        case Ended.STOPPED:
+        case explorer.Ended.STOPPED:
             return (
                 f"It was stopped, with {found.progress.frontier:,} states at the front: what is "
                 "not broken so far is unknown."
             )
 
 
-def _as_json(found: Explored, wish: Wish) -> dict[str, Any]:
+def _as_json(found: explorer.Explored, wish: Wish) -> dict[str, Any]:
     model, progress = found.model, found.progress
     return {
         "model": model.name,
@@ -276,7 +264,7 @@ def _as_json(found: Explored, wish: Wish) -> dict[str, Any]:
 # The counterexample.
 
 
-def _play_counterexample(console: Console, found: Explored, wish: Wish) -> dict[str, Any]:
+def _play_counterexample(console: Console, found: explorer.Explored, wish: Wish) -> dict[str, Any]:
     """Play the shortest way to what was looked for on the simulator's real objects.
 
     That is the first broken property, or agreement where that was asked for.
@@ -355,7 +343,7 @@ def _in_one_line(value: Any) -> Any:
 # The command.
 
 
-_UNTIL: Final = {"nothing": (), "broken": ALWAYS, "agreement": ("agreement",)}
+_UNTIL: Final = {"nothing": (), "broken": explorer.ALWAYS, "agreement": ("agreement",)}
 
 
 def explore_asked(
@@ -401,7 +389,7 @@ def explore_asked(
             whole_steps=whole_steps or reduced or chosen.whole_steps,
             reduced=reduced or chosen.reduced,
         )
-    except ModelError as error:
+    except explorer.ModelError as error:
         raise LabError(str(error)) from error
     wish = Wish(
         model=chosen,
@@ -414,23 +402,23 @@ def explore_asked(
     return run_explore(wish)
 
 
-def _chosen(model: str | None, variant: str | None) -> Model:
+def _chosen(model: str | None, variant: str | None) -> explorer.Model:
     """The model that is named, or else the one that is meant."""
     if model is not None:
-        if model not in MODELS:
+        if model not in explorer.MODELS:
             raise LabError(
-                f"there is no model {model!r}; there are: {', '.join((*MODELS, MESSAGES))}"
+                f"there is no model {model!r}; there are: {', '.join((*explorer.MODELS, MESSAGES))}"
             )
-        return MODELS[model]
+        return explorer.MODELS[model]
     if variant is None:
-        return MODELS["crash"]
+        return explorer.MODELS["crash"]
     size = load(variant).exposed_by
     if size is None:
         raise LabError(
             f"no model of whole nodes that can be searched shows {variant}; see `paxos-lab variant "
             f"{variant}`, `paxos-lab fuzz --variant {variant}`, or give bounds"
         )
-    return Model(**asdict(size), whole_steps=True)
+    return explorer.Model(**asdict(size), whole_steps=True)
 
 
 def _refuse_for_messages(given: dict[str, object]) -> None:
@@ -450,7 +438,7 @@ def _explore_messages(acceptors: int | None, given: dict[str, int], *, as_json: 
     chosen = {"acceptors": 3, "values": 2, "ballots": 2} | {
         name: value for name, value in bounds.items() if value is not None
     }
-    most = {"acceptors": MOST_ACCEPTORS, "values": len(VALUES), "ballots": 7}
+    most = {"acceptors": MOST_ACCEPTORS, "values": len(explorer.VALUES), "ballots": 7}
     for name, value in chosen.items():
         if not 1 <= value <= most[name]:
             raise LabError(f"{name} is {value}, and may be 1 to {most[name]}")

@@ -34,8 +34,6 @@ class Faults:
     """What is wrong with a cluster on purpose; leaving the context undoes all of it.
 
     Args:
-        cluster: the world.
-        clients: asks the nodes.
         journal: takes ``fault_applied``, ``fault_undone`` and ``node_exited``.
         instances: the scenario's names of instances.
         settle: brings a node that was started again to the run's settings.

@@ -32,7 +32,6 @@ class Printer:
     """Prints lines of several nodes: causes first, and each with the time of its own node.
 
     Args:
-        console: where to.
         detail: 0 tells the story, 1 the details, too, 2 everything.
         raw: print the lines themselves instead.
     """
@@ -77,10 +76,7 @@ def follow(places: Places, found: Found, printer: Printer, last_count: int, *, o
 
     Args:
         places: where the logs of local nodes are.
-        found: which cluster.
-        printer: prints them.
         last_count: how many of what is there already come first.
-        on: whether to go on.
 
     Raises:
         LabError: there is nothing to follow.

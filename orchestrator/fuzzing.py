@@ -30,11 +30,7 @@ class Found:
     """What a fuzz has shown so far.
 
     Attributes:
-        first: the first seed.
-        tally: what the seeds have shown.
         seed: the lowest seed that shows something wrong, if there is one.
-        seconds: how long it took.
-        interrupted: whether somebody ended it.
     """
 
     first: int
@@ -49,8 +45,6 @@ class Wish:
     """What to fuzz.
 
     Attributes:
-        first: the first seed.
-        count: how many.
         node_counts: how many nodes there may be; empty: those of the plans.
         variant: the broken variant that runs, if one does.
         seconds: after how long no further block is begun; ``None``: never.

@@ -10,17 +10,9 @@ from typing import Any, Final
 import docker
 from docker.errors import APIError
 
+from orchestrator import engine
 from orchestrator.base_image import NODE_IMAGE
 from orchestrator.cluster import Condition, LabError
-from orchestrator.engine import (
-    COUNT_LABEL,
-    LABEL,
-    connect,
-    containers_of,
-    doing,
-    layout_of,
-    volumes_of,
-)
 from orchestrator.layout import DEFAULT_NODE_COUNT, NODE_COUNTS, Layout
 from orchestrator.locks import LAB_LOCK, lock
 from orchestrator.places import Places
@@ -38,7 +30,6 @@ class Found:
 
     Attributes:
         world: ``docker`` or ``local``.
-        node_count: its size.
         why: a sentence that says why this one.
     """
 
@@ -73,13 +64,13 @@ def find(places: Places, world: str | None, node_count: int | None) -> Found:
 
 def _in_docker(counts: Sequence[int]) -> list[int]:
     """The sizes of which there is something, those that run first."""
-    with contextlib.closing(connect()) as api:
+    with contextlib.closing(engine.connect()) as api:
         running, left = [], []
-        for layout in map(layout_of, counts):
-            there = containers_of(api, layout).values()
+        for layout in map(engine.layout_of, counts):
+            there = engine.containers_of(api, layout).values()
             if any(container["State"] in {"running", "paused"} for container in there):
                 running.append(layout.node_count)
-            elif there or volumes_of(api, layout):
+            elif there or engine.volumes_of(api, layout):
                 left.append(layout.node_count)
     return running + left
 
@@ -102,9 +93,6 @@ class Inside:
     """The containers and volumes of one cluster, as they are: half up, down, frozen or whole.
 
     Attributes:
-        api: the engine.
-        layout: the cluster.
-        members: its nodes, in order.
         containers: what the engine says of each node's container, if it has one.
     """
 
@@ -143,17 +131,17 @@ class Inside:
             yield self.layout.container_name(node_key(node)), "/state"
             return
         volume = self.layout.volume_name(node_key(node))
-        if volume not in volumes_of(self.api, self.layout):
+        if volume not in engine.volumes_of(self.api, self.layout):
             yield None
             return
         name = f"{self.layout.project}_reader-{node}"
-        with doing(f"looking into the volume {volume}"):
+        with engine.doing(f"looking into the volume {volume}"):
             self._remove_reader(name)
             self.api.create_container(
                 NODE_IMAGE,
                 command=["read", "/state"],
                 name=name,
-                labels={LABEL: "1", COUNT_LABEL: str(self.layout.node_count)},
+                labels={engine.LABEL: "1", engine.COUNT_LABEL: str(self.layout.node_count)},
                 host_config=self.api.create_host_config(
                     binds={volume: {"bind": "/state", "mode": "ro"}}, network_mode="none"
                 ),
@@ -175,14 +163,14 @@ def inside(node_count: int) -> Iterator[Inside]:
     Raises:
         LabError: the engine does not answer.
     """
-    layout = layout_of(node_count)
-    with contextlib.closing(connect()) as api:
-        there = containers_of(api, layout)
+    layout = engine.layout_of(node_count)
+    with contextlib.closing(engine.connect()) as api:
+        there = engine.containers_of(api, layout)
         members = tuple(f"n{number}" for number in layout.node_ids)
         found = Inside(api, layout, members)
         for node in members:
             name = layout.container_name(node_key(node))
             if name in there:
-                with doing(f"looking at {name}"):
+                with engine.doing(f"looking at {name}"):
                     found.containers[node] = api.inspect_container(name)
         yield found

@@ -31,7 +31,6 @@ def judge_and_explain(folder: Path, *, is_long: bool) -> tuple[Verdict, dict[str
     """Judge a run's folder, and say why: its lines are read once for both.
 
     Args:
-        folder: the run's.
         is_long: the replay is worth a process of its own.
 
     Returns:

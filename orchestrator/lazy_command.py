@@ -12,7 +12,6 @@ class LazyCommand(click.Command):
     """Stands for a command of another module.
 
     Args:
-        name: as it is typed.
         place: module and attribute, as ``orchestrator.site_command:site_command``.
         told: the first sentence of its help, for the list of commands.
     """

@@ -14,16 +14,7 @@ from typing import IO, Any, Final
 
 from node.directories import DiskLost, make_ready
 from node.files import OTHER_DISK, NoLock
-from orchestrator.cluster import (
-    SAFE,
-    Cables,
-    Condition,
-    Endpoints,
-    Exit,
-    LabError,
-    Sink,
-    Unsafe,
-)
+from orchestrator import cluster
 from orchestrator.locks import own_folder
 from orchestrator.places import HOME_VARIABLE, Places
 from orchestrator.roster import Roster
@@ -50,21 +41,20 @@ class LocalCluster:
 
     Args:
         places: where state and logs are kept.
-        node_count: how many nodes.
         unsafe: what makes its nodes unfit for data, if anything does.
         keeps_disks: whether what they wrote outlives them.
     """
 
     world = "local"
     outlives_run = False
-    cables: Cables | None = None
+    cables: cluster.Cables | None = None
     process_mechanism = "signal"
 
     def __init__(
         self,
         places: Places,
         node_count: int,
-        unsafe: Unsafe = SAFE,
+        unsafe: cluster.Unsafe = cluster.SAFE,
         *,
         keeps_disks: bool = True,
     ) -> None:
@@ -82,7 +72,7 @@ class LocalCluster:
         self._cluster = f"paxos-lab-local-{node_count}{'-unsafe' if unsafe else ''}"
         self.state_place = places.shown(self._folder)
         self._processes: dict[str, Process] = {}
-        self._endpoints: dict[str, Endpoints] = {}
+        self._endpoints: dict[str, cluster.Endpoints] = {}
         self._ports = contextlib.ExitStack()
         self._lock: IO[bytes] | None = None
 
@@ -113,36 +103,36 @@ class LocalCluster:
         """As it was when the disks were opened: they are this lab's since."""
         return self.roster
 
-    def endpoints(self, node: str) -> Endpoints:
+    def endpoints(self, node: str) -> cluster.Endpoints:
         """Where a node is asked."""
         return self._endpoints[node]
 
-    def condition(self, node: str) -> Condition:
+    def condition(self, node: str) -> cluster.Condition:
         """How a node's process is now."""
         process = self._processes.get(node)
         if process is None or process.poll() is not None:
-            return Condition.EXITED
+            return cluster.Condition.EXITED
         state = _state(process.pid)
         if state in _ENDED:
             # Its exit code is on its way.
             process.wait()
-            return Condition.EXITED
-        return Condition.PAUSED if state == "T" else Condition.RUNNING
+            return cluster.Condition.EXITED
+        return cluster.Condition.PAUSED if state == "T" else cluster.Condition.RUNNING
 
-    def kill(self, node: str) -> Exit:
+    def kill(self, node: str) -> cluster.Exit:
         """SIGKILL, and wait for the end."""
         process = self._processes[node]
         process.kill()
         return _exit_of(process.wait())
 
-    def stop(self, node: str) -> Exit:
+    def stop(self, node: str) -> cluster.Exit:
         """SIGTERM, and wait for the end."""
         process = self._processes[node]
         process.terminate()
         try:
             return _exit_of(process.wait(_STOP_LIMIT_S))
         except subprocess.TimeoutExpired:
-            raise LabError(
+            raise cluster.LabError(
                 f"{node} did not stop within {_STOP_LIMIT_S:g} s after SIGTERM"
             ) from None
 
@@ -169,7 +159,7 @@ class LocalCluster:
         self._await_state(node, paused=False)
         return "SIGCONT, the kernel shows it running"
 
-    def wait_exit(self, node: str, limit_s: float) -> Exit | None:
+    def wait_exit(self, node: str, limit_s: float) -> cluster.Exit | None:
         """Wait until the process has ended by itself."""
         try:
             return _exit_of(self._processes[node].wait(limit_s))
@@ -184,7 +174,7 @@ class LocalCluster:
             return text.replace(OTHER_DISK, f"{OTHER_DISK}, {_NAMED}").strip()[-500:]
         return ""
 
-    def follow(self, sink: Sink) -> FileFollower:
+    def follow(self, sink: cluster.Sink) -> FileFollower:
         """Bring every line that is written from now on."""
         return FileFollower({node: self._log_path(node) for node in self.members}, sink)
 
@@ -194,8 +184,10 @@ class LocalCluster:
 
     def hurt_disk(self, node: str, hurt: Callable[[Path], str]) -> str:
         """Do something to the state directory of a node that is down."""
-        if self.condition(node) is not Condition.EXITED:
-            raise LabError(f"{node} runs: what is done to its disk is for a node that is down")
+        if self.condition(node) is not cluster.Condition.EXITED:
+            raise cluster.LabError(
+                f"{node} runs: what is done to its disk is for a node that is down"
+            )
         return hurt(self._folder / node)
 
     def close(self) -> None:
@@ -236,17 +228,19 @@ class LocalCluster:
         try:
             found = make_ready(*self.disks)
         except NoLock as error:
-            raise LabError(f"{error}, {_NAMED}") from error
+            raise cluster.LabError(f"{error}, {_NAMED}") from error
         except DiskLost as error:
-            raise LabError(f"{error}. `make clean` removes all of them") from error
+            raise cluster.LabError(f"{error}. `make clean` removes all of them") from error
         except StorageError as error:
-            raise LabError(str(error)) from error
+            raise cluster.LabError(str(error)) from error
         self.roster, self._identity = Roster.of(self.world, found), found.identity
 
     def _choose_ports(self) -> None:
         free = _free_ports(self._ports)
         for node in self.members:
-            self._endpoints[node] = Endpoints(f"127.0.0.1:{next(free)}", f"127.0.0.1:{next(free)}")
+            self._endpoints[node] = cluster.Endpoints(
+                f"127.0.0.1:{next(free)}", f"127.0.0.1:{next(free)}"
+            )
 
     def _settings(self, node: str) -> dict[str, str]:
         peers = (f"{peer}={self._endpoints[peer].paxos}" for peer in self.members if peer != node)
@@ -276,10 +270,10 @@ class LocalCluster:
 
     def _await_state(self, node: str, *, paused: bool) -> None:
         deadline = time.monotonic() + _PAUSE_LIMIT_S
-        wanted = Condition.PAUSED if paused else Condition.RUNNING
+        wanted = cluster.Condition.PAUSED if paused else cluster.Condition.RUNNING
         while self.condition(node) is not wanted:
             if time.monotonic() > deadline:
-                raise LabError(f"{node} is {self.condition(node)} and not {wanted}")
+                raise cluster.LabError(f"{node} is {self.condition(node)} and not {wanted}")
             time.sleep(0.002)
 
 
@@ -298,7 +292,7 @@ def _free_ports(claims: contextlib.ExitStack) -> Iterator[int]:
                 continue
             claims.callback(os.close, claim.detach())
         yield port
-    raise LabError(f"no port from {_PORTS.start} to {_PORTS.stop - 1} is free on 127.0.0.1")
+    raise cluster.LabError(f"no port from {_PORTS.start} to {_PORTS.stop - 1} is free on 127.0.0.1")
 
 
 def _state(pid: int) -> str:
@@ -317,7 +311,7 @@ def _state(pid: int) -> str:
     return done.stdout.strip()[:1]
 
 
-def _exit_of(code: int) -> Exit:
+def _exit_of(code: int) -> cluster.Exit:
     if code >= 0:
-        return Exit(code, "it ended by itself")
-    return Exit(128 - code, signal.Signals(-code).name)
+        return cluster.Exit(code, "it ended by itself")
+    return cluster.Exit(128 - code, signal.Signals(-code).name)

@@ -48,7 +48,6 @@ def own_folder(places: Places, folder: Path, taken: str) -> IO[bytes]:
     """Keep other runs off a folder below ``state/``, as long as what is returned is open.
 
     Args:
-        places: where the folder is.
         folder: is made where it is missing.
         taken: what to say when another run has it.
 

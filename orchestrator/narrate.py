@@ -74,7 +74,6 @@ class Narrator:
     """Prints a run's lines. A thread of its own does, so that no step waits for the terminal.
 
     Args:
-        console: where to.
         detail: 0 tells the story, 1 the details, too, 2 everything.
     """
 

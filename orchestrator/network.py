@@ -41,9 +41,6 @@ class Network:
     """Cuts links and rules over messages; confirms each by asking the nodes.
 
     Args:
-        cluster: the world.
-        clients: asks the nodes.
-        ledger: keeps what is in force.
         instances: the scenario's names of instances.
     """
 

@@ -16,12 +16,8 @@ class Operation:
     Attributes:
         number: counts the run's operations, from 1.
         name: the scenario's word for it.
-        node: which node is asked.
-        instance: in which instance, by number.
-        value: what the client wants.
         invoked_ns: when it began, by the journal's clock.
         ended: becomes what the client was told.
-        ended_ns: when that was.
     """
 
     number: int

@@ -7,6 +7,7 @@ from typing import Final
 from rich.status import Status
 from rich.text import Text
 
+from orchestrator import show
 from orchestrator.casting import ONLY_VIRTUAL, Miscast, cast, is_virtual
 from orchestrator.clients import Clients
 from orchestrator.cluster import Cluster, LabError, Unsafe
@@ -18,19 +19,6 @@ from orchestrator.narrate import Narrator, make_console
 from orchestrator.places import Places
 from orchestrator.played import RunRecord
 from orchestrator.runner import Runner, make_whole
-from orchestrator.show import (
-    paragraph,
-    show_closing,
-    show_digest,
-    show_next,
-    show_opening,
-    show_places,
-    show_results,
-    show_row,
-    show_sum,
-    show_verdict,
-    whole,
-)
 from paxos.events import Line, narrate
 from paxos.scenario import Scenario
 
@@ -53,7 +41,6 @@ class Session:
         places: where state and logs are kept.
         detail: how much is told: ``VERDICT``, ``BRIEF``, 1 for every line with
             details, 2 for everything.
-        silent: nothing is told at all.
         in_full: every verdict is told rule by rule, not only in the table at the end.
         rows: how many rows of a brief run tell its turning points; without any, it has
             one row in all.
@@ -97,7 +84,7 @@ class Session:
     def say(self, text: str, style: str = "") -> None:
         """Print a sentence, unless only a program listens, or somebody who wants the verdict."""
         if not self.silent and self.detail > VERDICT:
-            paragraph(self.console, text, style)
+            show.paragraph(self.console, text, style)
 
     def play_all(self, plays: Sequence[tuple[Scenario, str, int]]) -> None:
         """Play one after another; of several, those are left out that need a node that lacks.
@@ -122,7 +109,7 @@ class Session:
 
     def _warn(self, text: str) -> None:
         """Print what a verdict can't be understood without; beside JSON, to standard error."""
-        paragraph(self.console, text, "yellow")
+        show.paragraph(self.console, text, "yellow")
 
     def play(self, scenario: Scenario, world: str, node_count: int) -> Result:
         """Play one scenario, and judge it.
@@ -134,7 +121,7 @@ class Session:
         is_shown = not self.silent and self.detail > (VERDICT if self._rows else BRIEF)
         if is_shown:
             asks = self.alone or self.detail > BRIEF
-            show_opening(self.console, scenario, world, node_count, asks=asks)
+            show.show_opening(self.console, scenario, world, node_count, asks=asks)
         with self._waiting(scenario):
             result, played = self._play(scenario, world, node_count)
         self.results.append(result)
@@ -145,7 +132,7 @@ class Session:
             taken = (_TABLE if result.figures else 0) + (_PROOF if result.verdict.violations else 0)
             self._tell_briefly(played, max(self._rows - taken, _LEAST))
         if is_shown:
-            show_closing(
+            show.show_closing(
                 self.console,
                 scenario,
                 result,
@@ -155,9 +142,9 @@ class Session:
             if not self.alone and (self.detail > BRIEF or result.exit_code):
                 # Of those that went well a table tells at the end.
                 self.console.print()
-                show_verdict(self.console, result, in_full=self.in_full)
+                show.show_verdict(self.console, result, in_full=self.in_full)
         elif not self.silent and self.detail == BRIEF:
-            show_row(self.console, result, self.name_width)
+            show.show_row(self.console, result, self.name_width)
         return result
 
     def _play(self, scenario: Scenario, world: str, node_count: int) -> tuple[Result, RunRecord]:
@@ -190,7 +177,7 @@ class Session:
         lines = [line for node in watch.nodes() for line in watch.of_node(node)]
         named = [played.instances[name] for name in played.scenario.instances]
         told = digest(lines, named, room, self.console.width)
-        show_digest(self.console, told, counts_rest=self.alone)
+        show.show_digest(self.console, told, counts_rest=self.alone)
 
     @contextlib.contextmanager
     def _waiting(self, scenario: Scenario) -> Iterator[None]:
@@ -297,7 +284,6 @@ def show_end(session: Session, again: str | None = None) -> int:
     """The places, the verdict over all runs, and what to do next; the exit code of all together.
 
     Args:
-        session: is at its end.
         again: the command that plays the same bytes once more, if there is one.
     """
     results, console = session.results, session.console
@@ -306,19 +292,19 @@ def show_end(session: Session, again: str | None = None) -> int:
         if is_told:
             console.print()
             if len(results) > 1:
-                show_results(console, results, with_table=session.name_width == 0)
-            show_places(console, results, session.state_places)
+                show.show_results(console, results, with_table=session.name_width == 0)
+            show.show_places(console, results, session.state_places)
             console.print()
         if session.alone:
-            show_verdict(
+            show.show_verdict(
                 console, results[0], in_full=session.in_full and is_told, with_proof=is_told
             )
         else:
-            show_sum(console, results)
+            show.show_sum(console, results)
         if is_told and again is not None:
-            whole(console, f"Again: {again}")
+            show.whole(console, f"Again: {again}")
         elif is_told:
-            show_next(console, results)
+            show.show_next(console, results)
     codes = {result.exit_code for result in results}
     return next((code for code in (1, 3) if code in codes), 0)
 

@@ -15,11 +15,7 @@ class RunRecord:
     """What is left when the steps are done, well or badly.
 
     Attributes:
-        scenario: what was played.
-        run: the run's name.
         instances: the scenario's names of instances, and their numbers.
-        watch: every line.
-        operations: what clients asked for.
         pieces: for each node, the stretches of its log that belong to the run.
         settings: with which settings each node began it, as ``node_started`` names them.
         command_count: how many commands a person gave, where no scenario was played.

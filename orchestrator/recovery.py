@@ -34,7 +34,6 @@ class Recovery:
     Attributes:
         incarnation: of the node's first start with its new disk.
         kept: where the old one is; empty if nothing was left of it.
-        roster: the cluster now.
     """
 
     incarnation: int

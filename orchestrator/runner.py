@@ -87,8 +87,6 @@ class Runner:
     """Plays scenarios on one cluster, one after another.
 
     Args:
-        cluster: where.
-        clients: asks its nodes.
         tell: gets every line of a run as it arrives.
     """
 
@@ -115,7 +113,6 @@ class Runner:
 
         Args:
             scenario: what to play; the cluster has a number of nodes that it is for.
-            run: the name of the run.
             on_begin: called once with the numbers of the instances that the
                 scenario names, before their first line.
             brake: of whoever goes on to keep the run.

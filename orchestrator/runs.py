@@ -35,12 +35,9 @@ class Kept:
     """A run that has a folder.
 
     Attributes:
-        run: its name.
-        scenario: what was played.
         verdict: whether safety held, ``unmet`` where that did and an expectation was
             not met, or ``unfinished``: it is written now, or its lab was killed.
         begun_s: when it began, in seconds since 1970.
-        bytes: of all its files.
     """
 
     run: str

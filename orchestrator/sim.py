@@ -53,9 +53,6 @@ def play_sim(scenario: Scenario, node_count: int, seed: int, run: str) -> tuple[
     """Play a scenario in virtual time.
 
     Args:
-        scenario: what to play.
-        node_count: on how many nodes.
-        seed: decides whatever chance decides.
         run: the name of the run's folder; no line speaks of it.
 
     Raises:

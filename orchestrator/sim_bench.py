@@ -29,11 +29,8 @@ class Rate:
     """What was measured of one kind of work.
 
     Attributes:
-        work: what was done.
-        seed_count: how many worlds.
         event_count: how many events in all of them.
         seconds: of the process.
-        seeds_per_s, events_per_s: the rates.
     """
 
     work: str

@@ -88,9 +88,7 @@ class Made:
     """What was made.
 
     Attributes:
-        folder: where.
         byte_count: how large it is in all.
-        file_count: how many files it has.
         core_byte_count: how large the core's archive is.
         sandbox: what ``sandbox.json`` says.
     """
@@ -106,7 +104,6 @@ def make_site(out: Path, logs: Path, runs: Sequence[str] = ()) -> Made:
     """Make the folder; one that was made before is replaced.
 
     Args:
-        out: where.
         logs: the folder with the folders of the runs.
         runs: the names of those that go along.
 

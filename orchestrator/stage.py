@@ -36,10 +36,7 @@ class Stage:
     """Carries out the steps of one run.
 
     Args:
-        cluster: where.
         played: the run; its figures are filled in.
-        faults: what steps apply and undo.
-        clients: asks the nodes.
         configure: changes settings of the run's instances.
     """
 

@@ -31,7 +31,6 @@ class NodeState:
     """One node's disk and memory.
 
     Attributes:
-        node: which.
         condition: how it is.
         place: where its disk, or the copy of it, lies; ``None`` when it has none.
         incarnation: the last start that the disk knows.
@@ -56,13 +55,7 @@ class NodeState:
 
 @dataclass(slots=True)
 class ClusterState:
-    """All nodes of a cluster.
-
-    Attributes:
-        found: which cluster.
-        name: what it is called.
-        nodes: each node.
-    """
+    """All nodes of a cluster."""
 
     found: Found
     name: str

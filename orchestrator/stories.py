@@ -62,7 +62,6 @@ class _Told:
     Attributes:
         name: as in an address: ``broken--number-reused-shortest``.
         kind: ``scenario``, ``counterexample`` or ``exhibit``.
-        path: of the scenario's file.
         variant: what runs instead, where the file itself names none.
     """
 

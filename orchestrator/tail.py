@@ -42,7 +42,6 @@ class FileFollower:
 
     Args:
         paths: each node's file; it is there already, and only grows.
-        sink: gets the lines.
         read: how many bytes of a node's file are known already; all of it where none are named.
     """
 

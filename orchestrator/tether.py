@@ -130,7 +130,6 @@ class Tether:
             settings: its ``PAXOS_`` variables. Those of the lab's own surroundings must
                 not leak into one world only, so they don't count.
             out: a file descriptor for its log.
-            errors: one for its standard error.
             flags: what follows ``serve``.
         """
         request = json.dumps({"settings": dict(settings), "flags": list(flags)}).encode()

@@ -50,7 +50,6 @@ def check(
         bounds: how many nodes, nodes that propose, values, ballots, crashes
             and faults of a disk, as in :class:`paxos.explorer.Model`.
         spec: another text of the specification.
-        limit_s: how long it may take.
         is_small: whether Java is to compile in haste, which halves the time of a small model.
 
     Raises:

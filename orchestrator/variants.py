@@ -9,22 +9,12 @@ import click
 from rich.console import Console
 from rich.text import Text
 
+from orchestrator import variants_trials
 from orchestrator.cluster import LabError
 from orchestrator.explore import Wish, run_explore
 from orchestrator.narrate import make_console
 from orchestrator.show import paragraph
 from orchestrator.variants_told import diff, smallest
-from orchestrator.variants_trials import (
-    CORRECT_SEEDS,
-    LIMIT,
-    NEVER,
-    Tried,
-    fuzz,
-    in_messages,
-    model_of,
-    try_correct,
-    try_variant,
-)
 from paxos.events import line_id, narrate
 from paxos.explorer import ALWAYS
 from paxos.parts import accused_of, parts_of
@@ -47,11 +37,11 @@ def run_variants(names: Sequence[str], *, as_json: bool) -> int:
     console.print(Text(f"{'':<23} {'breaks':<9} {'explorer':<15} {'log':<5} simulator", "bold"))
     tried = []
     for variant in wanted:
-        tried.append(try_variant(variant))
+        tried.append(variants_trials.try_variant(variant))
         _print_row(console, tried[-1])
     caught = sum(one.caught for one in tried)
     if not names:
-        tried.append(try_correct())
+        tried.append(variants_trials.try_correct())
         _print_row(console, tried[-1])
     paragraph(
         console,
@@ -83,7 +73,12 @@ def run_variant(name: str) -> int:
     console.print()
     if variant.exposed_by is not None:
         wish = Wish(
-            model_of(variant.exposed_by), accused_of(parts_of(name)), "", LIMIT, ALWAYS, False
+            variants_trials.model_of(variant.exposed_by),
+            accused_of(parts_of(name)),
+            "",
+            variants_trials.LIMIT,
+            ALWAYS,
+            False,
         )
         return 0 if run_explore(wish) == 1 else 1
     if variant.in_messages is not None:
@@ -92,7 +87,7 @@ def run_variant(name: str) -> int:
 
 
 def _tell_messages(console: Console, variant: Variant) -> None:
-    trace = in_messages(variant)
+    trace = variants_trials.in_messages(variant)
     if trace is None:
         paragraph(console, "It survived the message-set model.", "bold red")
         return
@@ -103,7 +98,7 @@ def _tell_messages(console: Console, variant: Variant) -> None:
 
 
 def _tell_seed(console: Console, variant: Variant) -> int:
-    outcome = fuzz(variant, variant.seeds)
+    outcome = variants_trials.fuzz(variant, variant.seeds)
     if outcome is None:
         paragraph(console, f"It survived {variant.seeds} seeds of the simulator.", "bold red")
         return 1
@@ -130,9 +125,9 @@ def _loaded(name: str) -> Variant:
         raise LabError(str(unknown)) from unknown
 
 
-def _print_row(console: Console, tried: Tried) -> None:
+def _print_row(console: Console, tried: variants_trials.Tried) -> None:
     explored = _NONE
-    if tried.explored == NEVER:
+    if tried.explored == variants_trials.NEVER:
         explored = "never chosen"
     elif tried.explored is not None:
         explored = f"{tried.explored}, {tried.steps} step{'s' if tried.steps != 1 else ''}"
@@ -142,7 +137,7 @@ def _print_row(console: Console, tried: Tried) -> None:
     if tried.name:
         verdict = "caught" if tried.caught else "survived"
     else:
-        fuzzed = fuzzed if tried.fuzzed else f"{CORRECT_SEEDS} seeds"
+        fuzzed = fuzzed if tried.fuzzed else f"{variants_trials.CORRECT_SEEDS} seeds"
         verdict = "holds" if tried.as_it_should_be else "flagged"
     style = "green" if tried.as_it_should_be else "bold red"
     name = tried.name or "the correct protocol"
@@ -154,7 +149,7 @@ def _print_row(console: Console, tried: Tried) -> None:
     )
 
 
-def _as_json(tried: Tried) -> dict[str, Any]:
+def _as_json(tried: variants_trials.Tried) -> dict[str, Any]:
     return asdict(tried) | {
         "variant": tried.name or None,
         "caught": tried.caught,

@@ -42,8 +42,6 @@ class Tried:
         steps: the length of the shortest schedule to it.
         logged: the rule that is broken first in that schedule's log.
         fuzzed: what the first seed that finds anything breaks first.
-        seed: that seed.
-        is_explored: whether the explorer was asked.
     """
 
     name: str

@@ -20,7 +20,6 @@ def why_text(paths: Sequence[str | Path], wanted: str, width: int = WIDTH) -> st
     Args:
         paths: as for ``check``.
         wanted: the name of a line, ``n1/2/41``; or ``all``.
-        width: of the terminal.
 
     Raises:
         LabError: it is no log, or nothing can be said of that line.

@@ -38,7 +38,6 @@ class Judgement:
 
     Args:
         feed: their file, which grows by whole lines.
-        members: whose lines come.
     """
 
     def __init__(self, feed: BinaryIO, members: tuple[str, ...]) -> None:

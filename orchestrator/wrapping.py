@@ -29,8 +29,6 @@ def wrapped(text: str, width: int, first: str = "", later: str | None = None) ->
     """Break a text into rows; a command in backquotes, or a long word, may stand out.
 
     Args:
-        text: a sentence or several.
-        width: of a row.
         first: begins the first row.
         later: begins the others; without it, ``first`` does.
     """

@@ -11,44 +11,9 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any, Final
 
+from paxos import protocol
 from paxos.events import Line, logged_value
 from paxos.events.messages import CARRIED, NO_PAIR
-from paxos.protocol import (
-    Accept,
-    Accepted,
-    Acceptor,
-    AcceptorRecord,
-    Answer,
-    CancelTimer,
-    Effect,
-    Ignore,
-    Input,
-    Instance,
-    LearnedRecord,
-    Learner,
-    LinkUp,
-    Message,
-    Nack,
-    NodeId,
-    Outcome,
-    Pass,
-    Persist,
-    Phase,
-    Promise,
-    Proposal,
-    Proposer,
-    ProposeRequested,
-    Received,
-    Record,
-    RoundRecord,
-    Send,
-    SetTimer,
-    Started,
-    Stored,
-    TimeoutFired,
-    Timer,
-    node_name,
-)
 from paxos.protocol.kinds import FIELDS, KINDS
 from paxos.protocol.kinds import message_kind as message_kind  # noqa: PLC0414 - released here
 
@@ -58,7 +23,6 @@ class Recorded:
     """The lines of one step, without their header, which the writer adds.
 
     Attributes:
-        given: the line of the input.
         effects: for each effect, in order, its line, or ``None`` where there
             is nothing to write. What only the driver knows is left out:
             ``number`` of a ``state_persisted``, ``after_ms`` of a ``timer_set``.
@@ -69,23 +33,20 @@ class Recorded:
 
 
 def record(
-    given: Input,
-    before: Instance,
-    effects: tuple[Effect, ...],
-    after: Instance,
+    given: protocol.Input,
+    before: protocol.Instance,
+    effects: tuple[protocol.Effect, ...],
+    after: protocol.Instance,
     cause: str | None = None,
 ) -> Recorded:
     """Turn one step of the core into lines.
 
     Args:
-        given: the input of the step.
-        before: the state that it met.
         effects: what the step returned, in order.
-        after: the state that it returned.
         cause: the name of the line that sent what was received, if known.
     """
     line = _input_line(given, before, after)
-    reasons = [effect.reason for effect in effects if isinstance(effect, Ignore)]
+    reasons = [effect.reason for effect in effects if isinstance(effect, protocol.Ignore)]
     if reasons:
         line["ignored"] = reasons[0]
     if cause is not None:
@@ -96,12 +57,12 @@ def record(
     return Recorded(line, tuple(_effect_line(effect, given, after) for effect in effects))
 
 
-def recovered_line(number: int, stored: Stored) -> Line:
+def recovered_line(number: int, stored: protocol.Stored) -> Line:
     """The ``state_recovered`` line of one instance, without its header."""
     return {"event": "state_recovered", **stored_fields(number, stored)}
 
 
-def stored_fields(number: int, stored: Stored) -> Line:
+def stored_fields(number: int, stored: protocol.Stored) -> Line:
     """What a disk holds of one instance, in the log's form (also an item of ``disk_read``)."""
     return {
         "instance": number,
@@ -112,31 +73,31 @@ def stored_fields(number: int, stored: Stored) -> Line:
     }
 
 
-def carried_by(message: Message) -> dict[str, str]:
+def carried_by(message: protocol.Message) -> dict[str, str]:
     """What a message carries, as the step ``deliver`` tells it: a pair by its ballot."""
     told = {}
     for name in CARRIED[message_kind(message)]:
         field = getattr(message, name)
-        if isinstance(field, Proposal):
+        if isinstance(field, protocol.Proposal):
             field = field.ballot
         told[name] = NO_PAIR if field is None else str(field)
     return told
 
 
-def _input_line(given: Input, before: Instance, after: Instance) -> Line:
+def _input_line(given: protocol.Input, before: protocol.Instance, after: protocol.Instance) -> Line:
     match given:
-        case Received(source, message, answer):
+        case protocol.Received(source, message, answer):
             line = {
                 "event": f"{message_kind(message)}_received",
                 "instance": message.instance,
-                "source": node_name(source),
+                "source": protocol.node_name(source),
                 **_message_fields(message),
                 **_counted(message, after),
             }
             if answer:
                 line["answer"] = True
             return line
-        case ProposeRequested(instance, request, value, timeout_ms):
+        case protocol.ProposeRequested(instance, request, value, timeout_ms):
             return {
                 "event": "propose_received",
                 "instance": instance,
@@ -144,42 +105,42 @@ def _input_line(given: Input, before: Instance, after: Instance) -> Line:
                 "value": logged_value(value),
                 "timeout_ms": timeout_ms,
             }
-        case TimeoutFired(instance, timer, token, reachable):
+        case protocol.TimeoutFired(instance, timer, token, reachable):
             return {
                 "event": "timeout_fired",
                 "instance": instance,
                 "timer": str(timer),
                 "token": token,
                 "reachable": _names(reachable),
-                **(_stuck(before, token) if timer is Timer.PATIENCE else {}),
+                **(_stuck(before, token) if timer is protocol.Timer.PATIENCE else {}),
             }
-        case LinkUp(instance, peer):
-            return {"event": "link_up", "peer": node_name(peer), "instance": instance}
-        case Started(instance):
+        case protocol.LinkUp(instance, peer):
+            return {"event": "link_up", "peer": protocol.node_name(peer), "instance": instance}
+        case protocol.Started(instance):
             return {"event": "instance_resumed", "instance": instance}
 
 
-def _message_fields(message: Message) -> Line:
+def _message_fields(message: protocol.Message) -> Line:
     line = {}
     for name, write in _WRITERS[type(message)]:
         line[name] = write(getattr(message, name))
     return line
 
 
-def _counted(message: Message, after: Instance) -> Line:
+def _counted(message: protocol.Message, after: protocol.Instance) -> Line:
     """How far a quorum has come with this reply: what a meter shows."""
     proposer, quorum = after.proposer, after.config.quorum
     match message:
-        case Promise(_, ballot) if ballot == proposer.ballot:
+        case protocol.Promise(_, ballot) if ballot == proposer.ballot:
             have = [report.node for report in proposer.promises]
             return {"have": _names(have), "quorum": quorum}
-        case Accepted(_, ballot, value):
+        case protocol.Accepted(_, ballot, value):
             known = after.learner.learned
             if known is not None and (known.ballot, known.value) == (ballot, value):
                 return {"have": _names(known.acceptors), "quorum": quorum}
-            counted = after.learner.counted(Proposal(ballot, value))
+            counted = after.learner.counted(protocol.Proposal(ballot, value))
             return {"have": _names(counted), "quorum": quorum} if counted else {}
-        case Nack(_, ballot) if ballot == proposer.ballot:
+        case protocol.Nack(_, ballot) if ballot == proposer.ballot:
             line: Line = {"refused_by": _names(proposer.refused_by)}
             if len(after.config.members) - len(proposer.refused_by) < quorum:
                 line["hopeless"] = True
@@ -188,12 +149,12 @@ def _counted(message: Message, after: Instance) -> Line:
             return {}
 
 
-def _stuck(before: Instance, token: int) -> Line:
+def _stuck(before: protocol.Instance, token: int) -> Line:
     """Who has answered the ballot whose patience ran out, and who has not."""
     proposer, config = before.proposer, before.config
     if token != proposer.ballot.round:
         return {}
-    if proposer.phase is Phase.ACCEPTING and proposer.pushing is not None:
+    if proposer.phase is protocol.Phase.ACCEPTING and proposer.pushing is not None:
         have = before.learner.counted(proposer.pushing)
     else:
         have = tuple(report.node for report in proposer.promises)
@@ -206,27 +167,29 @@ def _stuck(before: Instance, token: int) -> Line:
     }
 
 
-def _effect_line(effect: Effect, given: Input, after: Instance) -> Line | None:
+def _effect_line(
+    effect: protocol.Effect, given: protocol.Input, after: protocol.Instance
+) -> Line | None:
     match effect:
-        case Send(to, message):
+        case protocol.Send(to, message):
             return _sent_line(to, message, given, after)
-        case Persist(written):
+        case protocol.Persist(written):
             return _persist_line(written)
-        case SetTimer(instance, timer, token):
+        case protocol.SetTimer(instance, timer, token):
             return {
                 "event": "timer_set",
                 "instance": instance,
                 "timer": str(timer),
                 "token": token,
             }
-        case CancelTimer(instance, timer, token):
+        case protocol.CancelTimer(instance, timer, token):
             return {
                 "event": "timer_cancelled",
                 "instance": instance,
                 "timer": str(timer),
                 "token": token,
             }
-        case Answer(instance, request, outcome, wanted, learned, reason):
+        case protocol.Answer(instance, request, outcome, wanted, learned, reason):
             return {
                 "event": "propose_answered",
                 "instance": instance,
@@ -235,36 +198,36 @@ def _effect_line(effect: Effect, given: Input, after: Instance) -> Line | None:
                 "wanted": logged_value(wanted),
                 "value": None if learned is None else logged_value(learned.value),
                 "ballot": None if learned is None else str(learned.ballot),
-                "yours": outcome is Outcome.CHOSEN
+                "yours": outcome is protocol.Outcome.CHOSEN
                 and learned is not None
                 and learned.value == wanted,
                 "reason": reason,
             }
-        case Pass(instance, request, to, value, timeout_ms):
+        case protocol.Pass(instance, request, to, value, timeout_ms):
             return {
                 "event": "wish_passed",
                 "instance": instance,
                 "request": request,
-                "to": node_name(to),
+                "to": protocol.node_name(to),
                 "value": logged_value(value),
                 "timeout_ms": timeout_ms,
             }
-        case Ignore():
+        case protocol.Ignore():
             return None
 
 
-def _persist_line(written: Record) -> Line:
+def _persist_line(written: protocol.Record) -> Line:
     match written:
-        case LearnedRecord():
+        case protocol.LearnedRecord():
             return {"event": "value_learned", "instance": written.instance, **_learned(written)}
-        case RoundRecord(instance, round_):
+        case protocol.RoundRecord(instance, round_):
             return {
                 "event": "state_persisted",
                 "instance": instance,
                 "record": "round",
                 "round": round_,
             }
-        case AcceptorRecord(instance, promised, accepted):
+        case protocol.AcceptorRecord(instance, promised, accepted):
             return {
                 "event": "state_persisted",
                 "instance": instance,
@@ -274,27 +237,29 @@ def _persist_line(written: Record) -> Line:
             }
 
 
-def _sent_line(to: NodeId, message: Message, given: Input, after: Instance) -> Line:
+def _sent_line(
+    to: protocol.NodeId, message: protocol.Message, given: protocol.Input, after: protocol.Instance
+) -> Line:
     line = {
         "event": f"{message_kind(message)}_sent",
         "instance": message.instance,
-        "to": node_name(to),
+        "to": protocol.node_name(to),
         **_message_fields(message),
     }
-    if isinstance(message, Nack) and isinstance(given, Received):
+    if isinstance(message, protocol.Nack) and isinstance(given, protocol.Received):
         line["request"] = message_kind(given.message)
     proposer = after.proposer
-    if isinstance(message, Accept) and proposer.reported is not None:
+    if isinstance(message, protocol.Accept) and proposer.reported is not None:
         report = proposer.reported
         assert report.accepted is not None, "a report that dictates a value reports one"
-        line["reported_by"] = node_name(report.node)
+        line["reported_by"] = protocol.node_name(report.node)
         line["reported_ballot"] = str(report.accepted.ballot)
         if proposer.wishes and proposer.wishes[0].value != message.value:
             line["wanted"] = logged_value(proposer.wishes[0].value)
     return line
 
 
-def _changed(before: Instance, after: Instance) -> tuple[Line, Line]:
+def _changed(before: protocol.Instance, after: protocol.Instance) -> tuple[Line, Line]:
     old: Line = {}
     new: Line = {}
     pairs: tuple[tuple[str, Any, Any, Any], ...] = (
@@ -312,11 +277,11 @@ def _changed(before: Instance, after: Instance) -> tuple[Line, Line]:
     return old, new
 
 
-def _acceptor(acceptor: Acceptor) -> Line:
+def _acceptor(acceptor: protocol.Acceptor) -> Line:
     return {"promised": str(acceptor.promised), "accepted": _proposal(acceptor.accepted)}
 
 
-def _proposer(proposer: Proposer) -> Line:
+def _proposer(proposer: protocol.Proposer) -> Line:
     return {
         "phase": str(proposer.phase),
         "ballot": str(proposer.ballot),
@@ -324,7 +289,7 @@ def _proposer(proposer: Proposer) -> Line:
         "highest": str(proposer.highest),
         "attempt": proposer.attempt,
         "promises": [
-            {"node": node_name(report.node), "accepted": _proposal(report.accepted)}
+            {"node": protocol.node_name(report.node), "accepted": _proposal(report.accepted)}
             for report in proposer.promises
         ],
         "refused_by": _names(proposer.refused_by),
@@ -341,7 +306,7 @@ def _proposer(proposer: Proposer) -> Line:
     }
 
 
-def _learner(learner: Learner) -> Line:
+def _learner(learner: protocol.Learner) -> Line:
     return {
         "learned": None if learner.learned is None else _learned(learner.learned),
         "tallies": [
@@ -356,13 +321,13 @@ def _learner(learner: Learner) -> Line:
     }
 
 
-def _proposal(proposal: Proposal | None) -> Line | None:
+def _proposal(proposal: protocol.Proposal | None) -> Line | None:
     if proposal is None:
         return None
     return {"ballot": str(proposal.ballot), "value": logged_value(proposal.value)}
 
 
-def _learned(known: LearnedRecord) -> Line:
+def _learned(known: protocol.LearnedRecord) -> Line:
     return {
         "ballot": str(known.ballot),
         "value": logged_value(known.value),
@@ -370,8 +335,8 @@ def _learned(known: LearnedRecord) -> Line:
     }
 
 
-def _names(nodes: list[NodeId] | tuple[NodeId, ...]) -> list[str]:
-    return [node_name(node) for node in nodes]
+def _names(nodes: list[protocol.NodeId] | tuple[protocol.NodeId, ...]) -> list[str]:
+    return [protocol.node_name(node) for node in nodes]
 
 
 _TO_LOG: Final[dict[str, Callable[[Any], Any]]] = {

@@ -15,6 +15,7 @@ from starlette.responses import JSONResponse, PlainTextResponse, Response
 from starlette.routing import Route
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
+from orchestrator.web import safety
 from orchestrator.web.derived import NAMES, CannotMake, Derived
 from orchestrator.web.desk import STREAM_LIMIT_COUNT, Desk, NoWorld
 from orchestrator.web.files import (
@@ -28,17 +29,6 @@ from orchestrator.web.files import (
     small_file,
 )
 from orchestrator.web.made import Made
-from orchestrator.web.safety import (
-    HOSTS,
-    KnownHostsOnly,
-    OwnSiteOnly,
-    Refusal,
-    SafeHeaders,
-    broken_down,
-    read_command,
-    said,
-    sentence,
-)
 from orchestrator.web.stream import EventStream
 from paxos.events.lines import CATALOGUE
 from paxos.scenario import verbs
@@ -73,10 +63,10 @@ def create_app(
             *_page_routes(),
         ],
         middleware=[
-            Middleware(SafeHeaders),
+            Middleware(safety.SafeHeaders),
             Middleware(_LastWords, desk=desk),
-            Middleware(KnownHostsOnly, hosts=(*HOSTS, *host_names)),
-            Middleware(OwnSiteOnly),
+            Middleware(safety.KnownHostsOnly, hosts=(*safety.HOSTS, *host_names)),
+            Middleware(safety.OwnSiteOnly),
             # Of a range it leaves the bytes as they are.
             Middleware(
                 GZipMiddleware,
@@ -85,7 +75,7 @@ def create_app(
                 exclude_content_types=(*DEFAULT_EXCLUDED_CONTENT_TYPES, *PACKED),
             ),
         ],
-        exception_handlers={Exception: broken_down},
+        exception_handlers={Exception: safety.broken_down},
     )
     app.state.desk = desk
     app.state.made = made
@@ -163,7 +153,7 @@ def _derived_file(derived: Derived, folder: Path | None, file: str) -> Response:
     try:
         found = derived.find(folder, file)
     except CannotMake as error:
-        return PlainTextResponse(f"{sentence(str(error))}\n", status_code=422)
+        return PlainTextResponse(f"{safety.sentence(str(error))}\n", status_code=422)
     if isinstance(found, bytes):
         return Response(found, media_type="application/json")
     return file_response(found)
@@ -176,17 +166,17 @@ def _live_routes(desk: Desk, token: str, host_names: Sequence[str]) -> list[Rout
     async def events(request: Request) -> Response:
         try:
             return _stream(desk, request)
-        except Refusal as refused:
+        except safety.Refusal as refused:
             return PlainTextResponse(f"{refused.sentence}\n", status_code=refused.status)
 
     def command(verb: str) -> _Answer:
         async def answer(request: Request) -> Response:
             try:
-                data = await read_command(request, token, host_names)
+                data = await safety.read_command(request, token, host_names)
                 told = await asyncio.wrap_future(desk.ask(verb, data))
-            except Refusal as refused:
-                return said(refused.status, sentence=refused.sentence, **_run_now(desk))
-            return said(200, **told)
+            except safety.Refusal as refused:
+                return safety.said(refused.status, sentence=refused.sentence, **_run_now(desk))
+            return safety.said(200, **told)
 
         return answer
 
@@ -213,14 +203,14 @@ def _stream(desk: Desk, request: Request) -> EventStream:
     """
     live = desk.live
     if live is None:
-        raise Refusal(409, "No live run goes on.")
+        raise safety.Refusal(409, "No live run goes on.")
     if request.query_params.get("epoch", live.feed.epoch) != live.feed.epoch:
-        raise Refusal(409, "Another live run has begun meanwhile: open it from its start.")
+        raise safety.Refusal(409, "Another live run has begun meanwhile: open it from its start.")
     # The browser's own word for where it was cut off wins over the address.
     given = request.headers.get("last-event-id") or request.query_params.get("after", "0")
     known = given.isascii() and given.isdigit() and len(given) <= _CURSOR_DIGITS
     if not known or int(given) > live.feed.count:
-        raise Refusal(409, f"The cursor must be a number of lines up to {live.feed.count}.")
+        raise safety.Refusal(409, f"The cursor must be a number of lines up to {live.feed.count}.")
     if len(desk.bells) >= STREAM_LIMIT_COUNT:
-        raise Refusal(503, f"{STREAM_LIMIT_COUNT} pages listen already: close one of them.")
+        raise safety.Refusal(503, f"{STREAM_LIMIT_COUNT} pages listen already: close one of them.")
     return EventStream(desk, live, int(given))

@@ -43,7 +43,6 @@ class InForce:
     """A fault of the network that is in force.
 
     Attributes:
-        action: what made it.
         file_names: what a scenario file calls it: several where a file can say
             it by several rules only.
     """
@@ -68,7 +67,6 @@ class Situation:
     """What a command is checked against; the live run keeps it up to date.
 
     Attributes:
-        members: the nodes.
         instances: names and numbers; the last one is the current.
         hurts_disks: whether disks may be hurt: they are made for this run alone.
         operations: the names of the clients' wishes so far.
@@ -107,7 +105,6 @@ class Order:
     """A command that is read and checked.
 
     Attributes:
-        step: for the stage.
         file: the same as steps of a scenario file, as plain data.
         new_instance: has to be made first; empty: none.
     """
@@ -124,8 +121,6 @@ def read_orders(
 
     Args:
         data: one step, as plain data.
-        situation: what is.
-        conditions: how each node is now.
 
     Raises:
         Refusal: it is none, or not possible now.

@@ -37,7 +37,6 @@ class Derived:
         """A file of a run, made when it is missing or older than the log.
 
         Args:
-            folder: the run's.
             name: one of :data:`NAMES`.
 
         Returns:

@@ -38,8 +38,6 @@ class Live:
     """What listeners see of one live run.
 
     Attributes:
-        run: its name.
-        feed: its lines.
         judged: the newest ``verdict`` and ``why``, as JSON, by those names.
         progress: what its end is about, in a sentence; empty before.
         ended: what it became, once it has ended.
@@ -60,7 +58,6 @@ class Offer:
         available: whether a live run can be begun.
         why: a sentence: what is there, or what is missing and what to do.
         world: ``docker`` or ``local``; ``None`` where there is neither.
-        members: its nodes.
     """
 
     available: bool
@@ -132,11 +129,7 @@ class _Job:
 
 
 class Desk:
-    """One live run at most, its listeners, and the queue of what is to be done to it.
-
-    Args:
-        world: where live runs are.
-    """
+    """One live run at most, its listeners, and the queue of what is to be done to it."""
 
     def __init__(self, world: World) -> None:
         self._world = world

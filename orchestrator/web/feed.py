@@ -87,7 +87,6 @@ class Feed:
 
     Attributes:
         epoch: names this feed: a cursor of another one means nothing here.
-        count: how many lines are published.
         failure: why no more lines can be kept; empty while they can.
     """
 

@@ -85,9 +85,7 @@ class LiveRun(Runner):
     Args:
         places: where the run's folder is made.
         cluster: where; closed in the end, with ``clients``.
-        clients: asks its nodes.
         bells: rung when there is something new.
-        hurts_disks: whether disks may be hurt.
 
     Raises:
         LabError: the cluster is not as it must be; it is let go of.
@@ -131,7 +129,6 @@ class LiveRun(Runner):
         """Begin the run.
 
         Args:
-            run: its name.
             opened: closes in the end what is opened here.
             made: takes back what is made here, if it does not come to a run.
         """

@@ -19,11 +19,7 @@ _TOLD_COUNT: Final = 3
 
 
 class Notes:
-    """Takes down commands in their order.
-
-    Args:
-        members: the nodes.
-    """
+    """Takes down commands in their order."""
 
     def __init__(self, members: tuple[str, ...]) -> None:
         self.steps: list[dict[str, Any]] = []

@@ -36,10 +36,6 @@ class _Pinned(Layout):
 class OwnContainers(DockerCluster):
     """A cluster whose containers are the labelled ones that were there at first.
 
-    Args:
-        places: where the lock is kept.
-        node_count: how many nodes.
-
     Raises:
         LabError: there is no such cluster, or another run uses it.
     """
@@ -56,11 +52,6 @@ class OwnContainers(DockerCluster):
 
 class MadeContainers(UnsafeDockerCluster):
     """Containers that are made for one live run, unfit for data, and removed with their disks.
-
-    Args:
-        places: where the lock is kept.
-        node_count: how many nodes.
-        unsafe: what makes them so.
 
     Raises:
         LabError: there is no engine or no image, or a node does not come up;

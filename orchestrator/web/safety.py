@@ -232,8 +232,6 @@ async def read_command(
     """The JSON object that a POST of this very page brings.
 
     Args:
-        request: the POST.
-        token: what it must bring.
         host_names: names that were given to the server beside its own.
 
     Raises:

@@ -75,7 +75,6 @@ class Sight:
 
         Args:
             lines: the run's lines so far; always of the same run.
-            operations: what clients asked for.
             cut_off: see :class:`Seen`.
             has_rules: see :class:`Seen`.
         """
@@ -132,11 +131,7 @@ def cut_off(
 
 
 class Waits:
-    """Turns what was seen into steps that wait for it, each once.
-
-    Args:
-        members: the nodes.
-    """
+    """Turns what was seen into steps that wait for it, each once."""
 
     def __init__(self, members: tuple[str, ...]) -> None:
         self._members = members
@@ -149,7 +144,6 @@ class Waits:
 
         Args:
             steps: what was commanded then; none at the end of the run.
-            seen: what had been seen.
         """
         had, self._had = self._had, seen
         yield from self._answers(had, seen)

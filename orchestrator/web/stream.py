@@ -26,7 +26,6 @@ class EventStream(Response):
     """The answer to ``live/events``; it ends with its client, the run or the server.
 
     Args:
-        desk: where the run is.
         live: the run as it was when the client came; another one is not told of.
         after: how many lines the client has had.
     """
@@ -118,7 +117,6 @@ def message(event: str, data: bytes, cursor: int | None = None) -> bytes:
     """One message as it goes over the wire.
 
     Args:
-        event: its name.
         data: rows of text that hold no carriage return, without the last newline.
         cursor: where a client goes on that was cut off behind this message.
     """

@@ -56,7 +56,6 @@ class Justified:
     """R4, at the first ``accept_sent`` of a ballot: what its proposer may push.
 
     Attributes:
-        node: the proposer.
         promises: by acceptor, the Promise of this ballot that counts, as received
             (as sent, where the proposer keeps no log).
         allowed: the pairs that some quorum's reports dictate, highest first, each
@@ -148,7 +147,6 @@ class Fact:
     Attributes:
         rule: its short name.
         instance: the number of the instance.
-        line: where.
         found: what.
     """
 

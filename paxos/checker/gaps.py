@@ -68,7 +68,6 @@ class Gaps:
     Attributes:
         members: the acceptors; empty when no line and no table names them.
         nodes: every writer but the runner; a member without lines is there too.
-        doubts: what is missing.
         silent: (node, where, why) for each start between two others of which there is
             no line, and which nobody quotes.
             A node may end before its first line, and has done nothing then: it is a

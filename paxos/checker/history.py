@@ -123,7 +123,6 @@ class InstanceHistory:
         acceptors: requests received, replies sent, and what was on disk.
         proposers: requests sent, promises and refusals received.
         learned: lines that state a value as learned, or tell it to a client.
-        wishes: clients' values.
         passed: the lines by which nodes without a vote passed them on.
         accept_requests: every ``accept_received``, with the acceptor that received it.
         hearsay_without_cause: whether some learner heard from a stranger.

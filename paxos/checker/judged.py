@@ -15,7 +15,6 @@ class Judged:
     """What the rules found.
 
     Attributes:
-        history: what they were given.
         findings: of each rule, in the order of ``RULES``.
         facts: what they judged by, if somebody asks.
     """
@@ -37,7 +36,6 @@ def apply_rules(log: Log, *, tells: bool = False) -> Judged:
     lines may have been lost: a breach stands only if it stands without them, too.
 
     Args:
-        log: what was read.
         tells: whether somebody asks why.
     """
     judged = _apply(History(log), tells=tells)

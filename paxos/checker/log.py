@@ -78,7 +78,6 @@ class Log:
             are of none that is judged.
         outside_count: how many of judged instances are from before or after the run.
         run: the runner's table, if there is one.
-        files: where the lines came from.
     """
 
     lines: dict[str, list[Line]] = field(default_factory=dict)

@@ -4,19 +4,10 @@ import json
 from collections.abc import Collection
 from typing import Any, Final
 
+from paxos import events
 from paxos.checker.log import ORCHESTRATOR
 from paxos.checker.table import (
     TOO_LARGE,
-)
-from paxos.events import (
-    CATALOGUE,
-    HEADER,
-    SCHEMA_VERSION,
-    Line,
-    LogFormatError,
-    decode,
-    has_half_character,
-    problems,
 )
 from paxos.events.lines import KINDS
 
@@ -31,7 +22,7 @@ _WRITERS: Final = frozenset({ORCHESTRATOR, *(f"n{number}" for number in range(1,
 _decoder: Final = json.JSONDecoder()
 
 
-def parse_line(raw: bytes, used: Collection[str]) -> Line:
+def parse_line(raw: bytes, used: Collection[str]) -> events.Line:
     """Read a line; of one that is not used only the header is checked.
 
     Raises:
@@ -40,37 +31,37 @@ def parse_line(raw: bytes, used: Collection[str]) -> Line:
     try:
         line = _decoder.decode(raw.decode("utf-8"))
     except (ValueError, RecursionError):
-        return decode(raw)  # which says what is wrong
-    if has_half_character(raw, line):
-        return decode(raw)
+        return events.decode(raw)  # which says what is wrong
+    if events.has_half_character(raw, line):
+        return events.decode(raw)
     if isinstance(line, dict) and isinstance(line.get("event"), str):
         event = line["event"]
         if event in used:
             line.pop("before", None)
             line.pop("after", None)
-        elif event in CATALOGUE["events"] and _has_header(line):
+        elif event in events.CATALOGUE["events"] and _has_header(line):
             return line
     return checked_line(line)
 
 
-def checked_line(line: Any) -> Line:
+def checked_line(line: Any) -> events.Line:
     """The same line, if it is one.
 
     Raises:
         LogFormatError: it is no line of this format.
     """
-    found = problems(line) or _more_problems(line)
+    found = events.problems(line) or _more_problems(line)
     if found:
-        raise LogFormatError("; ".join(found))
-    checked: Line = line
+        raise events.LogFormatError("; ".join(found))
+    checked: events.Line = line
     return checked
 
 
-def _has_header(line: Line) -> bool:
+def _has_header(line: events.Line) -> bool:
     """Whether the header is as it must be; for the many lines that are only counted."""
     counts = (line.get("incarnation"), line.get("seq"))
     return (
-        line.get("v") == SCHEMA_VERSION
+        line.get("v") == events.SCHEMA_VERSION
         and isinstance(line.get("node"), str)
         and line["node"] in _WRITERS
         and KINDS["int"](line.get("at_ns"))
@@ -78,7 +69,7 @@ def _has_header(line: Line) -> bool:
     )
 
 
-def _more_problems(line: Line) -> list[str]:
+def _more_problems(line: events.Line) -> list[str]:
     """What the catalogue leaves open: sizes, and the items of a ``disk_read``."""
     if max(line["incarnation"], line["seq"]) >= TOO_LARGE:
         return ["incarnation or seq is too large to be a count"]
@@ -91,14 +82,14 @@ def _more_problems(line: Line) -> list[str]:
     return _disk_problems(line) if line["event"] == "disk_read" else []
 
 
-def _disk_problems(line: Line) -> list[str]:
+def _disk_problems(line: events.Line) -> list[str]:
     """Each item of a ``disk_read`` must be a ``state_recovered`` without its header."""
-    header = {name: line[name] for name in HEADER}
+    header = {name: line[name] for name in events.HEADER}
     for item in line["instances"]:
         if not isinstance(item, dict):
             return ["disk_read.instances is no list of objects"]
         recovered = {**item, **header, "event": "state_recovered"}
-        found = problems(recovered) or _more_problems(recovered)
+        found = events.problems(recovered) or _more_problems(recovered)
         if found:
             return [f"disk_read.instances: {'; '.join(found)}"]
     return []

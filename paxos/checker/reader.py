@@ -72,7 +72,6 @@ def load(*paths: str | Path, also: Collection[str] = ()) -> Log:
     to be of another run than the others is left out, as if it were not there.
 
     Args:
-        paths: where.
         also: events of which lines are kept beside those that a rule can use.
 
     Raises:

@@ -225,7 +225,6 @@ def _differ_from_merged(
 
     Args:
         samples: some lines of each file, as they stand there.
-        merged: all lines of the run.
 
     Returns:
         For each such file a line that shows it; nothing if all say the same. ``None``

@@ -46,10 +46,7 @@ class Stuck:
 
     Attributes:
         line: where: the timer that ran out, or the wish that is still open.
-        instance: of which instance.
         place: up to which place of the merged lines it is told.
-        sentence: what is lacking.
-        events: the lines that show it.
     """
 
     line: Line

@@ -65,7 +65,6 @@ class Run:
 
     Attributes:
         run, scenario, title, world: what was played, and where.
-        members: the acceptors.
         instances: the run's instances, by the scenario's names.
         pieces: the stretches of each node's log that belong to the run.
         settings: with which settings each node began it; rules use only ``votes``.

@@ -65,10 +65,8 @@ class Verdict:
             ``verdict`` does not speak of them.
         conformance: what a replay through the core found, from who has one;
             ``verdict`` does not speak of it, for the rules judge any program.
-        line_count: how many lines were read.
         event_count: how many of them are of judged instances.
         other_line_count: how many lines are of other instances, and were not judged.
-        other_instance_count: of how many.
         outside_count: how many lines of judged instances are from before or after the
             run, and were not judged.
     """
@@ -156,7 +154,6 @@ class Verdict:
 
         Args:
             rest: where a reader finds what is too much for the text.
-            width: of the terminal.
         """
         parts = [
             self._table(width),

@@ -15,20 +15,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final
 
-from paxos.checker.facts import (
-    Answered,
-    Begun,
-    Fact,
-    Justified,
-    Learnt,
-    OnDisk,
-    OneChosen,
-    Outbid,
-    Recovered,
-    Refused,
-    Reported,
-    Wished,
-)
+from paxos.checker import facts
 from paxos.checker.history import (
     Durable,
     History,
@@ -85,17 +72,17 @@ KINDS: Final = (
 """All kinds, the most telling first: in this order they are kept where there are too many."""
 
 _KIND_OF_FACT: Final = {
-    Refused: "refusal",
-    Reported: "promise",
-    Begun: "ballot",
-    Outbid: "nack",
-    Justified: "accept",
-    Learnt: "learned",
-    OnDisk: "durable",
-    Recovered: "recovered",
-    OneChosen: "chosen",
-    Wished: "chosen",
-    Answered: "answer",
+    facts.Refused: "refusal",
+    facts.Reported: "promise",
+    facts.Begun: "ballot",
+    facts.Outbid: "nack",
+    facts.Justified: "accept",
+    facts.Learnt: "learned",
+    facts.OnDisk: "durable",
+    facts.Recovered: "recovered",
+    facts.OneChosen: "chosen",
+    facts.Wished: "chosen",
+    facts.Answered: "answer",
 }
 _KIND_OF_EVENT: Final = {
     "promise_sent": "promise",
@@ -264,7 +251,7 @@ def _of_violation(violation: Violation) -> _Answer:
     )
 
 
-def _of_fact(history: History, fact: Fact) -> _Answer:
+def _of_fact(history: History, fact: facts.Fact) -> _Answer:
     return _Answer(
         history.order.place(fact.line),
         _KIND_OF_FACT[type(fact.found)],
@@ -306,41 +293,41 @@ def _stuck(history: History) -> Iterator[_Answer]:
 # --- sentences ------------------------------------------------------------------------------
 
 
-def _told(history: History, fact: Fact) -> tuple[str, Iterable[Line]]:
+def _told(history: History, fact: facts.Fact) -> tuple[str, Iterable[Line]]:
     line, found = fact.line, fact.found
     match found:
-        case Refused():
+        case facts.Refused():
             return _told_refused(history, line, found)
-        case Reported(accepted):
+        case facts.Reported(accepted):
             return _told_reported(line, accepted)
-        case Begun(before):
+        case facts.Begun(before):
             if before is None:
                 return f"{line['node']} begins {line['ballot']}, the first ballot that it uses", ()
             used = f"{before['ballot']}, which it used before ({line_id(before)})"
             return f"{line['node']} begins {line['ballot']}, above {used}", [before]
-        case Outbid(begun):
+        case facts.Outbid(begun):
             return _told_outbid(line, begun)
-        case Justified():
+        case facts.Justified():
             return _told_justified(history, line, found)
-        case Learnt(known, acceptances):
+        case facts.Learnt(known, acceptances):
             return _told_learnt(line, known, acceptances)
-        case OnDisk(record):
+        case facts.OnDisk(record):
             what = "Promise" if line["event"] == "promise_sent" else "Accepted"
             told = f"what {line['node']}'s {what} of {line['ballot']} states was on its disk before"
             return (told, ()) if record is None else (f"{told} ({line_id(record)})", [record])
-        case Recovered(back, record):
+        case facts.Recovered(back, record):
             return _told_recovered(line, back, record)
-        case OneChosen(chosen):
+        case facts.OneChosen(chosen):
             who = show("acceptors", list(chosen.acceptances))
             told = f"with this line {quoted(chosen.value)} is chosen at {chosen.ballot}"
             return f"{told}: {who} have accepted it", chosen.acceptances.values()
-        case Wished(wish, value):
+        case facts.Wished(wish, value):
             return f"a client had wished for {quoted(value)} before ({line_id(wish)})", [wish]
-        case Answered(acceptances, wish):
+        case facts.Answered(acceptances, wish):
             return _told_answered(line, acceptances, wish)
 
 
-def _told_refused(history: History, nack: Line, found: Refused) -> tuple[str, Iterable[Line]]:
+def _told_refused(history: History, nack: Line, found: facts.Refused) -> tuple[str, Iterable[Line]]:
     node, ballot = nack["node"], nack["ballot"]
     asked = f"to accept at {ballot}" if nack.get("request") == "accept" else ballot
     subject = f"{node} refuses {asked}"
@@ -377,7 +364,9 @@ def _told_outbid(nack: Line, begun: Line | None) -> tuple[str, Iterable[Line]]:
     return f"{told}, which {begun['node']} began ({line_id(begun)})", [begun]
 
 
-def _told_justified(history: History, accept: Line, found: Justified) -> tuple[str, Iterable[Line]]:
+def _told_justified(
+    history: History, accept: Line, found: facts.Justified
+) -> tuple[str, Iterable[Line]]:
     node, value = found.node, quoted(accept["value"])
     wanted = value_key(accept["value"])
     pair = next((pair for pair in found.allowed if pair[1] == wanted), None)

@@ -5,16 +5,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
-from paxos.conformance.inputs import (
-    EFFECTS,
-    INPUTS,
-    body_of,
-    comparable,
-    input_of,
-    restored,
-    settings_of,
-    stored_of,
-)
+from paxos.conformance import inputs
 from paxos.events import HEADER, Line, line_id, narrate, node_key, show
 from paxos.events.messages import OPTIONAL
 from paxos.protocol import (
@@ -47,11 +38,9 @@ class Departure:
     """A line that is not the core's.
 
     Attributes:
-        instance: of which instance.
         line: the line, or the one that came where another should have stood.
         expected: the line that the core would have written, without its
             header and what only a driver knows; ``None`` for none.
-        sentence: what differs.
     """
 
     instance: int
@@ -70,7 +59,6 @@ class Present:
     """Where a node is in one instance, as far as its lines were taken.
 
     Attributes:
-        instance: its memory.
         awaited: the effects of its last step that are still to be carried out.
         departure: why this is not to be relied on, if its lines are not the core's.
     """
@@ -159,7 +147,6 @@ class NodeReplay:
     on the node is in a state that the core is not in.
 
     Args:
-        node: whose lines they are.
         members: the acceptors of the cluster; empty when only ``node_started``
             can tell.
         judged: the instances that are followed; ``None`` for all.
@@ -172,7 +159,6 @@ class NodeReplay:
             kept it is broken; then that is not compared.
 
     Attributes:
-        step_count, effect_count: what was compared.
         doubts: what could not be followed, and why, in sentences.
         variants: the broken variants that the node said it ran.
         shows_states: whether any line says what became of a state.
@@ -286,7 +272,7 @@ class NodeReplay:
             self._lose(f"{where} does not name {self.node} as a member")
             return
         try:
-            known = replace(Settings(), **settings_of(settings))
+            known = replace(Settings(), **inputs.settings_of(settings))
         except (AttributeError, ValueError) as error:
             self._lose(f"{where} holds settings that the core does not have: {error}")
             return
@@ -323,7 +309,7 @@ class NodeReplay:
         event, number = line["event"], line.get("instance")
         if event == "settings_changed":
             try:
-                changes = settings_of(line["settings"])
+                changes = inputs.settings_of(line["settings"])
             except (AttributeError, ValueError) as error:
                 self._lose(f"{line_id(line)} changes what the core does not have: {error}")
                 return
@@ -343,14 +329,14 @@ class NodeReplay:
             return
         elif event == "state_recovered":
             self._recover(now, number, line)
-        elif event in INPUTS:
+        elif event in inputs.INPUTS:
             self._step(now, number, line)
-        elif event in EFFECTS:
+        elif event in inputs.EFFECTS:
             self._compare_effect(now, number, line)
 
     def _recover(self, now: _Incarnation, number: int, line: Line) -> None:
         """Compare what came back from the disk with what the log says was put there."""
-        found = stored_of(body_of(line))
+        found = inputs.stored_of(inputs.body_of(line))
         now.recovered.add(number)
         now.disk[number] = found
         now.instances[number] = Instance.recovered(
@@ -361,8 +347,8 @@ class NodeReplay:
             # The log shows what the roles begin with.
             states = [self._roles.recover(one) for one in self._left.get(number, [Stored()])]
         if states and not any(_may_be(found, state) for state in states):
-            expected = comparable(recovered_line(number, states[0]))
-            now.departed[number] = _differently(number, line, body_of(line), expected)
+            expected = inputs.comparable(recovered_line(number, states[0]))
+            now.departed[number] = _differently(number, line, inputs.body_of(line), expected)
 
     def _look_for_lost(self, now: _Incarnation, line: Line) -> None:
         """Of what was durable, nothing may be missing when the node is ready."""
@@ -401,10 +387,10 @@ class NodeReplay:
                 now.departed[number] = now.cut.pop(number, departure)
                 return
             now.cut[number] = departure
-        body = body_of(line)
+        body = inputs.body_of(line)
         before = now.instance(number)
         try:
-            given = input_of(body)
+            given = inputs.input_of(body)
         except ValueError as error:
             now.departed[number] = Departure(
                 number, line, None, f"the core knows no such input: {error}"
@@ -412,20 +398,20 @@ class NodeReplay:
             return
         after, effects = before.step(given)
         recorded = record(given, before, effects, after, body.get("cause"))
-        expected = _as_old_as(body, comparable(recorded.given))
+        expected = _as_old_as(body, inputs.comparable(recorded.given))
         if body != expected:
             now.departed[number] = _differently(number, line, body, expected)
             return
         now.instances[number] = after
         now.awaited[number] = deque(
-            _Awaited(effect, comparable(shown))
+            _Awaited(effect, inputs.comparable(shown))
             for effect, shown in zip(effects, recorded.effects, strict=True)
             if shown is not None
         )
 
     def _compare_effect(self, now: _Incarnation, number: int, line: Line) -> None:
         self.effect_count += 1
-        body = body_of(line)
+        body = inputs.body_of(line)
         driven: Line = {name: body.pop(name) for name in _DRIVERS if name in body}
         awaited = now.awaited.get(number)
         if not awaited:
@@ -467,16 +453,16 @@ def _may_be(found: Stored, state: Stored) -> bool:
 
 def _instead(number: int, line: Line, expected: Line, where: str) -> Departure:
     """Another line stands where one of the core's should."""
-    shown = restored(expected)
+    shown = inputs.restored(expected)
     told = narrate({**{name: line[name] for name in HEADER}, **shown})
     return Departure(number, line, shown, f"{where} has: {told}")
 
 
 def _differently(number: int, line: Line, found: Line, expected: Line) -> Departure:
     """The line is the right one, and some field of it is not the core's."""
-    path, here, there = next(_differing(restored(found), restored(expected), ""))
+    path, here, there = next(_differing(inputs.restored(found), inputs.restored(expected), ""))
     sentence = f"{path} is {_shown(path, here)}; the core's is {_shown(path, there)}"
-    return Departure(number, line, restored(expected), sentence)
+    return Departure(number, line, inputs.restored(expected), sentence)
 
 
 def _timer_departure(number: int, line: Line, awaited: _Awaited, driven: Line) -> Departure | None:
@@ -489,7 +475,7 @@ def _timer_departure(number: int, line: Line, awaited: _Awaited, driven: Line) -
     sentence = (
         f"after_ms is {driven['after_ms']}; the core gave {effect.least_ms} to {effect.most_ms}"
     )
-    return Departure(number, line, restored(awaited.line), sentence)
+    return Departure(number, line, inputs.restored(awaited.line), sentence)
 
 
 def _differing(found: Any, expected: Any, path: str) -> Iterator[tuple[str, Any, Any]]:

@@ -23,7 +23,6 @@ class RunSetup:
     """How a run began: what a replay must know of its ``run.json``.
 
     Attributes:
-        members: the acceptors, by name.
         instances: the numbers of the run's instances.
         begins: each node's first line of the run.
         settings: with which settings each node began it.
@@ -49,7 +48,6 @@ class Conformance:
             something could not be followed; else ``ok``. ``skipped`` where the
             question makes no sense: a broken variant departs by design.
         reasons: why it is unknown or skipped, in sentences.
-        node_count, step_count, effect_count: what was compared.
         departures: the first of each instance in each incarnation, by node.
     """
 
@@ -137,9 +135,7 @@ def replay_of(
     """A replay of a node's lines that none were given to yet.
 
     Args:
-        node: whose.
         table: of the run, if there is one.
-        roles: what plays the roles.
         any_disk: whether a start may find anything on its disk.
     """
     if table is None:

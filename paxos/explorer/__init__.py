@@ -38,7 +38,6 @@ def explore(
     """Visit every state of a model, nearest first.
 
     Args:
-        model: the bounds.
         accused: the protocol; the correct one by default.
         engine: ``plain`` or ``arrays``; by default the second where numpy can be loaded.
         until: stop at the level at which one of these properties is broken, or seen.

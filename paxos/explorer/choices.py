@@ -27,23 +27,9 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Final, NamedTuple, TypeVar
 
+from paxos import protocol
 from paxos.explorer.node import Pair
 from paxos.explorer.tables import Interned, bits_of
-from paxos.protocol import (
-    Accept,
-    Acceptor,
-    Ballot,
-    NodeId,
-    Phase,
-    Prepare,
-    Promise,
-    Proposal,
-    Proposer,
-    Report,
-    Send,
-    Wish,
-    majority,
-)
 
 T = TypeVar("T")
 
@@ -64,11 +50,11 @@ class AcceptorStart:
         gone: whether it will never answer again, for its disk is lost.
     """
 
-    node: NodeId
-    acceptor: Acceptor
+    node: protocol.NodeId
+    acceptor: protocol.Acceptor
     accepted: frozenset[Pair] = frozenset()
-    requests: tuple[Prepare | Accept, ...] = ()
-    promises: tuple[tuple[NodeId, Promise], ...] = ()
+    requests: tuple[protocol.Prepare | protocol.Accept, ...] = ()
+    promises: tuple[tuple[protocol.NodeId, protocol.Promise], ...] = ()
     gone: bool = False
 
 
@@ -84,7 +70,7 @@ class ChoiceBounds:
         limit: how many states are visited at most.
     """
 
-    beginners: tuple[NodeId, ...]
+    beginners: tuple[protocol.NodeId, ...]
     values: tuple[str, ...]
     ballots: int
     crashes: int = 0
@@ -98,7 +84,6 @@ class Choices:
     Attributes:
         values: those that some state has chosen, in the order in which they were found.
         two: whether some state has chosen two.
-        states: how many were visited.
         depth: how many levels.
         complete: whether these are all that there are.
     """
@@ -135,11 +120,8 @@ class _State(NamedTuple):
 
     Attributes:
         columns: the number of each acceptor's :class:`_Column`.
-        proposers: their numbers.
         pushed: the pairs that every acceptor is asked to accept, as bits.
         chosen: the values that are chosen, as bits.
-        ballots: how many were begun.
-        crashes: how many there were.
     """
 
     columns: tuple[int, ...]
@@ -156,18 +138,15 @@ Watch = Callable[[int], bool]
 
 def find_choices(
     acceptors: Sequence[AcceptorStart],
-    proposers: Sequence[Proposer],
+    proposers: Sequence[protocol.Proposer],
     bounds: ChoiceBounds,
     watch: Watch | None = None,
 ) -> Choices:
     """Visit all that can happen, nearest first.
 
     Args:
-        acceptors: all of them.
         proposers: those that may act: the beginners, and whoever has a ballot
             under way. One that has learned is to be left out.
-        bounds: how far to go.
-        watch: to stop it.
     """
     return _Search(acceptors, proposers, bounds).run(watch)
 
@@ -178,15 +157,15 @@ class _Search:
     def __init__(
         self,
         acceptors: Sequence[AcceptorStart],
-        proposers: Sequence[Proposer],
+        proposers: Sequence[protocol.Proposer],
         bounds: ChoiceBounds,
     ) -> None:
         self._bounds = bounds
-        self._quorum = majority(len(acceptors))
-        self._acceptors: Interned[Acceptor] = Interned()
-        self._reports: Interned[Proposal | None] = Interned()
-        self._proposers: Interned[Proposer] = Interned()
-        self._pairs: Interned[Proposal] = Interned()
+        self._quorum = protocol.majority(len(acceptors))
+        self._acceptors: Interned[protocol.Acceptor] = Interned()
+        self._reports: Interned[protocol.Proposal | None] = Interned()
+        self._proposers: Interned[protocol.Proposer] = Interned()
+        self._pairs: Interned[protocol.Proposal] = Interned()
         self._values: Interned[str] = Interned()
         self._columns: Interned[_Column] = Interned()
         # By acceptor, the pairs that it would newly accept, as bits; by pair, its value's bit.
@@ -233,11 +212,11 @@ class _Search:
 
     # Things as numbers.
 
-    def _column(self, start: AcceptorStart, proposers: Sequence[Proposer]) -> int:
+    def _column(self, start: AcceptorStart, proposers: Sequence[protocol.Proposer]) -> int:
         kept = self._acceptor(start.acceptor)
         heard, late, prepares = [], [], 0
         for position, proposer in enumerate(proposers):
-            is_preparing = proposer.phase is Phase.PREPARING
+            is_preparing = proposer.phase is protocol.Phase.PREPARING
             reports = {report.node: report.accepted for report in proposer.promises}
             known = is_preparing and start.node in reports
             heard.append(self._reports.number(reports[start.node]) if known else -1)
@@ -248,16 +227,16 @@ class _Search:
             }
             late.append(tuple(sorted(old)) if is_preparing and not known else ())
             asked = any(
-                isinstance(request, Prepare) and request.ballot == proposer.ballot
+                isinstance(request, protocol.Prepare) and request.ballot == proposer.ballot
                 for request in start.requests
             )
             prepares |= (is_preparing and not known and asked) << position
         history = accepts = 0
         for ballot, value in sorted(start.accepted):
-            history |= 1 << self._pair(Proposal(ballot, value))
+            history |= 1 << self._pair(protocol.Proposal(ballot, value))
         for request in start.requests:
-            if isinstance(request, Accept):
-                accepts |= 1 << self._pair(Proposal(request.ballot, request.value))
+            if isinstance(request, protocol.Accept):
+                accepts |= 1 << self._pair(protocol.Proposal(request.ballot, request.value))
         return self._live_column(
             _Column(
                 -1 - kept if start.gone else kept,
@@ -275,7 +254,7 @@ class _Search:
         live = accepts & self._takes[kept] if kept >= 0 else 0
         return self._columns.number(column if live == accepts else column._replace(accepts=live))
 
-    def _acceptor(self, acceptor: Acceptor) -> int:
+    def _acceptor(self, acceptor: protocol.Acceptor) -> int:
         number = self._acceptors.number(acceptor)
         if number == len(self._takes):
             takes = 0
@@ -284,7 +263,7 @@ class _Search:
             self._takes.append(takes)
         return number
 
-    def _pair(self, pair: Proposal) -> int:
+    def _pair(self, pair: protocol.Proposal) -> int:
         bit = self._pairs.number(pair)
         if bit == len(self._value_bits):
             self._value_bits.append(1 << self._values.number(pair.value))
@@ -364,7 +343,7 @@ class _Search:
                 if number >= 0
                 and (
                     (may_begin and node in bounds.beginners)
-                    or self._proposers.items[number].phase is Phase.PREPARING
+                    or self._proposers.items[number].phase is protocol.Phase.PREPARING
                 )
                 else -1
                 for node, number in zip(self._ids, proposers, strict=True)
@@ -419,7 +398,7 @@ class _Search:
 
     def _heard(self, number: int, position: int, proposer: int) -> Iterator[int]:
         asking, column = self._proposers.items[proposer], self._columns.items[number]
-        if asking.phase is not Phase.PREPARING:
+        if asking.phase is not protocol.Phase.PREPARING:
             return
         found = [(column.kept, report) for report in column.late[position]]
         if asking.ballot != self._old[position] or column.prepares >> position & 1:
@@ -436,13 +415,15 @@ class _Search:
                 )
             )
 
-    def _promised(self, number: int, ballot: Ballot) -> tuple[int, int] | None:
+    def _promised(self, number: int, ballot: protocol.Ballot) -> tuple[int, int] | None:
         """What an acceptor is after it has promised, and what it reports."""
         acceptor = self._acceptors.items[number]
-        after, effects = acceptor.on_prepare(ballot.node_id, Prepare(acceptor.instance, ballot))
+        after, effects = acceptor.on_prepare(
+            ballot.node_id, protocol.Prepare(acceptor.instance, ballot)
+        )
         found = None
         for effect in effects:
-            if isinstance(effect, Send) and isinstance(effect.message, Promise):
+            if isinstance(effect, protocol.Send) and isinstance(effect.message, protocol.Promise):
                 found = self._acceptor(after), self._reports.number(effect.message.accepted)
         return found
 
@@ -466,10 +447,11 @@ class _Search:
         """A proposer that a quorum has promised this, and the pair that it asks to accept."""
         proposer = self._proposers.items[number]
         *first, last = [
-            Report(node, self._reports.items[report]) for node, report in enumerate(reports, 1)
+            protocol.Report(node, self._reports.items[report])
+            for node, report in enumerate(reports, 1)
         ]
         waiting = replace(proposer, promises=tuple(first))
-        promise = Promise(proposer.config.instance, proposer.ballot, last.accepted)
+        promise = protocol.Promise(proposer.config.instance, proposer.ballot, last.accepted)
         pushing, _ = waiting.on_promise(last.node, promise)
         if pushing.pushing is None:
             return None
@@ -491,7 +473,7 @@ class _Search:
         if state.crashes < bounds.crashes:
             proposer = self._proposers.items[number]
             after = self._proposers.number(
-                Proposer(proposer.config, last_round=proposer.last_round)
+                protocol.Proposer(proposer.config, last_round=proposer.last_round)
             )
             if after != number:
                 yield self._reset(state._replace(crashes=state.crashes + 1), position, after)
@@ -502,7 +484,7 @@ class _Search:
         found = self._beginning.get(key)
         if found is None:
             proposer = self._proposers.items[number]
-            raised = replace(proposer, highest=max(proposer.highest, Ballot(floor, 0)))
+            raised = replace(proposer, highest=max(proposer.highest, protocol.Ballot(floor, 0)))
             found = self._beginning[key] = tuple(
                 self._proposers.number(begun) for begun in _begun(raised, self._bounds.values)
             )
@@ -549,35 +531,35 @@ class _Search:
         return found
 
 
-def _accepted(acceptor: Acceptor, pair: Proposal) -> Acceptor:
+def _accepted(acceptor: protocol.Acceptor, pair: protocol.Proposal) -> protocol.Acceptor:
     """An acceptor after it was asked to accept a pair; the same if it refuses."""
-    request = Accept(acceptor.instance, pair.ballot, pair.value)
+    request = protocol.Accept(acceptor.instance, pair.ballot, pair.value)
     after, _ = acceptor.on_accept(pair.ballot.node_id, request)
     return after if after.accepted == pair else acceptor
 
 
-def _begun(proposer: Proposer, values: Sequence[str]) -> Iterator[Proposer]:
+def _begun(proposer: protocol.Proposer, values: Sequence[str]) -> Iterator[protocol.Proposer]:
     """A proposer after it has begun a ballot: for those who wait, or for a new client."""
-    if proposer.wishes and proposer.phase is not Phase.IDLE:
+    if proposer.wishes and proposer.phase is not protocol.Phase.IDLE:
         wishes = [proposer.wishes]
     else:
-        wishes = [(Wish(_REQUEST, value),) for value in values]
+        wishes = [(protocol.Wish(_REQUEST, value),) for value in values]
     for wished in wishes:
         begun, _ = replace(proposer, wishes=wished, attempt=0).begin()
-        if begun.phase is Phase.PREPARING and begun.ballot != proposer.ballot:
+        if begun.phase is protocol.Phase.PREPARING and begun.ballot != proposer.ballot:
             # How high to go is told anew with each ballot.
             yield _at_start(begun)
 
 
-def _at_start(proposer: Proposer) -> Proposer:
+def _at_start(proposer: protocol.Proposer) -> protocol.Proposer:
     """A proposer without what no choice depends on; what it has heard stands in the columns."""
-    wishes = tuple(Wish(_REQUEST, wish.value) for wish in proposer.wishes[:1])
+    wishes = tuple(protocol.Wish(_REQUEST, wish.value) for wish in proposer.wishes[:1])
     return replace(
         proposer,
         promises=(),
         refused_by=(),
         reported=None,
-        highest=Ballot.ZERO,
+        highest=protocol.Ballot.ZERO,
         attempt=0,
         wishes=wishes,
     )

@@ -103,7 +103,6 @@ class Explored:
     """What the search found.
 
     Attributes:
-        acceptors, values, ballots: the bounds.
         distinct, generated, depth: the counts, as above.
         complete: whether every state was visited; else it was stopped.
         traces: by rule, the shortest way to its first breach; and the one to
@@ -174,7 +173,6 @@ class _Step:
         sent: the bit of the message that is sent, in place; 0 for none.
         ways: how often the specification counts it.
         broken: the rules that it breaks.
-        sentence: what happens.
     """
 
     change: int

@@ -19,35 +19,12 @@ from dataclasses import dataclass, field, fields, replace
 from operator import attrgetter
 from typing import Any, Final
 
+from paxos import protocol
 from paxos.explorer.model import INSTANCE, Accused, Model
-from paxos.protocol import (
-    Accept,
-    Answer,
-    Ballot,
-    Effect,
-    Instance,
-    Learned,
-    Learner,
-    NodeId,
-    Outcome,
-    Persist,
-    Phase,
-    Promise,
-    Proposer,
-    ProposeRequested,
-    Received,
-    Report,
-    RoundRecord,
-    Send,
-    Status,
-    Stored,
-    TimeoutFired,
-    Timer,
-)
 from paxos.protocol.messages import Message
 from paxos.storage import CorruptRecord, FailedSync, LostDisk, Synced, TornRecord
 
-Pair = tuple[Ballot, str]
+Pair = tuple[protocol.Ballot, str]
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,9 +39,9 @@ class DiskState:
         votes: false for one that has replaced a lost one.
     """
 
-    durable: Stored = field(default_factory=Stored)
-    cached: Stored = field(default_factory=Stored)
-    older: Stored | None = None
+    durable: protocol.Stored = field(default_factory=protocol.Stored)
+    cached: protocol.Stored = field(default_factory=protocol.Stored)
+    older: protocol.Stored | None = None
     votes: bool = True
 
 
@@ -88,9 +65,9 @@ class Ghost:
     """
 
     accepted: frozenset[Pair] = frozenset()
-    kept: Stored | None = None
-    unheeded: frozenset[Report] = frozenset()
-    unheard: frozenset[Report] = frozenset()
+    kept: protocol.Stored | None = None
+    unheeded: frozenset[protocol.Report] = frozenset()
+    unheard: frozenset[protocol.Report] = frozenset()
     told_chosen: frozenset[Pair] = frozenset()
     told_failed: frozenset[Pair] = frozenset()
 
@@ -107,12 +84,11 @@ class Local:
         pending: the effects of its last step that are still to be carried
             out; only ``Persist`` and ``Send`` are kept.
         disk: what outlives the process.
-        ghost: for the rules.
         refused: whether its storage refused to start; then it stays down.
     """
 
-    memory: Instance | None
-    pending: tuple[Persist | Send, ...] = ()
+    memory: protocol.Instance | None
+    pending: tuple[protocol.Persist | protocol.Send, ...] = ()
     disk: DiskState = field(default_factory=DiskState)
     ghost: Ghost = NO_GHOST
     refused: bool = False
@@ -130,7 +106,7 @@ class Local:
         return roles, self.pending, self.disk, self.ghost, self.refused
 
 
-def _without_config(role: Proposer | Learner) -> tuple[Hashable, ...]:
+def _without_config(role: protocol.Proposer | protocol.Learner) -> tuple[Hashable, ...]:
     values = _VALUES.get(type(role))
     if values is None:
         # All fields of the class, whatever a broken one may have added.
@@ -142,16 +118,21 @@ def _without_config(role: Proposer | Learner) -> tuple[Hashable, ...]:
 _VALUES: Final[dict[type, Callable[[Any], Any]]] = {}
 
 
-def newborn(model: Model, accused: Accused, node_id: NodeId) -> Local:
+def newborn(model: Model, accused: Accused, node_id: protocol.NodeId) -> Local:
     """A node that was formatted and started, and has done nothing yet."""
     return Local(
-        Instance.new(INSTANCE, node_id, model.members, accused.settings, accused.roles),
-        disk=DiskState(older=Stored() if accused.faults.corrupt is CorruptRecord.OLDER else None),
+        protocol.Instance.new(INSTANCE, node_id, model.members, accused.settings, accused.roles),
+        disk=DiskState(
+            older=protocol.Stored() if accused.faults.corrupt is CorruptRecord.OLDER else None
+        ),
     )
 
 
 def as_found(
-    memory: Instance | None, awaited: Iterable[Effect], disk: DiskState, ghost: Ghost
+    memory: protocol.Instance | None,
+    awaited: Iterable[protocol.Effect],
+    disk: DiskState,
+    ghost: Ghost,
 ) -> Local:
     """A node as something else than this model has left it.
 
@@ -168,12 +149,12 @@ def as_found(
 # What the network and the clients may do to a node that is up and at rest.
 
 
-def deliver(local: Local, source: NodeId, message: Message) -> Local:
+def deliver(local: Local, source: protocol.NodeId, message: Message) -> Local:
     """A message arrives."""
     heard = None
-    if isinstance(message, Promise) and message.ballot == _at_rest(local).proposer.ballot:
-        heard = Report(source, message.accepted)
-    return _step(local, Received(source, message), heard)
+    if isinstance(message, protocol.Promise) and message.ballot == _at_rest(local).proposer.ballot:
+        heard = protocol.Report(source, message.accepted)
+    return _step(local, protocol.Received(source, message), heard)
 
 
 def start_ballot(local: Local, value: str | None) -> Local | None:
@@ -185,20 +166,20 @@ def start_ballot(local: Local, value: str | None) -> Local | None:
     """
     memory = _at_rest(local)
     phase = memory.proposer.phase
-    if memory.learner.learned is not None or (phase is Phase.IDLE) != (value is not None):
+    if memory.learner.learned is not None or (phase is protocol.Phase.IDLE) != (value is not None):
         return None
     if value is not None:
-        after = _step(local, ProposeRequested(INSTANCE, 1, value, 0))
+        after = _step(local, protocol.ProposeRequested(INSTANCE, 1, value, 0))
     else:
         # Patience runs out, then the back-off: nothing can be sent between the
         # two, so they are one action.
         after = local
-        if phase in {Phase.PREPARING, Phase.ACCEPTING}:
-            after = _step(after, _fired(Timer.PATIENCE, memory.proposer.ballot.round))
-        if after.memory is not None and after.memory.proposer.phase is Phase.BACKING_OFF:
-            after = _step(after, _fired(Timer.RETRY, 0))
+        if phase in {protocol.Phase.PREPARING, protocol.Phase.ACCEPTING}:
+            after = _step(after, _fired(protocol.Timer.PATIENCE, memory.proposer.ballot.round))
+        if after.memory is not None and after.memory.proposer.phase is protocol.Phase.BACKING_OFF:
+            after = _step(after, _fired(protocol.Timer.RETRY, 0))
     begun = any(
-        isinstance(effect, Send) or isinstance(effect.record, RoundRecord)
+        isinstance(effect, protocol.Send) or isinstance(effect.record, protocol.RoundRecord)
         for effect in after.pending
     )
     return after if begun else None
@@ -221,9 +202,9 @@ def give_up(local: Local) -> Local | None:
     if not any(wish.sent for wish in wishes):
         return None
     asked = replace(memory, proposer=replace(proposer, wishes=wishes))
-    given = _fired(Timer.GIVE_UP, next(wish.request for wish in wishes if wish.sent))
+    given = _fired(protocol.Timer.GIVE_UP, next(wish.request for wish in wishes if wish.sent))
     if not any(
-        isinstance(effect, Answer) and effect.outcome is Outcome.FAILED
+        isinstance(effect, protocol.Answer) and effect.outcome is protocol.Outcome.FAILED
         for effect in asked.step(given)[1]
     ):
         return None
@@ -248,7 +229,7 @@ def persist(local: Local, accused: Accused, *, fails: bool = False) -> Local:
             written counts as clean: a later sync does not bring it to the disk.
     """
     effect, rest = local.pending[0], local.pending[1:]
-    assert isinstance(effect, Persist), f"{effect} is no record"
+    assert isinstance(effect, protocol.Persist), f"{effect} is no record"
     disk = local.disk
     cached = disk.cached.with_record(effect.record)
     if fails or not effect.sync or accused.faults.synced is Synced.CACHED:
@@ -266,7 +247,7 @@ def persist(local: Local, accused: Accused, *, fails: bool = False) -> Local:
 
 def sent(local: Local) -> Local:
     """Send the next effect."""
-    assert isinstance(local.pending[0], Send), f"{local.pending[0]} is no message"
+    assert isinstance(local.pending[0], protocol.Send), f"{local.pending[0]} is no message"
     pending = local.pending[1:]
     return _without_idle_ghost(Local(local.memory, pending, local.disk, local.ghost, local.refused))
 
@@ -290,33 +271,35 @@ def power_loss(local: Local) -> Local:
     return replace(down, disk=replace(local.disk, cached=local.disk.durable))
 
 
-def start(local: Local, accused: Accused, model: Model, node_id: NodeId) -> Local:
+def start(local: Local, accused: Accused, model: Model, node_id: protocol.NodeId) -> Local:
     """A node starts from its disk: what it reads is durable before it serves."""
     stored = accused.roles.recover(local.disk.cached)
     roles = accused.roles.of_node(votes=local.disk.votes)
-    memory = Instance.recovered(INSTANCE, node_id, model.members, accused.settings, stored, roles)
+    memory = protocol.Instance.recovered(
+        INSTANCE, node_id, model.members, accused.settings, stored, roles
+    )
     disk = replace(local.disk, durable=local.disk.cached)
     after = _with_ghost(local, replace(local, memory=_projected(memory), disk=disk))
     return replace(after, ghost=replace(after.ghost, kept=None))
 
 
 def start_as_copy(
-    local: Local, accused: Accused, model: Model, node_id: NodeId, message: Message
+    local: Local, accused: Accused, model: Model, node_id: protocol.NodeId, message: Message
 ) -> Local | None:
     """A node that lost its disk takes a promise for its own that a peer once sent."""
-    if not isinstance(message, Promise):
+    if not isinstance(message, protocol.Promise):
         return None
-    stored = Stored(promised=message.ballot)
+    stored = protocol.Stored(promised=message.ballot)
     lost = _lose(local, stored)
     return start(lost, accused, model, node_id)
 
 
 def torn_write(local: Local, accused: Accused) -> Local | None:
     """Power is lost in the middle of the next effect's write."""
-    if not local.pending or not isinstance(local.pending[0], Persist):
+    if not local.pending or not isinstance(local.pending[0], protocol.Persist):
         return None
     down = power_loss(local)
-    return _lose(down, Stored()) if accused.faults.torn is TornRecord.EMPTY else down
+    return _lose(down, protocol.Stored()) if accused.faults.torn is TornRecord.EMPTY else down
 
 
 def failed_sync(local: Local, accused: Accused) -> Local | None:
@@ -324,7 +307,7 @@ def failed_sync(local: Local, accused: Accused) -> Local | None:
     if not local.pending:
         return None
     effect = local.pending[0]
-    if not isinstance(effect, Persist) or not effect.sync:
+    if not isinstance(effect, protocol.Persist) or not effect.sync:
         return None
     after = persist(local, accused, fails=True)
     return after if accused.faults.failed_sync is FailedSync.GOES_ON else kill(after)
@@ -342,7 +325,7 @@ def lose_disk(local: Local, accused: Accused) -> Local:
     """The disk of a node that is down is gone."""
     if accused.faults.lost is LostDisk.REFUSES:
         return replace(local, refused=True)
-    return _lose(local, Stored())
+    return _lose(local, protocol.Stored())
 
 
 def recover(local: Local) -> Local:
@@ -350,11 +333,11 @@ def recover(local: Local) -> Local:
 
     What it has accepted still counts, and it is not expected to remember.
     """
-    lost = _lose(local, Stored())
+    lost = _lose(local, protocol.Stored())
     return replace(lost, disk=replace(lost.disk, votes=False), ghost=replace(lost.ghost, kept=None))
 
 
-def _lose(local: Local, left: Stored) -> Local:
+def _lose(local: Local, left: protocol.Stored) -> Local:
     """Only this is left on a disk, whatever was made durable there."""
     older = left if local.disk.older is not None else None
     after = _with_ghost(local, replace(local, disk=DiskState(left, left, older, local.disk.votes)))
@@ -365,18 +348,20 @@ def _lose(local: Local, left: Stored) -> Local:
 # The parts.
 
 
-def _at_rest(local: Local) -> Instance:
+def _at_rest(local: Local) -> protocol.Instance:
     assert local.memory is not None, "a node that is down does nothing"
     assert not local.pending, "a node carries its effects out before it takes an input"
     return local.memory
 
 
-def _fired(timer: Timer, token: int) -> TimeoutFired:
-    return TimeoutFired(INSTANCE, timer, token, ())
+def _fired(timer: protocol.Timer, token: int) -> protocol.TimeoutFired:
+    return protocol.TimeoutFired(INSTANCE, timer, token, ())
 
 
 def _step(
-    local: Local, given: Received | ProposeRequested | TimeoutFired, heard: Report | None = None
+    local: Local,
+    given: protocol.Received | protocol.ProposeRequested | protocol.TimeoutFired,
+    heard: protocol.Report | None = None,
 ) -> Local:
     before = _at_rest(local)
     after, effects = before.step(given)
@@ -397,10 +382,10 @@ def _step(
     return _without_idle_ghost(stepped)
 
 
-def _with_heard(local: Local, memory: Instance, heard: Report | None) -> Ghost:
+def _with_heard(local: Local, memory: protocol.Instance, heard: protocol.Report | None) -> Ghost:
     assert local.memory is not None, "only a node that is up hears"
     before, proposer = local.memory.proposer, memory.proposer
-    known: frozenset[Report] = frozenset()
+    known: frozenset[protocol.Report] = frozenset()
     if proposer.ballot == before.ballot:
         known = (frozenset(before.promises) - local.ghost.unheard) | local.ghost.unheeded
     if heard is not None:
@@ -409,26 +394,27 @@ def _with_heard(local: Local, memory: Instance, heard: Report | None) -> Ghost:
     return replace(local.ghost, unheeded=known - counted, unheard=counted - known)
 
 
-def _told_chosen(effects: Iterable[Effect]) -> Iterable[Pair]:
+def _told_chosen(effects: Iterable[protocol.Effect]) -> Iterable[Pair]:
     for effect in effects:
-        if isinstance(effect, Answer) and effect.learned is not None:
+        if isinstance(effect, protocol.Answer) and effect.learned is not None:
             yield effect.learned.ballot, effect.learned.value
 
 
-def _learned(memory: Instance) -> frozenset[Pair]:
+def _learned(memory: protocol.Instance) -> frozenset[Pair]:
     learned = memory.learner.learned
     return frozenset() if learned is None else frozenset({(learned.ballot, learned.value)})
 
 
-def _kept(effects: Iterable[Effect]) -> Iterable[Persist | Send]:
+def _kept(effects: Iterable[protocol.Effect]) -> Iterable[protocol.Persist | protocol.Send]:
     for effect in effects:
-        if isinstance(effect, Persist) or (
-            isinstance(effect, Send) and not isinstance(effect.message, Learned | Status)
+        if isinstance(effect, protocol.Persist) or (
+            isinstance(effect, protocol.Send)
+            and not isinstance(effect.message, protocol.Learned | protocol.Status)
         ):
             yield effect
 
 
-def _projected(instance: Instance) -> Instance:
+def _projected(instance: protocol.Instance) -> protocol.Instance:
     """The same, without what no message and no record depends on."""
     proposer, learner = instance.proposer, instance.learner
     if proposer.attempt > 1 or any(wish.sent or wish.answered for wish in proposer.wishes):
@@ -451,9 +437,12 @@ def _without_idle_ghost(local: Local) -> Local:
     """Drop what was heard once no first Accept of the ballot can depend on it any more."""
     if not local.ghost.unheeded and not local.ghost.unheard:
         return local
-    if local.memory is not None and local.memory.proposer.phase is Phase.PREPARING:
+    if local.memory is not None and local.memory.proposer.phase is protocol.Phase.PREPARING:
         return local
-    if any(isinstance(e, Send) and isinstance(e.message, Accept) for e in local.pending):
+    if any(
+        isinstance(e, protocol.Send) and isinstance(e.message, protocol.Accept)
+        for e in local.pending
+    ):
         return local
     return replace(local, ghost=_forgetful(local.ghost))
 
@@ -467,7 +456,7 @@ def _with_ghost(before: Local, after: Local) -> Local:
     return replace(after, ghost=replace(after.ghost, accepted=accepted))
 
 
-def _pairs(stored: Stored) -> frozenset[Pair]:
+def _pairs(stored: protocol.Stored) -> frozenset[Pair]:
     if stored.accepted is None:
         return frozenset()
     return frozenset({(stored.accepted.ballot, stored.accepted.value)})

@@ -21,23 +21,11 @@ It uses the plain engine, for what is left is small.
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+from paxos import protocol
 from paxos.explorer import node as nodes
 from paxos.explorer.node import Local, Pair
 from paxos.explorer.plain import PlainSearch, State
 from paxos.explorer.tables import Envelope, NodeTable, Row, Sent, Tables, bits_of
-from paxos.protocol import (
-    Accept,
-    Accepted,
-    Ballot,
-    Learn,
-    Nack,
-    Phase,
-    Prepare,
-    Promise,
-    Proposal,
-    Report,
-    Send,
-)
 
 
 class NotReducible(Exception):
@@ -121,7 +109,9 @@ class ReducedSearch(PlainSearch):
     def _requests_to(self, position: int) -> int:
         masks, arriving = self._requests[position], self.tables.nodes[position].arriving
         for bit in range(masks.seen, len(arriving)):
-            masks.bits |= isinstance(arriving[bit].message, Prepare | Accept) << bit
+            masks.bits |= (
+                isinstance(arriving[bit].message, protocol.Prepare | protocol.Accept) << bit
+            )
         masks.seen = len(arriving)
         return masks.bits
 
@@ -150,7 +140,9 @@ class ReducedSearch(PlainSearch):
             for bit in range(masks.seen, len(arriving)):
                 envelope = arriving[bit]
                 message = envelope.message
-                if envelope.source == sender + 1 and isinstance(message, Prepare | Accept):
+                if envelope.source == sender + 1 and isinstance(
+                    message, protocol.Prepare | protocol.Accept
+                ):
                     masks.bits |= _is_over(local, message.ballot) << bit
             masks.seen = len(arriving)
         return masks.bits
@@ -174,12 +166,15 @@ class ReducedSearch(PlainSearch):
         after = nodes.deliver(local, envelope.source, message)
         harmless = nodes.at_rest(after).key() == local.key()
         for effect in after.pending:
-            answer = effect.message if isinstance(effect, Send) else None
+            answer = effect.message if isinstance(effect, protocol.Send) else None
             match answer:
-                case Promise(_, ballot) | Nack(_, ballot):
-                    about = isinstance(message, Prepare | Accept) and message.ballot == ballot
+                case protocol.Promise(_, ballot) | protocol.Nack(_, ballot):
+                    about = (
+                        isinstance(message, protocol.Prepare | protocol.Accept)
+                        and message.ballot == ballot
+                    )
                     harmless = harmless and about
-                case Accepted(_, ballot, value):
+                case protocol.Accepted(_, ballot, value):
                     harmless = harmless and (ballot, value) in told
                 case _:
                     harmless = False
@@ -213,21 +208,20 @@ def _is_done_with(
 
     Args:
         local: the node.
-        envelope: the message to it.
         told: what it has told to have accepted.
         crashes: whether a node of the model may forget.
     """
     source, message = envelope.source, envelope.message
     promised = local.disk.durable.promised
     match message:
-        case Prepare(_, ballot):
+        case protocol.Prepare(_, ballot):
             return promised >= ballot
-        case Accept(_, ballot, value):
+        case protocol.Accept(_, ballot, value):
             if promised == ballot:
-                accepted = local.disk.durable.accepted == Proposal(ballot, value)
+                accepted = local.disk.durable.accepted == protocol.Proposal(ballot, value)
                 return accepted and (ballot, value) in told
             return promised > ballot
-        case Promise(_, ballot, accepted_pair):
+        case protocol.Promise(_, ballot, accepted_pair):
             if _is_past(local, ballot):
                 return True
             proposer = local.memory.proposer if local.memory is not None else None
@@ -235,11 +229,11 @@ def _is_done_with(
                 proposer is not None
                 and proposer.ballot == ballot
                 and (
-                    proposer.phase is not Phase.PREPARING
-                    or Report(source, accepted_pair) in proposer.promises
+                    proposer.phase is not protocol.Phase.PREPARING
+                    or protocol.Report(source, accepted_pair) in proposer.promises
                 )
             )
-        case Nack(_, ballot, higher):
+        case protocol.Nack(_, ballot, higher):
             if _is_over(local, ballot):
                 return True
             proposer = local.memory.proposer if local.memory is not None else None
@@ -249,16 +243,16 @@ def _is_done_with(
                 and source in proposer.refused_by
                 and proposer.highest >= higher
             )
-        case Accepted(_, ballot, value):
+        case protocol.Accepted(_, ballot, value):
             if _knows(local, crashes=crashes):
                 return True
             learner = local.memory.learner if local.memory is not None else None
             return (
                 learner is not None
                 and not crashes
-                and source in learner.counted(Proposal(ballot, value))
+                and source in learner.counted(protocol.Proposal(ballot, value))
             )
-        case Learn():
+        case protocol.Learn():
             return _knows(local, crashes=crashes)
         case _:
             return True
@@ -271,14 +265,14 @@ def _knows(local: Local, *, crashes: bool) -> bool:
     return not crashes and local.memory is not None and local.memory.learner.learned is not None
 
 
-def _is_past(local: Local, ballot: Ballot) -> bool:
+def _is_past(local: Local, ballot: protocol.Ballot) -> bool:
     """Whether a proposer will never again be at a ballot of its own."""
     last = local.disk.durable.round
-    at = local.memory.proposer.ballot if local.memory is not None else Ballot.ZERO
+    at = local.memory.proposer.ballot if local.memory is not None else protocol.Ballot.ZERO
     return ballot.round < last or (ballot.round == last and at != ballot)
 
 
-def _is_over(local: Local, ballot: Ballot) -> bool:
+def _is_over(local: Local, ballot: protocol.Ballot) -> bool:
     """Whether a proposer has no use for an answer to a request of this ballot."""
     if _is_past(local, ballot):
         return True
@@ -286,5 +280,5 @@ def _is_over(local: Local, ballot: Ballot) -> bool:
     return (
         memory is not None
         and memory.proposer.ballot == ballot
-        and memory.proposer.phase not in {Phase.PREPARING, Phase.ACCEPTING}
+        and memory.proposer.phase not in {protocol.Phase.PREPARING, protocol.Phase.ACCEPTING}
     )

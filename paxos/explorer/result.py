@@ -66,10 +66,7 @@ class Explored:
     """What a search found.
 
     Attributes:
-        model: what was explored.
-        ended: why it ended.
         why: a sentence about that, where there is more to say.
-        progress: the counts at the end.
         call_count: how often the core was called.
         most_used: the most ballots, crashes and faults of a disk that a state has.
         traces: for each property that was broken, or seen, the shortest way there.

@@ -10,23 +10,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
+from paxos import protocol
 from paxos.events.rules import RULEBOOK
 from paxos.explorer.node import Local, Pair
-from paxos.protocol import (
-    Accept,
-    Accepted,
-    Ballot,
-    Message,
-    NodeId,
-    Phase,
-    Prepare,
-    Promise,
-    Proposal,
-    Report,
-    Send,
-    Stored,
-    majority,
-)
 
 ALWAYS: Final = ("R1", "R2", "R3", "R4", "R5", "R6", "R7", "agreement", "validity")
 """What must hold in every state, in the order in which it is told.
@@ -43,7 +29,12 @@ TITLES: Final = {
     "duel": "two proposers can duel",
     "recovered": "a node without a vote can learn",
 }
-_NEEDS_A_VOTE: Final[dict[type, str]] = {Promise: "R1", Accepted: "R1", Prepare: "R3", Accept: "R3"}
+_NEEDS_A_VOTE: Final[dict[type, str]] = {
+    protocol.Promise: "R1",
+    protocol.Accepted: "R1",
+    protocol.Prepare: "R3",
+    protocol.Accept: "R3",
+}
 """A node that lost its disk may have promised anything, and used any ballot."""
 
 
@@ -51,21 +42,21 @@ _NEEDS_A_VOTE: Final[dict[type, str]] = {Promise: "R1", Accepted: "R1", Prepare:
 class Outbox:
     """What a node has sent, summed up for the rules."""
 
-    replied: Ballot = Ballot.ZERO
-    prepares: frozenset[tuple[NodeId, Ballot]] = frozenset()
+    replied: protocol.Ballot = protocol.Ballot.ZERO
+    prepares: frozenset[tuple[protocol.NodeId, protocol.Ballot]] = frozenset()
     accepts: frozenset[Pair] = frozenset()
     accepted: frozenset[Pair] = frozenset()
 
-    def plus(self, to: NodeId, message: Message) -> "Outbox":
+    def plus(self, to: protocol.NodeId, message: protocol.Message) -> "Outbox":
         """The same with one message more."""
         match message:
-            case Prepare(_, ballot):
+            case protocol.Prepare(_, ballot):
                 return replace(self, prepares=self.prepares | {(to, ballot)})
-            case Promise(_, ballot):
+            case protocol.Promise(_, ballot):
                 return replace(self, replied=max(self.replied, ballot))
-            case Accept(_, ballot, value):
+            case protocol.Accept(_, ballot, value):
                 return replace(self, accepts=self.accepts | {(ballot, value)})
-            case Accepted(_, ballot, value):
+            case protocol.Accepted(_, ballot, value):
                 accepted = self.accepted | {(ballot, value)}
                 return replace(self, replied=max(self.replied, ballot), accepted=accepted)
             case _:
@@ -73,39 +64,40 @@ class Outbox:
 
 
 def broken_by_sending(
-    local: Local, outbox: Outbox, send: Send, node_id: NodeId, members: Sequence[NodeId]
+    local: Local,
+    outbox: Outbox,
+    send: protocol.Send,
+    node_id: protocol.NodeId,
+    members: Sequence[protocol.NodeId],
 ) -> tuple[str, ...]:
     """The rules that a node breaks by sending a message in this state, in order.
 
     Args:
         local: the sender before it sends.
         outbox: what it has sent before.
-        send: what it sends now.
-        node_id: who it is.
-        members: the acceptors.
     """
     if not local.disk.votes and type(send.message) in _NEEDS_A_VOTE:
         return (_NEEDS_A_VOTE[type(send.message)],)
     broken = []
     match send.message:
-        case Promise(_, ballot, accepted):
+        case protocol.Promise(_, ballot, accepted):
             if ballot < outbox.replied:
                 broken.append("R1")
             if not _is_honest(local, outbox, accepted):
                 broken.append("R2")
             if not _is_durable(local, ballot, accepted):
                 broken.append("R6")
-        case Accepted(_, ballot, value):
+        case protocol.Accepted(_, ballot, value):
             if ballot < outbox.replied:
                 broken.append("R1")
             elif (ballot, value) not in accepted_on_disk(local):
                 broken.append("R6")
-        case Prepare(_, ballot):
+        case protocol.Prepare(_, ballot):
             # The core sends each Prepare of a ballot once, so the same again
             # is a ballot begun again.
             if (send.to, ballot) in outbox.prepares or ballot.node_id != node_id:
                 broken.append("R3")
-        case Accept(_, ballot, value):
+        case protocol.Accept(_, ballot, value):
             if ballot.node_id != node_id or any(
                 (ballot, other) in outbox.accepts for other in _values(outbox, ballot) - {value}
             ):
@@ -117,7 +109,7 @@ def broken_by_sending(
     return tuple(broken)
 
 
-def broken_by_starting(before: Local, recovered: Stored) -> tuple[str, ...]:
+def broken_by_starting(before: Local, recovered: protocol.Stored) -> tuple[str, ...]:
     """R6 (b): what a node recovers is at least as new as what it last made durable."""
     last = before.ghost.kept or before.disk.durable
     older = recovered.promised < last.promised or _number(recovered.accepted) < _number(
@@ -134,7 +126,7 @@ def accepted_on_disk(local: Local) -> frozenset[Pair]:
     return local.ghost.accepted | {(accepted.ballot, accepted.value)}
 
 
-def heard(local: Local) -> frozenset[Report]:
+def heard(local: Local) -> frozenset[protocol.Report]:
     """The Promises of the ballot under way that arrived since it was begun."""
     if local.memory is None:
         return frozenset()
@@ -142,11 +134,11 @@ def heard(local: Local) -> frozenset[Report]:
     return (counted - local.ghost.unheard) | local.ghost.unheeded
 
 
-def _values(outbox: Outbox, ballot: Ballot) -> set[str]:
+def _values(outbox: Outbox, ballot: protocol.Ballot) -> set[str]:
     return {value for at, value in outbox.accepts if at == ballot}
 
 
-def _is_honest(local: Local, outbox: Outbox, reported: Proposal | None) -> bool:
+def _is_honest(local: Local, outbox: Outbox, reported: protocol.Proposal | None) -> bool:
     accepted = accepted_on_disk(local) | outbox.accepted
     if not accepted:
         return reported is None
@@ -158,7 +150,7 @@ def _is_honest(local: Local, outbox: Outbox, reported: Proposal | None) -> bool:
     )
 
 
-def _is_durable(local: Local, ballot: Ballot, reported: Proposal | None) -> bool:
+def _is_durable(local: Local, ballot: protocol.Ballot, reported: protocol.Proposal | None) -> bool:
     durable = local.disk.durable
     if max(durable.promised, _number(durable.accepted)) < ballot:
         return False
@@ -171,9 +163,9 @@ def _is_durable(local: Local, ballot: Ballot, reported: Proposal | None) -> bool
 
 def _broken_by_first_accept(local: Local, value: str, members: int) -> list[str]:
     assert local.memory is not None, "only a node that is up sends"
-    quorum = majority(members)
+    quorum = protocol.majority(members)
     reports = heard(local)
-    by_node: dict[NodeId, list[Proposal | None]] = {}
+    by_node: dict[protocol.NodeId, list[protocol.Proposal | None]] = {}
     for report in reports:
         by_node.setdefault(report.node, []).append(report.accepted)
     wished = value in {wish.value for wish in local.memory.proposer.wishes}
@@ -198,8 +190,8 @@ def _broken_by_first_accept(local: Local, value: str, members: int) -> list[str]
     return ["R4", *broken]
 
 
-def _number(proposal: Proposal | None) -> Ballot:
-    return Ballot.ZERO if proposal is None else proposal.ballot
+def _number(proposal: protocol.Proposal | None) -> protocol.Ballot:
+    return protocol.Ballot.ZERO if proposal is None else proposal.ballot
 
 
 @dataclass(frozen=True, slots=True)
@@ -236,7 +228,7 @@ class Facts:
         refused = (
             memory is not None
             and bool(memory.proposer.refused_by)
-            and memory.proposer.phase is not Phase.DONE
+            and memory.proposer.phase is not protocol.Phase.DONE
         )
         ghost = local.ghost
         return cls(
@@ -255,7 +247,7 @@ class Facts:
 
 def chosen_pairs(facts: Sequence[Facts]) -> set[Pair]:
     """The pairs that a quorum has accepted."""
-    quorum = majority(len(facts))
+    quorum = protocol.majority(len(facts))
     counts: dict[Pair, int] = {}
     for one in facts:
         for pair in one.accepted:

@@ -44,10 +44,8 @@ class Turn:
     """A move with what a node made of it.
 
     Attributes:
-        node: at which node.
         action: what happened; all effects of its step belong to it, but for
             those that ``action.after`` cut off.
-        before: the node before it.
         pending: the effects of its step.
     """
 
@@ -65,8 +63,6 @@ def turns(trace: Trace, model: Model, accused: Accused, starts: Sequence[Start] 
     what no effect followed may as well be done at once.
 
     Args:
-        trace: the moves.
-        model: the bounds that were searched.
         accused: the protocol.
         starts: how the nodes began, by position; by default new. What is
             pending there is no turn's.
@@ -195,8 +191,6 @@ def steps(
     """The steps of a scenario that plays a trace.
 
     Args:
-        trace: the moves.
-        model: the bounds that were searched.
         accused: the protocol.
         starts: how the nodes began, by position; by default new.
         received: the messages that had arrived before.
@@ -382,10 +376,7 @@ def scenario(
     """A whole scenario, as it stands in a file.
 
     Args:
-        trace: the way to the violation.
-        model: what was explored.
         accused: the protocol.
-        title: one line.
         breaks: the property that is broken; ``None`` for a *sometimes* that is shown.
 
     Raises:

@@ -82,7 +82,6 @@ class Start:
     """A node as a search finds it, where that does not begin with new nodes.
 
     Attributes:
-        local: its local state.
         network: what it has sent and may still arrive, in the order of sending.
         told: all that it has ever sent, for the rules.
     """
@@ -242,7 +241,6 @@ class Tables:
     """The tables of all nodes of a model.
 
     Args:
-        model: the bounds.
         accused: the protocol.
         starts: how each node begins, by position; by default new, with nothing sent.
 

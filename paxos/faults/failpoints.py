@@ -35,7 +35,6 @@ class Armed:
     """A failpoint that waits for its moment.
 
     Attributes:
-        failpoint: where in the protocol.
         instance: 0 for whichever comes first.
         kind: of the input whose record or reply is meant, or for
             ``BETWEEN_SENDS`` of the messages sent; empty for any.

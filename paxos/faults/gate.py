@@ -49,8 +49,6 @@ class Passage:
     """What the gate sees of a message.
 
     Attributes:
-        source: who sent it.
-        to: whom it is for.
         kind: one of :data:`KINDS`, or ``propose`` for a wish that is passed on.
         instance: 0 for a message of none.
         message: the line that sent it; ``None`` for one without (a probe).
@@ -84,7 +82,6 @@ class Rule:
     """One rule of the gate.
 
     Attributes:
-        name: stands in the log.
         action: what becomes of a message that it fits.
         source: whose messages; 0 for anybody's.
         to: messages for whom; 0 for anybody.

@@ -86,7 +86,6 @@ def next_round(
 
     Args:
         scheme: how rounds are chosen. A guest always uses ``ROUNDS``.
-        node_id: whose ballot it will be.
         member_count: N, the number of acceptors.
         last_round: the highest round this proposer ever used in the instance,
             -1 for none. The next is above it, so no ballot is begun twice.

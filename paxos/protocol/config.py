@@ -12,7 +12,6 @@ class Settings:
     """How patient a node is. Nothing here can affect safety; all of it affects liveness.
 
     Attributes:
-        scheme: how the proposer chooses rounds.
         patience_ms: how long it waits for a quorum in either phase.
         backoff: whether it waits before it tries again. Without, two
             proposers can go on outbidding each other for ever.
@@ -24,7 +23,6 @@ class Settings:
             answered, and how soon an involved node first asks its peers.
         learn_timeout_ms: after how long (up to twice that, by chance) a node
             that has accepted and cannot find out starts a ballot of its own.
-        own_ballots: whether it does so.
     """
 
     scheme: NumberScheme = NumberScheme.ROUNDS

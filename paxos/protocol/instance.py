@@ -79,7 +79,6 @@ class Roles:
     The correct ones are the defaults; a broken variant replaces one of them.
 
     Attributes:
-        acceptor, proposer, learner: the classes.
         config: the class of what they know of their surroundings: what a quorum is.
         recover: what becomes of the state of an instance when it is read from
             the disk; the driver applies it.

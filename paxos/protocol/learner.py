@@ -98,7 +98,6 @@ class Learner:
         """Take a value as chosen when a quorum is named as evidence.
 
         Args:
-            source: who says so.
             message: the value and the acceptors that accepted it.
             answer: whether it answers a ``Status``, so that nobody waits for a
                 confirmation.

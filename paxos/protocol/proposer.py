@@ -51,7 +51,6 @@ class Wish:
 
     Attributes:
         request: the driver's number for the client's call.
-        value: what the client wants chosen.
         sent: whether an Accept request was ever sent for this value. From
             then on nobody can say that it will never be chosen.
         answered: whether the client's time ran out and it was told
@@ -78,7 +77,6 @@ class Proposer:
 
     Attributes:
         config: the instance, who I am, who the acceptors are, my settings.
-        phase: where the current ballot stands.
         ballot: the current or last ballot begun since the start; ``Ballot.ZERO`` for none.
         last_round: the highest round ever used here, -1 for none.
         highest: the highest ballot met in a nack.

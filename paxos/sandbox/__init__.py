@@ -51,7 +51,6 @@ def fork(
     Args:
         recipe: whose run is forked, in plain data. It is played, to see what it shows.
         at: how many lines of its log stay.
-        step: what is done then.
         stories: the scenarios that it may begin with; those of the archive
             where none are given.
 
@@ -65,7 +64,6 @@ def run(recipe: object, stories: Stories | None = None) -> dict[str, Any]:
     """Play a recipe, and judge what happened.
 
     Args:
-        recipe: in plain data.
         stories: the scenarios that it may begin with; those of the archive
             where none are given.
 

@@ -22,7 +22,6 @@ def as_scenario(play: Play, stories: Stories) -> tuple[dict[str, Any] | None, st
     """The recipe of a run as a scenario.
 
     Args:
-        play: the run, done.
         stories: the scenarios that the recipe may have begun with.
 
     Returns:

@@ -35,7 +35,6 @@ def repaired_parts(variant: Variant, source: str) -> Parts:
     """What a variant runs, with edited functions in place of its own.
 
     Args:
-        variant: what is to be repaired.
         source: functions, or a whole class, as they stand in the variant's file; of
             a variant that changes settings alone, those settings (``backoff = True``).
 

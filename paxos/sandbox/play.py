@@ -39,7 +39,6 @@ class Refused:
     Attributes:
         command: which one, from 0.
         after: how many lines there were.
-        sentence: why.
     """
 
     command: int
@@ -80,11 +79,7 @@ Told = Transcript  # Its released name.
 class Play:
     """One run of a recipe.
 
-    Args:
-        recipe: what is to run.
-
     Attributes:
-        world: where.
         stage: who carries out steps, with what is in force.
         instances: the names of instances, and their numbers.
         stopped: why it ended: ``rest``, ``lines`` or ``time``.

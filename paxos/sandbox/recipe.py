@@ -96,7 +96,6 @@ class Command:
     """Something to do once the log has so many lines.
 
     Attributes:
-        after: that number of lines.
         steps: what it comes to, each with its plain data: one step, or two
             where it restarts a node.
         on_message: instead of steps, what is to happen to a message.
@@ -114,15 +113,10 @@ class Recipe:
     """A checked recipe.
 
     Attributes:
-        seed: decides whatever chance decides.
-        node_count: how many nodes there are.
         manual: whether every message and timer waits for a hand, from the beginning.
         instances: their names; their numbers count from 1 in this order.
         settings: of the instances, by name.
-        commands: what is done, in order.
         story: the name of the scenario that is played first; ``None`` for none.
-        scenario: that scenario.
-        parts: the protocol that runs.
         most_lines: how long the log may get.
         most_ms: how much virtual time may pass behind the last command.
     """
@@ -197,7 +191,6 @@ def forked(
         recipe: whose run is forked, in plain data.
         told: what its run tells, as for :func:`kept`.
         at: how many lines of its log stay.
-        step: what is done then.
     """
     commands = [*kept(recipe, told, at), {"after": at, "do": dict(step)}]
     return {**recipe, "commands": commands}
@@ -209,7 +202,6 @@ def rewound(
     """The recipe of a run up to a line; from there on everything waits for a hand.
 
     Args:
-        recipe: in plain data.
         told: what its run tells, as for :func:`kept`.
         at: how many lines of its log stay.
         is_manual: whether everything waits from the beginning.

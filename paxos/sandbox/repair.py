@@ -52,7 +52,6 @@ def repair(name: str, source: str, stories: Stories | None = None) -> dict[str, 
     """Put an edited handler in the place of a variant's broken one, and judge it.
 
     Args:
-        name: the variant's.
         source: functions, or a whole class, as they stand in the variant's file.
         stories: the recorded counterexamples; those of the archive where none are given.
 

@@ -31,7 +31,6 @@ def run(recipe: object, stories: Stories) -> tuple[dict[str, Any], bytes]:
     """Play a recipe, and judge what happened.
 
     Args:
-        recipe: in plain data.
         stories: the scenarios that it may begin with.
 
     Returns:
@@ -85,7 +84,6 @@ def fork(
     Args:
         recipe: whose run is forked, in plain data. It is played, to see what it shows.
         at: how many lines of its log stay.
-        step: what is done then.
         stories: the scenarios that it may begin with.
 
     Raises:
@@ -118,7 +116,6 @@ def commanded(play: Play, merged: Sequence[Line]) -> dict[str, list[int]]:
     """Where the commands of a run stand in its log.
 
     Args:
-        play: the run, done.
         merged: its lines as the page counts them.
 
     Returns:

@@ -64,9 +64,7 @@ class Way:
     """A way that was gone.
 
     Attributes:
-        recipe: in plain data.
         after: how many lines it shares with the run that was asked about.
-        play: the run that it is.
         breaks: whether what was promised is broken in it, behind the shared lines and
             with every step done.
         refused: why a step of it was not possible, if one was not.
@@ -85,7 +83,6 @@ def as_branch(
     """The way of an answer as a recipe.
 
     Args:
-        found: the answer, with a way.
         begun: the recipe of the run that was asked about, up to the moment and by hand
             from there on; ``None`` for a log.
         after: up to how many lines it is that run.
@@ -163,10 +160,8 @@ def _gone(
     """Play a way; its commands then name the lines behind which they came.
 
     Args:
-        asked: the recipe.
         first: the number of the way's first command.
         after: how many lines it shares with the run that was asked about.
-        rule: what is to break.
         instance: the number of the instance in which it is to.
         stories: the scenarios that it may begin with.
     """

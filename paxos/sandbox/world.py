@@ -205,7 +205,6 @@ class SandboxStage(Stage):
     """A stage whose waiting can be cut, and whose commands cannot.
 
     Args:
-        world: where.
         instances: the names of instances, and their numbers.
         rows: the names of the instances of each measured row.
 

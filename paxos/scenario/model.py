@@ -41,9 +41,6 @@ class Propose:
 
     Attributes:
         name: names the client's operation for later steps and expectations.
-        at: the node that is asked.
-        value: what the client wants.
-        instance: in which instance.
         background: the next step begins at once; :class:`Await` waits for the answer.
         timeout_ms: how long the client waits for its answer.
     """
@@ -68,7 +65,6 @@ class Wait:
     """Wait until the run's lines show a sight.
 
     Attributes:
-        sight: what is to be seen.
         new: among the lines since the last command only: what it brought about.
     """
 
@@ -82,7 +78,6 @@ class Learned:
 
     Attributes:
         by: which nodes; empty: every node.
-        instance: in which instance.
         value: which value; ``None``: any.
         row: instead of the instance: in every instance of a measured row.
     """
@@ -100,7 +95,6 @@ class GateRule:
     Attributes:
         action: ``hold``, ``drop``, ``delay``, ``duplicate``, ``reorder`` or
             ``cut`` (one way).
-        name: names the rule.
         sources: from these nodes; empty: from any.
         to: to these nodes; empty: to any.
         kinds: these kinds of messages; empty: every kind.
@@ -154,14 +148,12 @@ class Deliver:
     Attributes:
         kind: one of :data:`CARRIED`.
         source: who sent it, maybe the addressee itself.
-        to: whom it is for.
         ballot: of the message; ``None`` where the kind has none.
         value: of an ``accept``, ``accepted`` or ``learn``.
         promised: what a ``nack`` says how high to go.
         accepted: the ballot of the pair that a ``promise`` reports, or
             :data:`NO_PAIR`.
         again: the oldest that fits and *was* delivered before: a second time.
-        instance: in which instance.
     """
 
     kind: str
@@ -184,9 +176,7 @@ class Fire:
     """By hand: let a timer run out, the newest of its kind that is set.
 
     Attributes:
-        node: whose.
         timer: one of :data:`TIMERS`.
-        instance: in which instance.
     """
 
     node: str
@@ -269,11 +259,9 @@ class Failpoint:
     """Arm a failpoint: the node kills itself when it gets there, once.
 
     Attributes:
-        node: which node.
         point: one of :data:`FAILPOINTS`.
         kind: the input whose record is meant, or for ``between_sends`` the
             kind of message that is being sent; empty: any.
-        instance: in which instance.
         power: it is a power loss that strikes, not a kill.
     """
 
@@ -289,7 +277,6 @@ class DiskFault:
     """Something that a disk may do to a node.
 
     Attributes:
-        node: whose disk.
         fault: ``fail_sync`` (the next sync of the node, which runs, fails),
             ``corrupt`` (one byte of the last record of its state is another) or
             ``lose`` (its state directory is empty), for which the node is down;
@@ -308,7 +295,6 @@ class Exits:
     """Wait until a node's process has ended without a command, and see how.
 
     Attributes:
-        node: which node.
         code: its exit code: 137 for a failpoint, 4 for a sync that failed.
     """
 
@@ -336,10 +322,7 @@ class Measure:
 
     Attributes:
         row: names the row of the table of figures.
-        at: the node that is asked.
-        proposals: how many values.
         every_ms: the pace at which clients come; 0: each after the one before it.
-        timeout_ms: how long each client waits.
     """
 
     row: str
@@ -375,7 +358,6 @@ class Step:
     """One command or one wait.
 
     Attributes:
-        action: what to do.
         say: a heading for those who watch; empty when the step goes on with
             what the heading before it announced.
         limit_s: how long it may take; to run into the limit is a failed step.
@@ -437,15 +419,10 @@ class Scenario:
     """A whole scenario.
 
     Attributes:
-        name: that of the file.
-        title: one line.
         predict: what to ask oneself before it runs; empty where nothing is asked.
         node_counts: the sizes of cluster that it is for; with several it runs on each.
         instances: names of the instances that it uses; each run takes fresh ones.
         settings: of its instances, at every node, by name.
-        steps: in order.
-        expectations: judged at the end.
-        must_happen: judged at the end.
         notice: what to look at afterwards.
         broken_by: names of variants that break what this shows.
         variant: the broken variant that it runs with; ``None`` for the correct protocol.

@@ -57,7 +57,6 @@ class Pattern:
     """Lines of one event whose fields meet every condition.
 
     Attributes:
-        event: the event's name.
         conditions: by path (``accepted.value``), in the order of the file.
         count: how many such lines it takes.
         each: when given, they must differ in this field: "from three nodes".
@@ -85,7 +84,6 @@ class Lines:
 
     Attributes:
         instances: the scenario's names of instances and their numbers.
-        all: every line kept.
     """
 
     instances: Mapping[str, int]
@@ -108,7 +106,6 @@ class Lines:
         """The earliest lines that fit a sight, or ``None``.
 
         Args:
-            sight: what is to be seen.
             start: how many lines, from the first, are not looked at.
 
         Returns:

@@ -53,7 +53,6 @@ def read_step(data: object, names: Names) -> Step:
 
     Args:
         data: the step as plain data, ``{"kill": "n1"}``.
-        names: what it may speak of.
 
     Raises:
         ScenarioError: it has no verb or two, or uses it wrongly.

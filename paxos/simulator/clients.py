@@ -23,10 +23,6 @@ class Operation:
     Attributes:
         number: counts the operations of a run, from 1.
         name: the scenario's word for it.
-        node: which node is asked.
-        instance: in which instance, by number.
-        value: what the client wants.
-        invoked_ns: when it began.
         ended_ns: when it ended; ``None`` while it waits.
         outcome: ``ok``, ``failed`` or ``unknown``; empty while it waits.
         told: the chosen value, if the client was told one.
@@ -48,11 +44,7 @@ class Operation:
 
 
 class Clients:
-    """Begins client operations in a world and records both their ends.
-
-    Args:
-        world: where.
-    """
+    """Begins client operations in a world and records both their ends."""
 
     def __init__(self, world: "World") -> None:
         self._world = world

@@ -42,7 +42,6 @@ def changed(settings: Settings, changes: Mapping[str, Any]) -> Settings:
     """Settings with some of them changed.
 
     Args:
-        settings: what they were.
         changes: by their public names, or the core's own.
     """
     fields = {CORE_NAMES.get(name, name): value for name, value in changes.items()}

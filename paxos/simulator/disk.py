@@ -60,14 +60,12 @@ class SimulatedDisk:
 
     Args:
         keeping: how state is formatted and opened; a broken variant's, maybe.
-        node_id: whose disk it is.
         members: the nodes that it was formatted for.
         chance: decides what a power loss leaves of a write.
 
     Attributes:
         tears: whether the next power loss leaves some first part of what was
             not synced, and not nothing.
-        sync_fails: whether the next sync fails.
         lost_byte_count: how many bytes power losses have taken.
     """
 

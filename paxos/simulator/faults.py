@@ -7,16 +7,7 @@ from typing import Any, Final
 from paxos.events import node_key
 from paxos.faults.failpoints import armed_at
 from paxos.protocol import majority
-from paxos.scenario.model import (
-    Action,
-    Command,
-    Cut,
-    DiskFault,
-    Failpoint,
-    GateRule,
-    Release,
-    gate_text,
-)
+from paxos.scenario import model
 from paxos.scenario.obstacles import DYING, NOTHING_IN_FORCE, ClusterState, obstacles
 from paxos.scenario.verb import DOWN, PAUSED, RUNNING
 from paxos.simulator.gate import Held
@@ -35,15 +26,14 @@ class Faults:
     """What is wrong with a world on purpose.
 
     Args:
-        world: the world.
         instances: the scenario's names of instances, and their numbers.
     """
 
     def __init__(self, world: World, instances: Mapping[str, int]) -> None:
         self._world = world
         self._instances = instances
-        self._cuts: dict[str, Cut] = {}
-        self._rules: dict[str, GateRule] = {}
+        self._cuts: dict[str, model.Cut] = {}
+        self._rules: dict[str, model.GateRule] = {}
         self._down: dict[str, str] = {}
         # What is in force, and how it is undone, in the order of its coming.
         self._undo: dict[str, Callable[[], object]] = {}
@@ -68,20 +58,20 @@ class Faults:
             dying=[node.name for node in nodes if node.dying],
         )
 
-    def allows(self, action: Action) -> bool:
+    def allows(self, action: model.Action) -> bool:
         """Whether a command can be carried out as things are."""
         # A plan may heal where nothing is wrong, and pause a node on its way to its end.
-        pauses = isinstance(action, Command) and action.verb == "pause"
+        pauses = isinstance(action, model.Command) and action.verb == "pause"
         harmless = DYING if pauses else NOTHING_IN_FORCE
         if any(found.reason != harmless for found in obstacles(action, self.state())):
             return False
         # What disks and gates hold only the simulator can see beforehand.
         match action:
-            case DiskFault(name, "recover"):
+            case model.DiskFault(name, "recover"):
                 return not self._against_recovery(self._node(name))
-            case DiskFault(name, "corrupt" | "lose" as fault):
+            case model.DiskFault(name, "corrupt" | "lose" as fault):
                 return self._node(name).disk.is_sound(with_promise=fault == "corrupt")
-            case Release(first=int(first)):
+            case model.Release(first=int(first)):
                 return len(self._fitting(action)) >= first
             case _:
                 return True
@@ -197,14 +187,14 @@ class Faults:
 
     # --- failpoints and disks ---------------------------------------------------------
 
-    def failpoint(self, failpoint: Failpoint) -> None:
+    def failpoint(self, failpoint: model.Failpoint) -> None:
         """Arm a failpoint."""
         node = self._up(failpoint.node)
         self._undo[f"the failpoint at {node.name}"] = node.armed.clear
         instance = self._instances[failpoint.instance]
         node.arm(armed_at(failpoint.point, instance, failpoint.kind, failpoint.power))
 
-    def disk_fault(self, fault: DiskFault) -> None:
+    def disk_fault(self, fault: model.DiskFault) -> None:
         """Let a disk do what disks do.
 
         Raises:
@@ -261,7 +251,7 @@ class Faults:
 
     # --- the network ------------------------------------------------------------------
 
-    def cut(self, cut: Cut) -> None:
+    def cut(self, cut: model.Cut) -> None:
         """Cut links, both ways."""
         pairs = cut.pairs(self._names(self._world.members))
         self._cuts[cut.name] = cut
@@ -271,7 +261,7 @@ class Faults:
         evidence = f"{shape}; {self._probed(_both_ways(pairs), 'failed')}"
         self._claim_cut("fault_applied", cut, evidence)
 
-    def rule(self, rule: GateRule) -> None:
+    def rule(self, rule: model.GateRule) -> None:
         """Put a rule of the gate in force."""
         self._rules[rule.name] = rule
         self._undo[rule.name] = lambda: self.heal([rule.name])
@@ -280,7 +270,7 @@ class Faults:
         if rule.action == "cut" and not rule.kinds and rule.instance is None:
             evidence = self._probed(self._ways(rule), "failed")
         else:
-            evidence = f"{gate_text(rule)}; {len(self._world.running())} gates confirm it"
+            evidence = f"{model.gate_text(rule)}; {len(self._world.running())} gates confirm it"
         self._claim_rule("fault_applied", rule, evidence)
 
     def heal(self, names: Iterable[str] = ()) -> None:
@@ -295,7 +285,7 @@ class Faults:
             elif name in self._rules:
                 self._end_rule(name)
 
-    def release(self, release: Release) -> None:
+    def release(self, release: model.Release) -> None:
         """Let held messages go on.
 
         Raises:
@@ -315,7 +305,7 @@ class Faults:
                 f"but {release.first - len(fitting)} of them are not held"
             )
 
-    def _fitting(self, release: Release) -> list[tuple[Node, Held]]:
+    def _fitting(self, release: model.Release) -> list[tuple[Node, Held]]:
         """The held messages that a release chooses from."""
         names = self._names
         return [
@@ -329,7 +319,7 @@ class Faults:
     def _end_rule(self, name: str) -> None:
         rule = self._rules.pop(name)
         released = self._world.network.end_rule(name)
-        evidence = f"{gate_text(rule)} may pass again"
+        evidence = f"{model.gate_text(rule)} may pass again"
         if rule.action == "hold":
             evidence = f"{released} held messages go on"
         self._claim_rule("fault_undone", rule, evidence)
@@ -350,14 +340,14 @@ class Faults:
             {"event": "node_exited", "of": node.name, "exit_code": code, "reason": reason}
         )
 
-    def _claim_cut(self, event: str, cut: Cut, evidence: str) -> None:
+    def _claim_cut(self, event: str, cut: model.Cut, evidence: str) -> None:
         pairs = cut.pairs(self._names(self._world.members))
         ends = sorted({node for pair in pairs for node in pair}, key=node_key)
         detail = {"groups": [list(g) for g in cut.groups], "pairs": [list(p) for p in pairs]}
         targets = sorted(cut.groups[0], key=node_key) if cut.fault == "isolate" else ends
         self._world.fault(event, cut.fault, targets, _SIMULATOR, detail, evidence)
 
-    def _claim_rule(self, event: str, rule: GateRule, evidence: str) -> None:
+    def _claim_rule(self, event: str, rule: model.GateRule, evidence: str) -> None:
         fields: dict[str, Any] = {
             "rule": rule.name,
             "action": rule.action,
@@ -384,7 +374,7 @@ class Faults:
         )
         return f"all {len(asked)} probes over it {ended}"
 
-    def _ways(self, rule: GateRule) -> list[Way]:
+    def _ways(self, rule: model.GateRule) -> list[Way]:
         everyone = self._names(self._world.members)
         return [
             (node_key(source), node_key(to))

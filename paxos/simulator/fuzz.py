@@ -80,11 +80,8 @@ class Outcome:
     """What became of one plan.
 
     Attributes:
-        plan: what was to be done.
         rule: the rule that was broken first, :data:`LIVENESS`, or ``None``.
-        verdict: what the rules say.
         seen: which of :data:`SOMETIMES` the run shows.
-        lines: the log.
         steps: what was done, with the lines that each command waited for.
         settled_s: how long it took to decide, once nothing was wrong; ``None``
             if it never did, or too few nodes were left to decide.
@@ -104,7 +101,6 @@ class Tally:
     """What many seeds have shown.
 
     Attributes:
-        seed_count: how many were run.
         line_count: how many lines they have logged.
         unknown_count: in how many some rule could not be judged to the end.
         seen: in how many each of :data:`SOMETIMES` was seen.
@@ -165,9 +161,7 @@ def find(
 
     Args:
         seeds: which to run, in this order.
-        parts: what runs.
         node_counts: how many nodes there may be.
-        tally: counts what they have shown.
         recovers: whether nodes lose their disks and are recovered.
     """
     with rare_collections() as run_done:

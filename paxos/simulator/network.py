@@ -50,9 +50,6 @@ class NetworkSurroundings(Surroundings, Protocol):
 class Network:
     """Carries messages between the nodes of a world.
 
-    Args:
-        world: whose network.
-
     Attributes:
         cuts: the ways that are cut, by the name of what cut them; they overlap.
         rules: the rules of the gates, by the name of the scenario's rule.

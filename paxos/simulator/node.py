@@ -4,39 +4,15 @@ from collections import deque
 from collections.abc import Callable, Mapping
 from typing import Any, Final, Protocol
 
+from paxos import protocol
 from paxos.chance import Chance
 from paxos.events import Line
 from paxos.faults.failpoints import SIMULATED_WORDS, Armed, Failpoint, due
-from paxos.protocol import (
-    Answer,
-    Instance,
-    LinkUp,
-    NodeId,
-    Received,
-    Roles,
-    Settings,
-    Started,
-    Status,
-    Stored,
-    TimeoutFired,
-    Timer,
-    node_name,
-)
 from paxos.recorder import recovered_line
+from paxos.simulator import steps
 from paxos.simulator.conditions import Conditions
 from paxos.simulator.disk import CLUSTER, SimulatedDisk
 from paxos.simulator.gate import Gate
-from paxos.simulator.steps import (
-    TABLE,
-    AnswerAct,
-    Given,
-    PassAct,
-    PersistAct,
-    SendAct,
-    SetTimerAct,
-    State,
-    Step,
-)
 from paxos.storage import Storage, StorageError
 
 _MS: Final = 1_000_000
@@ -49,19 +25,19 @@ EXIT_KILLED: Final = 137
 class Transport(Protocol):
     """What a node needs of the network, which is :class:`paxos.simulator.network.Network`."""
 
-    awaited: dict[str, tuple[NodeId, Callable[[], None]]]
+    awaited: dict[str, tuple[protocol.NodeId, Callable[[], None]]]
     last_lost: str
 
-    def transmit(self, sender: "Node", given: Given, to: NodeId, name: str) -> None:
+    def transmit(self, sender: "Node", given: steps.Given, to: protocol.NodeId, name: str) -> None:
         """Take a message for its addressee."""
 
     def received(self, name: str) -> None:
         """A message's addressee has done with it."""
 
-    def reachable(self, node: NodeId) -> tuple[NodeId, ...]:
+    def reachable(self, node: protocol.NodeId) -> tuple[protocol.NodeId, ...]:
         """The peers that a node's links are up to."""
 
-    def voters(self, node: NodeId) -> tuple[NodeId, ...]:
+    def voters(self, node: protocol.NodeId) -> tuple[protocol.NodeId, ...]:
         """Those of them that vote."""
 
 
@@ -69,10 +45,10 @@ class Surroundings(Protocol):
     """What a node needs of its world, which is :class:`paxos.simulator.World`."""
 
     chance: Chance
-    members: tuple[NodeId, ...]
-    settings: Settings
+    members: tuple[protocol.NodeId, ...]
+    settings: protocol.Settings
     conditions: Conditions
-    roles: Roles
+    roles: protocol.Roles
     variant: str | None
     manual: bool
     keeps_log: bool
@@ -90,13 +66,13 @@ class Surroundings(Protocol):
     def sync_ns(self) -> int:
         """How long the next sync takes."""
 
-    def unheard_of(self, number: int, node: NodeId) -> State:
+    def unheard_of(self, number: int, node: protocol.NodeId) -> steps.State:
         """The state of an instance that a node has not heard of yet."""
 
-    def peers_hold(self, node: NodeId) -> list[Mapping[int, Stored]]:
+    def peers_hold(self, node: protocol.NodeId) -> list[Mapping[int, protocol.Stored]]:
         """What the disks of a node's peers hold."""
 
-    def answered(self, node: "Node", answer: Answer) -> None:
+    def answered(self, node: "Node", answer: protocol.Answer) -> None:
         """A node has answered a client."""
 
     def ended(self, node: "Node") -> None:
@@ -110,34 +86,25 @@ class Node:
     carries the effects out in order, and does not touch its next input while
     a sync is under way.
 
-    Args:
-        world: where it lives.
-        node_id: which node.
-        disk: its disk.
-
     Attributes:
         incarnation: how often it was started.
         states: what it remembers of each instance.
         votes: what its disk said at its last start.
-        up: whether its process is there.
-        paused: whether its process stands still.
         exit: how it ended last: code and reason, as seen from outside.
         request_count: how many wishes of clients it was given, over all its starts.
-        armed: its failpoints.
         dying: whether one has struck and waits for the message that it lets arrive.
-        gate: judges messages.
     """
 
-    def __init__(self, world: Surroundings, node_id: NodeId, disk: SimulatedDisk) -> None:
+    def __init__(self, world: Surroundings, node_id: protocol.NodeId, disk: SimulatedDisk) -> None:
         self.world = world
         self.node_id = node_id
-        self.name = node_name(node_id)
+        self.name = protocol.node_name(node_id)
         self.disk = disk
         self.incarnation = 0
         self.votes = True
         self.seq = 0
         self.prefix = ""
-        self.states: dict[int, State] = {}
+        self.states: dict[int, steps.State] = {}
         self.up = False
         self.paused = False
         self.busy = False
@@ -148,16 +115,16 @@ class Node:
         self.gate = Gate(self, world.chance, self.later)
         self._storage: Storage | None = None
         self.request_count = 0
-        self._inbox: deque[tuple[Given, str | None]] = deque()
+        self._inbox: deque[tuple[steps.Given, str | None]] = deque()
         # A timer's number tells a running one from one that was set anew.
-        self._timers: dict[tuple[int, Timer, int], int] = {}
+        self._timers: dict[tuple[int, protocol.Timer, int], int] = {}
         self._timer_count = 0
         # What would have happened while it was paused.
         self._deferred: list[tuple[object, ...]] = []
 
     # --- what goes in ---------------------------------------------------------
 
-    def give(self, given: Given, cause: str | None = None) -> None:
+    def give(self, given: steps.Given, cause: str | None = None) -> None:
         """Queue an input, with the name of the line that caused it."""
         self._inbox.append((given, cause))
         if not self.busy:
@@ -180,7 +147,7 @@ class Node:
                 before = world.unheard_of(number, self.node_id)
             step = before.steps.get(given)
             if step is None:
-                step = TABLE.step(before, given)
+                step = steps.TABLE.step(before, given)
             self.write(step.line, cause)
             self.states[number] = step.after
             self.busy = True
@@ -188,26 +155,26 @@ class Node:
 
     # --- effects --------------------------------------------------------------
 
-    def _carry_out(self, step: Step, at: int, cause: str | None) -> None:
+    def _carry_out(self, step: steps.Step, at: int, cause: str | None) -> None:
         """Carry out the effects from ``at`` on; a sync takes its time and the rest waits for it."""
         world = self.world
         for place in range(at, len(step.acts)):
             act = step.acts[place]
             kind = type(act)
-            if kind is SendAct:
+            if kind is steps.SendAct:
                 self.write(act.line)
                 world.network.transmit(self, act.given, act.to, f"{self.prefix}{self.seq}")  # type: ignore[union-attr]
                 if self.armed and self._dies_sending(step, place):
                     return
-            elif kind is PersistAct:
+            elif kind is steps.PersistAct:
                 if self._persist(step, place, cause):
                     return
-            elif kind is SetTimerAct:
+            elif kind is steps.SetTimerAct:
                 self._set_timer(act)  # type: ignore[arg-type]
-            elif type(act) is PassAct:
+            elif type(act) is steps.PassAct:
                 self.write(act.line)
                 world.network.transmit(self, act.given, act.to, f"{self.prefix}{self.seq}")
-            elif kind is AnswerAct:
+            elif kind is steps.AnswerAct:
                 self.write(act.line)
                 world.answered(self, act.answer)  # type: ignore[union-attr]
             else:
@@ -222,10 +189,10 @@ class Node:
         if self.stopping and self.up:
             self._stop()
 
-    def _persist(self, step: Step, place: int, cause: str | None) -> bool:
+    def _persist(self, step: steps.Step, place: int, cause: str | None) -> bool:
         """Write a record; whether the rest has to wait, or there is none."""
         act = step.acts[place]
-        assert isinstance(act, PersistAct), "only a record is written"
+        assert isinstance(act, steps.PersistAct), "only a record is written"
         storage = self._storage
         assert storage is not None, "only a node that is up carries out effects"
         if not act.sync:
@@ -247,7 +214,7 @@ class Node:
         self.later(self.world.sync_ns(), self._synced, (step, place, number, cause))
         return True
 
-    def _synced(self, step: Step, place: int, number: int, cause: str | None) -> None:
+    def _synced(self, step: steps.Step, place: int, number: int, cause: str | None) -> None:
         storage = self._storage
         assert storage is not None, "a node that is down syncs nothing"
         try:
@@ -262,7 +229,7 @@ class Node:
         if not self.busy:
             self.work()
 
-    def _set_timer(self, act: SetTimerAct) -> None:
+    def _set_timer(self, act: steps.SetTimerAct) -> None:
         after_ms = self.world.chance.between(act.least_ms, act.most_ms)
         self.write({**act.line, "after_ms": after_ms})
         self._timer_count += 1
@@ -270,16 +237,16 @@ class Node:
         if not self.world.manual:
             self.later(after_ms * _MS, self._time_out, (act.key, number))
 
-    def _time_out(self, key: tuple[int, Timer, int], number: int) -> None:
+    def _time_out(self, key: tuple[int, protocol.Timer, int], number: int) -> None:
         if self._timers.get(key) == number:
             del self._timers[key]
             network = self.world.network
-            reachable = (network.voters if key[1] is Timer.PASS else network.reachable)(
+            reachable = (network.voters if key[1] is protocol.Timer.PASS else network.reachable)(
                 self.node_id
             )
-            self.give(TABLE.given(TimeoutFired(*key, reachable)))
+            self.give(steps.TABLE.given(protocol.TimeoutFired(*key, reachable)))
 
-    def fire(self, timer: Timer, instance: int) -> bool:
+    def fire(self, timer: protocol.Timer, instance: int) -> bool:
         """Let the newest timer of a kind run out by hand; whether there is one."""
         keys = [key for key in self._timers if key[0] == instance and key[1] is timer]
         if not keys:
@@ -307,7 +274,7 @@ class Node:
             {
                 "event": "node_started",
                 "cluster": CLUSTER,
-                "members": [node_name(member) for member in world.members],
+                "members": [protocol.node_name(member) for member in world.members],
                 "settings": world.settings.shown(),
                 "variant": world.variant,
                 **({} if self.votes else {"votes": False}),
@@ -326,14 +293,14 @@ class Node:
         for number, on_disk in sorted(recovered.instances.items()):
             stored = world.roles.recover(on_disk)
             self.write(recovered_line(number, stored))
-            self.states[number] = TABLE.state(
-                Instance.recovered(
+            self.states[number] = steps.TABLE.state(
+                protocol.Instance.recovered(
                     number, self.node_id, world.members, world.settings, stored, roles
                 )
             )
         self.write({"event": "node_ready", "instance_count": len(recovered.instances)})
         for number in sorted(self.states):
-            self.give(TABLE.given(Started(number)))
+            self.give(steps.TABLE.given(protocol.Started(number)))
         return True
 
     def ask_to_stop(self) -> None:
@@ -377,22 +344,22 @@ class Node:
         self.armed.append(armed)
         self.write(armed.armed_line(SIMULATED_WORDS))
 
-    def _dies_at(self, point: Failpoint, step: Step) -> bool:
+    def _dies_at(self, point: Failpoint, step: steps.Step) -> bool:
         armed = due(self.armed, point, step.given.instance, step.given.kind)
         if armed is not None:
             self._strike(armed, step.given.instance)
         return armed is not None
 
-    def _dies_sending(self, step: Step, place: int) -> bool:
+    def _dies_sending(self, step: steps.Step, place: int) -> bool:
         """Whether the process ends behind this message: at once, or when it has arrived."""
         act = step.acts[place]
-        assert isinstance(act, SendAct), "only a message is sent"
+        assert isinstance(act, steps.SendAct), "only a message is sent"
         instance, kind = step.given.instance, act.given.kind
         if act.is_last and self._dies_at(Failpoint.AFTER_REPLY, step):
             return True
         armed = due(self.armed, Failpoint.BETWEEN_SENDS, instance, kind)
         more = any(
-            isinstance(later, SendAct) and later.given.kind == kind
+            isinstance(later, steps.SendAct) and later.given.kind == kind
             for later in step.acts[place + 1 :]
         )
         if armed is None or not more:
@@ -456,26 +423,32 @@ class Node:
         conditions = self.world.conditions
         return (conditions.latency_most_us - conditions.latency_least_us + 1) * 1_000
 
-    def link_lost(self, peer: NodeId) -> None:
+    def link_lost(self, peer: protocol.NodeId) -> None:
         """The link to a peer is gone."""
         if self.up:
-            self.write({"event": "link_down", "peer": node_name(peer), "reason": "no answer"})
+            self.write(
+                {"event": "link_down", "peer": protocol.node_name(peer), "reason": "no answer"}
+            )
 
-    def link_found(self, peer: NodeId) -> str:
+    def link_found(self, peer: protocol.NodeId) -> str:
         """A link came up: tell what the peer missed; the line that asks it what was missed here."""
-        self.write({"event": "link_up", "peer": node_name(peer)})
+        self.write({"event": "link_up", "peer": protocol.node_name(peer)})
         for number in sorted(self.states):
             if not self.states[number].settled:
-                self.give(TABLE.given(LinkUp(number, peer)))
-        self.write({"event": "status_sent", "to": node_name(peer)})
+                self.give(steps.TABLE.given(protocol.LinkUp(number, peer)))
+        self.write({"event": "status_sent", "to": protocol.node_name(peer)})
         return f"{self.prefix}{self.seq}"
 
-    def answer_all(self, source: NodeId, learned: set[int], question: str) -> None:
+    def answer_all(self, source: protocol.NodeId, learned: set[int], question: str) -> None:
         """Answer a question about all instances: what is learned here and not there."""
-        self.write({"event": "status_received", "source": node_name(source), "cause": question})
+        self.write(
+            {"event": "status_received", "source": protocol.node_name(source), "cause": question}
+        )
         for number, state in sorted(self.states.items()):
             if number not in learned and state.learned:
-                self.give(TABLE.given(Received(source, Status(number))), question)
+                self.give(
+                    steps.TABLE.given(protocol.Received(source, protocol.Status(number))), question
+                )
 
     def write(self, fields: Line, cause: str | None = None) -> None:
         """Write a line of this node; its name is then ``prefix`` and ``seq``."""

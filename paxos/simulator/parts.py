@@ -14,8 +14,6 @@ class Parts:
     """The parts that a broken variant may replace; whoever runs one hands them in.
 
     Attributes:
-        roles: what plays the roles.
-        keeping: how state is kept.
         settings: settings that differ from the defaults, by name.
         name: the variant's; ``None`` for the correct protocol.
     """

@@ -81,7 +81,6 @@ class Plan:
 
     Attributes:
         seed: decides whatever chance decides in the world.
-        node_count: how many nodes.
         instances: the names of the instances.
         settings: of the instances, by name.
         commands: in order. When they are done, what is wrong is put right.

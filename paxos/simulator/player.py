@@ -21,13 +21,10 @@ class SimulatedRun:
     """What is left when the steps are done, well or badly.
 
     Attributes:
-        scenario: what was played.
-        world: where.
         instances: the scenario's names of instances, and their numbers.
         starts: for each node, incarnation and number of the run's first line.
         settings: those of each node when the run began, by name.
         lines: the run's lines, in the order in which they were written.
-        operations: what clients asked for.
         rows: the operations of each measured row.
         failure: why it stopped early; ``None`` when every step came to its end.
     """
@@ -63,9 +60,6 @@ def play(
     """Play a scenario.
 
     Args:
-        scenario: what to play.
-        node_count: on how many nodes.
-        seed: decides whatever chance decides.
         parts: what runs; the variant that the scenario names, if it names one.
         conditions: what network and disk are like.
     """
@@ -124,7 +118,6 @@ def begin_fields(
     """What ``run_started`` says for the log to be whole without a table: how each node begins.
 
     Args:
-        world: where.
         starts: for each node, incarnation and number of the run's first line.
         settings: those of each node, by name.
     """

@@ -29,8 +29,6 @@ class Shrunk:
     """The least that was found.
 
     Attributes:
-        outcome: of the smaller plan.
-        run_count: how many plans were tried.
         complete: whether nothing more can be left out, one thing at a time.
     """
 
@@ -53,7 +51,6 @@ def shrink(
 
     Args:
         found: what was found; its rule is not ``None``.
-        parts: what ran.
         progress: told how many plans were tried and how many commands are left.
         run_limit: how many plans are tried at most.
     """

@@ -30,14 +30,11 @@ class Stage:
     """Carries out the steps of one run.
 
     Args:
-        world: where.
         instances: the scenario's names of instances, and their numbers.
         rows: the names of the instances of each measured row.
 
     Attributes:
         lines: the run's lines so far, to be searched.
-        clients: what clients asked for.
-        faults: what is in force.
         measured: the operations of each measured row.
     """
 

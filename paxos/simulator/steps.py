@@ -13,28 +13,8 @@ by identity, without hashing a state again.
 from dataclasses import dataclass
 from typing import Final
 
+from paxos import protocol
 from paxos.events import Line
-from paxos.protocol import (
-    Answer,
-    CancelTimer,
-    Effect,
-    Input,
-    Instance,
-    Learn,
-    LinkUp,
-    NodeId,
-    Pass,
-    Persist,
-    ProposeRequested,
-    Received,
-    Record,
-    Send,
-    SetTimer,
-    Started,
-    Status,
-    TimeoutFired,
-    Timer,
-)
 from paxos.protocol.kinds import REPLIES, message_kind
 from paxos.recorder import record
 
@@ -46,8 +26,6 @@ class Given:
     """An input. Equal ones are one object.
 
     Attributes:
-        input: the core's input.
-        instance: which instance it is for.
         kind: its name as failpoints know it; of a message, the message's.
         source: who sent the message; 0 for what is no message.
         is_reply: whether it answers a request, so that its addressee's gate is
@@ -57,25 +35,27 @@ class Given:
 
     __slots__ = ("input", "instance", "is_reply", "kind", "source", "timer")
 
-    def __init__(self, given: Input) -> None:
+    def __init__(self, given: protocol.Input) -> None:
         self.input = given
-        self.source: NodeId = 0
+        self.source: protocol.NodeId = 0
         self.is_reply = False
-        self.timer: tuple[int, Timer, int] | None = None
+        self.timer: tuple[int, protocol.Timer, int] | None = None
         match given:
-            case Received(source, message, answer):
+            case protocol.Received(source, message, answer):
                 self.instance = message.instance
                 self.kind = message_kind(message)
                 self.source = source
-                self.is_reply = self.kind in REPLIES or (isinstance(message, Learn) and answer)
-            case ProposeRequested(instance):
+                self.is_reply = self.kind in REPLIES or (
+                    isinstance(message, protocol.Learn) and answer
+                )
+            case protocol.ProposeRequested(instance):
                 self.instance, self.kind = instance, "propose"
-            case TimeoutFired(instance, timer, token):
+            case protocol.TimeoutFired(instance, timer, token):
                 self.instance, self.kind = instance, "timeout"
                 self.timer = instance, timer, token
-            case LinkUp(instance):
+            case protocol.LinkUp(instance):
                 self.instance, self.kind = instance, "link_up"
-            case Started(instance):
+            case protocol.Started(instance):
                 self.instance, self.kind = instance, "started"
 
 
@@ -84,7 +64,7 @@ class SendAct:
     """Send a message: its line, and the input that it is at its addressee."""
 
     line: Line
-    to: NodeId
+    to: protocol.NodeId
     given: Given
     is_last: bool
 
@@ -94,7 +74,7 @@ class PersistAct:
     """Write a record; with ``sync`` its line follows the sync, else it precedes the write."""
 
     line: Line
-    records: tuple[Record]
+    records: tuple[protocol.Record]
     sync: bool
 
 
@@ -103,7 +83,7 @@ class SetTimerAct:
     """Set a timer."""
 
     line: Line
-    key: tuple[int, Timer, int]
+    key: tuple[int, protocol.Timer, int]
     least_ms: int
     most_ms: int
 
@@ -113,7 +93,7 @@ class CancelTimerAct:
     """Cancel a timer."""
 
     line: Line
-    key: tuple[int, Timer, int]
+    key: tuple[int, protocol.Timer, int]
 
 
 @dataclass(slots=True, eq=False)
@@ -121,7 +101,7 @@ class AnswerAct:
     """Answer a client."""
 
     line: Line
-    answer: Answer
+    answer: protocol.Answer
 
 
 @dataclass(slots=True, eq=False)
@@ -129,7 +109,7 @@ class PassAct:
     """Pass a wish on: it travels like a message, and is numbered anew where it arrives."""
 
     line: Line
-    to: NodeId
+    to: protocol.NodeId
     given: Given
 
 
@@ -143,9 +123,7 @@ class Step:
 
     Attributes:
         line: the input's, without header and cause.
-        after: the state that followed.
         acts: the effects, in order.
-        given: the input.
     """
 
     line: Line
@@ -159,7 +137,7 @@ class State:
 
     __slots__ = ("instance", "learned", "settled", "steps")
 
-    def __init__(self, instance: Instance) -> None:
+    def __init__(self, instance: protocol.Instance) -> None:
         self.instance = instance
         self.steps: dict[Given, Step] = {}
         self.settled = instance.settled
@@ -170,10 +148,10 @@ class StepCache:
     """Every state and input that was met."""
 
     def __init__(self) -> None:
-        self._states: dict[Instance, State] = {}
-        self._givens: dict[Input, Given] = {}
+        self._states: dict[protocol.Instance, State] = {}
+        self._givens: dict[protocol.Input, Given] = {}
 
-    def state(self, instance: Instance) -> State:
+    def state(self, instance: protocol.Instance) -> State:
         """The one object that stands for this state."""
         found = self._states.get(instance)
         if found is None:
@@ -184,7 +162,7 @@ class StepCache:
             found = self._states[instance] = State(instance)
         return found
 
-    def given(self, given: Input) -> Given:
+    def given(self, given: protocol.Input) -> Given:
         """The one object that stands for this input."""
         found = self._givens.get(given)
         if found is None:
@@ -201,8 +179,10 @@ class StepCache:
     def _compute(self, before: State, given: Given) -> Step:
         after, effects = before.instance.step(given.input)
         recorded = record(given.input, before.instance, effects, after)
-        sends = [place for place, effect in enumerate(effects) if isinstance(effect, Send)]
-        answers = isinstance(given.input, Received) and isinstance(given.input.message, Status)
+        sends = [place for place, effect in enumerate(effects) if isinstance(effect, protocol.Send)]
+        answers = isinstance(given.input, protocol.Received) and isinstance(
+            given.input.message, protocol.Status
+        )
         node = before.instance.config.node_id
         acts = [
             self._act(effect, line, node, answers=answers, is_last=sends[-1:] == [place])
@@ -213,23 +193,29 @@ class StepCache:
         return Step(recorded.given, self.state(after), tuple(acts), given)
 
     def _act(
-        self, effect: Effect, line: Line, node: NodeId, *, answers: bool, is_last: bool
+        self,
+        effect: protocol.Effect,
+        line: Line,
+        node: protocol.NodeId,
+        *,
+        answers: bool,
+        is_last: bool,
     ) -> Act:
         match effect:
-            case Send(to, message):
-                received = self.given(Received(node, message, answers))
+            case protocol.Send(to, message):
+                received = self.given(protocol.Received(node, message, answers))
                 return SendAct(line, to, received, is_last)
-            case Persist(written, sync):
+            case protocol.Persist(written, sync):
                 return PersistAct(line, (written,), sync)
-            case SetTimer(instance, timer, token, least_ms, most_ms):
+            case protocol.SetTimer(instance, timer, token, least_ms, most_ms):
                 return SetTimerAct(line, (instance, timer, token), least_ms, most_ms)
-            case CancelTimer(instance, timer, token):
+            case protocol.CancelTimer(instance, timer, token):
                 return CancelTimerAct(line, (instance, timer, token))
-            case Pass(instance, request, to, value, timeout_ms):
-                wish = Given(ProposeRequested(instance, request, value, timeout_ms))
+            case protocol.Pass(instance, request, to, value, timeout_ms):
+                wish = Given(protocol.ProposeRequested(instance, request, value, timeout_ms))
                 wish.source = node
                 return PassAct(line, to, wish)
-            case Answer():
+            case protocol.Answer():
                 return AnswerAct(line, effect)
             case _:
                 raise AssertionError(f"an effect with a line and nothing to do: {effect}")

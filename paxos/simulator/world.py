@@ -36,8 +36,6 @@ class World:
     """A simulated cluster. Commands are given with their time; :meth:`run` lets time pass.
 
     Args:
-        seed: decides whatever chance decides.
-        node_count: how many nodes.
         settings: of every instance, until they are changed.
         conditions: what network and disk are like.
         roles: what plays the roles; a broken variant's, maybe.
@@ -49,7 +47,6 @@ class World:
     Attributes:
         lines: the log so far, in the order in which the lines were written.
         line_count: how many lines the nodes have written, kept or not.
-        now_ns: the time.
         nodes: by number.
     """
 

@@ -4,24 +4,8 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 
-from paxos.protocol import (
-    AcceptorRecord,
-    LearnedRecord,
-    NodeId,
-    Proposal,
-    Record,
-    RoundRecord,
-    Stored,
-)
-from paxos.storage.errors import (
-    SEE_TO_IT,
-    STAY_DOWN,
-    Damaged,
-    NotCommitted,
-    NotFormatted,
-    StorageError,
-    StorageFailed,
-)
+from paxos import protocol
+from paxos.storage import errors
 from paxos.storage.files import Files
 from paxos.storage.records import (
     Entry,
@@ -39,7 +23,7 @@ from paxos.storage.segments import (
     segment_name,
 )
 
-_NOTHING = Stored()
+_NOTHING = protocol.Stored()
 _NOT_FORMATTED = (
     "A new cluster is formatted once, all of its nodes together. If this node had a state, it is "
     "lost: leave the node down, for an acceptor that forgets a promise can let two values be chosen"
@@ -78,10 +62,10 @@ class Recovered:
     """
 
     cluster: str
-    node_id: NodeId
-    members: tuple[NodeId, ...]
+    node_id: protocol.NodeId
+    members: tuple[protocol.NodeId, ...]
     incarnation: int
-    instances: dict[int, Stored]
+    instances: dict[int, protocol.Stored]
     record_count: int
     torn: Torn | None
     # Who builds one to compare it with what was read need not know it.
@@ -120,11 +104,13 @@ def located(files: Files) -> Iterator[None]:
     """Let every error say which directory it is about."""
     try:
         yield
-    except StorageError as error:
+    except errors.StorageError as error:
         error.args = (f"{files}: {error}",)
         raise
     except OSError as error:
-        raise StorageFailed(f"{files}: {error}. Nothing is tried again; {SEE_TO_IT}.") from error
+        raise errors.StorageFailed(
+            f"{files}: {error}. Nothing is tried again; {errors.SEE_TO_IT}."
+        ) from error
 
 
 def read_disk(files: Files) -> SoundDirectory:
@@ -135,13 +121,13 @@ def read_disk(files: Files) -> SoundDirectory:
     """
     segments = list_segments(names := _names(files))
     if not segments and PREPARED in names:
-        raise NotCommitted(
+        raise errors.NotCommitted(
             "it is prepared, and the format of its cluster was not finished. Format all nodes "
             "together once more (format-all): that finishes it."
         )
     if not segments:
         found = f"{min(names)} is there, but no segment" if names else "the directory is empty"
-        raise NotFormatted(f"{found}. {_NOT_FORMATTED}.")
+        raise errors.NotFormatted(f"{found}. {_NOT_FORMATTED}.")
     replay = Replay()
     previous: Segment | None = None
     active: Segment | None = None
@@ -161,13 +147,15 @@ def read_disk(files: Files) -> SoundDirectory:
         # A crash in the middle of a change of segments leaves the new one
         # behind, blank: nothing is written to it before the old one is sealed.
         elif position > index + 1 or not is_blank(data):
-            raise Damaged(
+            raise errors.Damaged(
                 f"{name} follows {active.name}, whose last record, number {replay.record_count}, "
-                f"is no seal. {STAY_DOWN}."
+                f"is no seal. {errors.STAY_DOWN}."
             )
     if active is None:
         next_name = segment_name(len(segments) + 1)
-        raise Damaged(f"{next_name} is missing: {segments[-1]} is sealed. {STAY_DOWN}.")
+        raise errors.Damaged(
+            f"{next_name} is missing: {segments[-1]} is sealed. {errors.STAY_DOWN}."
+        )
     torn = None
     if active.torn:
         torn = Torn(active.name, replay.record_count + 1, len(active.torn))
@@ -178,7 +166,7 @@ def _names(files: Files) -> list[str]:
     try:
         return files.names()
     except FileNotFoundError as error:
-        raise NotFormatted(f"there is no such directory. {_NOT_FORMATTED}.") from error
+        raise errors.NotFormatted(f"there is no such directory. {_NOT_FORMATTED}.") from error
 
 
 @dataclass(slots=True)
@@ -191,7 +179,7 @@ class Replay:
 
     first: FormatRecord | None = None
     incarnation: int = 0
-    instances: dict[int, Stored] = field(default_factory=dict)
+    instances: dict[int, protocol.Stored] = field(default_factory=dict)
     record_count: int = 0
 
     def take(self, entry: Entry, segment: str, next_segment: str) -> None:
@@ -214,11 +202,13 @@ class Replay:
             case SealedRecord():
                 if entry.next != next_segment:
                     fault = f"it names {entry.next!r} as the next segment, not {next_segment}"
-            case AcceptorRecord() | RoundRecord() | LearnedRecord():
+            case protocol.AcceptorRecord() | protocol.RoundRecord() | protocol.LearnedRecord():
                 stored = self.instances.get(entry.instance, _NOTHING)
                 self.instances[entry.instance] = stored.with_record(_sharing(entry, stored))
         if fault:
-            raise Damaged(f"{segment}, record {self.record_count}: {fault}. {STAY_DOWN}.")
+            raise errors.Damaged(
+                f"{segment}, record {self.record_count}: {fault}. {errors.STAY_DOWN}."
+            )
 
     def result(self, torn: Torn | None) -> Recovered:
         """The state so far.
@@ -228,7 +218,7 @@ class Replay:
         """
         if self.first is None:
             # Format puts record 1 in place together with its segment.
-            raise Damaged(f"{segment_name(1)} lacks record 1. {STAY_DOWN}.")
+            raise errors.Damaged(f"{segment_name(1)} lacks record 1. {errors.STAY_DOWN}.")
         return Recovered(
             self.first.cluster,
             self.first.node_id,
@@ -242,15 +232,15 @@ class Replay:
         )
 
 
-def _sharing(record: Record, stored: Stored) -> Record:
+def _sharing(record: protocol.Record, stored: protocol.Stored) -> protocol.Record:
     """The same record, with the very text that is held already where its value is equal."""
     match record, stored.accepted, stored.learned:
-        case LearnedRecord() as new, Proposal(value=held), _ if new.value == held:
-            return LearnedRecord(new.instance, new.ballot, held, new.acceptors)
-        case AcceptorRecord(number, promised, Proposal(ballot, value)), _, LearnedRecord(
-            value=held
-        ) if value == held:
-            return AcceptorRecord(number, promised, Proposal(ballot, held))
+        case protocol.LearnedRecord() as new, protocol.Proposal(value=held), _ if new.value == held:
+            return protocol.LearnedRecord(new.instance, new.ballot, held, new.acceptors)
+        case protocol.AcceptorRecord(
+            number, promised, protocol.Proposal(ballot, value)
+        ), _, protocol.LearnedRecord(value=held) if value == held:
+            return protocol.AcceptorRecord(number, promised, protocol.Proposal(ballot, held))
     return record
 
 

@@ -11,17 +11,9 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Final
 
+from paxos.storage import records
 from paxos.storage.errors import STAY_DOWN, Damaged, StrayFile, Unsupported
 from paxos.storage.files import Files
-from paxos.storage.records import (
-    BadRecord,
-    Entry,
-    SealedRecord,
-    UnknownRecord,
-    decode_line,
-    has_mark,
-    may_be_torn,
-)
 from paxos.storage.tail import verify_torn
 
 SEGMENT_BYTES: Final = 16 * 1024
@@ -81,10 +73,8 @@ class Segment:
     """What one segment holds.
 
     Attributes:
-        name: its file.
         byte_count: its full length.
         content: the lines of its whole records.
-        entries: those records.
         sealed: whether the last of them is the seal.
         torn: what there is from the first record on that is not whole.
         marked: whether the last whole record so far has a mark.
@@ -93,7 +83,7 @@ class Segment:
     name: str
     byte_count: int
     content: bytes
-    entries: tuple[Entry, ...]
+    entries: tuple[records.Entry, ...]
     sealed: bool
     torn: bytes
     marked: bool = False
@@ -114,18 +104,18 @@ def read_segment(name: str, data: bytes, first_number: int, *, marked: bool = Fa
             f"{name} is too short or was changed: its {len(data)} bytes do not end in a tab and "
             f"a newline. No crash shortens a segment. {STAY_DOWN}."
         )
-    entries: list[Entry] = []
+    entries: list[records.Entry] = []
     end, last = 0, len(data) - 1
     while (stop := data.find(b"\n", end, last)) >= 0:
         line = data[end:stop]
         if marked and _PADDING in line:
             break
         entries.append(_read_record(name, line, end, first_number + len(entries)))
-        end, marked = stop + 1, has_mark(line)
-        if isinstance(entries[-1], SealedRecord):
+        end, marked = stop + 1, records.has_mark(line)
+        if isinstance(entries[-1], records.SealedRecord):
             break
     content, torn = data[:end], data[end:last].rstrip(_PADDING)
-    sealed = bool(entries) and isinstance(entries[-1], SealedRecord)
+    sealed = bool(entries) and isinstance(entries[-1], records.SealedRecord)
     if torn and sealed:
         raise Damaged(
             f"{name}, offset {end}: something stands behind the seal, which is the last record of "
@@ -135,15 +125,15 @@ def read_segment(name: str, data: bytes, first_number: int, *, marked: bool = Fa
     if marked and _PADDING in torn:
         try:
             verify_torn(torn, end, number)
-        except BadRecord as error:
+        except records.BadRecord as error:
             raise _damaged(name, end, number, str(error)) from error
-    elif torn and not may_be_torn(torn, number):
+    elif torn and not records.may_be_torn(torn, number):
         # Whole but for its newline, or nothing that a crash leaves. The former
         # is kept: its checksum says that it is all there, and this way a
         # newline that is lost later cannot take a promise with it.
         entries.append(_read_record(name, torn, end, number))
-        sealed = isinstance(entries[-1], SealedRecord)
-        content, torn, marked = content + torn + b"\n", b"", has_mark(torn)
+        sealed = isinstance(entries[-1], records.SealedRecord)
+        content, torn, marked = content + torn + b"\n", b"", records.has_mark(torn)
     return Segment(name, len(data), content, tuple(entries), sealed, torn, marked)
 
 
@@ -154,7 +144,6 @@ def make_segment(files: Files, name: str, content: bytes, size: int = 0) -> int:
     moment; and the new when this returns, whatever crash comes.
 
     Args:
-        files: the directory.
         name: the segment's name. One that has it is replaced.
         content: the lines that it begins with.
         size: how many bytes of further lines there shall be room for.
@@ -179,15 +168,15 @@ def make_segment(files: Files, name: str, content: bytes, size: int = 0) -> int:
     return byte_count
 
 
-def _read_record(name: str, line: bytes, offset: int, number: int) -> Entry:
+def _read_record(name: str, line: bytes, offset: int, number: int) -> records.Entry:
     try:
-        return decode_line(line, number)
-    except UnknownRecord as error:
+        return records.decode_line(line, number)
+    except records.UnknownRecord as error:
         raise Unsupported(
             f"{name}, record {number} at offset {offset}: {error}. Start the version that wrote "
             "it; the directory is unchanged."
         ) from error
-    except BadRecord as error:
+    except records.BadRecord as error:
         what = "something stands behind the padding" if line[:1] == _PADDING else str(error)
         raise _damaged(name, offset, number, what) from error
 

@@ -28,7 +28,6 @@ def verify_torn(tail: bytes, offset: int, number: int) -> None:
     Args:
         tail: from the first record that is not whole to the last byte that is no padding.
         offset: where that is in its segment.
-        number: of that record.
 
     Raises:
         BadRecord: they are not.

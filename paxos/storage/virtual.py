@@ -139,7 +139,6 @@ class VirtualFiles:
         """Let a later call raise ``OSError``.
 
         Args:
-            verb: which.
             part: how many bytes a write does before it fails.
             after: how many such calls succeed before.
         """

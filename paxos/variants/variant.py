@@ -55,7 +55,6 @@ class InMessages:
     """What the explorer's message-set model shows, which has acceptors and no nodes.
 
     Attributes:
-        acceptors, values, ballots: its bounds.
         rule: the rule that breaks first.
         steps: the length of the shortest way to that.
         two_values_steps: and of that to two values chosen, or learned; ``None``

@@ -55,7 +55,6 @@ def whatif(
         limit: how many states are visited at most; by default what takes some
             seconds: :data:`LIMIT_OF_CHOICES` for the correct protocol, where each
             state stands for many, else :data:`LIMIT_OF_NODES`.
-        watch: to stop the search.
         torn: the names of files that end in half a line, which is not among the
             lines: by the node whose own file it is, else by ``""``.
 

@@ -38,7 +38,6 @@ def scenario_of(moment: Moment, now: Now, way: list[Step], breaks: str) -> dict[
     """A scenario that plays the run up to a moment and then goes on.
 
     Args:
-        moment: up to when.
         now: the nodes there.
         way: the further steps.
         breaks: what is broken at the end of the way.

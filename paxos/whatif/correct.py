@@ -4,21 +4,11 @@ from collections.abc import Collection
 from dataclasses import replace
 from typing import Any, Final
 
+from paxos import protocol
 from paxos.conformance import restored
 from paxos.events import node_key, show
 from paxos.explorer.choices import AcceptorStart, ChoiceBounds, Choices, find_choices
 from paxos.explorer.rules import accepted_on_disk
-from paxos.protocol import (
-    Accept,
-    Accepted,
-    Acceptor,
-    Config,
-    NodeId,
-    Phase,
-    Prepare,
-    Promise,
-    Proposer,
-)
 from paxos.whatif.bounds import (
     ABSTRACTS,
     SAFE,
@@ -139,14 +129,14 @@ def _acceptor(node: NodeNow, now: Now) -> AcceptorStart:
     number = node_key(node.name)
     stored = local.disk.cached
     acceptor = (
-        Acceptor(_INSTANCE, stored.promised, stored.accepted)
+        protocol.Acceptor(_INSTANCE, stored.promised, stored.accepted)
         if local.memory is None
         else replace(local.memory.acceptor, instance=_INSTANCE)
     )
     told = {
         (envelope.message.ballot, envelope.message.value)
         for envelope in node.start.told
-        if isinstance(envelope.message, Accepted)
+        if isinstance(envelope.message, protocol.Accepted)
     }
     pairs = set(accepted_on_disk(local)) | told
     if acceptor.accepted is not None:
@@ -155,12 +145,13 @@ def _acceptor(node: NodeNow, now: Now) -> AcceptorStart:
         envelope.message
         for other in now.nodes
         for envelope in (*other.start.network, *other.about_to_send)
-        if envelope.to == number and isinstance(envelope.message, Prepare | Accept)
+        if envelope.to == number
+        and isinstance(envelope.message, protocol.Prepare | protocol.Accept)
     )
     promises = dict.fromkeys(
         (envelope.to, envelope.message)
         for envelope in (*node.start.network, *node.about_to_send)
-        if isinstance(envelope.message, Promise)
+        if isinstance(envelope.message, protocol.Promise)
     )
     return AcceptorStart(
         number,
@@ -172,7 +163,9 @@ def _acceptor(node: NodeNow, now: Now) -> AcceptorStart:
     )
 
 
-def _proposer(node: NodeNow, now: Now, beginners: Collection[NodeId]) -> Proposer | None:
+def _proposer(
+    node: NodeNow, now: Now, beginners: Collection[protocol.NodeId]
+) -> protocol.Proposer | None:
     """A proposer that may still act, if this is one."""
     local = node.start.local
     memory = local.memory
@@ -181,9 +174,9 @@ def _proposer(node: NodeNow, now: Now, beginners: Collection[NodeId]) -> Propose
         if number not in beginners:
             return None
         members = tuple(node_key(other.name) for other in now.nodes)
-        config = Config(_INSTANCE, number, members, now.accused.settings)
-        return Proposer(config, last_round=local.disk.cached.round)
+        config = protocol.Config(_INSTANCE, number, members, now.accused.settings)
+        return protocol.Proposer(config, last_round=local.disk.cached.round)
     if memory.learner.learned is not None:
         return None
-    busy = memory.proposer.phase is Phase.PREPARING
+    busy = memory.proposer.phase is protocol.Phase.PREPARING
     return memory.proposer if busy or number in beginners else None

@@ -22,12 +22,10 @@ class Moment:
     """A line of a run, with all that happened up to it.
 
     Attributes:
-        at: the line.
         before: the merged lines up to it, it included.
         after: those behind it; only what they tell of the past is looked at.
         run: the runner's table, or what the log says of itself, if there is one.
         instance: the number of the instance in question.
-        members: the acceptors, by name.
         verdict: what the rules say of the lines up to it.
         missing: sentences: which lines of what happened up to it are not there.
     """

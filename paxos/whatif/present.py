@@ -9,6 +9,7 @@ runner's lines say, and those of nodes that ended.
 from dataclasses import dataclass, field, replace
 from typing import Final
 
+from paxos import protocol
 from paxos.conformance import (
     NodeReplay,
     Present,
@@ -24,20 +25,6 @@ from paxos.explorer import node as nodes
 from paxos.explorer.node import DiskState, Ghost, Pair
 from paxos.explorer.tables import Start
 from paxos.judging import replay_table
-from paxos.protocol import (
-    ROLES,
-    Accepted,
-    Ballot,
-    Effect,
-    Instance,
-    Persist,
-    Phase,
-    Promise,
-    Report,
-    Send,
-    Settings,
-    Stored,
-)
 from paxos.storage import CorruptRecord, DiskFaults, Synced
 from paxos.whatif.moment import Moment, WhatIfError
 
@@ -63,8 +50,8 @@ class NodeNow:
     name: str
     status: str
     start: Start
-    memory: Instance | None
-    awaited: tuple[Effect, ...]
+    memory: protocol.Instance | None
+    awaited: tuple[protocol.Effect, ...]
     received: frozenset[Envelope]
 
     @property
@@ -79,7 +66,7 @@ class NodeNow:
         return tuple(
             Envelope(source, effect.to, effect.message)
             for effect in self.start.local.pending
-            if isinstance(effect, Send)
+            if isinstance(effect, protocol.Send)
         )
 
 
@@ -88,7 +75,6 @@ class Now:
     """All nodes at the moment, in order.
 
     Attributes:
-        nodes: one for each member.
         accused: the protocol, with the settings that the instance has in this run.
         values: what clients have wished for, in the order in which they did.
         assumed: sentences: what the log does not tell and was taken for granted.
@@ -113,7 +99,7 @@ class _Trace:
     received: set[Envelope] = field(default_factory=set)
     ever_durable: set[Pair] = field(default_factory=set)
     # Promises that arrived in the present life, by ballot.
-    heard: dict[Ballot, set[Report]] = field(default_factory=dict)
+    heard: dict[protocol.Ballot, set[protocol.Report]] = field(default_factory=dict)
     # Whether it has told of its disk in this life, and whether it serves.
     recovered: bool = True
     serves: bool = True
@@ -126,7 +112,6 @@ def reconstruct(moment: Moment, accused: Accused) -> Now:
     """The state of every node.
 
     Args:
-        moment: when.
         accused: what ran: the correct protocol, or the run's variant.
 
     Raises:
@@ -193,7 +178,7 @@ class _Reconstruction:
         elif event == "node_ready":
             trace.serves = True
             if not trace.recovered:
-                self._recovered(trace, Stored())
+                self._recovered(trace, protocol.Stored())
         elif event == "power_lost" or (event == "failpoint_hit" and line.get("power")):
             trace.disk = replace(trace.disk, cached=trace.disk.durable)
         elif event == "state_persisted":
@@ -220,8 +205,8 @@ class _Reconstruction:
             if envelope is not None:
                 trace.received.add(envelope)
                 message = envelope.message
-                if isinstance(message, Promise):
-                    report = Report(envelope.source, message.accepted)
+                if isinstance(message, protocol.Promise):
+                    report = protocol.Report(envelope.source, message.accepted)
                     trace.heard.setdefault(message.ballot, set()).add(report)
             elif line["source"] not in self._traces:
                 self._assume("messages of guests are left out")
@@ -287,10 +272,13 @@ class _Reconstruction:
         trace.disk = DiskState(durable, cached, older)
         self._remember(trace)
 
-    def _recovered(self, trace: _Trace, found: Stored) -> None:
+    def _recovered(self, trace: _Trace, found: protocol.Stored) -> None:
         trace.recovered = True
         roles = self._accused.roles
-        if roles.recover is not ROLES.recover and roles.recover(trace.disk.cached) == found:
+        if (
+            roles.recover is not protocol.ROLES.recover
+            and roles.recover(trace.disk.cached) == found
+        ):
             # What it hides is there all the same.
             found = trace.disk.cached
         trace.disk = replace(trace.disk, durable=found, cached=found)
@@ -305,7 +293,11 @@ class _Reconstruction:
     def _take_disk_read(self, trace: _Trace, line: Line) -> None:
         listed = {item["instance"]: item for item in line["instances"]}
         item = listed.get(self._number)
-        found = Stored() if item is None else stored_of(body_of({**item, "event": "disk_read"}))
+        found = (
+            protocol.Stored()
+            if item is None
+            else stored_of(body_of({**item, "event": "disk_read"}))
+        )
         trace.disk = replace(trace.disk, cached=found)
 
     @staticmethod
@@ -341,16 +333,16 @@ class _Reconstruction:
 
     def _memory(
         self, name: str, trace: _Trace, present: Present | None, status: str
-    ) -> tuple[Instance | None, tuple[Effect, ...]]:
+    ) -> tuple[protocol.Instance | None, tuple[protocol.Effect, ...]]:
         if status == "down":
             return None, ()
         if present is None:
             if trace.has_lines:
                 self._doubts.append(f"lines of {name} are missing, so its memory is not known")
-            settings = replace(Settings(), own_ballots=False)
+            settings = replace(protocol.Settings(), own_ballots=False)
             members = tuple(node_key(member) for member in self._moment.members)
             roles = self._accused.roles.of_node(votes=trace.votes)
-            return Instance.new(self._number, node_key(name), members, settings, roles), ()
+            return protocol.Instance.new(self._number, node_key(name), members, settings, roles), ()
         if present.departure is not None:
             where = line_id(present.departure.line)
             self._doubts.append(
@@ -362,7 +354,7 @@ class _Reconstruction:
         """What a process that ended in the midst of a step has left on the disk."""
         written = trace.disk.cached
         for effect in present.awaited if present is not None else ():
-            if isinstance(effect, Persist):
+            if isinstance(effect, protocol.Persist):
                 written = written.with_record(effect.record)
         if written == trace.disk.cached:
             return
@@ -376,9 +368,9 @@ class _Reconstruction:
             )
         trace.disk = replace(trace.disk, cached=written if later is None else later)
 
-    def _read_later(self, name: str) -> Stored | None:
+    def _read_later(self, name: str) -> protocol.Stored | None:
         """What was found on a disk behind the moment: the past, told later."""
-        if self._accused.roles.recover is not ROLES.recover:
+        if self._accused.roles.recover is not protocol.ROLES.recover:
             return None
         for line in self._moment.after:
             if line["node"] == name and line.get("votes") is False:
@@ -388,9 +380,9 @@ class _Reconstruction:
                 for item in line["instances"]:
                     if item["instance"] == self._number:
                         return stored_of(body_of({**item, "event": "disk_read"}))
-                return Stored()
+                return protocol.Stored()
             if line["node"] == name and line["event"] == "node_ready":
-                return Stored()
+                return protocol.Stored()
             if (
                 line["node"] == name
                 and line["event"] == "state_recovered"
@@ -399,16 +391,16 @@ class _Reconstruction:
                 return stored_of(body_of(line))
         return None
 
-    def _ghost(self, trace: _Trace, memory: Instance | None) -> Ghost:
+    def _ghost(self, trace: _Trace, memory: protocol.Instance | None) -> Ghost:
         told = {
             (envelope.message.ballot, envelope.message.value)
             for envelope in trace.told
-            if isinstance(envelope.message, Accepted)
+            if isinstance(envelope.message, protocol.Accepted)
         }
         durable = trace.disk.durable.accepted
         now = set() if durable is None else {(durable.ballot, durable.value)}
         accepted = frozenset(trace.ever_durable - told - now)
-        if memory is None or memory.proposer.phase is not Phase.PREPARING:
+        if memory is None or memory.proposer.phase is not protocol.Phase.PREPARING:
             return Ghost(accepted)
         counted = frozenset(memory.proposer.promises)
         heard = frozenset(trace.heard.get(memory.proposer.ballot, ()))
@@ -419,6 +411,6 @@ class _Reconstruction:
             self._assumed.append(sentence)
 
 
-def _bare(settings: Settings) -> Settings:
+def _bare(settings: protocol.Settings) -> protocol.Settings:
     """Settings of the model, in which no node begins a ballot without a client."""
     return replace(settings, own_ballots=False)

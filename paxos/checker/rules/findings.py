@@ -22,7 +22,6 @@ class Violation:
 
     Attributes:
         rule: its short name; ``part`` is ``a`` or ``b`` for R6, else empty.
-        instance: where.
         sentence: what is wrong, with the names of the lines that show it.
         lines: the lines that prove it. First stand the two that contradict each
             other, in merged order: the rule's witness, where it has one, and ``at``.
@@ -100,7 +99,6 @@ class Findings:
         That is a doubt where the runner saw the line, and hearsay where it did not.
 
         Args:
-            instance: where.
             line: what would break the rule.
             unseen_from: nodes from which messages without a cause may have led to it.
         """

@@ -71,9 +71,7 @@ def not_accepted_before(
 
     Args:
         found: takes a doubt where it cannot be decided.
-        instance: where.
         learned: the line that states the value as chosen.
-        node: the acceptor.
         acceptance: the first line by which it had accepted, if there is one.
     """
     history = found.history
