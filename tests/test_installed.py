@@ -14,6 +14,7 @@ import pytest
 
 from orchestrator.checkout import CODE, standing_in
 from orchestrator.typed import command, typed
+from tests.library_scripts import SCRIPTS, printed
 
 LIMIT_S = 120
 
@@ -138,6 +139,21 @@ def test_types_of_the_library_are_there_for_programs_that_import_it(
     )
     assert 'Revealed type is "str"' in done.stdout
     assert done.returncode == 0, done.stdout
+
+
+def test_the_scripts_of_the_docs_print_what_stands_below_them(python: Path, tmp_path: Path) -> None:
+    """From the package alone; those that are no tests are also right by their types."""
+    assert len(SCRIPTS) == 4
+    for name, code, output in SCRIPTS:
+        (tmp_path / name).write_text(code, encoding="utf-8")
+        if output:
+            assert printed(tmp_path, python, name) == output
+        else:
+            assert "21 passed" in printed(tmp_path, python, "-m", "pytest", name)
+    typed = [name for name, _, output in SCRIPTS if output]
+    printed(
+        tmp_path, sys.executable, "-m", "mypy", "--strict", f"--python-executable={python}", *typed
+    )
 
 
 def test_runs_go_to_the_clone_that_one_stands_in(

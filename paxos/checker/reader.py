@@ -1,5 +1,6 @@
 """Reading logs: a run's folder, or any files of lines, whoever wrote them."""
 
+import codecs
 import json
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
@@ -136,6 +137,27 @@ def collect(
         except ValueError as error:
             raise LogFormatError(f"line {number} of those given: {error}") from error
     return collector.finish(())
+
+
+def decoded(given: Iterable[Line | str | bytes] | bytes) -> Iterator[Line]:
+    """Lines as objects, whether they are given so, as texts, or all in one text.
+
+    Raises:
+        LogFormatError: a text is no line of this format.
+    """
+    if isinstance(given, str):
+        given = given.split("\n")
+    for number, line in enumerate(given.split(b"\n") if isinstance(given, bytes) else given, 1):
+        if not isinstance(line, (str, bytes)):
+            yield line
+            continue
+        raw = line.encode(errors="surrogatepass") if isinstance(line, str) else line
+        try:
+            if raw := raw.removeprefix(codecs.BOM_UTF8).strip():
+                yield decode(raw)
+        except LogFormatError as error:
+            hint = "" if raw.startswith(b"{") else "; a file or folder is judged by check_path"
+            raise LogFormatError(f"line {number} of those given: {error}{hint}") from error
 
 
 def whole_lines(files: Iterable[Path]) -> Iterator[Line]:

@@ -17,7 +17,7 @@ from paxos.checker.gaps import ALL_RULES, Doubt, doubts_of_other_runs
 from paxos.checker.history import Chosen, History
 from paxos.checker.judged import apply_rules
 from paxos.checker.log import Log
-from paxos.checker.reader import collect, load
+from paxos.checker.reader import collect, decoded, load
 from paxos.checker.rules import RULES, Violation
 from paxos.checker.table import Run
 from paxos.events import Line, line_id, show
@@ -91,6 +91,11 @@ class Verdict:
     other_line_count: int = 0
     other_instance_count: int = 0
     outside_count: int = 0
+
+    @property
+    def ok(self) -> bool:
+        """Whether every rule was judged to the end, and held."""
+        return self.verdict == OK
 
     @property
     def departed(self) -> bool:
@@ -288,12 +293,15 @@ def check_path(*paths: str | Path) -> Verdict:
 
 
 def check_lines(
-    lines: Iterable[Line], run: Mapping[str, Any] | None = None, *, trusted: bool = False
+    lines: Iterable[Line | str | bytes] | bytes,
+    run: Mapping[str, Any] | None = None,
+    *,
+    trusted: bool = False,
 ) -> Verdict:
     """Judge lines that are in memory, in any order.
 
     Args:
-        lines: of all nodes and the runner.
+        lines: of all nodes and the runner: as objects, as texts, or all in one text.
         run: the content of ``run.json``; without it, the logs must begin with
             the first line ever.
         trusted: the lines are known to be of this format: a simulator that
@@ -302,7 +310,7 @@ def check_lines(
     Raises:
         LogFormatError: a line or the table is not of this format.
     """
-    return judge(collect(lines, None if run is None else Run.parse(run), trusted=trusted))
+    return judge(collect(decoded(lines), None if run is None else Run.parse(run), trusted=trusted))
 
 
 def judge(log: Log) -> Verdict:

@@ -5,6 +5,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, Final
 
 from paxos.chance import Chance
+from paxos.checker import Verdict, check_lines
 from paxos.events import SCHEMA_VERSION, Line, bundled, encode, level_of
 from paxos.protocol import (
     ROLES,
@@ -226,6 +227,21 @@ class World:
             f"{bundle.lines[0]['at_ns'] // 1000 / 1000:9.3f}  {bundle.text}\n"
             for bundle in bundled(told)
         )
+
+    def verdict(self) -> Verdict:
+        """What the rules say of the run so far, with the disks of nodes that are down.
+
+        The log stays as it is, so a run is the same whether it is asked or not.
+        """
+        if not self.keeps_log:
+            raise ValueError("there are no lines to judge: make the World with keeps_log=True")
+        count, seq = len(self.lines), self._seq
+        try:
+            self.read_disks()
+            return check_lines(self.lines)
+        finally:
+            del self.lines[count:]
+            self._seq = seq
 
     def running(self) -> list[Node]:
         """The nodes whose processes run, paused ones left out, in order."""
