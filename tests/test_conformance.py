@@ -26,6 +26,7 @@ from paxos.conformance import (
 from paxos.events import Line, line_id, messages
 from paxos.protocol import ROLES, Roles
 from paxos.simulator import Conditions, World
+from paxos.simulator.fuzz import run_seed
 from paxos.variants import VARIANTS
 from tests.test_checker_worlds import rough_world
 
@@ -488,3 +489,21 @@ class TestPieces:
         found = conform(renumbered([*lines[:place], change, *lines[place:]]))
         assert found.verdict == DEPARTED
         assert all("the core gave 7 to 7" in one.sentence for one in found.departures)
+
+
+@pytest.mark.parametrize(
+    ("armed", "verdict"),
+    [
+        ({}, OK),
+        ({"instance": 99}, DEPARTED),
+        ({"message_kind": "accept"}, DEPARTED),
+        ({"failpoint": "before the write"}, DEPARTED),
+    ],
+)
+def test_a_node_may_end_otherwise_while_it_dies_between_two_sends(armed, verdict):
+    """n1's first Prepare, to itself, meets a second failpoint. Only one that fits excuses."""
+    lines = [
+        {**line, **armed} if line_id(line) == "n1/1/52" else line
+        for line in run_seed(238, recovers=True).lines
+    ]
+    assert conform(lines).verdict == verdict

@@ -90,6 +90,8 @@ class _Incarnation:
         recovered: the instances that were found on the disk.
         is_ready: whether it has told of all that was on its disk.
         is_armed: whether a failpoint may have cut a step short.
+        between_sends: the lines that armed such failpoints, until each has cut a step.
+        last_effect: the event of the last effect of each instance's last step.
         departed: instances that are not followed any more, with why.
     """
 
@@ -106,6 +108,24 @@ class _Incarnation:
     disk: dict[int, Stored] = field(default_factory=dict)
     recovered: set[int] = field(default_factory=set)
     departed: dict[int, Departure] = field(default_factory=dict)
+    between_sends: list[Line] = field(default_factory=list)
+    last_effect: dict[int, str] = field(default_factory=dict)
+
+    def arm(self, line: Line) -> None:
+        self.is_armed = True
+        if line["failpoint"] == _BETWEEN_SENDS:
+            self.between_sends.append(line)
+
+    def spend_failpoint(self, number: int, missing: str) -> bool:
+        """Whether one was armed to cut a step before this event; each does so once."""
+        if self.last_effect.get(number) != missing or not missing.endswith("_sent"):
+            return False
+        kind = missing.removesuffix("_sent")
+        for armed in self.between_sends:
+            if armed.get("instance", number) == number and armed.get("message_kind", kind) == kind:
+                self.between_sends.remove(armed)
+                return True
+        return False
 
     def settings_of(self, number: int) -> Settings:
         settings = self.settings
@@ -319,7 +339,7 @@ class NodeReplay:
         elif event == "node_stopped":
             self._look_for_undone(now, line)
         elif event == "failpoint_armed":
-            now.is_armed = True
+            now.arm(line)
         elif number is None or (self._judged is not None and number not in self._judged):
             return
         elif event == "failpoint_hit":
@@ -379,14 +399,16 @@ class NodeReplay:
         self.step_count += 1
         self.shows_states = self.shows_states or "after" in line
         missing = now.awaited.pop(number, None)
-        if missing:
+        # A process that ends between two sends goes on until the first has been answered,
+        # and the rest of that step is never carried out. Something else may end it
+        # meanwhile: then no `failpoint_hit` tells of this, only that it was armed.
+        if missing and not now.spend_failpoint(number, missing[0].line["event"]):
             departure = _instead(number, line, missing[0].line, "before this input the core")
-            # A process that ends between two sends goes on until the first has
-            # been answered, and the rest of that step is never carried out.
             if number in now.cut or not missing[0].line["event"].endswith("_sent"):
                 now.departed[number] = now.cut.pop(number, departure)
                 return
             now.cut[number] = departure
+        now.last_effect.pop(number, None)
         body = inputs.body_of(line)
         before = now.instance(number)
         try:
@@ -411,6 +433,7 @@ class NodeReplay:
 
     def _compare_effect(self, now: _Incarnation, number: int, line: Line) -> None:
         self.effect_count += 1
+        now.last_effect[number] = line["event"]
         body = inputs.body_of(line)
         driven: Line = {name: body.pop(name) for name in _DRIVERS if name in body}
         awaited = now.awaited.get(number)
