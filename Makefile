@@ -165,9 +165,11 @@ stubs-check: setup-dev ## Compare node/wire's stubs with proto/
 	@$(PY) -m node.wire.generate --check
 
 .PHONY: schema
-schema: setup ## Write scenarios/schema.json anew from the table of verbs
+schema: setup ## Write the schema and the docs of scenarios from the verbs
 	@text=$$($(PY) -c 'from paxos.scenario.schema import schema_text; print(schema_text())') \
 		&& printf '%s\n' "$$text" > scenarios/schema.json
+	@text=$$($(PY) -X utf8 -c 'import sys; from paxos.scenario.field_tables import with_fields; print(with_fields(sys.stdin.read()))' < docs/scenarios.md) \
+		&& printf '%s\n' "$$text" > docs/scenarios.md
 
 .PHONY: lock
 lock: ## Solve the locked requirements anew (UPGRADE=1 for newer versions)

@@ -24,6 +24,8 @@ _CARRIED: Final = Path(__file__).resolve().parent / "carried"
 _IN_IMAGES: Final = ("node", "paxos")
 
 IS_INSTALLED: Final = _CARRIED.is_dir()
+SCHEMA: Final = (_CARRIED if IS_INSTALLED else CODE) / "scenarios" / "schema.json"
+"""Files name it, so it is not the copy in the cache, which an upgrade removes."""
 
 
 def project() -> Path:

@@ -332,6 +332,7 @@ _LATER: Final = (
         "orchestrator.runs:runs_command",
         "List runs, the newest first, or remove those that nobody needs.",
     ),
+    ("new", "orchestrator.new_command:new_command", "Write a scenario of your own to begin with."),
     (
         "base-image",
         "orchestrator.containers:base_image",

@@ -24,6 +24,7 @@ from orchestrator.parts import parts_of
 from orchestrator.places import Places
 from orchestrator.play import Session
 from orchestrator.show import paragraph
+from orchestrator.yaml_file import schema_comment
 from paxos import explorer
 from paxos.explorer.messages import MOST_ACCEPTORS, explore_messages
 from paxos.explorer.schedule import NotPlayable, scenario, told_move
@@ -323,6 +324,7 @@ def write_scenario(path: Path, data: dict[str, Any]) -> None:
             top[key] = _in_one_line(top[key])
     top["steps"] = [{verb: _in_one_line(step[verb]) for verb in step} for step in data["steps"]]
     with path.open("w", encoding="utf-8") as file:
+        file.write(schema_comment(path))
         yaml.dump(top, file)
 
 

@@ -11,6 +11,7 @@ from typing import Any, Final
 
 from orchestrator.lab_error import LabError
 from orchestrator.places import PROJECT
+from orchestrator.text_file import read_text
 
 FOLDER: Final = PROJECT / "scenarios"
 BROKEN: Final = FOLDER / "broken"
@@ -92,7 +93,7 @@ def _entry(path: Path) -> dict[str, Any]:
     from ruamel.yaml.error import YAMLError  # noqa: PLC0415
 
     try:
-        top = YAML(typ="safe").load(_STEPS.split(path.read_text(encoding="utf-8"), maxsplit=1)[0])
+        top = YAML(typ="safe").load(_STEPS.split(read_text(path), maxsplit=1)[0])
         nodes = top["nodes"]
         return {
             "name": path.stem,
@@ -101,6 +102,6 @@ def _entry(path: Path) -> dict[str, Any]:
             "variant": top.get("variant"),
             "breaks": top.get("breaks"),
         }
-    except (OSError, UnicodeDecodeError, YAMLError, KeyError, TypeError, AttributeError) as error:
+    except (YAMLError, KeyError, TypeError, AttributeError) as error:
         reason = " ".join(str(error).split())
         raise LabError(f"{path.stem} cannot be listed: {path}: {reason}") from error

@@ -1,13 +1,16 @@
 """Scenario files: YAML in, a checked scenario out, errors with file and line."""
 
-from difflib import get_close_matches
+import os
+from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
 
+from orchestrator.checkout import CODE, IS_INSTALLED, SCHEMA
 from orchestrator.lab_error import LabError
 from orchestrator.listing import BROKEN, FOLDER, broken_names, scenario_names
 from paxos.scenario import Path as DataPath
-from paxos.scenario import Scenario, ScenarioError, dotted, parse
+from paxos.scenario import Scenario, ScenarioError, parse
+from paxos.scenario.reading import NoTextError, closest
 
 __all__ = [
     "BROKEN",
@@ -17,6 +20,7 @@ __all__ = [
     "read_scenario",
     "read_with_data",
     "scenario_names",
+    "schema_comment",
 ]
 
 
@@ -33,40 +37,56 @@ def read_with_data(path: Path) -> tuple[Scenario, dict[str, Any]]:
     """Read a scenario file; the scenario, and the plain data that it is made of.
 
     Raises:
-        LabError: it cannot be read or is wrong; the text begins with
-            ``file:line:`` and says why.
+        LabError: it cannot be read or is wrong; the text has a row for each mistake, which
+            begins with ``file:line:`` and says why.
     """
     # Not at the top: the command line answers faster without a YAML reader.
-    from ruamel.yaml import YAML  # noqa: PLC0415
-    from ruamel.yaml.error import MarkedYAMLError, YAMLError  # noqa: PLC0415
+    from orchestrator.yaml_document import Document  # noqa: PLC0415
 
+    texts: set[DataPath] = set()
     try:
-        data = YAML(typ="rt").load(path.read_text(encoding="utf-8"))
-    except OSError as error:
-        raise LabError(f"{path} cannot be read: {error.strerror}") from error
-    except UnicodeDecodeError as error:
-        raise LabError(f"{path}:1: this is no UTF-8 text: {error.reason}") from error
-    except MarkedYAMLError as error:
-        mark = error.problem_mark or error.context_mark
-        line = 1 if mark is None else mark.line + 1
-        reason = " ".join(str(error.problem or error.context or "no YAML").split())
-        raise LabError(f"{path}:{line}: this is no YAML: {reason}") from error
-    except YAMLError as error:
-        raise LabError(f"{path}:1: this is no YAML: {' '.join(str(error).split())}") from error
+        document = Document(path)
+        while True:
+            plain = document.plain(texts)
+            try:
+                return parse(path.stem, plain), plain
+            except ScenarioError as error:
+                errors = [error, *error.others]
+                more = _meant_as_texts(errors, document.spellings) - texts
+                if not more:
+                    errors.sort(key=lambda one: document.line_of(one.path))
+                    rows = (f"{path}:{document.line_of(one.path)}: {one}" for one in errors)
+                    raise LabError("\nerror: ".join(rows)) from error
+                texts |= more
     except RecursionError as error:
-        raise _endless(path) from error
-    try:
-        plain = _plain(data)
-        return parse(path.stem, plain), plain
-    except RecursionError as error:
-        raise _endless(path) from error
-    except ScenarioError as error:
-        line = _line_of(data, error.path)
-        raise LabError(f"{path}:{line}: {dotted(error.path)}: {error.reason}") from error
+        raise LabError(
+            f"{path}:1: this is nested too deeply, or holds itself by an alias"
+        ) from error
 
 
-def _endless(path: Path) -> LabError:
-    return LabError(f"{path}:1: this is nested too deeply, or holds itself by an alias")
+def _meant_as_texts(
+    errors: Iterable[ScenarioError], spellings: dict[DataPath, str]
+) -> set[DataPath]:
+    """Where a number stands for a text: `value: 1_000` does, `timeout_ms: 1_000` does not.
+
+    A pattern takes both. There a value is a text if it is spelled as one of these.
+    """
+    wanted = {one.path for one in errors if isinstance(one, NoTextError)} & spellings.keys()
+    words = {spellings[path] for path in wanted}
+    return wanted | {
+        path
+        for path, word in spellings.items()
+        if word in words and any(str(key).endswith("value") for key in path[-2:])
+    }
+
+
+def schema_comment(path: Path) -> str:
+    """The first line of a scenario that is written there: it leads an editor to the schema."""
+    folder = path.resolve().parent
+    # Within a clone it holds wherever that is moved, and in everybody else's.
+    is_inside = not IS_INSTALLED and folder.is_relative_to(CODE)
+    place = os.path.relpath(SCHEMA, folder) if is_inside else SCHEMA.as_uri()
+    return f"# yaml-language-server: $schema={place}\n"
 
 
 def find_scenario(name: str) -> Path:
@@ -75,48 +95,26 @@ def find_scenario(name: str) -> Path:
     Raises:
         LabError: there is none; the text lists those that there are.
     """
+    given = Path(name)
     if name.endswith((".yaml", ".yml")):
-        return Path(name)
+        if not given.exists() and (advice := _meant(given)):
+            raise LabError(f"{name} cannot be read: there is no such file{advice}")
+        return given
     for folder in (FOLDER, BROKEN):
         path = folder / f"{name}.yaml"
         if path.is_file():
             return path
-    close = get_close_matches(name, [*scenario_names(), *broken_names()], 1)
-    if close:
-        raise LabError(
-            f"there is no scenario {name!r}; did you mean {close[0]}? `paxos-lab list` shows all"
-        )
+    if advice := _meant(given):
+        raise LabError(f"there is no scenario {name!r}{advice} `paxos-lab list` shows all")
     raise LabError(
         f"there is no scenario {name!r}; there are: {', '.join(scenario_names())} "
         "(or give the path of a .yaml file)"
     )
 
 
-def _plain(data: Any) -> Any:
-    """The data without what the reader keeps beside it (lines, comments, quotes)."""
-    if isinstance(data, dict):
-        return {str(key): _plain(entry) for key, entry in data.items()}
-    if isinstance(data, list):
-        return [_plain(entry) for entry in data]
-    if isinstance(data, bool):
-        return bool(data)
-    if isinstance(data, int):
-        return int(data)
-    if isinstance(data, float):
-        return float(data)
-    return str(data) if isinstance(data, str) else data
-
-
-def _line_of(data: Any, path: DataPath) -> int:
-    """The line, from 1, of the last place on a path that is there."""
-    line = 0
-    for part in path:
-        marks = getattr(data, "lc", None)
-        if marks is None:
-            break
-        try:
-            line = marks.item(part)[0] if isinstance(part, int) else marks.key(part)[0]
-            data = data[part]
-        except (KeyError, IndexError, TypeError):
-            break
-    return int(line) + 1
+def _meant(given: Path) -> str:
+    """Which of the lab's scenarios, or of the files beside it, a wrong name is like."""
+    known = {name: name for name in (*scenario_names(), *broken_names())}
+    known |= {path.stem: str(path) for path in given.parent.glob("*.y*ml")}
+    meant = closest(given.stem, known)
+    return f"; did you mean {known[meant]}?" if meant else ""

@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=schema.json
 version: 1
 title: Two and three proposers at once, made to meet
 predict: >-

@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=schema.json
 version: 1
 title: Two values accepted, neither chosen; a third proposer must take the higher one
 predict: >-

@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=schema.json
 version: 1
 title: The acceptor that completes a majority is killed before it can say so
 predict: >-

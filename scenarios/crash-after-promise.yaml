@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=schema.json
 version: 1
 title: An acceptor is killed after it wrote its promise and before it gave it
 predict: >-

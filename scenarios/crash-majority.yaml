@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=schema.json
 version: 1
 title: A majority is killed, nothing moves, then it comes back
 predict: >-

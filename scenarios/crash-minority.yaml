@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=schema.json
 version: 1
 title: Two of five are killed, and nobody notices
 predict: >-

@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=schema.json
 version: 1
 title: A proposer is killed between two of its Accepts, and comes back
 predict: >-

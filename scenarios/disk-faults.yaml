@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=schema.json
 version: 1
 title: Disks that fail, change a byte, or are gone
 predict: >-

@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=schema.json
 version: 1
 title: Two proposers outbid each other, until they back off
 predict: >-

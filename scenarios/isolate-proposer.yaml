@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=schema.json
 version: 1
 title: The proposer is cut off, another one decides
 predict: >-

@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=schema.json
 version: 1
 title: A late proposer comes with the highest number
 predict: >-

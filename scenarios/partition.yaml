@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=schema.json
 version: 1
 title: Three nodes here, two there; both sides propose
 predict: >-

@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=schema.json
 version: 1
 title: A proposer sleeps through a decision and wakes with stale Accepts
 predict: >-

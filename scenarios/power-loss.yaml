@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=schema.json
 version: 1
 title: Persist before you reply, beside a kill that loses nothing
 predict: >-

@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=schema.json
 version: 1
 title: A thousand numbers for each proposer are safe, and can starve
 predict: >-

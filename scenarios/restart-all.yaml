@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=schema.json
 version: 1
 title: Every node is killed; the chosen value survives
 predict: >-

@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=schema.json
 version: 1
 title: What a decision costs with 3, 5, 7 and 9 nodes
 predict: >-

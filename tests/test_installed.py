@@ -15,6 +15,7 @@ import pytest
 from orchestrator.checkout import CODE, standing_in
 from orchestrator.typed import command, typed
 from tests.library_scripts import SCRIPTS, printed
+from tests.test_own_scenario import schema_of
 
 LIMIT_S = 120
 
@@ -65,6 +66,14 @@ def test_scenarios_run_and_the_end_says_where_their_logs_are(python: Path, tmp_p
         python, tmp_path, "check", str(tmp_path / "home/.local/share/paxos-lab/logs/latest")
     )
     assert "Safety held" in checked.stdout
+
+
+def test_a_new_scenario_names_the_schema_of_the_package(python: Path, tmp_path: Path) -> None:
+    """Not that of the cache, which does not last."""
+    assert "\n  paxos-lab scenario mine.yaml" in lab(python, tmp_path, "new", "mine").stdout
+    schema = schema_of(next(tmp_path.rglob("mine.yaml")))
+    assert schema.is_file()
+    assert "carried" in schema.parts
 
 
 def test_modules_of_ones_own_are_not_the_labs(python: Path, tmp_path: Path) -> None:

@@ -6,10 +6,12 @@ from pathlib import Path
 
 import pytest
 
+from orchestrator.new_command import TEMPLATE
 from orchestrator.parts import parts_of
 from orchestrator.yaml_file import BROKEN, FOLDER, broken_names, read_scenario, scenario_names
 from paxos.checker import check_lines
 from paxos.scenario import model
+from paxos.scenario.field_tables import with_fields
 from paxos.scenario.steps import VERBS
 from paxos.simulator.player import play
 from paxos.variants import VARIANTS
@@ -95,3 +97,14 @@ def test_every_verb_and_failpoint_is_explained() -> None:
     """The reference of the file format leaves none out."""
     for word in (*VERBS, "repeat", *model.FAILPOINTS):
         assert f"`{word}" in DOCUMENT, word
+
+
+def test_the_tables_of_fields_are_fresh() -> None:
+    """They are made of what the reader reads by."""
+    is_fresh = with_fields(DOCUMENT) == DOCUMENT
+    assert is_fresh, "run `make schema`"
+
+
+def test_the_example_is_what_new_writes() -> None:
+    """And that is run in ``test_own_scenario``."""
+    assert re.findall(r"```yaml\n(.*?)```", DOCUMENT, re.DOTALL) == [TEMPLATE.read_text("utf-8")]

@@ -384,7 +384,7 @@ def test_a_wrong_file_is_refused_with_file_line_and_reason(tmp_path: Path) -> No
 @pytest.mark.parametrize(
     ("text", "line", "reason"),
     [
-        (FILE.replace("notice:", "notise:"), 14, "no field 'notise'"),
+        (FILE.replace("notice:", "notise:").replace("n8", "n2"), 14, "no field 'notise'"),
         (FILE.replace("nodes: 5", "nodes: [5, 6]"), 4, "not 6"),
         (FILE.replace("kill: [n1, n8]", "kil: n1"), 9, "no field 'kil'"),
         (FILE.replace("title: A file", "title: [A"), 3, "this is no YAML"),

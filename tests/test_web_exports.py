@@ -19,7 +19,7 @@ from ruamel.yaml import YAML
 from orchestrator.core_archive import scenario_data
 from orchestrator.stories import stories_json, story_files
 from orchestrator.yaml_file import BROKEN as BROKEN_FOLDER
-from orchestrator.yaml_file import FOLDER, _plain, read_scenario, read_with_data
+from orchestrator.yaml_file import FOLDER, read_scenario, read_with_data
 from paxos.events import Line, line_id, narrate
 from paxos.sandbox import run as play
 from paxos.scenario import parse
@@ -270,7 +270,7 @@ class TestYaml:
             "nest": [{"a": {"b": {"c": texts}}}],
         }
         (text,) = ask("yaml", scenarios=[data])
-        assert _plain(YAML(typ="safe", pure=True).load(text)) == data
+        assert YAML(typ="safe", pure=True).load(text) == data
 
     def test_what_is_no_text_stays_what_it_is(self) -> None:
         """Numbers, booleans, nothing, and what is empty."""
@@ -284,7 +284,7 @@ class TestYaml:
             "g": [{"h": []}],
         }
         (text,) = ask("yaml", scenarios=[data])
-        assert _plain(YAML(typ="safe", pure=True).load(text)) == data
+        assert YAML(typ="safe", pure=True).load(text) == data
         assert "'1'" not in text
 
 

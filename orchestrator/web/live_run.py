@@ -39,6 +39,7 @@ from orchestrator.web.feed import Bells, Feed
 from orchestrator.web.notes import Notes, as_yaml
 from orchestrator.web.safety import Refusal, sentence
 from orchestrator.web.seen import Seen, Sight, cut_off
+from orchestrator.yaml_file import schema_comment
 from paxos.events import Line, encode, narrate
 from paxos.scenario import model as do
 
@@ -474,7 +475,8 @@ class LiveRun(Runner):
                 result = collect(self._places, self._cluster, self._played, self._tell_progress)
             if self._notes.steps:
                 data = self._notes.data(run, self._situation.instances)
-                (self._folder / "scenario.yaml").write_text(as_yaml(data), encoding="utf-8")
+                path = self._folder / "scenario.yaml"
+                path.write_text(schema_comment(path) + as_yaml(data), encoding="utf-8")
         except BaseException:
             if self._folder.exists():
                 shutil.rmtree(aside, ignore_errors=True)

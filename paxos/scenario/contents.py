@@ -111,8 +111,10 @@ _ANY_MESSAGE: Final = record(
 
 
 def _message(node: Node, names: Names) -> Values:
-    data = node.data if isinstance(node.data, Mapping) else {}
-    kind = _KIND.shape.read(Node(data.get("kind"), (*node.path, "kind")), names)
+    kind = node.at("kind").data
+    if node.data and kind not in tuple(_MESSAGES):
+        _ANY_MESSAGE.read(node, names)  # Refuses the kind, with all else that is wrong.
+    kind = _KIND.shape.read(node.at("kind"), names)
     return {"ballot": None, **_MESSAGES[kind].read(node, names)}
 
 
@@ -121,7 +123,7 @@ MESSAGE: Final = replace(_ANY_MESSAGE, read=_message)
 # --- an exit: the node alone, where a failpoint has ended it --------------------------
 
 _CODE: Final = Field("code", shapes.whole(1, 255), "137: a failpoint; 4: its disk failed.", 137)
-_EXIT: Final = record(Field("node", NODE, "Which node."), _CODE)
+_EXIT: Final = record(Field("node", NODE, "Which node; `exits: n1` says the same."), _CODE)
 
 
 def _read_exit(node: Node, names: Names) -> Any:
@@ -149,5 +151,6 @@ def check_release(given: Fields) -> None:
 
 def check_delay(given: Fields) -> None:
     """Refuse a longest delay that is below the shortest."""
-    if "delay_ms" in given and "delay_most_ms" in given:
-        given["delay_most_ms"].whole(given["delay_ms"].data, shapes.MOST_MS)
+    least, most = given.data.get("delay_ms"), given.data.get("delay_most_ms")
+    if isinstance(least, int) and isinstance(most, int) and 0 < most < least <= shapes.MOST_MS:
+        given["delay_most_ms"].whole(least, shapes.MOST_MS)

@@ -1,14 +1,16 @@
 """From plain data, as YAML or JSON give it, to a checked scenario."""
 
+from contextlib import suppress
 from dataclasses import replace
-from typing import Final
+from typing import Any, Final
 
 from paxos.events.rules import RULEBOOK
 from paxos.scenario import contents, shapes
 from paxos.scenario import model as do
 from paxos.scenario.model import Answer, Knows, Measured, Scenario
 from paxos.scenario.patterns import SIGHT
-from paxos.scenario.reading import Fields, Names, Node, ScenarioError
+from paxos.scenario.reading import Errors, Fields, Names, Node, ScenarioError
+from paxos.scenario.references import OPERATION, ROW, FileNames
 from paxos.scenario.shapes import NUMBER, TEXT, TRUTH, Field, choice, listed, record, several
 from paxos.scenario.steps import STEPS
 
@@ -44,15 +46,31 @@ def _check_file(top: Fields) -> None:
         raise top.error("'breaks' is missing")
     if "breaks" in top and "variant" not in top:
         raise top["breaks"].error("only a scenario with a `variant` breaks a rule")
-    if not top["must_happen"].data:
-        raise top["must_happen"].error(
+
+
+def _instances(node: Node, _names: Names) -> tuple[str, ...]:
+    found = node.texts()
+    if len(set(found)) != len(found):
+        raise node.error("two instances have one name")
+    return found
+
+
+def _must_happen(node: Node, names: Names) -> tuple[do.MustHappen, ...]:
+    if not node.data:
+        raise node.error(
             "say what must happen for a run to have shown anything: a run without it fails"
         )
+    return node.each(lambda entry: do.MustHappen(**MUST_HAPPEN.read(entry, names)))
 
 
 _ANSWER: Final = record(
-    Field("of", TEXT, "The name of the client's operation."),
-    Field("outcome", several(choice(do.OUTCOMES)), "How it may end.", kept_as="outcomes"),
+    Field("of", OPERATION, "The name of the client's operation."),
+    Field(
+        "outcome",
+        several(choice(do.OUTCOMES)),
+        "How it may end; unknown: its value may be chosen yet.",
+        kept_as="outcomes",
+    ),
     Field("value", TEXT, "The value that the client is told.", None),
     Field("yours", TRUTH, "Whether that is its own.", None),
     Field("reason", TEXT, "A part of the reason that it is given.", None),
@@ -63,8 +81,10 @@ _KNOWS: Final = record(
     shapes.IN_INSTANCE,
 )
 _MEASURED: Final = record(
-    Field("row", TEXT, "A row that a step measures."),
-    Field("figure", choice(do.FIGURES), "Which of its figures."),
+    Field("row", ROW, "A row that a step measures."),
+    Field(
+        "figure", choice(do.FIGURES), "Which of its figures, as the run's figures.json has them."
+    ),
     Field("least", NUMBER, "It is at least this.", None),
     Field("most", NUMBER, "It is at most this.", None),
     check=_check_bounds,
@@ -75,22 +95,30 @@ _EXPECTED: Final = (
     Field("learned", _KNOWS, "What nodes know in the end.", None),
     Field("measured", _MEASURED, "The bounds of a figure.", None),
 )
-_EXPECTATION: Final = record(
+EXPECTATION: Final = record(
     *_EXPECTED,
     Field("fact", TEXT, "The same in words.", ""),
     check=_check_expectation,
     oneOf=[{"required": [one.name]} for one in _EXPECTED],
 )
-_MUST_HAPPEN: Final = record(
+MUST_HAPPEN: Final = record(
     Field("fact", TEXT, "What happens, in words."),
     Field("lines", SIGHT, "The lines that show it.", kept_as="sight"),
 )
 _COUNT: Final = shapes.Shape("whole", {"enum": list(NODE_COUNTS)}, _node_counts)
 _COUNTS: Final = replace(several(_COUNT, uniqueItems=True), read=_node_counts)
-_VERSION: Final = Field("version", shapes.whole(do.VERSION, do.VERSION), "Of the file's format.")
-_NODES: Final = Field("nodes", _COUNTS, "How many; it runs on each size.", kept_as="node_counts")
+_VERSION: Final = Field("version", shapes.whole(do.VERSION, do.VERSION), "Of the file's format: 1.")
+_NODES: Final = Field(
+    "nodes",
+    _COUNTS,
+    "How many nodes; it runs on each size. 4 has no containers.",
+    kept_as="node_counts",
+)
 _INSTANCES: Final = Field(
-    "instances", several(TEXT, uniqueItems=True), "Their names; else one, fruit.", ("fruit",)
+    "instances",
+    replace(several(TEXT, uniqueItems=True), read=_instances),
+    "Names for the instances, each of which chooses one value; else one, fruit.",
+    ("fruit",),
 )
 _MANUAL: Final = Field("manual", TRUTH, "No message and no timer moves by itself.", False)
 FILE: Final = record(
@@ -100,9 +128,17 @@ FILE: Final = record(
     _NODES,
     _INSTANCES,
     Field("settings", contents.SETTINGS, "Of its instances, at every node.", ()),
-    Field("steps", replace(STEPS, schema={**STEPS.schema, "minItems": 1}), "One verb each."),
-    Field("expectations", listed(_EXPECTATION), "What holds in the end."),
-    Field("must_happen", listed(_MUST_HAPPEN, minItems=1), "Without it a run has shown nothing."),
+    Field(
+        "steps",
+        replace(STEPS, schema={**STEPS.schema, "minItems": 1}),
+        "What is done, in order; one verb each.",
+    ),
+    Field("expectations", listed(EXPECTATION), "What holds in the end; it may be []."),
+    Field(
+        "must_happen",
+        replace(listed(MUST_HAPPEN, minItems=1), read=_must_happen),
+        "Lines of the log without which a run has shown nothing, and fails.",
+    ),
     Field("notice", TEXT, "What to look at afterwards."),
     Field("broken_by", several(TEXT), "Broken variants that break what it shows.", ()),
     Field("variant", TEXT, "The broken variant that it runs with.", None),
@@ -122,37 +158,42 @@ def parse(name: str, data: object) -> Scenario:
         data: mappings, lists, texts, numbers and truths, as read from the file.
 
     Raises:
-        ScenarioError: the first thing that is wrong, with its place.
+        ScenarioError: the first thing that is wrong, with its place; it has the ``others``.
     """
-    top = Node(data).fields(*(one.name for one in FILE.fields))
-    # These say what the others may speak of.
-    head = shapes.read_fields((_VERSION, _NODES, _INSTANCES, _MANUAL), top, Names((), ()))
-    if len(set(head["instances"])) != len(head["instances"]):
-        raise top["instances"].error("two instances have one name")
-    members = tuple(f"n{number}" for number in range(1, min(head["node_counts"]) + 1))
-    values = FILE.read(Node(data), Names(members, head["instances"], head["manual"]))
+    values = FILE.read(Node(data), _names(Node(data)))
     del values["version"]
-    actions = [step.action for step in values["steps"]]
-    values["expectations"] = tuple(
-        _expectation(node, found, actions)
-        for node, found in zip(top["expectations"].items(), values["expectations"], strict=True)
-    )
-    values["must_happen"] = tuple(do.MustHappen(**found) for found in values["must_happen"])
+    values["expectations"] = tuple(map(_expectation, values["expectations"]))
     return Scenario(name, **values)
 
 
-def _expectation(node: Node, values: shapes.Values, actions: list[do.Action]) -> do.Expectation:
+def _names(file: Node) -> FileNames:
+    """What the file may speak of.
+
+    Nothing is refused here. Where the field that says it is wrong, all is allowed that it
+    might have said: else one mistake would be told again at every step.
+    """
+    top = file.fields_as_meant(tuple(one.name for one in FILE.fields), Errors())
+
+    def said(one: Field) -> Any:
+        with suppress(ScenarioError):
+            return one.read(top, Names((), ()), {})
+        return None
+
+    count, manual = min(said(_NODES) or NODE_COUNTS[-1:]), said(_MANUAL)
+    return FileNames(
+        tuple(f"n{number}" for number in range(1, count + 1)),
+        said(_INSTANCES) or tuple(sorted(file.words())),
+        bool(file.words() & {"deliver", "fire"}) if manual is None else manual,
+        doubtful=set() if isinstance(top.data.get("steps"), list) else file.words(),
+    )
+
+
+def _expectation(values: shapes.Values) -> do.Expectation:
     what: Answer | Knows | Measured
     if values["answer"]:
         what = Answer(**values["answer"])
-        if what.of not in {one.name for one in actions if isinstance(one, do.Propose)}:
-            reason = f"no step begins an operation {what.of!r}"
-            raise ScenarioError((*node.path, "answer", "of"), reason)
     elif values["measured"]:
         what = Measured(**values["measured"])
-        if what.row not in {one.row for one in actions if isinstance(one, do.Measure)}:
-            reason = f"no step measures a row {what.row!r}"
-            raise ScenarioError((*node.path, "measured", "row"), reason)
     else:
         what = Knows(**values["learned"])
     return do.Expectation(what, values["fact"] or describe(what))

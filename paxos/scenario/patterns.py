@@ -14,10 +14,25 @@ from paxos.scenario.pattern import (
     Pattern,
     Sight,
 )
-from paxos.scenario.reading import Names, Node, ScenarioError
+from paxos.scenario.reading import Errors, Names, Node, ScenarioError, closest, hint
 
-_OWN = ("event", "count", "each")
-_MOST_COUNT = 10_000
+OWN: Final = (
+    shapes.Field("event", shapes.TEXT, "An event of the log, as docs/log-format.md lists them."),
+    shapes.Field("count", shapes.whole(1, 10_000), "So many such lines.", 1),
+    shapes.Field("each", shapes.TEXT, "They differ in this field, node say.", None),
+)
+"""The fields of a pattern that are no conditions."""
+_OWN: Final = tuple(one.name for one in OWN)
+CONDITIONS: Final = {
+    "`apple`, `3`, `true`": "is this",
+    "`[n1, n2]`": "is one of these",
+    "`null`": "is not there",
+    '`"*"`': "is there",
+    "`$name`": "is bound to the name by the first line, and equal to it in later ones",
+    "`{above: $name}`": "is a higher ballot or number",
+    "`{contains: text}`": "contains it",
+}
+"""How a condition is written, and what it says of a field of the event."""
 
 
 def read_sight(node: Node, instances: tuple[str, ...]) -> Sight:
@@ -27,51 +42,78 @@ def read_sight(node: Node, instances: tuple[str, ...]) -> Sight:
         ScenarioError: it is none; the path leads to what is wrong.
     """
     entries = list(node.items()) if isinstance(node.data, list) else [node]
-    patterns = tuple(_read_entry(entry, instances) for entry in entries)
-    if not any(not pattern.absent for pattern in patterns):
-        raise node.error("this needs at least one line that is to be seen")
+    errors, patterns = Errors(), []
     bound: set[str] = set()
-    for entry, pattern in zip(entries, patterns, strict=True):
-        names = {c.name for _, c in pattern.conditions if isinstance(c, Named)}
+    for entry in entries:
+        try:
+            pattern = _read_entry(entry, instances)
+        except ScenarioError as error:
+            errors.add(error)
+            bound |= entry.words()
+            continue
         for path, condition in pattern.conditions:
             if isinstance(condition, Above) and condition.name not in bound:
-                raise ScenarioError((*entry.path, path), f"no earlier line binds ${condition.name}")
-        bound |= names
-    return patterns
+                advice = hint(f"${condition.name}", (f"${name}" for name in bound))
+                errors.add(entry.at(path).error(f"no earlier line binds ${condition.name}{advice}"))
+        bound |= {c.name for _, c in pattern.conditions if isinstance(c, Named)}
+        patterns.append(pattern)
+    errors.raise_any()
+    if all(pattern.absent for pattern in patterns):
+        raise node.error("this needs at least one line that is to be seen")
+    return tuple(patterns)
 
 
 def _read_entry(node: Node, instances: tuple[str, ...]) -> Pattern:
-    if isinstance(node.data, dict) and "absent" in node.data:
-        fields = node.fields("absent")
-        return _read_pattern(fields["absent"], instances, absent=True)
+    keys = node.data if isinstance(node.data, dict) and "event" not in node.data else ()
+    if any(closest(key, ("absent", "event")) == "absent" for key in keys):
+        return _read_pattern(node.fields("absent")["absent"], instances, absent=True)
     return _read_pattern(node, instances, absent=False)
 
 
 def _read_pattern(node: Node, instances: tuple[str, ...], *, absent: bool) -> Pattern:
     if not isinstance(node.data, dict):
-        raise node.error("a line is described by a mapping with `event` and its fields")
-    event = Node(node.data.get("event"), (*node.path, "event")).text()
-    if event not in CATALOGUE["events"]:
-        raise ScenarioError((*node.path, "event"), f"no such event: {event!r}")
-    known = _fields_of(event)
+        raise node.error(
+            "a line is described by a mapping with `event` and its fields, "
+            "as {event: value_learned, node: n1}"
+        )
+    errors = Errors()
+    slip = None if "event" in node.data else closest("event", map(str, node.data))
+    mine = {key: data for key, data in node.data.items() if key in (*_OWN, slip)}
+    given = Node(mine, node.path).fields_as_meant(_OWN, errors)
+    with errors.kept():
+        own = shapes.read_fields(OWN, given, Names((), ()))
+    event = None
+    if "event" in given:
+        with errors.kept():
+            event = _read_event(given["event"])
     conditions: list[tuple[str, Condition]] = []
-    for path, data in node.data.items():
-        if path in _OWN:
-            continue
-        place = Node(data, (*node.path, str(path)))
-        if str(path).split(".", 1)[0] not in known:
-            raise place.error(f"{event} has no field {path!r}; it has {', '.join(sorted(known))}")
-        if path == "instance" and data not in instances:
-            raise place.error(f"{data!r} is none of the instances: {', '.join(instances)}")
-        conditions.append((str(path), _read_condition(place)))
-    count, each = 1, None
-    if "count" in node.data:
-        count = Node(node.data["count"], (*node.path, "count")).whole(1, _MOST_COUNT)
-    if "each" in node.data:
-        each = Node(node.data["each"], (*node.path, "each")).text()
-        if each.split(".", 1)[0] not in known:
-            raise ScenarioError((*node.path, "each"), f"{event} has no field {each!r}")
-    return Pattern(event, tuple(conditions), count, each, absent)
+    for path in (path for path in node.data if path not in mine):
+        with errors.kept():
+            _check_path(node.at(path), event, str(path), *_OWN[1:])
+            if path == "instance":
+                node.at(path).text(among=instances)
+            conditions.append((str(path), _read_condition(node.at(path))))
+    if "each" in given:
+        with errors.kept():
+            _check_path(given["each"], event, given["each"].text())
+    errors.raise_any()
+    return Pattern(conditions=tuple(conditions), absent=absent, **own)
+
+
+def _read_event(node: Node) -> str:
+    event, known = node.text(), CATALOGUE["events"]
+    if event not in known:
+        advice = hint(event, known) or "; docs/log-format.md lists them"
+        raise node.error(f"no such event: {event!r}{advice}")
+    return event
+
+
+def _check_path(place: Node, event: str | None, path: str, *beside: str) -> None:
+    """Refuse a field that the event does not have; of no known event nobody can tell."""
+    name = path.split(".", 1)[0]
+    if event is not None and name not in (known := sorted(_fields_of(event))):
+        advice = hint(name, [*known, *beside]) or f"; it has {', '.join(known)}"
+        raise place.error(f"{event} has no field {path!r}{advice}")
 
 
 def _read_condition(node: Node) -> Condition:
@@ -139,9 +181,8 @@ def pattern_schema() -> shapes.Schema:
     return {
         "type": "object",
         "properties": {
-            "event": {"description": "An event of the log.", "enum": list(paths)},
-            "count": {"description": "So many such lines.", **shapes.whole(1, _MOST_COUNT).schema},
-            "each": {"description": "They differ in this field.", **shapes.TEXT.schema},
+            **{one.name: one.schema for one in OWN},
+            "event": {"description": OWN[0].help, "enum": list(paths)},
         },
         "required": ["event"],
         "additionalProperties": {"propertyNames": {"enum": ["above", "contains"]}, "minItems": 1},

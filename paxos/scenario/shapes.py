@@ -5,11 +5,12 @@ must know to offer it. A :func:`record` is a shape that is made of named fields.
 """
 
 from collections.abc import Callable, Iterable, Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
 from paxos.events import LogFormatError, ballot_key
-from paxos.scenario.reading import Fields, Names, Node
+from paxos.scenario.reading import Errors, Fields, Names, Node, ScenarioError, hint
 
 Values = dict[str, Any]
 """What was read of a record, by the attributes of its fields."""
@@ -74,8 +75,10 @@ class Field:
 
     def read(self, given: Fields, names: Names, values: Values) -> Any:
         """Its value among what is given, or its default."""
-        if self.name in given or self.default is REQUIRED:
+        if self.name in given:
             return self.shape.read(given[self.name], names)
+        if self.default is REQUIRED:
+            raise given.error(f"{self.name!r} is missing. {self.help}")
         return self.usual(values, names)
 
     def usual(self, values: Values, names: Names) -> Any:
@@ -86,9 +89,24 @@ class Field:
 def read_fields(fields: Iterable[Field], given: Fields, names: Names) -> Values:
     """Read each field by itself; the required ones first, for defaults are made of them."""
     values: Values = {}
+    errors = Errors()
     for one in sorted(fields, key=lambda one: one.default is not REQUIRED):
-        values[one.attribute] = one.read(given, names, values)
+        if errors and one.name not in given and callable(one.default):
+            continue
+        with errors.kept():
+            values[one.attribute] = one.read(given, names, values)
+    errors.raise_any()
     return values
+
+
+def _missing_for(stray: Node, node: Node, fields: Iterable[Field], names: Names) -> str | None:
+    """The one required field that is missing, if it would take what a stray key holds."""
+    missing = [one for one in fields if one.default is REQUIRED and one.name not in node.data]
+    if len(missing) == 1 and not isinstance(stray.data, list):
+        with suppress(ScenarioError):
+            missing[0].shape.read(stray, names)
+            return missing[0].name
+    return None
 
 
 def record(
@@ -97,13 +115,23 @@ def record(
     """A mapping of these fields and no others; its value is :data:`Values`.
 
     ``check`` refuses fields that don't go together, and ``keywords`` say so in the schema.
+    It is asked also where a field is wrong or missing.
     """
 
     def read(node: Node, names: Names) -> Values:
-        given = node.fields(*(one.name for one in fields))
-        values = read_fields(fields, given, names)
-        if check is not None:
-            check(given)
+        errors = Errors()
+        given = node.fields_as_meant(
+            tuple(one.name for one in fields),
+            errors,
+            lambda stray: _missing_for(stray, node, fields, names),
+        )
+        with errors.kept():
+            values = read_fields(fields, given, names)
+        # A key of which nobody knows what it means may be the one that a check would miss.
+        if check is not None and len(given.data) == len(node.data):
+            with errors.kept():
+                check(given)
+        errors.raise_any()
         return values
 
     def write(values: Values, names: Names) -> dict[str, Any]:
@@ -142,7 +170,7 @@ def listed(shape: Shape, **keywords: Any) -> Shape:
     return Shape(
         "list",
         {"type": "array", "items": shape.schema, **keywords},
-        lambda node, names: tuple(shape.read(entry, names) for entry in node.items()),
+        lambda node, names: node.each(lambda entry: shape.read(entry, names)),
     )
 
 
@@ -162,10 +190,19 @@ def several(shape: Shape, **keywords: Any) -> Shape:
 
 def or_word(shape: Shape, word: str, value: Any, told: str = "") -> Shape:
     """The same, or a word that stands for a value."""
+
+    def read(node: Node, names: Names) -> Any:
+        try:
+            return value if node.data == word else shape.read(node, names)
+        except ScenarioError as error:
+            if advice := hint(node.data, [word]):
+                raise node.error(error.reason + advice) from error
+            raise
+
     return replace(
         shape,
         schema={"anyOf": [{"const": word}, shape.schema]},
-        read=lambda node, names: value if node.data == word else shape.read(node, names),
+        read=read,
         write=lambda found, names: word if found == value else shape.write(found, names),
         words={word: told or word},
     )

@@ -1,32 +1,38 @@
 """The steps of a scenario as they stand in a file: one verb each."""
 
-from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field, replace
+from collections.abc import Mapping
+from dataclasses import replace
 from typing import Any, Final
 
 from paxos.scenario import contents, shapes, verbs
 from paxos.scenario import model as do
 from paxos.scenario.model import Step
-from paxos.scenario.reading import Names, Node, ScenarioError
+from paxos.scenario.reading import (
+    Errors,
+    Fields,
+    Names,
+    Node,
+    NotManualError,
+    ScenarioError,
+    closest,
+)
+from paxos.scenario.references import FileNames
 from paxos.scenario.shapes import Field
 from paxos.scenario.verb import Place
 
 VERBS: Final = verbs.allowed(Place.FILE)
 SCHEMES: Final = contents.SCHEMES
 _SAY: Final = Field("say", shapes.TEXT, "A heading for those who watch.", "")
-BESIDE: Final = (_SAY, Field("limit_s", shapes.whole(1, 600), "It fails if it takes longer.", 15))
+BESIDE: Final = (
+    _SAY,
+    Field("limit_s", shapes.whole(1, 600), "It fails if it takes more seconds.", 15),
+)
 """What may stand beside any verb."""
-_NEW: Final = Field("new", shapes.TRUTH, "Wait among the lines since the last command.", False)
+NEW: Final = Field(
+    "new", shapes.TRUTH, "For a wait: among the lines since the last command.", False
+)
 _TIMES: Final = Field("times", shapes.whole(1, 1_000), "How often.")
-_KEYS: Final = (*(one.name for one in (*BESIDE, _NEW)), *VERBS)
-
-
-@dataclass(slots=True)
-class _Seen:
-    """What the steps so far have begun, so that later ones may speak of it."""
-
-    operations: set[str] = field(default_factory=set)
-    faults: set[str] = field(default_factory=set)
+_KEYS: Final = (*(one.name for one in (*BESIDE, NEW)), *VERBS)
 
 
 def read_steps(node: Node, names: Names) -> tuple[Step, ...]:
@@ -36,13 +42,18 @@ def read_steps(node: Node, names: Names) -> tuple[Step, ...]:
         ScenarioError: a step has no verb or two, uses it wrongly, or speaks of
             what no step before it began.
     """
-    steps = tuple(_read_list(node, names, _Seen()))
+    steps = _read_list(node, FileNames.of(names))
     if not steps:
         raise node.error("a scenario has at least one step")
     return steps
 
 
 STEPS: Final = shapes.Shape("steps", {"type": "array", "items": shapes.defined("step")}, read_steps)
+# Its steps are read once for each round, since a round may not give a name again.
+_ROUNDS: Final = shapes.record(
+    _TIMES, Field("steps", replace(STEPS, read=lambda node, _: node), "What is repeated.")
+)
+REPEAT: Final = Field("repeat", _ROUNDS, "The same steps, so many times.", None)
 
 
 def read_step(data: object, names: Names) -> Step:
@@ -63,69 +74,97 @@ def read_step(data: object, names: Names) -> Step:
         raise ScenarioError(error.path or ("the step",), error.reason) from error
 
 
-def _read_list(node: Node, names: Names, seen: _Seen) -> Iterator[Step]:
-    for entry in node.items():
-        if isinstance(entry.data, Mapping) and "repeat" in entry.data:
-            yield from _read_repeat(entry, names, seen)
-            continue
-        step = _read_step(entry, names)
-        _check_references(entry, step.action, seen)
-        yield step
+def _read_list(node: Node, names: FileNames) -> tuple[Step, ...]:
+    return tuple(step for some in node.each(lambda one: _read_entry(one, names)) for step in some)
 
 
-def _read_repeat(node: Node, names: Names, seen: _Seen) -> Iterator[Step]:
-    fields = node.fields("say", "repeat")
-    repeat = fields["repeat"].fields("times", "steps")
-    say = fields.text("say")
-    for _ in range(_TIMES.read(repeat, names, {})):
-        for step in _read_list(repeat["steps"], names, seen):
-            yield replace(step, say=step.say or say)
-            say = ""
+def _read_entry(node: Node, names: FileNames) -> list[Step]:
+    keys = node.data if isinstance(node.data, Mapping) else ()
+    meant = {key if key in _KEYS else closest(key, (*_KEYS, "repeat")) for key in keys}
+    try:
+        if "repeat" in meant:
+            return _read_repeat(node, names)
+        step = _read_step(node, names)
+    except ScenarioError:
+        # A cut is called as its verb is.
+        names.doubtful.update(node.words(), filter(None, meant))
+        raise
+    names.take(node, step.action)
+    return [step]
+
+
+def _read_repeat(node: Node, names: FileNames) -> list[Step]:
+    errors = Errors()
+    fields = node.fields_as_meant(("say", "repeat"), errors)
+    rounds: shapes.Values = {"times": 1, "steps": fields["repeat"].at("steps")}
+    steps: list[Step] = []
+    with errors.kept():
+        say = fields.text("say")
+    with errors.kept():
+        rounds = _ROUNDS.read(fields["repeat"], names)
+    if not errors or rounds["steps"].data is not None:
+        with errors.kept():
+            for _ in range(rounds["times"]):
+                steps += _read_list(rounds["steps"], names)
+    errors.raise_any()
+    return [replace(first, say=first.say or say) for first in steps[:1]] + steps[1:]
 
 
 def _read_step(node: Node, names: Names) -> Step:
-    fields = node.fields(*_KEYS)
+    _refuse_no_step(node)
+    errors = Errors()
+    fields = node.fields_as_meant(_KEYS, errors)
+    if len(fields.data) < len(node.data) and not any(verb in fields for verb in VERBS):
+        errors.raise_any()  # The key that is like no other stands for the verb.
+    with errors.kept():
+        action = _read_action(fields, names, errors)
+    with errors.kept():
+        beside = shapes.read_fields(BESIDE, fields, names)
+    errors.raise_any()
+    return Step(action, beside["say"], float(beside["limit_s"]))
+
+
+def _refuse_no_step(node: Node) -> None:
+    """Name the mistakes of which a list of all verbs would say nothing."""
+    if not isinstance(node.data, Mapping):
+        raise node.error("this must be a mapping with one verb, as `kill: n1` or `heal: all`")
+    for key, content in node.data.items():
+        if key == "sleep" or (key == "wait" and str(content)[:1].isdigit()):
+            raise node.at(key).error(
+                "a step waits for events, never for a time: `learned: {by: all}`, "
+                "`await: NAME` or `wait: {event: ...}`"
+            )
+        if (verb := verbs.VERBS.get(key)) is None:
+            continue
+        if verb.stands_for:
+            both = " and ".join(verb.stands_for)
+            raise node.at(key).error(f"in a file {key} is two steps: {both}")
+        if content is None and any(one.name in node.data for one in verb.shape.fields):
+            raise node.at(key).error(f"the fields of {key} must be indented further than it is")
+
+
+def _read_action(fields: Fields, names: Names, errors: Errors) -> do.Action:
     given = [verb for verb in VERBS if verb in fields]
-    if len(given) != 1:
-        found = f"not {' and '.join(given)}" if given else "and here is none"
-        raise node.error(f"a step has one verb of {', '.join(VERBS)}, {found}")
+    if list(fields.data) == ["say"]:
+        raise fields.error("`say` is a heading: put one verb below it, without a `- ` of its own")
+    if not given:
+        raise fields.error(f"a step has one verb of {', '.join(VERBS)}, and here is none")
+    if len(given) > 1:
+        raise fields.error(f"a step has one verb of its own, not {' and '.join(given)}")
     verb, content = VERBS[given[0]], fields[given[0]]
     if verb.manual and not names.manual:
-        raise content.error(f"only a scenario with `manual: true` can {verb.name} by hand")
+        reason = f"only a scenario with `manual: true` can {verb.name} by hand"
+        errors.add(NotManualError(content.path, reason))
     if verb.manual is False and names.manual:
         raise content.error(
             f"with `manual: true` no message moves by itself, and {verb.name} has nothing to act on"
         )
-    action = verb.read(content, names)
+    action: do.Action = verb.read(content, names)
     if "new" in fields:
         if not isinstance(action, do.Wait):
             raise fields["new"].error("only a `wait` can ask for new lines")
         action = replace(action, new=fields["new"].truth())
-    beside = shapes.read_fields(BESIDE, fields, names)
-    return Step(action, beside["say"], float(beside["limit_s"]))
-
-
-def _check_references(entry: Node, action: do.Action, seen: _Seen) -> None:
-    match action:
-        case do.Propose(name=name):
-            if name in seen.operations:
-                raise entry.error(f"there is an operation {name!r} already: name each once")
-            seen.operations.add(name)
-        case do.Await(names=names):
-            for name in names:
-                if name not in seen.operations:
-                    raise entry.error(f"no step before this one begins an operation {name!r}")
-        case do.Release(name=name):
-            if name not in seen.faults:
-                raise entry.error(f"no step before this one makes a rule {name!r}")
-        case do.Heal(names=names):
-            for name in names:
-                if name not in seen.faults:
-                    raise entry.error(f"no step before this one makes a fault {name!r}")
-        case do.GateRule(name=name) | do.Cut(name=name):
-            seen.faults.add(name)
-        case _:
-            pass
+    return action
 
 
 def read_settings(node: Node) -> tuple[tuple[str, Any], ...]:
@@ -151,12 +190,11 @@ def write_step(step: Step, names: Names) -> dict[str, Any]:
 
 def step_schema() -> shapes.Schema:
     """The JSON Schema of one entry of a list of steps."""
-    repeat = shapes.record(_TIMES, Field("steps", STEPS, "What is repeated."))
     ways = [Field(verb.name, verb.shape, verb.help, None) for verb in VERBS.values()]
-    ways.append(Field("repeat", repeat, "The same steps, so many times.", None))
+    ways.append(REPEAT)
     return shapes.record(
         *BESIDE,
-        _NEW,
+        NEW,
         *ways,
         oneOf=[{"required": [one.name]} for one in ways],
         dependencies={"new": ["wait"], "repeat": {"propertyNames": {"enum": ["say", "repeat"]}}},

@@ -147,7 +147,7 @@ _TABLE: Final = (
     Verb(
         "await",
         Role.WAITS,
-        "Wait for the answers to clients.",
+        "Wait for the answers to clients in the background.",
         Field("names", shapes.several(TEXT), "The names of their operations."),
         do.Await,
     ),
@@ -245,7 +245,7 @@ _TABLE: Final = (
         Field(
             "names",
             shapes.or_word(shapes.several(TEXT), shapes.ALL, (), "the network"),
-            "Which faults, or all.",
+            "Which faults, or all. A partition, isolate or cut is called as its verb is.",
         ),
         do.Heal,
         told="heal {names}",
@@ -327,7 +327,17 @@ _TABLE: Final = (
         "disk_fault",
         Role.FAULT,
         "Let a disk do what disks do.",
-        record(_NODE, Field("fault", shapes.choice(do.DISK_FAULTS), "What its disk does.")),
+        record(
+            _NODE,
+            Field(
+                "fault",
+                shapes.choice(do.DISK_FAULTS),
+                "fail_sync: its next sync fails. tear: of what its next power loss takes, a first "
+                "part stays. At a node that is down, corrupt: a byte of its last record is another; "
+                "lose: its directory is empty; recover (simulator only): a corrupt or lost disk is "
+                "replaced by one without a vote.",
+            ),
+        ),
         do.DiskFault,
         told="{fault} at {node}",
         button=Button(
@@ -340,7 +350,11 @@ _TABLE: Final = (
         "Let a node kill itself when it next comes to a point.",
         record(
             _NODE,
-            Field("point", shapes.choice(do.FAILPOINTS), "Where."),
+            Field(
+                "point",
+                shapes.choice(do.FAILPOINTS),
+                "Where; after_reply: the last message of a step is out.",
+            ),
             Field("kind", TEXT, "At this kind of input, or of message sent; else at any.", ""),
             IN_INSTANCE,
             Field("power", TRUTH, "It is a power loss that strikes, not a kill.", False),

@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../schema.json
 version: 1
 title: The shortest way to break R1 with accept-below-promise
 variant: accept-below-promise

@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../schema.json
 version: 1
 title: An acceptor accepts whatever it is asked to
 variant: accept-below-promise

@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../schema.json
 version: 1
 title: The shortest way to break R5 with accepted-counted-twice
 variant: accepted-counted-twice

@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../schema.json
 version: 1
 title: A client is told of a choice that never comes about
 variant: answer-when-promised

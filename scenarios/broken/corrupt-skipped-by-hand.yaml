@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../schema.json
 version: 1
 title: A record that does not verify is left out
 variant: corrupt-skipped

@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../schema.json
 version: 1
 title: An empty disk is taken for a new one
 variant: disk-reformatted

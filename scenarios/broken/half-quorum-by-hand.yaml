@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../schema.json
 version: 1
 title: Half is taken for a quorum, message by message
 variant: half-quorum

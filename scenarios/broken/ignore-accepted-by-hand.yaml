@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../schema.json
 version: 1
 title: A proposer that does not listen, message by message
 variant: ignore-accepted

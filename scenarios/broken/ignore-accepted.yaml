@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../schema.json
 version: 1
 title: A proposer pushes its own value, whatever is reported
 variant: ignore-accepted

@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../schema.json
 version: 1
 title: Of two reports, the lower one is taken
 variant: lowest-report

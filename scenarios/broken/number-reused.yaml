@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../schema.json
 version: 1
 title: A proposer forgets at a restart which numbers it has used
 variant: number-reused

@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../schema.json
 version: 1
 title: An acceptor forgets its promise at a restart
 variant: promise-forgotten

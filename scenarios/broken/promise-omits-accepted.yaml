@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../schema.json
 version: 1
 title: A promise never says what its acceptor has accepted
 variant: promise-omits-accepted

@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../schema.json
 version: 1
 title: The reply is out, the power goes, and the record was never written
 variant: reply-before-write

@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../schema.json
 version: 1
 title: An acceptor replies first and writes afterwards
 variant: reply-before-write

@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../schema.json
 version: 1
 title: Two of five acceptances are taken for a quorum
 variant: small-quorum

@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../schema.json
 version: 1
 title: The shortest way to break R4 with stale-promises
 variant: stale-promises

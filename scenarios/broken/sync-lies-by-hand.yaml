@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../schema.json
 version: 1
 title: A sync that reports success and does nothing
 variant: sync-lies

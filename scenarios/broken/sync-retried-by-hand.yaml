@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../schema.json
 version: 1
 title: A failed sync is tried again, and its success believed
 variant: sync-retried

@@ -1,0 +1,91 @@
+"""The tables of fields in ``docs/scenarios.md``; ``make schema`` writes them."""
+
+from collections.abc import Iterable, Iterator
+from itertools import groupby
+from typing import Final
+
+from paxos.scenario import contents, patterns, steps
+from paxos.scenario.parse import EXPECTATION, FILE, MUST_HAPPEN
+from paxos.scenario.shapes import REQUIRED, Field, Shape
+from paxos.scenario.verb import Verb
+
+_BEGIN: Final = "<!-- `make schema` writes what follows, from paxos/scenario/. -->"
+_END: Final = "<!-- End of what `make schema` writes. -->"
+_KINDS: Final = {
+    "truth": "`true`, `false`",
+    "ballot": "a ballot, as `2.n1`",
+    "instance": "an instance",
+    "groups": "lists of nodes, as `[[n1, n2], [n3]]`",
+    "lines": "[patterns](#patterns)",
+    "settings": "[settings](#settings)",
+    "steps": "a list of [steps](#steps)",
+    "record": "the fields below",
+}
+_MANUAL: Final = {None: "", True: " Only with `manual: true`.", False: " Not with `manual: true`."}
+
+
+def with_fields(document: str) -> str:
+    """The document with fresh tables between its two marks."""
+    before, after = document[: document.index(_BEGIN)], document[document.index(_END) :]
+    return "\n\n".join([before + _BEGIN, *_paragraphs(), after])
+
+
+def _paragraphs() -> Iterator[str]:
+    yield from ("### The file", _table(FILE.fields))
+    yield from ("### Settings", _table(contents.SETTINGS.fields))
+    yield from ("### Steps", "A step has one verb, and beside it perhaps:")
+    yield _table((*steps.BESIDE, steps.NEW))
+    yield "Behind these verbs stands one thing, as in `kill: n1`:"
+    bare = [verb for verb in steps.VERBS.values() if isinstance(verb.content, Field)]
+    yield _rows(
+        ("Verb", "Takes", "Does"),
+        ((f"`{v.name}`", _takes(v.shape), _does(v, v.fields[0].help)) for v in bare),
+    )
+    yield "Behind the others stand fields, as in `propose: {at: n1, value: apple}`."
+    others = (verb for verb in steps.VERBS.values() if verb not in bare)
+    for table, alike in groupby(others, lambda verb: _table(verb.fields)):
+        yield from (*(f"**`{verb.name}`**: {_does(verb)}" for verb in alike), table)
+    yield from _record(steps.REPEAT)
+    yield from ("### Expectations", "Each has one of these, and perhaps a `fact`:")
+    yield _table(EXPECTATION.fields)
+    for one in EXPECTATION.fields:
+        if one.shape.fields:
+            yield from _record(one)
+    yield from ("### What must happen", _table(MUST_HAPPEN.fields))
+    yield from ("### Patterns", _table(patterns.OWN))
+    yield "Every other key is a field of the event, or a path into one (`accepted.value`):"
+    yield _rows(("Condition", "The field"), patterns.CONDITIONS.items())
+
+
+def _does(verb: Verb, *more: str) -> str:
+    return " ".join([verb.help, *more]) + _MANUAL[verb.manual]
+
+
+def _record(one: Field) -> tuple[str, str]:
+    return f"**`{one.name}`**: {one.help}", _table(one.shape.fields)
+
+
+def _table(fields: Iterable[Field]) -> str:
+    rows = ((f"`{one.name}`", _takes(one.shape), _default(one), one.help) for one in fields)
+    return _rows(("Field", "Takes", "Default", "Means"), rows)
+
+
+def _rows(head: tuple[str, ...], rows: Iterable[tuple[str, ...]]) -> str:
+    return "\n".join(f"| {' | '.join(row)} |" for row in (head, ("---",) * len(head), *rows))
+
+
+def _default(one: Field) -> str:
+    return "**required**" if one.default is REQUIRED else str(one.schema.get("default", "")).lower()
+
+
+def _takes(shape: Shape) -> str:
+    if shape is contents.LINK:
+        return "two nodes, as `[n1, n2]`"
+    schema = shape.schema.get("anyOf", [shape.schema])[0]
+    if "enum" in schema:
+        text = ", ".join(f"`{word}`" for word in schema["enum"])
+    elif "minimum" in schema:
+        text = " to ".join(map(str, sorted({schema["minimum"], schema["maximum"]})))
+    else:
+        text = _KINDS.get(shape.kind, f"a {shape.kind}")
+    return ", or ".join([text, *["a list"] * shape.many, *(f"`{word}`" for word in shape.words)])

@@ -1,0 +1,80 @@
+"""Names that one step of a file gives, and that later steps and expectations speak of."""
+
+from dataclasses import dataclass, field, replace
+from typing import Final
+
+from paxos.scenario import model as do
+from paxos.scenario import shapes
+from paxos.scenario.reading import Errors, Names, Node, hint
+
+
+@dataclass(frozen=True, slots=True)
+class FileNames(Names):
+    """With what the steps so far have begun.
+
+    Attributes:
+        doubtful: the words of what could not be read. Any may be a name that it was to give,
+            so to speak of one is no further error.
+    """
+
+    operations: set[str] = field(default_factory=set)
+    faults: set[str] = field(default_factory=set)
+    rows: set[str] = field(default_factory=set)
+    doubtful: set[str] = field(default_factory=set)
+
+    @classmethod
+    def of(cls, names: Names) -> "FileNames":
+        """These names; where they are not a file's, nothing has begun."""
+        return (
+            names if isinstance(names, cls) else cls(names.members, names.instances, names.manual)
+        )
+
+    def take(self, step: Node, action: do.Action) -> None:
+        """Keep the name that a step gives, and refuse those that none before it gave."""
+        match action:
+            case do.Propose(name=name):
+                if name in self.operations:
+                    raise step.error(f"there is an operation {name!r} already: name each once")
+                self.operations.add(name)
+            case do.GateRule(name=name) | do.Cut(name=name):
+                self.faults.add(name)
+            case do.Measure(row=row):
+                self.rows.add(row)
+            case do.Await(names=names):
+                self.need(step, self.operations, "before this one begins an operation", *names)
+            case do.Release(name=name):
+                self.need(step, self.faults, "before this one makes a rule", name)
+            case do.Heal(names=names):
+                gives = "before this one makes a fault"
+                self.need(step, self.faults, gives, *names, words=(shapes.ALL,))
+            case _:
+                pass
+
+    def need(
+        self, place: Node, known: set[str], gives: str, *names: str, words: tuple[str, ...] = ()
+    ) -> None:
+        """Refuse each name that no step ``gives``; one of ``words`` may have been meant, too."""
+        errors = Errors()
+        for name in names:
+            if name not in known and name not in self.doubtful:
+                advice = hint(
+                    name, [*sorted(known), *(word for word in words if word != name)], else_all=True
+                )
+                errors.add(place.error(f"no step {gives} {name!r}{advice}"))
+        errors.raise_any()
+
+
+def _operation(node: Node, names: Names) -> str:
+    file = FileNames.of(names)
+    file.need(node, file.operations, "begins an operation", node.text())
+    return node.text()
+
+
+def _row(node: Node, names: Names) -> str:
+    file = FileNames.of(names)
+    file.need(node, file.rows, "measures a row", node.text())
+    return node.text()
+
+
+OPERATION: Final = replace(shapes.TEXT, read=_operation)
+ROW: Final = replace(shapes.TEXT, read=_row)

@@ -1,0 +1,180 @@
+"""Writing one's own scenario: the template, its mistakes, and files as people save them."""
+
+import os
+import shlex
+import subprocess
+import sys
+from urllib.parse import unquote
+
+import pytest
+from click.testing import CliRunner
+from jsonschema import Draft7Validator
+
+from orchestrator.checkout import SCHEMA
+from orchestrator.command_line import app
+from orchestrator.explore import write_scenario
+from orchestrator.lab_error import LabError
+from orchestrator.new_command import TEMPLATE
+from orchestrator.yaml_file import FOLDER, find_scenario, read_with_data, schema_comment
+from paxos.scenario.schema import json_schema
+
+TEXT = TEMPLATE.read_text("utf-8")
+
+
+@pytest.fixture
+def path(tmp_path, monkeypatch):
+    """Of a scenario in the folder that one stands in."""
+    monkeypatch.chdir(tmp_path)
+    return tmp_path / "mine.yaml"
+
+
+def schema_of(path):
+    """The file that the first line names."""
+    first = path.read_text("utf-8").splitlines()[0]
+    place = first.split("# yaml-language-server: $schema=")[1].removeprefix("file://")
+    return (path.parent / unquote(place)).resolve()
+
+
+def read(path, text, encoding="utf-8"):
+    """The data of a text that is saved so."""
+    path.write_bytes(text.encode(encoding))
+    return read_with_data(path)[1]
+
+
+def errors(path, text, encoding="utf-8"):
+    """The rows with which it is refused."""
+    with pytest.raises(LabError) as refused:
+        read(path, text, encoding)
+    return str(refused.value).splitlines()
+
+
+def line_of(part):
+    """In the template."""
+    return TEXT[: TEXT.index(part)].count("\n") + 1
+
+
+@pytest.mark.parametrize("world", ["sim", "local"])
+def test_a_new_scenario_runs_by_the_command_that_is_told(path, world):
+    """Also with a blank in its name."""
+    told = CliRunner().invoke(app, ["new", "my story"]).output.splitlines()
+    (command,) = (shlex.split(row) for row in told if row.endswith(world))
+    places = {"PAXOS_LAB_HOME": str(path.parent)}
+    call = [sys.executable, "-m", "orchestrator", *command[1:]]
+    done = subprocess.run(call, env=os.environ | places, capture_output=True, check=False)
+    assert done.returncode == 0, done
+
+
+@pytest.mark.parametrize("name", ["mine", "mine.yaml", "", "./", "nowhere/other"])
+def test_new_overwrites_nothing_and_needs_a_name(path, name):
+    """And leaves nothing behind."""
+    path.write_text("precious", "utf-8")
+    assert isinstance(CliRunner().invoke(app, ["new", name]).exception, LabError)
+    assert [one.read_text("utf-8") for one in path.parent.iterdir()] == ["precious"]
+
+
+def test_every_file_leads_an_editor_to_the_schema(path):
+    """New ones, those that the lab writes, and those that it has."""
+    CliRunner().invoke(app, ["new", "mine"])
+    data = read_with_data(path)[1]
+    Draft7Validator(json_schema()).validate(data)
+    write_scenario(path.with_stem("found"), data)
+    for one in (path, path.with_stem("found"), *FOLDER.rglob("*.yaml")):
+        assert schema_of(one) == SCHEMA
+    assert schema_comment(FOLDER / "broken" / "x.yaml").endswith("=../schema.json\n")
+
+
+SLIPS = [
+    ("title:", "Titel:", "did you mean title?"),
+    ("nodes: 5", "nodes: five", "whole number"),
+    ("partition:", "partion:", "did you mean partition?"),
+    ("n4, n5]]", "node4, n5]]", "did you mean n4?"),
+    ("at: n1", "node: n1", "did you mean at?"),
+    ("at: n5", "at:n5", "a blank must follow"),
+    ("background: true", "background: yes", "true or false"),
+    ("promise_received", "promise_recieved", "did you mean promise_received?"),
+    ("heal: all", "restart: n1", "two steps: stop and start"),
+    ("learned: {by: all}", "sleep: 5", "never for a time"),
+    ("outcome: ok", "outcome: okay", "did you mean ok?"),
+    ("by: all, value", "by: All, value", "did you mean all?"),
+    ("count: 3", "cuont: 3", "did you mean count?"),
+    ("event: value_", "evnt: value_", "did you mean event?"),
+]
+
+
+@pytest.mark.parametrize(
+    ("right", "wrong", "reason"),
+    [
+        *SLIPS,
+        ("steps:", "step:", "did you mean steps?"),
+        ("propose:", "ask:", "there are say"),
+        ("await: second", "await: secnod", "did you mean second?"),
+        ("of: first", "of: frist", "did you mean first?"),
+        ("heal: all", "heal: wall2wall", "there are partition"),
+        ("heal: all", "heal: al", "did you mean all?"),
+        ("heal: all", "repeat: {times: 9, steps: [kill: n8]}", "'n8' is none"),
+        ("heal: all", "repaet: {times: 9, steps: [kill: n1]}", "did you mean repeat?"),
+        ("heal: all", "learned:\n    by: all", "indented further"),
+        ("nodes: 5", "manual: nope\nnodes: 5", "true or false"),
+        ("heal: all", "crash: n1", "did you mean kill?"),
+        ("at: n1", "on: n1", "did you mean at?"),
+        ("value: pear", "value: pear, ripe", "needs quotes"),
+        ("await: second", "say: alone", "is a heading"),
+        ("heal: all", "\n  - ".join(["fire: {node: n1, timer: ask}"] * 2), "`manual: true`"),
+        ("version: 1", "version:\xa01", "no-break space"),
+        ("    heal", "\theal", "no tabs"),
+        ("heals.", "heals: now.", "in quotes"),
+        ("heals.", "heals\x07", "U+0007"),
+    ],
+)
+def test_one_mistake_is_one_error(path, right, wrong, reason):
+    """Nothing else is refused because of it."""
+    (row,) = errors(path, TEXT.replace(right, wrong, 1))
+    assert row.startswith(f"{path}:{line_of(right)}: ")
+    assert reason in row
+
+
+def test_all_mistakes_are_told_at_once(path):
+    """In the order of their lines."""
+    text = TEXT
+    for right, wrong, _ in SLIPS:
+        text = text.replace(right, wrong, 1)
+    for row, (right, _, reason) in zip(errors(path, text), SLIPS, strict=True):
+        assert f"{path}:{line_of(right)}: " in row
+        assert reason in row
+
+
+@pytest.mark.parametrize(
+    ("name", "meant"),
+    [("basci", "basic"), ("basic.yaml", "basic"), ("mine", "mine.yaml"), ("mien.yml", "mine.yaml")],
+)
+def test_a_wrong_name_leads_to_the_right_one(path, name, meant):
+    """Of the lab's scenarios, or one's own."""
+    path.touch()
+    with pytest.raises(LabError, match=rf"did you mean {meant}\?"):
+        find_scenario(name)
+
+
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "utf-16-be", "utf-32"])
+@pytest.mark.parametrize("end", ["\r\n", "\r", " \n"])
+def test_a_file_is_read_however_it_was_saved(path, encoding, end):
+    """As the same scenario."""
+    text = TEXT.replace("pear", "pêche")
+    assert read(path, text.replace("\n", end), encoding) == read(path, text)
+
+
+def test_a_code_page_is_not_guessed(path):
+    """The line is that of the first byte in doubt."""
+    (row,) = errors(path, TEXT.replace("heals", "héals").replace("\n", "\r\n"), "cp1252")
+    assert row.startswith(f"{path}:{line_of('heals')}: ")
+    assert row.endswith("save the file as UTF-8")
+
+
+@pytest.mark.parametrize(
+    "value", ["2024-01-02", "2024-13-45", "1_000", "!!str 5", "007", "1.50", "3", "true", "0x_"]
+)
+def test_a_value_is_the_text_that_was_written(path, value):
+    """In steps, expectations and patterns; where a number belongs it stays one."""
+    text = TEXT.replace("at: n1", "at: n1, timeout_ms: 1_000")
+    data = read(path, text.replace("value: apple", f"value: {value}"))
+    assert data == read(path, text.replace("value: apple", f"value: '{value.split()[-1]}'"))
+    assert data["steps"][1]["propose"]["timeout_ms"] == 1000
