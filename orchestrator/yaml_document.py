@@ -40,6 +40,12 @@ class _Spelled:
 class _Constructor(RoundTripConstructor):
     """Knows no dates, and keeps spellings."""
 
+    def construct_mapping(self, node: Any, maptyp: Any, deep: bool = False) -> Any:  # type: ignore[override]
+        try:
+            return super().construct_mapping(node, maptyp, deep)
+        except TypeError as error:  # A key that cannot be hashed.
+            raise MarkedYAMLError(None, None, "a key must be a word", node.start_mark) from error
+
     def text(self, node: Any) -> Any:
         found = self.construct_scalar(node)
         return str(found.value if isinstance(found, TaggedScalar) else found)

@@ -121,6 +121,7 @@ SLIPS = [
         ("await: second", "say: alone", "is a heading"),
         ("heal: all", "\n  - ".join(["fire: {node: n1, timer: ask}"] * 2), "`manual: true`"),
         ("version: 1", "version:\xa01", "no-break space"),
+        ("at: n1", "[[at]]: n1", "a key must be a word"),
         ("    heal", "\theal", "no tabs"),
         ("heals.", "heals: now.", "in quotes"),
         ("heals.", "heals\x07", "U+0007"),
