@@ -20,6 +20,7 @@ PY := .venv/bin/python
 # Given on the command line of make, or left to paxos-lab's own defaults.
 nodes := $(if $(NODES),--nodes '$(NODES)')
 world := $(if $(WORLD),--world '$(WORLD)')
+real_world := $(if $(filter-out sim,$(WORLD)),$(world))
 force := $(if $(filter-out 0,$(FORCE)),--force)
 port := $(if $(PORT),--port '$(PORT)')
 seed := $(if $(SEED),--seed '$(SEED)')
@@ -74,15 +75,15 @@ explore: setup ## Visit every schedule of a bounded model (MODEL=, EXPLORE_ARGS=
 variants: setup ## Catch every broken variant, or say which survived
 	@$(LAB) variants
 
-##@ Containers
+##@ A cluster that stays
 
 .PHONY: up
-up: setup ## Start a cluster of containers and wait until it is healthy (NODES=5)
-	@$(LAB) up $(nodes)
+up: setup ## Start containers, or processes (WORLD=local), until down (NODES=5)
+	@$(LAB) up $(real_world) $(nodes)
 
 .PHONY: down
-down: setup ## Stop the containers; what acceptors promised stays in the volumes
-	@$(LAB) down $(nodes)
+down: setup ## End the cluster, and judge what was done by hand; its disks stay
+	@$(LAB) down $(real_world) $(nodes)
 
 .PHONY: recover
 recover: setup ## Bring back a node that lost its disk, voteless (NODE=n3)

@@ -8,6 +8,7 @@ import click
 from orchestrator.cluster import Cluster
 from orchestrator.options import JSON
 from orchestrator.places import Places
+from orchestrator.terminal.standing import borrowed
 
 
 @click.command()
@@ -31,6 +32,7 @@ def bench(world: str, nodes: str, decisions: int, rounds: int, *, as_json: bool)
 
     places = Places.from_environment()
     with contextlib.ExitStack() as stack:
+        stack.enter_context(borrowed(places, [(world, int(nodes))]))
         cluster = _open(stack, places, world, int(nodes))
         clients = Clients(cluster)
         stack.callback(clients.close)

@@ -563,6 +563,7 @@ def _folders(places: Places, layouts: Sequence[Layout]) -> list[Path]:
         count = layout.node_count
         # Broken variants keep theirs beside: 5-promise-forgotten.
         found += sorted((places.state / "local").glob(f"{count}*"))
+        found += sorted((places.state / "live").glob(f"*-{count}.stderr"))
         found.append(disk_folder(places, layout))
         found.append(made_path(PROJECT, layout))
     return [path for path in dict.fromkeys(found) if path.exists()]

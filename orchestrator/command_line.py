@@ -77,6 +77,24 @@ Exit codes: 0 safety held and every expectation was met
 """
 
 
+@functools.cache
+def _verbs() -> dict[str, click.Command]:
+    """A command for each verb; the schema names them sooner than their table is loaded."""
+    import json
+
+    from orchestrator.checkout import project
+
+    schema = json.loads((project() / "scenarios" / "schema.json").read_bytes())
+    found: dict[str, click.Command] = {}
+    for verb in schema["definitions"]["command"]["oneOf"]:
+        name, place = (
+            verb["const"].replace("_", "-"),
+            f"orchestrator.terminal.commands:{verb['const']}",
+        )
+        found[name] = LazyCommand(name, place, verb["description"])
+    return found
+
+
 class _Commands(click.Group):
     """Ends as a closed pipe ends any command: 1, which click would say, is a verdict."""
 
@@ -94,15 +112,31 @@ class _Commands(click.Group):
             os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
             sys.exit(NO_READER)
 
+    def list_commands(self, ctx: click.Context) -> list[str]:
+        """The names of all, those of the verbs last."""
+        return [*super().list_commands(ctx), *_verbs()]
+
+    def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
+        """One by its name; a verb may be spelled as in a file, too."""
+        found = super().get_command(ctx, cmd_name) or _verbs().get(cmd_name.replace("_", "-"))
+        if found is None and not ctx.resilient_parsing:
+            from difflib import get_close_matches
+
+            # click would look among its own alone.
+            for close in get_close_matches(cmd_name, self.list_commands(ctx), 1):
+                ctx.fail(f"No such command {cmd_name!r}. Did you mean {close!r}?")
+        return found
+
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """List them, each with its whole first sentence, which click would cut to a row."""
-        rows = []
-        for name in self.list_commands(ctx):
-            command = self.get_command(ctx, name)
-            told = "" if command is None else command.help or ""
-            rows.append((name, told.split("\n\n")[0]))
-        with formatter.section("Commands"):
-            formatter.write_dl(rows)
+        del ctx
+        sections = {
+            "Commands": sorted(self.commands.items()),
+            "By hand, on a cluster that is up (docs/terminal.md)": list(_verbs().items()),
+        }
+        for title, commands in sections.items():
+            with formatter.section(title):
+                formatter.write_dl([(n, (one.help or "").split("\n\n")[0]) for n, one in commands])
 
 
 @click.group(
@@ -303,12 +337,12 @@ _LATER: Final = (
     (
         "up",
         "orchestrator.containers:up",
-        "Start a cluster of containers; returns when every node and link is ready.",
+        "Start a cluster that stays; returns when every node and link is ready.",
     ),
     (
         "down",
         "orchestrator.containers:down",
-        "Remove containers and networks; what acceptors promised stays in the volumes.",
+        "End the cluster, and judge what was done by hand; its disks stay.",
     ),
     (
         "clean",

@@ -8,12 +8,13 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any, Final
 
-from orchestrator.cluster import LabError
+from orchestrator.cluster import LabError, Unsafe
 from orchestrator.interrupts import interruptible
 from orchestrator.parts import new_seed
 from orchestrator.places import Places
 from orchestrator.play import BRIEF, SCREEN, Session, counts_for, show_end
 from orchestrator.show import show_caught, show_next, show_places
+from orchestrator.terminal.standing import borrowed
 from orchestrator.typed import command
 from orchestrator.worlds import choose_world
 from orchestrator.yaml_file import broken_names, find_scenario, read_scenario
@@ -43,7 +44,8 @@ def run_demo(names: Sequence[str], node_count: int, detail: int) -> int:
         f"Paxos on {node_count} processes of this machine: gRPC on loopback, a disk each, "
         "real signals. Each sentence below follows from a log."
     )
-    with interruptible(), contextlib.closing(session):
+    free = borrowed(session.places, [("local", node_count)])
+    with interruptible(), free, contextlib.closing(session):
         session.play_all([(scenario, "local", node_count) for scenario in found])
         return show_end(session)
 
@@ -105,7 +107,8 @@ def run_scenarios(
         session.say(why)
     if left_out:
         session.say(f"Left out, for they need another number of nodes: {', '.join(left_out)}.")
-    with interruptible(), contextlib.closing(session):
+    free = borrowed(places, [(where, size) for one, where, size in plays if not Unsafe.of(one)])
+    with interruptible(), free, contextlib.closing(session):
         session.play_all(plays)
         again = None if seed is None else _replay(names, counts, variant, seed)
         code = show_end(session, again)

@@ -1,4 +1,4 @@
-"""The commands that bring containers up and down, and those that look inside."""
+"""The commands that bring clusters up and down, and those that look inside."""
 
 import json
 import sys
@@ -19,10 +19,10 @@ from orchestrator.layout import (
     ComposeSettings,
     Layout,
 )
-from orchestrator.options import FORCE, JSON, NODES, last_option
+from orchestrator.options import FORCE, JSON, NODES, REAL_WORLD, last_option
 from orchestrator.places import PROJECT, Places
+from orchestrator.terminal import holder, standing
 from orchestrator.typed import command, typed
-from orchestrator.wrapping import text_width, wrapped
 
 if TYPE_CHECKING:
     from orchestrator.roster import Roster
@@ -30,12 +30,7 @@ if TYPE_CHECKING:
 # What is slow to load is imported by the command that needs it: --help is fast.
 # ruff: noqa: PLC0415
 
-_WORLD: Final = click.option(
-    "--world",
-    type=click.Choice(["docker", "local"]),
-    envvar="WORLD",
-    help="Containers or local processes; without it, docker where there is a cluster.",
-)
+_WORLDS: Final = click.Choice(["docker", "local"])
 _TAKE_OVER: Final = click.option(
     "--take-over",
     is_flag=True,
@@ -78,18 +73,47 @@ class _Progress:
 @click.command()
 @NODES
 @_TAKE_OVER
-def up(nodes: str | None, *, take_over: bool) -> None:
-    """Start a cluster of containers; returns when every node and link is ready."""
+@click.option("--world", type=_WORLDS, help="Containers (the default), or local processes.")
+def up(nodes: str | None, *, take_over: bool, world: str | None = None) -> None:
+    """Start a cluster that stays; returns when every node and link is ready."""
     from orchestrator import clusters
     from orchestrator.engine import layout_of
 
     count = int(nodes or DEFAULT_NODE_COUNT)
-    with _Progress() as progress:
+    places = Places.from_environment()
+    if world == "local":
+        _up_local(places, count, layout_of(count).settings.port_base)
+        return
+    with standing.borrowed(places, [("docker", count)]), _Progress() as progress:
         if take_over:
             clusters.take_over([count])
-        roster = clusters.start_majority(Places.from_environment(), count, progress.say)
+        roster = clusters.start_majority(places, count, progress.say)
         elapsed_s = progress.elapsed_s
     _tell_what_next(layout_of(count), roster, elapsed_s)
+
+
+def _up_local(places: Places, count: int, port_base: int | None) -> None:
+    from orchestrator.local import CONTROL_ABOVE, PORT_BASE
+    from orchestrator.waiting import waiting
+
+    was_up = holder.keeper_of(places, "local", count) is not None
+    with waiting(f"Starting {count} processes ..."):
+        keeper = holder.keep(places, holder.Plan("local", count, port_base or PORT_BASE))
+    base, orders = keeper.port_base or PORT_BASE, keeper.look()["standing"]
+    standing.tell(
+        f"The cluster is up{' already' if was_up else ''}. {keeper.state()['why']}",
+        *([f"Ordered by hand: {'; '.join(orders)}."] if orders else []),
+        f"Clients ask n1 to n{count} at 127.0.0.1:{base + 1} to {base + count}, the lab at "
+        f"{base + CONTROL_ABOVE + 1} to {base + CONTROL_ABOVE + count}.",
+    )
+    print("\nTry next:")
+    for words, meaning in {
+        "paxos-lab propose n1 apple": "have a value chosen",
+        "paxos-lab kill n3": "or pause, cut, partition, heal, start",
+        "make web": "a page on which it is live",
+        "make down": "ends it, with a verdict",
+    }.items():
+        print(f"  {command(words):<36}  {meaning}")
 
 
 def _tell_what_next(layout: Layout, roster: "Roster", elapsed_s: float) -> None:
@@ -103,7 +127,7 @@ def _tell_what_next(layout: Layout, roster: "Roster", elapsed_s: float) -> None:
     print(
         f"\n{layout.project} is up after {elapsed_s:.1f} s: {healthy} nodes are healthy, {links} ready."
     )
-    _tell(*roster.sentences())
+    standing.tell(*roster.sentences())
     print(
         f"Clients ask n1 to n{count} at 127.0.0.1:{layout.paxos_port(1)} to "
         f"{layout.paxos_port(count)}, the lab at {layout.control_port(1)} to "
@@ -123,14 +147,9 @@ def _tell_what_next(layout: Layout, roster: "Roster", elapsed_s: float) -> None:
         print(f"  {command(f'make {verb}{sized}'):<25}  {meaning}".rstrip())
 
 
-def _tell(*sentences: str) -> None:
-    for sentence in sentences:
-        print("\n".join(wrapped(typed(sentence), text_width())))
-
-
 @click.command()
 @click.argument("node")
-@_WORLD
+@REAL_WORLD
 @NODES
 def recover(node: str, world: str | None, nodes: str | None) -> None:
     """Bring back a node that lost or damaged its disk; it never votes again.
@@ -143,12 +162,15 @@ def recover(node: str, world: str | None, nodes: str | None) -> None:
     places = Places.from_environment()
     found = find(places, world, _count(nodes))
     print(typed(found.why))
-    with _Progress("looking at the disks") as progress:
+    if found.keeper is not None:
+        recovery.need_cause(places, found, node)
+    free = standing.borrowed(places, [(found.world, found.node_count)], but_for=node)
+    with free, _Progress("looking at the disks") as progress:
         done = recovery.recover(places, found, node, progress.say)
     roster = done.roster
-    back = "is back" if found.world == "docker" else "starts with the next run"
+    back = "is back" if found.world == "docker" or found.keeper else "starts with the next run"
     print()
-    _tell(
+    standing.tell(
         f"{node} {back}, as incarnation {done.incarnation}. It learns and answers clients, but "
         "never votes again: nobody knows what it had promised.",
         f"Its old disk is kept in {done.kept}."
@@ -161,18 +183,37 @@ def recover(node: str, world: str | None, nodes: str | None) -> None:
 @click.command()
 @NODES
 @_TAKE_OVER
-def down(nodes: str | None, *, take_over: bool) -> None:
-    """Remove containers and networks; what acceptors promised stays in the volumes."""
+@click.option("--world", type=_WORLDS, help="Containers, or local processes; without it, both.")
+def down(nodes: str | None, *, take_over: bool, world: str | None = None) -> None:
+    """End the cluster, and judge what was done by hand; its disks stay."""
+    from orchestrator.worlds import engine_answers
+
+    places = Places.from_environment()
+    found = holder.holders(places, world, _count(nodes))
+    codes = [standing.end(places, one) for one in found]
+    local = [one for one in found if one.world == "local"]
+    for one in local:
+        kept = "; `make up WORLD=local` goes on with their disks" if one.is_keeper else ""
+        standing.tell(f"The {one.cluster} have ended{kept}.")
+    if world != "local" and (not local or engine_answers()):
+        _down_docker(nodes, take_over=take_over, is_all=not local)
+    elif not local:
+        print("Nothing was up.")
+    if any(codes):
+        sys.exit(min(code for code in codes if code))
+
+
+def _down_docker(nodes: str | None, *, take_over: bool, is_all: bool) -> None:
     from orchestrator import clusters
 
     with _Progress() as progress:
         if take_over:
             clusters.take_over(_counts(nodes))
         removed = clusters.take_down(Places.from_environment(), _counts(nodes), progress.say)
-    _tell_others(removed.others, is_all=not removed)
+    _tell_others(removed.others, is_all=is_all and not removed)
     if removed.containers or removed.networks:
         print(f"Removed {len(removed.containers)} containers, {len(removed.networks)} networks.")
-    else:
+    elif is_all:
         print("Nothing was up.")
     if removed.volumes:
         print(typed(f"{len(removed.volumes)} volumes are kept: `make up` goes on with them."))
@@ -206,9 +247,14 @@ def clean(nodes: str | None, *, take_over: bool, force: bool) -> None:
         print(f"  {row}")
     if found.volumes:
         print("With the volumes goes all that the acceptors ever promised and accepted.")
+    keepers = [one for one in holder.holders(places, None, _count(nodes)) if one.is_keeper]
+    for keeper in keepers:
+        print(f"The live run on {keeper.cluster} is ended first.")
     if not force and not _agreed():
         print("Nothing was removed.")
         return
+    for keeper in keepers:
+        standing.end(places, keeper)
     with _Progress() as progress:
         clusters.remove(places, _counts(nodes), found, progress.say)
     print("Removed. Runs in logs/ are kept.")
@@ -230,7 +276,7 @@ def _agreed() -> bool:
 
 
 @click.command()
-@_WORLD
+@REAL_WORLD
 @NODES
 @JSON
 def status(world: str | None, nodes: str | None, *, as_json: bool) -> None:
@@ -250,7 +296,7 @@ def status(world: str | None, nodes: str | None, *, as_json: bool) -> None:
 
 
 @click.command()
-@_WORLD
+@REAL_WORLD
 @NODES
 @click.option("--instance", type=click.IntRange(min=1), help="Show this instance alone.")
 @last_option(3, "Show this many instances; 0 shows all.")
@@ -284,7 +330,7 @@ def state(
 
 
 @click.command()
-@_WORLD
+@REAL_WORLD
 @NODES
 @last_option(20, "Begin with this much of what is there already.")
 @click.option("--follow/--no-follow", "on", default=True, help="Go on until Ctrl-C, the default.")

@@ -17,6 +17,7 @@ from orchestrator.layout import DEFAULT_NODE_COUNT, NODE_COUNTS, Layout
 from orchestrator.locks import LAB_LOCK, lock
 from orchestrator.places import Places
 from orchestrator.roster import NO_CONTAINER
+from orchestrator.terminal.holder import Holder, keeper_of
 from orchestrator.worlds import engine_answers
 from paxos.events import node_key
 
@@ -31,19 +32,25 @@ class Found:
     Attributes:
         world: ``docker`` or ``local``.
         why: a sentence that says why this one.
+        keeper: who holds a live run on it in the background.
     """
 
     world: str
     node_count: int
     why: str
+    keeper: Holder | None = None
 
 
 def find(places: Places, world: str | None, node_count: int | None) -> Found:
-    """The cluster that is meant: docker where there is one, else local.
+    """The cluster that is meant: one that has a keeper, else docker where there is one, else local.
 
     Raises:
         LabError: there is none.
     """
+    if keeper := keeper_of(places, world, node_count):
+        what = "docker" if keeper.world == "docker" else "local processes"
+        why = f"World: {what}, {keeper.node_count} nodes."
+        return Found(keeper.world, keeper.node_count, why, keeper)
     # Five first, for that is what everything takes when nothing is said.
     all_counts = sorted(NODE_COUNTS, key=lambda count: (count != DEFAULT_NODE_COUNT, count))
     counts = all_counts if node_count is None else [node_count]

@@ -15,6 +15,7 @@ from typing import IO, Any, Final
 from node.directories import DiskLost, make_ready
 from node.files import OTHER_DISK, NoLock
 from orchestrator import cluster
+from orchestrator.layout import PORT_BASE_VARIABLE
 from orchestrator.locks import own_folder
 from orchestrator.places import HOME_VARIABLE, Places
 from orchestrator.roster import Roster
@@ -27,6 +28,9 @@ from paxos.storage import StorageError
 # Below the range from which the kernel takes ports of its own accord: a node
 # that is down for a while must find its port free.
 _PORTS: Final = range(20_000, 32_000)
+PORT_BASE: Final = 7000
+"""Of a cluster that stays, as in docs/wire.md."""
+CONTROL_ABOVE: Final = 100
 _STOP_LIMIT_S: Final = 10.0
 _PAUSE_LIMIT_S: Final = 20.0
 _LOG_LIMIT_BYTES: Final = 32_000_000
@@ -43,6 +47,8 @@ class LocalCluster:
         places: where state and logs are kept.
         unsafe: what makes its nodes unfit for data, if anything does.
         keeps_disks: whether what they wrote outlives them.
+        port_base: node *i* serves clients at this plus *i*, and the lab 100 above; ``None``:
+            at any free ports.
     """
 
     world = "local"
@@ -57,6 +63,7 @@ class LocalCluster:
         unsafe: cluster.Unsafe = cluster.SAFE,
         *,
         keeps_disks: bool = True,
+        port_base: int | None = None,
     ) -> None:
         self.members = tuple(f"n{number}" for number in range(1, node_count + 1))
         self.roster = Roster(self.world, self.members)
@@ -73,6 +80,12 @@ class LocalCluster:
         self.state_place = places.shown(self._folder)
         self._processes: dict[str, Process] = {}
         self._endpoints: dict[str, cluster.Endpoints] = {}
+        self._has_fixed_ports = port_base is not None
+        if port_base is not None:
+            for port, node in enumerate(self.members, start=port_base + 1):
+                self._endpoints[node] = cluster.Endpoints(
+                    f"127.0.0.1:{port}", f"127.0.0.1:{port + CONTROL_ABOVE}"
+                )
         self._ports = contextlib.ExitStack()
         self._lock: IO[bytes] | None = None
 
@@ -90,11 +103,11 @@ class LocalCluster:
             LabError: another lab uses the disks, or no majority of them is sound.
         """
         self.own()
+        self._choose_ports()
         if self._unsafe:
             for node in self.members:
                 shutil.rmtree(self._folder / node, ignore_errors=True)
         self._format()
-        self._choose_ports()
         for node in self.members:
             self._roll_log(node)
         self.start(self.roster.present)
@@ -236,6 +249,15 @@ class LocalCluster:
         self.roster, self._identity = Roster.of(self.world, found), found.identity
 
     def _choose_ports(self) -> None:
+        if self._has_fixed_ports:
+            for own in self._endpoints.values():
+                for address in (own.paxos, own.control):
+                    if not _claim(int(address.partition(":")[2]), self._ports, is_reused=True):
+                        raise cluster.LabError(
+                            f"{address} is taken: `make down` if it is a cluster of yours, or set "
+                            f"{PORT_BASE_VARIABLE}=9000 for other ports"
+                        )
+            return
         free = _free_ports(self._ports)
         for node in self.members:
             self._endpoints[node] = cluster.Endpoints(
@@ -284,15 +306,22 @@ def _free_ports(claims: contextlib.ExitStack) -> Iterator[int]:
     """
     begin = random.randrange(len(_PORTS))  # noqa: S311 - no secret
     for port in (*_PORTS[begin:], *_PORTS[:begin]):
-        with socket.socket() as probe, socket.socket(type=socket.SOCK_DGRAM) as claim:
-            try:
-                claim.bind(("127.0.0.1", port))
-                probe.bind(("127.0.0.1", port))
-            except OSError:
-                continue
-            claims.callback(os.close, claim.detach())
-        yield port
+        if _claim(port, claims):
+            yield port
     raise cluster.LabError(f"no port from {_PORTS.start} to {_PORTS.stop - 1} is free on 127.0.0.1")
+
+
+def _claim(port: int, claims: contextlib.ExitStack, *, is_reused: bool = False) -> bool:
+    """Whether a port could be had; one that ``is_reused`` may have connections that linger."""
+    with socket.socket() as probe, socket.socket(type=socket.SOCK_DGRAM) as claim:
+        probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, is_reused)
+        try:
+            claim.bind(("127.0.0.1", port))
+            probe.bind(("127.0.0.1", port))
+        except OSError:
+            return False
+        claims.callback(os.close, claim.detach())
+    return True
 
 
 def _state(pid: int) -> str:

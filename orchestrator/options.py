@@ -13,6 +13,12 @@ STATE_LIMIT: Final = 50_000_000
 NODES: Final = click.option(
     "--nodes", type=click.Choice(["3", "5", "7", "9"]), help="How many nodes the cluster has."
 )
+REAL_WORLD: Final = click.option(
+    "--world",
+    type=click.Choice(["docker", "local"]),
+    envvar="WORLD",
+    help="Containers or local processes; without it, the cluster that there is.",
+)
 FORCE: Final = click.option("--force", is_flag=True, help="Don't ask.")
 JSON: Final = click.option("--json", "as_json", is_flag=True, help="Print JSON for a program.")
 

@@ -48,11 +48,30 @@ def recover(places: Places, found: Found, node: str, say: Say) -> Recovery:
         LabError: the cluster is another's or in use, the disk is sound, or too few
             voters would be left.
     """
+    with _about(found, node):
+        of_world = _of_docker if found.world == "docker" else _of_local
+        return of_world(places, found.node_count, node, say)
+
+
+def need_cause(places: Places, found: Found, node: str) -> None:
+    """Refuse what :func:`recover` would, before a live run is ended for it."""
+    with _about(found, node):
+        if found.world == "local":
+            disks = survey(*LocalCluster(places, found.node_count).disks)
+        else:
+            layout = layout_of(found.node_count)
+            with contextlib.closing(connect()) as api:
+                disks = survey_volumes(api, layout, layout.image)
+        need_replacement(disks, node_key(node))
+
+
+@contextlib.contextmanager
+def _about(found: Found, node: str) -> Iterator[None]:
     count = found.node_count
     if node not in (f"n{number}" for number in range(1, count + 1)):
         raise LabError(f"there is no node {node!r}: this cluster has n1 to n{count}")
     try:
-        return (_of_docker if found.world == "docker" else _of_local)(places, count, node, say)
+        yield
     except StorageError as error:
         raise LabError(
             f"{error}. `make status WORLD={found.world} NODES={count}` says what follows"

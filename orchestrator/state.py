@@ -14,9 +14,10 @@ from rich.text import Text
 from node.survey import Health, survey
 from node.wire import paxos_pb2
 from orchestrator.clients import Clients, NodeSilent, at_once
-from orchestrator.cluster import Condition, LabError
+from orchestrator.cluster import Cluster, Condition, LabError
 from orchestrator.docker_world import DockerCluster, copy_steadily, disk_folder
 from orchestrator.inside import IN_A_RUN, NO_PROCESS, Found, in_use, inside
+from orchestrator.local import LocalCluster
 from orchestrator.places import Places
 from orchestrator.show import paragraph, show_table
 from orchestrator.state_directory import read_state_directory
@@ -110,7 +111,7 @@ def read_cluster(places: Places, found: Found) -> ClusterState:
 
 def _of_local(places: Places, found: Found) -> ClusterState:
     folder = places.state / "local" / str(found.node_count)
-    # Local nodes live as long as the run that started them, which alone knows their ports.
+    # Without a keeper local nodes live as long as their run, which alone knows their ports.
     condition = IN_A_RUN if in_use(folder) else NO_PROCESS
     nodes = []
     for number in range(1, found.node_count + 1):
@@ -119,6 +120,11 @@ def _of_local(places: Places, found: Found) -> ClusterState:
         nodes.append(node)
     name = f"paxos-lab-local-{found.node_count}"
     _leave_out_foreign(folder, name, nodes)
+    if found.keeper is not None:
+        conditions = found.keeper.look()["conditions"]
+        for node in nodes:
+            node.condition = conditions.get(node.node, NO_PROCESS)
+        _ask(LocalCluster(places, found.node_count, port_base=found.keeper.port_base), nodes)
     return ClusterState(found, name, nodes)
 
 
@@ -144,7 +150,7 @@ def _of_docker(places: Places, found: Found) -> ClusterState:
         runs = cluster.runs
     _leave_out_foreign(folder, name, nodes)
     if runs:
-        _ask(places, found, nodes)
+        _ask(DockerCluster(places, found.node_count, only_look=True), nodes)
     return ClusterState(found, name, nodes)
 
 
@@ -163,8 +169,7 @@ def _take_disk(node: NodeState, read: Any) -> None:
         node.remark = str(error).rstrip(".")
 
 
-def _ask(places: Places, found: Found, nodes: list[NodeState]) -> None:
-    cluster = DockerCluster(places, found.node_count, only_look=True)
+def _ask(cluster: Cluster, nodes: list[NodeState]) -> None:
     with contextlib.closing(cluster), contextlib.closing(Clients(cluster)) as clients:
 
         def ask(node: NodeState) -> None:

@@ -1,7 +1,7 @@
 """How nodes and links are, and which faults are in force."""
 
 import contextlib
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Any
 
 from rich import box
@@ -13,7 +13,7 @@ from node.survey import survey
 from node.wire import control_pb2
 from orchestrator.cables import DockerCables
 from orchestrator.clients import Clients, NodeSilent, at_once
-from orchestrator.cluster import Condition, LabError
+from orchestrator.cluster import Cluster, Condition, LabError, Pair
 from orchestrator.docker_world import DockerCluster
 from orchestrator.inside import IN_A_RUN, NO_PROCESS, Found, Inside, in_use, inside
 from orchestrator.local import LocalCluster
@@ -41,11 +41,27 @@ def read_status(places: Places, found: Found) -> dict[str, Any]:
     Raises:
         LabError: the engine does not answer.
     """
-    return _of_docker(places, found) if found.world == "docker" else _of_local(places, found)
+    if found.keeper is None:
+        return _of_docker(places, found) if found.world == "docker" else _of_local(places, found)
+    seen = found.keeper.look()
+    live = {"run": found.keeper.run, "standing": seen["standing"]}
+    if found.world == "docker":
+        return {**_of_docker(places, found), **live}
+    cluster = LocalCluster(places, found.node_count, port_base=found.keeper.port_base)
+    nodes = [
+        {
+            "node": node,
+            "condition": seen["conditions"].get(node, NO_PROCESS),
+            "exit_code": seen["exit_codes"].get(node),
+        }
+        for node in cluster.members
+    ]
+    roster = Roster.of("local", survey(*cluster.disks))
+    return {**_of_running(cluster, cluster.disks[1], nodes, roster, []), **live}
 
 
 def _of_local(places: Places, found: Found) -> dict[str, Any]:
-    """Local nodes live only as long as the run that started them: there are disks alone."""
+    """Without a keeper local nodes live as long as their run: there are disks alone."""
     folder = places.state / "local" / str(found.node_count)
     condition = IN_A_RUN if in_use(folder) else NO_PROCESS
     nodes = []
@@ -86,13 +102,22 @@ def _of_docker(places: Places, found: Found) -> dict[str, Any]:
         unplugged = DockerCables(cluster.api, cluster.layout, cluster.removed).unplugged()
         name = cluster.layout.project
     with contextlib.closing(DockerCluster(places, found.node_count, only_look=True)) as asked:
-        roster = asked.muster()
-        infos = _ask(asked, nodes)
+        return _of_running(asked, name, nodes, asked.muster(), unplugged)
+
+
+def _of_running(
+    cluster: Cluster,
+    name: str,
+    nodes: list[dict[str, Any]],
+    roster: Roster,
+    unplugged: Iterable[Pair],
+) -> dict[str, Any]:
+    infos = _ask(cluster, nodes)
     up = {node: {f"n{peer}" for peer in info.links_up} for node, info in infos.items()}
     pairs = [pair_of(one, other) for one in up for other in up if node_key(one) < node_key(other)]
     ready = [pair for pair in pairs if pair[1] in up[pair[0]] and pair[0] in up[pair[1]]]
     return {
-        "world": "docker",
+        "world": cluster.world,
         "cluster": name,
         "nodes": nodes,
         "links": {
@@ -117,7 +142,7 @@ def _outside(cluster: Inside, node: str) -> dict[str, Any]:
     return found
 
 
-def _ask(cluster: DockerCluster, nodes: list[dict[str, Any]]) -> dict[str, control_pb2.InfoReply]:
+def _ask(cluster: Cluster, nodes: list[dict[str, Any]]) -> dict[str, control_pb2.InfoReply]:
     infos: dict[str, control_pb2.InfoReply] = {}
     with contextlib.closing(Clients(cluster)) as clients:
 
@@ -195,11 +220,13 @@ def show_status(console: Console, status: dict[str, Any]) -> None:
     show_table(console, table)
     for remark in status["remarks"]:
         paragraph(console, remark, "yellow")
-    if status["world"] == "local":
+    if status["world"] == "local" and "run" not in status:
         paragraph(
             console,
-            "Local nodes live only as long as the run that started them; "
-            "what stands here is on their disks.",
+            typed(
+                "Local nodes live only as long as the run that started them; "
+                "what stands here is on their disks. `make up WORLD=local` starts some that stay."
+            ),
         )
         return
     links = status["links"]
@@ -208,8 +235,12 @@ def show_status(console: Console, status: dict[str, Any]) -> None:
     paragraph(console, f"Links: {len(links['ready'])} of {count} are ready{missing}.")
     if not status["faults"]:
         paragraph(console, "Faults: none.")
-    for fault in status["faults"]:
-        paragraph(console, f"Fault: {_fault_in_words(fault)}.", "yellow")
+    # A wall is a dozen rules of the gates, and one order.
+    orders = status.get("standing")
+    for told in orders or map(_fault_in_words, status["faults"]):
+        paragraph(console, f"{'In force' if orders else 'Fault'}: {told}.", "yellow")
+    if "run" in status:
+        paragraph(console, typed(f"The live run {status['run']} goes on until `make down`."))
     for node in status["nodes"]:
         if "remark" in node:
             paragraph(console, f"{node['node']}: {node['remark']}.", "red")

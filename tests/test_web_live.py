@@ -473,7 +473,7 @@ class TestOwnFaults:
     ) -> None:
         """Whoever ended it: the exit code must say so."""
 
-        def broke_off(_logs: Path, _port: int, desk: Desk, *_: object) -> None:
+        def broke_off(_logs: Path, _port: int, desk: Desk, *_: object, **__: object) -> None:
             desk.live = Live("run", Feed(tmp_path / "feed.jsonl", Bells()))
             desk.live.ended = {"run": "run", "sentence": "The run broke off."}
             desk.live.feed.close()
@@ -487,9 +487,9 @@ class TestOwnFaults:
     ) -> None:
         """The run was collected, and something is still broken: that takes a person."""
 
-        def served(_logs: Path, _port: int, desk: Desk, *_: object) -> None:
+        def served(_logs: Path, _port: int, desk: Desk, *_: object, **__: object) -> None:
             desk._begin()
-            desk._command({"pause": "n1"})
+            desk.command({"pause": "n1"})
             monkeypatch.setattr(Ledger, "undo_all", not_undone)
             desk.close()
 
@@ -521,7 +521,7 @@ class TestOwnFaults:
         found: list[str] = []
         monkeypatch.setattr(
             "orchestrator.web.command.serve",
-            lambda *_: found.extend(path.name for path in logs.iterdir()),
+            lambda *_, **__: found.extend(path.name for path in logs.iterdir()),
         )
         run_web(Places(place), 0, "local", 3)
         assert found == [run]

@@ -12,6 +12,7 @@ from orchestrator.cluster import Unsafe
 from orchestrator.clusters import bring_up
 from orchestrator.engine import containers_of, unsafe_layout_of, volumes_of
 from orchestrator.places import Places
+from orchestrator.terminal.holder import holders
 from paxos.checker import OK
 from paxos.judging import judge_path
 from tests.docker_lab import Lab, lab_that_is_up
@@ -118,6 +119,24 @@ def test_what_another_hand_kills_is_noticed(lab: Lab, site: Page, run: str) -> N
         assert listener.until("node_exited")["of"] == "n2"
     assert site.post("live/end", {})[0] == 200
     assert lab.inspect(2)["State"]["Running"]
+
+
+def test_what_a_terminal_orders_outlives_the_server(lab: Lab) -> None:
+    """What the page alone has ordered ends with it; and a command begins a run by itself."""
+    size = ("--nodes", str(NODE_COUNT))
+    for is_shared in (False, True):
+        with lab_web(lab.home, *size) as (own, _):
+            assert own.post("live/begin", {})[0] == 200
+            own.command(pause="n3")
+            if is_shared:
+                assert "is chosen" in lab.done("propose", "n1", "apple")
+        assert lab.inspect(3)["State"]["Paused"] is is_shared
+    assert "n3 is paused. Nothing was done" in lab.run("scenario", "sizes", *size).stderr
+    lab.done("resume")
+    lab.done("scenario", "sizes", *size)
+    lab.done("cut", "n1", "n2")
+    assert {"fault": "unplugged", "cable": "n1-n2"} in lab.json("status")["faults"]
+    assert holders(Places(lab.home))[0].ask("/live/end")["is_undone"]
 
 
 def test_a_disk_that_outlives_the_run_is_not_hurt(site: Page, run: str) -> None:

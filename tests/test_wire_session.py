@@ -1,5 +1,6 @@
 """A stranger's client, which knows nothing but an address: docs/wire.md through reflection."""
 
+import contextlib
 import json
 import re
 import shlex
@@ -17,8 +18,10 @@ from grpc_reflection.v1alpha.proto_reflection_descriptor_database import (
     ProtoReflectionDescriptorDatabase,
 )
 
+from orchestrator.local import PORT_BASE
 from tests.conftest import ROOT
 from tests.node_cluster import PATIENCE_S, Cluster, cluster
+from tests.terminal import terminal_in
 
 
 class Stranger:
@@ -50,14 +53,24 @@ class Stranger:
 
 
 @pytest.fixture
-def fresh(tmp_path: Path) -> Iterator[Cluster]:
-    """Three nodes with all links up, of which nobody asked anything yet.
-
-    None begins a ballot of its own, however long the session takes.
-    """
-    with cluster(tmp_path, PAXOS_OWN_BALLOTS="no") as made:
-        made.start()
-        yield made
+def strangers(tmp_path: Path) -> Iterator[dict[str, Stranger]]:
+    """Clients of the cluster that the document starts, by its addresses; the ports are moved."""
+    text = (ROOT / "docs" / "wire.md").read_text(encoding="utf-8")
+    with terminal_in(tmp_path) as terminal, contextlib.ExitStack() as stack:
+        for words in re.findall(r"^paxos-lab (.*)", text, flags=re.MULTILINE):
+            terminal.done(words)
+        yield {
+            f"127.0.0.1:{PORT_BASE + number}": Stranger(
+                stack.enter_context(
+                    grpc.insecure_channel(
+                        f"127.0.0.1:{terminal.port_base + number}", [("grpc.enable_http_proxy", 0)]
+                    )
+                )
+            )
+            for number in (1, 2, 3)
+        }
+        terminal.done("down")
+        assert "unknown: validity could not be judged" in terminal.done("check", 3)
 
 
 @pytest.fixture(scope="module")
@@ -80,12 +93,8 @@ def documented_session() -> list[tuple[list[str], str]]:
     return session
 
 
-def test_the_documented_session_is_what_a_stranger_sees(fresh: Cluster) -> None:
+def test_the_documented_session_is_what_a_stranger_sees(strangers: dict[str, Stranger]) -> None:
     """Phase 1, phase 2, learning, a refusal and an error, by reflection alone."""
-    strangers = {
-        f"127.0.0.1:700{node.id}": Stranger(node.channel(node.address))
-        for node in fresh.nodes.values()
-    }
     session = documented_session()
     assert len(session) >= 10
     for command, printed in session:

@@ -13,6 +13,7 @@ The way through it:
 ``commands``  a step from the page: read, checked, and told in a sentence;
 ``notes``     what was commanded, as a scenario file; ``seen``, what that waits for;
 ``feed``      the append-only log that is the queue, and ``stream``, its reader;
+``shared``    the live run as terminals command it; ``relay``: a keeper's, on the page;
 ``serve``     the process: the server on a thread, the lab on the main one;
 ``command``   what ``paxos-lab web`` tells.
 """

@@ -3,11 +3,15 @@
 import asyncio
 import json
 import secrets
-from collections.abc import Awaitable, Callable, Sequence
+import threading
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+from concurrent.futures import Future
+from functools import partial
 from pathlib import Path
-from typing import Final
+from typing import Any, Final
 
 from starlette.applications import Starlette
+from starlette.concurrency import run_in_threadpool
 from starlette.middleware import Middleware
 from starlette.middleware.gzip import DEFAULT_EXCLUDED_CONTENT_TYPES, GZipMiddleware
 from starlette.requests import Request
@@ -29,17 +33,25 @@ from orchestrator.web.files import (
     small_file,
 )
 from orchestrator.web.made import Made
+from orchestrator.web.relay import Relay
+from orchestrator.web.shared import SharedWorld
 from orchestrator.web.stream import EventStream
 from paxos.events.lines import CATALOGUE
 from paxos.scenario import verbs
 
 _CURSOR_DIGITS: Final = 15
 
-_Answer = Callable[[Request], Response | Awaitable[Response]]
+_Work = Callable[[Mapping[str, Any]], Awaitable[dict[str, Any]]]
 
 
 def create_app(
-    logs: Path, desk: Desk | None = None, token: str = "", host_names: Sequence[str] = ()
+    logs: Path,
+    desk: Desk | None = None,
+    token: str = "",
+    host_names: Sequence[str] = (),
+    *,
+    shared: SharedWorld | None = None,
+    relay: Relay | None = None,
 ) -> Starlette:
     """The application: the page, the runs, stories, the sandbox's files, the live run.
 
@@ -48,6 +60,8 @@ def create_app(
         desk: where the live run is; without one nothing can be live.
         token: what a command must bring; made up when it is empty.
         host_names: other names than its own by which it may be asked.
+        shared: answers terminals.
+        relay: answers for a keeper's live run.
 
     Raises:
         PageError: the page's files are missing.
@@ -57,7 +71,7 @@ def create_app(
     made = Made()
     app = Starlette(
         routes=[
-            *_live_routes(desk, token, host_names),
+            *_live_routes(desk, token, host_names, shared, relay),
             *_run_routes(logs),
             *made.routes(),
             *_page_routes(),
@@ -159,35 +173,63 @@ def _derived_file(derived: Derived, folder: Path | None, file: str) -> Response:
     return file_response(found)
 
 
-def _live_routes(desk: Desk, token: str, host_names: Sequence[str]) -> list[Route]:
-    def live(_request: Request) -> Response:
-        return JSONResponse(desk.state())
+def _live_routes(
+    desk: Desk,
+    token: str,
+    host_names: Sequence[str],
+    shared: SharedWorld | None,
+    relay: Relay | None,
+) -> list[Route]:
+    async def relayed(request: Request, data: Mapping[str, Any] | None = None) -> Response | None:
+        is_ours = request.url.path.startswith("/terminal/")
+        return None if relay is None or is_ours else await relay.answer(request, data)
+
+    async def live(request: Request) -> Response:
+        return await relayed(request) or JSONResponse(await run_in_threadpool(desk.state))
 
     async def events(request: Request) -> Response:
         try:
-            return _stream(desk, request)
+            return await relayed(request) or _stream(desk, request)
         except safety.Refusal as refused:
             return PlainTextResponse(f"{refused.sentence}\n", status_code=refused.status)
 
-    def command(verb: str) -> _Answer:
+    async def ask(verb: str, data: Mapping[str, Any]) -> dict[str, Any]:
+        return await asyncio.wrap_future(desk.ask(verb, data))
+
+    def post(path: str, do: _Work) -> Route:
         async def answer(request: Request) -> Response:
             try:
                 data = await safety.read_command(request, token, host_names)
-                told = await asyncio.wrap_future(desk.ask(verb, data))
+                return await relayed(request, data) or safety.said(200, **await do(data))
             except safety.Refusal as refused:
                 return safety.said(refused.status, sentence=refused.sentence, **_run_now(desk))
-            return safety.said(200, **told)
 
-        return answer
+        return Route(path, answer, methods=["POST"])
 
+    terminal = {} if shared is None else shared.answers()
     return [
         Route("/live.json", live, methods=["GET"]),
         Route("/live/events", events, methods=["GET"]),
-        *(
-            Route(f"/live/{verb}", command(verb), methods=["POST"])
-            for verb in ("begin", "commands", "end")
-        ),
+        *(post(f"/live/{verb}", partial(ask, verb)) for verb in ("begin", "commands", "end")),
+        *(post(f"/terminal/{name}", partial(_apart, do)) for name, do in terminal.items()),
     ]
+
+
+async def _apart(
+    do: Callable[[Mapping[str, Any]], dict[str, Any]], data: Mapping[str, Any]
+) -> dict[str, Any]:
+    """On a thread of its own: a pool that is full of waits would keep off what ends them."""
+    answer: Future[dict[str, Any]] = Future()
+    answer.set_running_or_notify_cancel()
+
+    def work() -> None:
+        try:
+            answer.set_result(do(data))
+        except Exception as error:  # The root of a task.
+            answer.set_exception(error)
+
+    threading.Thread(target=work, daemon=True).start()
+    return await asyncio.wrap_future(answer)
 
 
 def _run_now(desk: Desk) -> dict[str, str]:

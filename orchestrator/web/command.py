@@ -15,8 +15,10 @@ from orchestrator.typed import typed
 from orchestrator.web.desk import Desk
 from orchestrator.web.files import list_runs
 from orchestrator.web.made import sandbox_state
+from orchestrator.web.relay import Relay
 from orchestrator.web.safety import host_name
 from orchestrator.web.serve import serve
+from orchestrator.web.shared import SharedWorld
 from orchestrator.web.world import LabWorld
 from orchestrator.wrapping import text_width, wrapped
 
@@ -45,20 +47,27 @@ def run_web(
     if IS_INSTALLED:
         # In a clone `make web` does the same. What went wrong is told below.
         fetch()
-    desk = Desk(LabWorld(places, world, node_count, disk_faults=disk_faults))
+    shared = SharedWorld(places, LabWorld(places, world, node_count, disk_faults=disk_faults))
+    desk, relay = shared.desk, Relay(shared)
 
     def tell(address: str, _desk: Desk) -> None:
         # First of all, whole and on a row of its own: it is copied.
         click.echo(f"The page is at {address}")
+        keeper = relay.keeper()
+        leaves = (
+            "leaves the live run as it is" if keeper else "gives back whatever a live run has hurt"
+        )
         for head, sentence in (
             ("Runs", _runs(places.logs)),
-            ("Live", desk.state()["why"]),
+            ("Live", (keeper or desk).state()["why"]),
             ("Sandbox", str(sandbox_state()["why"])),
-            ("", "Ctrl-C ends it, and gives back whatever a live run has hurt."),
+            ("", f"Ctrl-C ends it, and {leaves}."),
         ):
             click.echo(_row(head, sentence))
 
-    serve(places.logs, port, desk, tell, names)
+    serve(places.logs, port, desk, tell, names, shared=shared, relay=relay)
+    if relay.last_words:
+        click.echo(_row("", relay.last_words))
     ended = desk.live
     if ended is not None and ended.ended is not None:
         if "verdict" not in ended.ended or not ended.ended.get("is_undone", True):

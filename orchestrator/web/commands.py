@@ -135,11 +135,7 @@ def read_orders(
         return [*first, *read_orders({begin: nodes}, situation, ended)]
     data, new_instance = _completed(data, verb, situation)
     instances = (*situation.instances, *([new_instance] if new_instance else []))
-    try:
-        # The last one first: a step that names none means the current one.
-        step = read_step(data, Names(situation.members, tuple(reversed(instances))))
-    except ScenarioError as error:
-        raise Refusal(400, sentence(str(error))) from error
+    step = _read(data, situation.members, instances)
     _need_possible(step.action, situation.roster)
     state = _state(situation, conditions)
     for obstacle in obstacles(step.action, state):
@@ -159,6 +155,30 @@ def read_orders(
         case _:
             pass
     return [order]
+
+
+def read_wait(data: Mapping[str, Any], situation: Situation) -> Step:
+    """A step that waits, which a terminal may give.
+
+    Raises:
+        Refusal: it is none, or speaks of what this run does not have.
+    """
+    step = _read(data, situation.members, tuple(situation.instances))
+    match step.action:
+        case do.Await(names) if unknown := set(names) - situation.operations:
+            raise Refusal(409, f"No wish is named {min(unknown)!r}: propose it first.")
+        case do.Measure() | do.Refuses() | do.Learned(row=str()):
+            raise Refusal(400, "Only a scenario measures rows, or expects a node to refuse.")
+        case _:
+            return step
+
+
+def _read(data: Mapping[str, Any], members: tuple[str, ...], instances: Sequence[str]) -> Step:
+    try:
+        # The last one first: a step that names none means the current one.
+        return read_step(data, Names(members, tuple(reversed(instances))))
+    except ScenarioError as error:
+        raise Refusal(400, sentence(str(error))) from error
 
 
 def said_of(action: do.Action) -> str:
@@ -208,8 +228,8 @@ def _verb(data: Mapping[str, Any], situation: Situation) -> str:
         raise Refusal(
             400,
             "The disks of this cluster outlive the run, and what is done to them cannot be undone. "
-            "End the page's server and start it as `make web DISK_FAULTS=1`, which makes containers "
-            "for each live run, or as `make web WORLD=local`; or use the sandbox.",
+            "End this run, and begin one on the page of `make web DISK_FAULTS=1`, which makes "
+            "containers for it, or of `make web WORLD=local`; or use the sandbox.",
         )
     if verb not in situation.verbs:
         raise Refusal(400, f"There is no verb {verb!r}; there are {', '.join(situation.verbs)}.")

@@ -193,10 +193,22 @@ class Desk:
         """
         do: dict[str, Callable[[], dict[str, Any]]] = {
             "begin": self._begin,
-            "commands": lambda: self._command(data),
+            "commands": lambda: self.command(data),
             "end": self._end,
         }
-        job = _Job(do[verb])
+        return self._queue(_Job(do[verb]))
+
+    def do(self, work: Callable[[], dict[str, Any]]) -> "Future[dict[str, Any]]":
+        """As :meth:`ask`, for any work that needs the run that goes on."""
+
+        def with_run() -> dict[str, Any]:
+            if self._at_work is None:
+                raise Refusal(409, _NO_RUN)
+            return work()
+
+        return self._queue(_Job(with_run))
+
+    def _queue(self, job: _Job) -> "Future[dict[str, Any]]":
         if self._closing:
             raise Refusal(503, _CLOSING)
         try:
@@ -236,7 +248,8 @@ class Desk:
 
     def work(self) -> None:
         """Do what is asked for until :meth:`stop`, or an interrupt."""
-        while True:
+        # A full queue has no room for the word to stop.
+        while not (self._closing and self._jobs.empty()):
             job = None
             try:
                 job = self._jobs.get(timeout=_LOOK_EVERY_S)
@@ -311,7 +324,8 @@ class Desk:
         told = f"The live run {self.live.run} has begun."
         return {"sentence": told, "run": self.live.run, "live": self.state()}
 
-    def _command(self, data: Mapping[str, Any]) -> dict[str, Any]:
+    def command(self, data: Mapping[str, Any]) -> dict[str, Any]:
+        """Carry out one step, and tell all who listen."""
         if self._at_work is None:
             raise Refusal(409, _NO_RUN)
         try:

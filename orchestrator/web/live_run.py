@@ -2,7 +2,7 @@
 
 It is played by what plays scenarios (:class:`~orchestrator.runner.Runner`,
 :class:`~orchestrator.stage.Stage`): the same faults, confirmed and undone the
-same way, and in the end the same folder. Used by the lab's thread alone.
+same way, and in the end the same folder. Used by the lab's thread alone, but for waits.
 """
 
 import contextlib
@@ -12,6 +12,7 @@ import sys
 import time
 import traceback
 from collections.abc import Mapping, Sequence
+from dataclasses import asdict
 from pathlib import Path
 from typing import Any, Final
 
@@ -33,7 +34,7 @@ from orchestrator.runner import Runner, make_whole
 from orchestrator.stage import Stage, StepFailed
 from orchestrator.typed import typed
 from orchestrator.watch import Watch
-from orchestrator.web.commands import InForce, Order, Situation, read_orders, said_of
+from orchestrator.web.commands import InForce, Order, Situation, read_orders, read_wait, said_of
 from orchestrator.web.desk import Live
 from orchestrator.web.feed import Bells, Feed
 from orchestrator.web.notes import Notes, as_yaml
@@ -257,6 +258,66 @@ class LiveRun(Runner):
             # What it would say is said of the whole run now, with all of the machine.
             self._judge.close()
             return self._collect()
+
+    # --- what a terminal asks besides -------------------------------------------
+
+    def inside(self) -> dict[str, Any]:
+        """How the nodes are, and which orders stand, each in a clause."""
+        conditions = self._conditions()
+        down = [node for node, found in conditions.items() if found is Condition.EXITED]
+        exits = {node: self._cluster.wait_exit(node, _NOTICE_LIMIT_S) for node in down}
+        faults = [fault.as_json() for fault in self._situation.in_force.values()]
+        changed = [
+            f"{name} is set to {value}"
+            for name, value in self._settings.items()
+            if any(usual.get(name) != value for usual in self._played.settings.values())
+        ]
+        return {
+            "conditions": conditions,
+            "exit_codes": {node: exit_.code for node, exit_ in exits.items() if exit_},
+            "standing": [
+                *(f"{node} is down" for node in down),
+                *(f"{n} is paused" for n, found in conditions.items() if found is Condition.PAUSED),
+                *(f"{node} is to crash" for node in sorted(self._armed.difference(down))),
+                *(f"{fault['name']!r} ({fault['text']})" for fault in faults),
+                *changed,
+            ],
+        }
+
+    @property
+    def last_wish(self) -> str:
+        """The name of the newest wish; empty before the first."""
+        wishes = self._played.operations.all
+        return wishes[-1].name if wishes else ""
+
+    def answer_to(self, name: str) -> dict[str, Any]:
+        """What the client of a wish that has ended was told."""
+        wish = self._played.operations.named(name)
+        assert wish.told is not None, "it was waited for"
+        return {"name": name, "wanted": wish.value, "instance": wish.instance, **asdict(wish.told)}
+
+    def wait(self, data: Mapping[str, Any]) -> do.Action:
+        """Carry out a step that waits; its action. Safe to use from any thread.
+
+        Raises:
+            Refusal: it is no such step.
+            TimeoutError: it was in vain; the text says what is so instead.
+        """
+        step = read_wait(data, self._situation)
+        if isinstance(step.action, do.Exits):
+            # The stage would write it down, which is left to `look`, on the lab's thread.
+            node, code = step.action.node, step.action.code
+            is_present = node in self._present
+            exit_ = self._cluster.wait_exit(node, step.limit_s) if is_present else None
+            if exit_ is None or exit_.code != code:
+                found = f"ended with {exit_.code}" if exit_ else "has not"
+                raise TimeoutError(f"the node {node} was to end with exit code {code}, and {found}")
+            return step.action
+        try:
+            self._stage.perform(self._step, step)
+        except StepFailed as failed:
+            raise TimeoutError(str(failed.__cause__ or failed)) from failed
+        return step.action
 
     # --- commands -------------------------------------------------------------
 
@@ -498,6 +559,7 @@ class LiveRun(Runner):
             "run": run,
             "verdict": result.verdict.verdict,
             "sentence": told,
+            "exit_code": result.exit_code,
             # The disks of a cluster that ends with its run are gone with it.
             "is_undone": left is None and not (stays and self._cluster.outlives_run),
         }

@@ -33,11 +33,12 @@ from starlette.requests import ClientDisconnect, Request
 from starlette.responses import JSONResponse, PlainTextResponse, Response
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
+from orchestrator.terminal import holder
 from orchestrator.typed import typed
 from orchestrator.web.files import PageError
 
 HOSTS: Final = ("127.0.0.1", "localhost")
-TOKEN_HEADER: Final = "X-Paxos-Lab-Token"  # noqa: S105 - the name of a header
+TOKEN_HEADER: Final = holder.TOKEN_HEADER
 BODY_LIMIT_BYTES: Final = 65_536
 WORKER: Final = "sandbox/worker.js"
 """The one script of the page that runs in a worker, and may compile WebAssembly."""

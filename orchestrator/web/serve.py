@@ -15,6 +15,8 @@ from orchestrator.interrupts import interruptible_once, undisturbed
 from orchestrator.web.app import create_app
 from orchestrator.web.desk import Desk
 from orchestrator.web.files import PageError
+from orchestrator.web.relay import Relay
+from orchestrator.web.shared import SharedWorld
 
 _END_LIMIT_S: Final = 10.0
 _TOKEN_BYTES: Final = 24
@@ -27,6 +29,9 @@ def serve(
     desk: Desk | None = None,
     tell: Callable[[str, Desk], None] | None = None,
     host_names: Sequence[str] = (),
+    *,
+    shared: SharedWorld | None = None,
+    relay: Relay | None = None,
 ) -> None:
     """Serve the page on 127.0.0.1 until Ctrl-C, and print its address first.
 
@@ -39,17 +44,21 @@ def serve(
         desk: where the live run is, if there can be one.
         tell: prints the address, which holds the token of this start.
         host_names: other names than its own by which it may be asked.
+        shared: answers terminals.
+        relay: answers for a keeper's live run.
 
     Raises:
         PageError: the port cannot be had, or the page's files are missing.
         LabError: a live run could not be ended as it should.
     """
     token = secrets.token_urlsafe(_TOKEN_BYTES)
-    app = create_app(logs, desk, token, host_names)
+    app = create_app(logs, desk, token, host_names, shared=shared, relay=relay)
     desk = app.state.desk
     # Ctrl-C is the way to end it, so it is no error.
     ctrl_c = contextlib.suppress(KeyboardInterrupt)
     with listening(port) as (listener, address), ctrl_c, undisturbed():
+        if shared is not None:
+            shared.address = listener.getsockname()[1], token
         server = Server(configuration(app))
         # A daemon, and its workers with it: a long answer does not keep the process.
         thread = threading.Thread(target=server.run, args=([listener],), name="server", daemon=True)
@@ -58,11 +67,15 @@ def serve(
             with contextlib.suppress(KeyboardInterrupt), interruptible_once():
                 # The socket listens already, so the address can be told.
                 (tell or _tell)(f"{address}#token={token}", desk)
-                app.state.made.warm()
+                if shared is None or shared.plan is None:
+                    # Nobody asks a keeper for stories.
+                    app.state.made.warm()
                 desk.work()
         finally:
             try:
                 desk.close()
+                if relay is not None:
+                    relay.let_go()
             finally:
                 server.should_exit = True
                 thread.join(_END_LIMIT_S)
@@ -114,6 +127,8 @@ def configuration(app: Starlette) -> uvicorn.Config:
         log_level="warning",
         access_log=False,
         server_header=False,
+        # The other one, where it is installed, answers HTTP/1.0 in chunks.
+        http="h11",
         ws="none",
         lifespan="off",
         timeout_graceful_shutdown=1,

@@ -5,14 +5,18 @@ for it: these have disks that may be hurt.
 """
 
 from collections.abc import Sequence
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
-from orchestrator.cluster import LabError, Unsafe
+from orchestrator.cluster import SAFE, LabError, Unsafe
 from orchestrator.places import Places
+from orchestrator.terminal.holder import Holder
 from orchestrator.typed import typed
-from orchestrator.web.desk import AtWork, Offer
+from orchestrator.web.desk import Offer
 from orchestrator.web.feed import Bells
 from orchestrator.worlds import clusters_up, engine_answers
+
+if TYPE_CHECKING:
+    from orchestrator.web.live_run import LiveRun
 
 # What is slow to load is loaded when a run begins.
 # ruff: noqa: PLC0415
@@ -32,6 +36,7 @@ class LabWorld:
         node_count: how many nodes; ``None`` for 5, or as many as are up.
         disk_faults: containers are made for each run, so that their disks may be
             hurt. Those of local processes always may.
+        port_base: local processes listen above it instead, and have the disks that stay.
     """
 
     def __init__(
@@ -41,11 +46,26 @@ class LabWorld:
         node_count: int | None,
         *,
         disk_faults: bool = False,
+        port_base: int | None = None,
     ) -> None:
         self._places = places
         self._world = world
         self._count = node_count
         self._disk_faults = disk_faults
+        self._port_base = port_base
+
+    def means(self, holder: Holder) -> bool:
+        """Whether another's live run is on a cluster such as was asked for."""
+        fits = self._world in {None, holder.world} and self._count in {None, holder.node_count}
+        return fits and not self._disk_faults
+
+    def containers_up(self) -> int | None:
+        """How many of those of ``make up`` a run would be on; ``None``: it makes its own nodes.
+
+        Raises:
+            LabError: none are up.
+        """
+        return None if self._world == "local" or self._disk_faults else self._up()
 
     def offer(self) -> Offer:
         """What there is."""
@@ -62,7 +82,7 @@ class LabWorld:
         why = f"A cluster of {count} containers is up."
         return Offer(True, why, "docker", _members(count))
 
-    def begin(self, bells: Bells) -> AtWork:
+    def begin(self, bells: Bells) -> "LiveRun":
         """Begin a live run."""
         if self._world == "local":
             return self._begin_local(bells)
@@ -93,20 +113,22 @@ class LabWorld:
             raise LabError(f"No cluster of {sized}containers is up: {_INSTEAD}")
         return _USUAL_COUNT if _USUAL_COUNT in fitting else fitting[0]
 
-    def _begin_local(self, bells: Bells) -> AtWork:
+    def _begin_local(self, bells: Bells) -> "LiveRun":
         from orchestrator.clients import Clients
         from orchestrator.local import LocalCluster
         from orchestrator.web.live_run import LiveRun
 
-        cluster = LocalCluster(self._places, self._count or _USUAL_COUNT, _HURT)
+        unsafe = _HURT if self._port_base is None else SAFE
+        count = self._count or _USUAL_COUNT
+        cluster = LocalCluster(self._places, count, unsafe, port_base=self._port_base)
         try:
             cluster.open()
         except BaseException:
             cluster.close()
             raise
-        return LiveRun(self._places, cluster, Clients(cluster), bells, hurts_disks=True)
+        return LiveRun(self._places, cluster, Clients(cluster), bells, hurts_disks=bool(unsafe))
 
-    def _begin_docker(self, bells: Bells) -> AtWork:
+    def _begin_docker(self, bells: Bells) -> "LiveRun":
         from orchestrator.clients import Clients
         from orchestrator.web.live_run import LiveRun
         from orchestrator.web.own_containers import OwnContainers
@@ -114,7 +136,7 @@ class LabWorld:
         cluster = OwnContainers(self._places, self._up())
         return LiveRun(self._places, cluster, Clients(cluster), bells, hurts_disks=False)
 
-    def _begin_made(self, bells: Bells) -> AtWork:
+    def _begin_made(self, bells: Bells) -> "LiveRun":
         from orchestrator.clients import Clients
         from orchestrator.web.live_run import LiveRun
         from orchestrator.web.own_containers import MadeContainers

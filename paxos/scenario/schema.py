@@ -10,6 +10,8 @@ from typing import Any
 from paxos.scenario.parse import FILE
 from paxos.scenario.patterns import pattern_schema
 from paxos.scenario.steps import step_schema
+from paxos.scenario.verb import Place
+from paxos.scenario.verbs import VERBS
 
 
 def json_schema() -> dict[str, Any]:
@@ -19,7 +21,21 @@ def json_schema() -> dict[str, Any]:
         "$comment": "Written by `make schema` from paxos/scenario/.",
         "title": "A scenario of Paxos Lab",
         **FILE.schema,
-        "definitions": {"step": step_schema(), "pattern": pattern_schema()},
+        "definitions": {"step": step_schema(), "pattern": pattern_schema(), "command": _command()},
+    }
+
+
+def _command() -> dict[str, Any]:
+    """The verbs that are commands: ``paxos-lab --help`` lists them from here."""
+    found = [verb for verb in VERBS.values() if verb.places != (Place.RECIPE,)]
+    return {
+        "oneOf": [
+            {
+                "const": verb.name,
+                "description": "Only in a scenario; it says why." if verb.instead else verb.help,
+            }
+            for verb in found
+        ]
     }
 
 

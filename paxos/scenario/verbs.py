@@ -373,7 +373,14 @@ _TABLE: Final = (
         needs=UP,
     ),
     Verb("exits", Role.WAITS, "Wait until a node has ended by itself.", contents.EXIT, do.Exits),
-    Verb("refuses", Role.WAITS, "Start a node that must refuse its disk.", _NODE, do.Refuses),
+    Verb(
+        "refuses",
+        Role.WAITS,
+        "Start a node that must refuse its disk.",
+        _NODE,
+        do.Refuses,
+        instead="nothing is expected of a live run; `start` says so where a node refuses",
+    ),
     Verb(
         "configure",
         Role.COMMAND,
@@ -407,6 +414,7 @@ _TABLE: Final = (
         ),
         do.Measure,
         manual=False,
+        instead="a row's instances are set aside before its run begins; `make bench` measures, too",
     ),
     Verb(
         "by_hand",

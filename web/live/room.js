@@ -18,6 +18,9 @@ import { Feed } from "./feed.js";
 import { liveBeside, liveStage } from "./view.js";
 import { live as said } from "./words.js";
 
+/** How soon a run is found that a terminal, or another tab, has begun. */
+const LOOK_EVERY_MS = 1500;
+
 const calm = matchMedia("(prefers-reduced-motion: reduce)");
 
 /**
@@ -121,6 +124,21 @@ export function makeLive(acts, catalogue) {
     const info = await ask();
     if (get().mode === "live" && info.run) listen(info);
   }
+
+  /** While no run is watched, look for one. */
+  async function lookOut() {
+    const waits = () => get().mode === "live" && !document.hidden && !feed.wanted && get().live.busy === null;
+    // Only a server's answer has a state: a published copy, or a server that is gone, is not asked on.
+    if (waits() && get().live.info?.state !== undefined) {
+      const info = await askLive();
+      if (waits()) {
+        if (JSON.stringify(info) !== JSON.stringify(get().live.info)) set({ info });
+        if (info.run && info.run !== get().live.ended) listen(info);
+      }
+    }
+    window.setTimeout(() => void lookOut(), LOOK_EVERY_MS);
+  }
+  window.setTimeout(() => void lookOut(), LOOK_EVERY_MS);
 
   /** Go on with the run that is shown, or begin with another one. @param {LiveInfo} info */
   function listen({ run, epoch }) {
