@@ -19,11 +19,13 @@ from typing import Final
 from node.durable import sync_content
 from orchestrator.clients import Clients
 from orchestrator.cluster import Cluster, LabError
-from orchestrator.faults import Faults
 from orchestrator.instances import first_free
 from orchestrator.journal import Journal
 from orchestrator.ready import await_links, await_serving
+from orchestrator.real_world import RealWorld
+from orchestrator.watch import Watch
 from paxos.events import Line
+from paxos.lab.faults import Faults
 from paxos.scenario.model import Cut
 
 RECORD_BYTES: Final = 100
@@ -163,15 +165,15 @@ def fault_times(
     pair = Cut("cut", "cut", ((*nodes[:-1],), (*nodes[1:],)))
     sides = Cut("partition", "partition", (tuple(nodes[:half]), tuple(nodes[half:])))
     alone = Cut("isolate", "isolate", (tuple(nodes[:-1]), (last,)))
-    with Faults(cluster, clients, Journal(lines.extend), {}, lambda _node: None) as faults:
+    with Faults(RealWorld(cluster, clients, Watch({}), Journal(lines.extend))) as faults:
         for _ in range(rounds):
             faults.pause([last])
             faults.resume([last])
             faults.kill([last])
             faults.start([last])
             for cut in (pair, alone, sides):
-                faults.network.cut(cut)
-                faults.network.heal([cut.name])
+                faults.cut(cut)
+                faults.heal([cut.name])
             progress(1)
     return [
         {

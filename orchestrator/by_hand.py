@@ -16,7 +16,6 @@ from node.handed import message_in
 from node.wire import control_pb2, paxos_pb2
 from orchestrator.clients import CALL_TIMEOUT_S, Clients, NodeSilent
 from orchestrator.cluster import Cluster, Condition, LabError
-from paxos.events import node_key
 from paxos.recorder import carried_by
 from paxos.scenario.model import Deliver, Fire
 
@@ -100,35 +99,24 @@ class ByHand:
         fitting = [timer for timer in own if timer.timer == fire.timer]
         if not fitting:
             there = ", ".join(timer.timer for timer in own) or "none"
-            raise LabError(f"no timer {fire.timer} is set at {fire.node}; set are: {there}")
+            raise LabError(f"{fire.lacking()}; set are: {there}")
         self._clients.fire(fire.node, fitting[-1])
         self.settle(fire.node, limit_s)
 
     def _fits(self, waiting: _Waiting, deliver: Deliver) -> bool:
-        message = waiting.message
-        return (
-            waiting.delivered is deliver.again
-            and message.kind == deliver.kind
-            and message.source == node_key(deliver.source)
-            and message.to == node_key(deliver.to)
-            and message.instance == self._instances[deliver.instance]
-            and deliver.fits(carried_by(message_in(message)))
-        )
+        one = waiting.message
+        found = waiting.delivered, one.kind, one.source, one.to, one.instance
+        wanted = deliver.envelope(self._instances)
+        return found == wanted and deliver.fits(carried_by(message_in(one)))
 
     def _nothing_fits(self, deliver: Deliver) -> str:
-        what = "was delivered before" if deliver.again else "waits"
         there = [
             in_words(one.message)
             for one in self._waiting
             if one.delivered is deliver.again
             and one.message.instance == self._instances[deliver.instance]
         ]
-        listed = "; ".join(there) or "nothing"
-        wanted = f"{deliver.kind} {deliver.ballot or ''}".strip()
-        return (
-            f"no {wanted} from {deliver.source} to {deliver.to} {what} that fits; "
-            f"there is: {listed}"
-        )
+        return f"{deliver.lacking()}; there is: {'; '.join(there) or 'nothing'}"
 
     def _check_up(self, node: str) -> None:
         condition = self._cluster.condition(node)

@@ -7,7 +7,6 @@ what :func:`at_once` is for.
 import contextlib
 from collections.abc import Callable, Iterable, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass
 from typing import Any, Final, TypeVar
 
 import grpc
@@ -17,6 +16,8 @@ from node.codec import NUMBER_LIMIT
 from node.wire import control_pb2, control_pb2_grpc, paxos_pb2, paxos_pb2_grpc
 from orchestrator.cluster import Cluster
 from paxos.events import node_key
+from paxos.lab.errors import WorldError
+from paxos.lab.world import ClientAnswer
 
 _Given = TypeVar("_Given")
 _Got = TypeVar("_Got")
@@ -35,25 +36,8 @@ _CHANNEL_OPTIONS: Final = (
 )
 
 
-class NodeSilent(Exception):
+class NodeSilent(WorldError):
     """A node did not answer a control call; the text says which and how it ended."""
-
-
-@dataclass(frozen=True, slots=True)
-class ClientAnswer:
-    """How a client's operation ended.
-
-    Attributes:
-        outcome: ``ok``, ``failed`` (it never will be chosen) or ``unknown``.
-        value: the chosen value, if one is known.
-        yours: whether it is the client's own.
-        reason: a sentence, for those that are not ok.
-    """
-
-    outcome: str
-    value: str | None
-    yours: bool
-    reason: str
 
 
 def at_once(do: Callable[[_Given], _Got], each: Iterable[_Given]) -> list[_Got]:

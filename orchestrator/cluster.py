@@ -1,9 +1,9 @@
-"""What the lab needs of a world: five processes somewhere, and ways to hurt them.
+"""What a real world is made of: five processes somewhere, and ways to hurt them.
 
 A world makes nodes run, stop and start, says where they can be asked, and
 brings their lines. It knows nothing of Paxos, of scenarios or of how a fault
-is told; :mod:`orchestrator.faults` turns its verbs into faults that are
-confirmed and undone. Nodes go by their names in the log (``n1``).
+is told; :mod:`orchestrator.real_world` offers it to the lab.
+Nodes go by their names in the log (``n1``).
 """
 
 from collections.abc import Callable, Iterable, Sequence
@@ -15,6 +15,7 @@ from typing import Any, Protocol
 from orchestrator.lab_error import LabError as LabError  # noqa: PLC0414 - it belongs to a world, too
 from orchestrator.roster import Roster
 from paxos.events import Line
+from paxos.lab.world import Exit as Exit  # noqa: PLC0414 - it belongs to a cluster, too
 from paxos.scenario import Scenario
 from paxos.scenario.model import DiskFault
 
@@ -86,14 +87,6 @@ class Endpoints:
 
     paxos: str
     control: str
-
-
-@dataclass(frozen=True, slots=True)
-class Exit:
-    """How a process ended: 137 is SIGKILL, as shells and Docker count."""
-
-    code: int
-    reason: str
 
 
 class Follower(Protocol):

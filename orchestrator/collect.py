@@ -17,10 +17,10 @@ from orchestrator.leftovers import clear_leftovers, made, part_of, rename_held
 from orchestrator.locks import writing
 from orchestrator.measure import Figures, figures
 from orchestrator.places import Places
-from orchestrator.played import RunRecord
 from orchestrator.worker import COLUMNS
 from paxos.checker import OK, RULES, VIOLATED, Verdict, merge
 from paxos.events import Line, encode
+from paxos.lab.run import RunRecord
 from paxos.scenario import Finding, Lines, Run, judge
 
 _ALL_STEPS: Final = "every step came to its end"
@@ -114,11 +114,11 @@ def collect(
         tell: is told in a sentence what is done next; a long run takes a while.
     """
     clear_leftovers(places.logs)
-    lines = merge(line for node in played.watch.nodes() for line in played.watch.of_node(node))
+    lines = merge(line for own in played.world.logs().values() for line in own)
     rows = {row: figures(operations, lines) for row, operations in played.rows.items()}
     findings = _judge(place, played, lines, rows)
     for finding in findings:
-        played.journal.write(
+        played.world.write(
             "expectation_checked",
             expectation=finding.expectation,
             met=finding.met,
@@ -223,11 +223,12 @@ def _judge(
 
 
 def _write_lines(folder: Path, played: RunRecord) -> None:
-    nodes = dict.fromkeys([*played.pieces, *played.watch.nodes()])
+    logs = played.world.logs()
+    nodes = dict.fromkeys([*played.pieces, *logs])
     everything: list[Line] = []
     rows: dict[int, bytes] = {}
     for node in nodes:
-        lines = played.watch.of_node(node)
+        lines = logs.get(node, [])
         everything.extend(lines)
         rows |= {id(line): encode(line) for line in lines}
         _write_bytes(folder / f"{node}.jsonl", (rows[id(line)] for line in lines))
@@ -235,7 +236,7 @@ def _write_lines(folder: Path, played: RunRecord) -> None:
 
 
 def _table(place: Place, played: RunRecord) -> dict[str, Any]:
-    nodes = [node for node in played.watch.nodes() if node != LAB]
+    nodes = [node for node in played.world.logs() if node != LAB]
     return {
         "v": SCHEMA_VERSION,
         "run": played.run,

@@ -17,9 +17,9 @@ from orchestrator.interrupts import UNDONE, braked
 from orchestrator.layout import DEFAULT_NODE_COUNT
 from orchestrator.narrate import Narrator, make_console
 from orchestrator.places import Places
-from orchestrator.played import RunRecord
 from orchestrator.runner import Runner, make_whole
 from paxos.events import Line, narrate
+from paxos.lab.run import RunRecord
 from paxos.scenario import Scenario
 
 VERDICT: Final = -1
@@ -173,8 +173,7 @@ class Session:
         return result, played
 
     def _tell_briefly(self, played: RunRecord, room: int) -> None:
-        watch = played.watch
-        lines = [line for node in watch.nodes() for line in watch.of_node(node)]
+        lines = [line for own in played.world.logs().values() for line in own]
         named = [played.instances[name] for name in played.scenario.instances]
         told = digest(lines, named, room, self.console.width)
         show.show_digest(self.console, told, counts_rest=self.alone)
@@ -210,7 +209,7 @@ class Session:
         result = collect(self.places, place, played)
         if self._narrator is not None:
             # At once, and in the order of the world's own clock.
-            lines = [line for node in played.watch.nodes() for line in played.watch.of_node(node)]
+            lines = [line for own in played.world.logs().values() for line in own]
             named = [played.instances[name] for name in scenario.instances]
             self._narrator.begin(named, began_ns=min(line["at_ns"] for line in lines))
             self._narrator.put(lines)

@@ -4,7 +4,6 @@ from dataclasses import replace
 
 from orchestrator.measure import figures
 from orchestrator.roster import Roster
-from orchestrator.sim import as_operation
 from paxos.scenario import Lines, Run, Scenario, judge
 from paxos.scenario import model as do
 from paxos.simulator.player import play
@@ -17,10 +16,7 @@ def rehearse(scenario: Scenario, roster: Roster, seed: int) -> set[int]:
     lines = Lines(played.instances)
     lines.extend(played.lines)
     operations = {one.name: one.number for one in played.operations}
-    rows = {
-        row: figures([as_operation(one) for one in ones], played.lines)
-        for row, ones in played.rows.items()
-    }
+    rows = {row: figures(ones, played.lines) for row, ones in played.rows.items()}
     findings = judge(scenario, Run(roster.members, lines, operations, rows))
     met = [played.failure is None, *(finding.met for finding in findings)]
     return {place for place, is_met in enumerate(met) if not is_met}

@@ -1,32 +1,40 @@
-"""Plays a scenario on a cluster: step by step, waiting for events and never for time."""
+"""Before and after a run on real nodes: the cluster made whole, and the run's piece of each log."""
 
 import contextlib
 import secrets
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
-from typing import Any, Final
+from typing import Final
 
 from node.wire.control_pb2 import InfoReply
 from orchestrator.clients import Clients, NodeSilent, at_once
 from orchestrator.cluster import Cluster, Condition, LabError, Sink
-from orchestrator.faults import SERVE_LIMIT_S, Faults, write_disk_read
 from orchestrator.instances import first_free
 from orchestrator.interrupts import Brake, braked
 from orchestrator.journal import NODE as LAB
-from orchestrator.journal import Journal
-from orchestrator.operations import Operations
-from orchestrator.played import RunRecord, number_instances
 from orchestrator.ready import await_links, await_serving, running
-from orchestrator.stage import Stage, StepFailed
+from orchestrator.real_world import SERVE_LIMIT_S, RealWorld, write_disk_read
 from orchestrator.watch import Start, Watch
 from paxos.events import Line, closing_fields, ends_together
+from paxos.lab.run import Player, RunRecord
+from paxos.lab.script import number_instances, rows_of
 from paxos.scenario import Scenario
 
 _DRAIN_LIMIT_S: Final = 10.0
 _EXIT_LIMIT_S: Final = 1.0
 _NOT_STARTED: Final = -1
 """Stands for the exit code of a node that has no process in a run."""
+
+
+class RealRun(RunRecord):
+    """A run whose lines arrive from other processes."""
+
+    def __init__(
+        self, scenario: Scenario, run: str, instances: dict[str, int], world: RealWorld
+    ) -> None:
+        super().__init__(scenario, run, instances, Player(world, rows_of(scenario)))
+        self.watch, self.journal = world.watch, world.journal
 
 
 def make_whole(cluster: Cluster, clients: Clients) -> list[str]:
@@ -73,7 +81,7 @@ def make_whole(cluster: Cluster, clients: Clients) -> list[str]:
     return done
 
 
-def _was_read(played: RunRecord, node: str) -> bool:
+def _was_read(played: RealRun, node: str) -> bool:
     """Whether the log says already what a node's last incarnation left on its disk."""
     own = played.watch.of_node(node)
     last = own[-1]["incarnation"] if own else int(played.pieces[node][-1]["incarnation"] or 0)
@@ -105,7 +113,7 @@ class Runner:
         run: str,
         on_begin: Callable[[Sequence[int]], None] = lambda _instances: None,
         brake: Brake | None = None,
-    ) -> RunRecord:
+    ) -> RealRun:
         """Play one scenario; faults are undone when this returns, and when it raises.
 
         The first interrupt ends the steps, and the run is what had happened
@@ -126,9 +134,8 @@ class Runner:
         # They get their numbers when the run begins.
         instances = number_instances(scenario, 1)
         watch = Watch(instances, self._tell)
-        journal = Journal(watch.put)
-        operations = Operations(self._clients, journal)
-        played = RunRecord(scenario, run, instances, watch, journal, operations)
+        world = RealWorld(self._cluster, self._clients, watch, manual=scenario.manual)
+        played = RealRun(scenario, run, instances, world)
         follower = self._cluster.follow(watch.put)
         started = time.monotonic()
         try:
@@ -147,7 +154,7 @@ class Runner:
         return played
 
     def _begin(
-        self, played: RunRecord, on_begin: Callable[[Sequence[int]], None] = lambda _instances: None
+        self, played: RealRun, on_begin: Callable[[Sequence[int]], None] = lambda _instances: None
     ) -> None:
         # A line of this node must be written after the follower began to look:
         # the piece of its log begins with it, and says of which run it is.
@@ -156,17 +163,12 @@ class Runner:
         infos = self._number_instances(played)
         on_begin([played.instances[name] for name in played.scenario.instances])
         # Inside the piece, so that a replay through the core knows of it.
-        settings = dict(played.scenario.settings)
-        if settings:
-            at_once(lambda node: self._configure(node, played, settings), self._present)
+        if played.scenario.settings:
+            played.world.control.configure(dict(played.scenario.settings))
         starts = {
-            node: Start(info.incarnation, seq)
+            node: (info.incarnation, seq)
             for node, info, seq in zip(self._present, infos, seqs, strict=True)
         }
-        for node, start in starts.items():
-            played.pieces[node] = [
-                {"incarnation": start.incarnation, "first": start.seq, "last": None}
-            ]
         # A replay must know them, and the piece may lack the line that names them.
         played.settings = {
             node: {field.name: value for field, value in info.settings.ListFields()}
@@ -175,33 +177,13 @@ class Runner:
         roster = self._cluster.roster
         for node in played.settings.keys() & roster.voteless:
             played.settings[node]["votes"] = False
-        # No line of theirs belongs to the run; should one be quoted, it is missing.
-        played.pieces.update({node: [] for node in roster.out})
-        played.watch.begin(starts)
-        scenario = played.scenario
-        played.journal.write(
-            "run_started",
-            run=played.run,
-            scenario=scenario.name,
-            title=scenario.title,
-            world=self._cluster.world,
-            members=list(self._cluster.members),
-            instances=played.instances,
-            predict=scenario.predict,
-            # So that the merged log is whole by itself, without the run's table.
-            begins={
-                node: f"{node}/{start.incarnation}/{start.seq}" for node, start in starts.items()
-            },
-            settings=played.settings,
-            fresh=True,
-            identity=identity,
-            **({} if scenario.variant is None else {"variant": scenario.variant}),
-        )
+        played.watch.begin({node: Start(*start) for node, start in starts.items()})
+        played.begin(starts, identity)
         for node, absence in roster.out.items():
             reason = f"it stays out: {absence.reason}"
             played.journal.write("node_exited", of=node, exit_code=_NOT_STARTED, reason=reason)
 
-    def _number_instances(self, played: RunRecord) -> list[InfoReply]:
+    def _number_instances(self, played: RealRun) -> list[InfoReply]:
         """Take instances that no node has heard of when its piece of the log begins.
 
         Returns:
@@ -217,7 +199,7 @@ class Runner:
             if all(info.highest_instance < first for info in infos):
                 return infos
 
-    def _restore_settings(self, played: RunRecord) -> None:
+    def _restore_settings(self, played: RealRun) -> None:
         """Let the run's settings end with it; a node that is down has none any more."""
         first, last = min(played.instances.values()), max(played.instances.values())
         for node in running(self._cluster):
@@ -225,60 +207,31 @@ class Runner:
             with contextlib.suppress(NodeSilent):
                 self._clients.restore_settings(node, first, last)
 
-    def _perform(self, played: RunRecord, brake: Brake) -> None:
-        settings = dict(played.scenario.settings)
-
-        def settle(node: str) -> None:
-            if settings:
-                self._configure(node, played, settings)
-
-        def configure(changed: dict[str, Any]) -> None:
-            settings.update(changed)
-            at_once(lambda node: self._configure(node, played, changed), running(self._cluster))
-
-        faults = Faults(self._cluster, self._clients, played.journal, played.instances, settle)
+    def _perform(self, played: RealRun, brake: Brake) -> None:
         try:
-            with brake.steps(), faults:
-                try:
-                    self._perform_steps(played, faults, configure)
-                except StepFailed as failed:
+            with brake.steps(), played.player.stage.faults as faults:
+                if failed := played.player.play_steps(played.scenario.steps):
                     played.failure = f"{failed}{self._ends(faults.down)}"
         except KeyboardInterrupt:
             # Every fault is undone: what is left to do is to write down what happened.
             played.is_interrupted = True
             played.failure = "it was interrupted"
-        played.operations.give_up()
-        played.journal.write(
-            "run_finished", completed=played.failure is None, reason=played.failure or ""
-        )
+        played.player.finish(played.failure)
 
-    def _perform_steps(
-        self, played: RunRecord, faults: Faults, configure: Callable[[dict[str, Any]], None]
-    ) -> None:
-        stage = Stage(self._cluster, played, faults, self._clients, configure)
-        for number, step in enumerate(played.scenario.steps, start=1):
-            if step.say:
-                played.journal.write("step_started", step=number, say=step.say)
-            stage.perform(number, step)
-
-    def _end(self, played: RunRecord, drain: Callable[[str, float], bool]) -> None:
+    def _end(self, played: RealRun, drain: Callable[[str, float], bool]) -> None:
         """Name the last line of each node, wait for it, and read the disks of those down."""
+        lasts: dict[str, int | None] = dict.fromkeys(self._present)
         for node in self._present:
-            pieces = played.pieces[node]
-            last: int | None = None
             info = self._last_word(node)
             if info is not None:
-                last = info.seq
+                lasts[node] = info.seq
                 played.watch.wait_until_at(node, info.incarnation, info.seq, _DRAIN_LIMIT_S)
             # Its disk says how its last batch ended, but nothing of lines
             # that never came: without them its log must not count as whole.
             # A disk that was hurt was read before that.
             elif drain(node, _DRAIN_LIMIT_S) and not _was_read(played, node):
                 write_disk_read(self._cluster, played.journal, node)
-            for line in played.watch.of_node(node):
-                if line["incarnation"] != pieces[-1]["incarnation"]:
-                    pieces.append({"incarnation": line["incarnation"], "first": 1, "last": None})
-            pieces[-1]["last"] = last
+        played.end(lasts)
         self._let_ends_meet(played)
         self._close_log(played)
 
@@ -293,7 +246,7 @@ class Runner:
                 raise
             return None
 
-    def _let_ends_meet(self, played: RunRecord) -> None:
+    def _let_ends_meet(self, played: RealRun) -> None:
         """Move the ends that nodes named to where no line within them quotes one behind them.
 
         A cluster may run on meanwhile: another client's wish, a proposer that goes on.
@@ -316,7 +269,7 @@ class Runner:
             for node, (_, last) in moved.items():
                 played.pieces[node][-1]["last"] = last
 
-    def _close_log(self, played: RunRecord) -> None:
+    def _close_log(self, played: RealRun) -> None:
         """Say in the log itself what the run's table says, for whoever has the log alone."""
         starts: dict[str, tuple[int, int]] = {}
         lines: list[Line] = []
@@ -334,10 +287,6 @@ class Runner:
                 own.append({"node": node, "incarnation": end[0], "seq": last})
             lines += own
         played.journal.write(**closing_fields(lines, starts, played.instances))
-
-    def _configure(self, node: str, played: RunRecord, settings: Mapping[str, Any]) -> None:
-        numbers = played.instances.values()
-        self._clients.configure(node, min(numbers), max(numbers), dict(settings))
 
     def _ends(self, expected: tuple[str, ...] = ()) -> str:
         """Which nodes have ended though nobody meant them to, as a part of a sentence."""

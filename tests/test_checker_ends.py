@@ -8,8 +8,7 @@ from typing import Any, cast
 import pytest
 
 from orchestrator.core_archive import scenario_data
-from orchestrator.played import RunRecord
-from orchestrator.runner import Runner
+from orchestrator.runner import RealRun, Runner
 from orchestrator.watch import Start, Watch
 from paxos.chance import Chance
 from paxos.checker import Verdict, check_lines, merge
@@ -114,7 +113,7 @@ def closed_by_runner(lines: list[Line], last: Mapping[str, int]) -> dict[str, in
         for node, first in begins.items()
     }
     cluster = cast("Any", SimpleNamespace(members=tuple(begins)))
-    played = cast("RunRecord", SimpleNamespace(watch=watch, pieces=pieces))
+    played = cast("RealRun", SimpleNamespace(watch=watch, pieces=pieces))
     Runner(cluster, cast("Any", None))._let_ends_meet(played)
     return {node: own[0]["last"] or 0 for node, own in pieces.items()}
 

@@ -20,8 +20,8 @@ from orchestrator.interrupts import braked
 from orchestrator.local import LocalCluster
 from orchestrator.places import Places
 from orchestrator.runner import Runner, make_whole
-from orchestrator.stage import Stage
 from orchestrator.yaml_file import FOLDER, read_scenario
+from paxos.lab.stage import Stage
 from paxos.scenario import Step
 
 

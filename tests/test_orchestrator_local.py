@@ -21,7 +21,6 @@ from orchestrator.collect import collect
 from orchestrator.faults import Faults
 from orchestrator.gate import GateTable
 from orchestrator.journal import Journal
-from orchestrator.ledger import Ledger
 from orchestrator.local import LocalCluster
 from orchestrator.places import HOME_VARIABLE, Places
 from orchestrator.runner import Runner, make_whole
@@ -29,6 +28,7 @@ from orchestrator.tail import FileFollower
 from orchestrator.yaml_file import read_scenario
 from paxos.checker import check_path
 from paxos.events import Line, problems
+from paxos.lab.ledger import Ledger
 from paxos.scenario.model import Cut, Failpoint, GateRule, Release
 
 LIMIT_S: Final = 120.0
@@ -206,7 +206,7 @@ def test_whatever_one_undoing_meets_the_others_are_done() -> None:
     def is_silent() -> None:
         raise LabError("no answer")
 
-    ledger = Ledger(Journal(Told()))
+    ledger = Ledger()
     ledger.enter("first", lambda: undone.append("first"))
     ledger.enter("second", fails)
     ledger.enter("third", is_silent)
@@ -474,7 +474,7 @@ def test_an_interrupt_undoes_the_faults_and_ends_the_nodes(
     lab.send_signal(number)
     out, complaint = lab.communicate(timeout=LIMIT_S)
     assert lab.returncode == 130
-    assert re.search(r"n2 resumed: SIGCONT", out)
+    assert re.search(r"n2 resumed: it goes on; SIGCONT", out)
     assert "every fault was undone" in complaint
     assert all_end(nodes, LIMIT_S)
     # What had happened is a run like any other, and says why it is short.

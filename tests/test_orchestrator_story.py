@@ -258,7 +258,7 @@ class FakeOperation:
         self.invoked_ns = begun_ms * 1_000_000
         self.ended_ns = ended_ms * 1_000_000
         self.latency_ms = float(ended_ms - begun_ms)
-        self.told = type("Told", (), {"outcome": outcome})()
+        self.outcome = outcome
 
 
 def test_figures_count_successes_windows_messages_and_syncs() -> None:

@@ -14,7 +14,6 @@ from ruamel.yaml import YAML
 
 from orchestrator.__main__ import main
 from orchestrator.cluster import LabError
-from orchestrator.ledger import Ledger
 from orchestrator.network import Network
 from orchestrator.places import HOME_VARIABLE, Places
 from orchestrator.web.command import run_web
@@ -25,6 +24,7 @@ from orchestrator.yaml_file import read_scenario
 from paxos.checker import OK
 from paxos.events import Line
 from paxos.judging import judge_path
+from paxos.lab.ledger import Ledger
 from tests.feed_load import serving_desk
 from tests.web_server import Listener, Page, lab_web, live_run
 
@@ -424,13 +424,13 @@ class TestOwnFaults:
         def broken(*_: object, **__: object) -> str:
             raise RuntimeError("unforeseen")
 
-        real = Network._probe_until
+        real = Network.probe
 
         def broken_once(*_: object, **__: object) -> str:
-            monkeypatch.setattr(Network, "_probe_until", real)
+            monkeypatch.setattr(Network, "probe", real)
             return broken()
 
-        monkeypatch.setattr(Network, "_probe_until", broken_once)
+        monkeypatch.setattr(Network, "probe", broken_once)
         with pytest.raises(RuntimeError, match="unforeseen"):
             at_work.command({"isolate": "n2"})
         rows = at_work.live.feed.read(0)[0].splitlines()

@@ -1,7 +1,7 @@
 """A cluster under the page's commands: one run, from make-whole to its folder.
 
 It is played by what plays scenarios (:class:`~orchestrator.runner.Runner`,
-:class:`~orchestrator.stage.Stage`): the same faults, confirmed and undone the
+:class:`~paxos.lab.run.Player`): the same faults, confirmed and undone the
 same way, and in the end the same folder. Used by the lab's thread alone, but for waits.
 """
 
@@ -17,21 +17,17 @@ from pathlib import Path
 from typing import Any, Final
 
 from orchestrator.clients import Clients, NodeSilent, at_once
-from orchestrator.cluster import Cluster, Condition, Exit, Follower, LabError
+from orchestrator.cluster import Cluster, Condition, Follower, LabError
 from orchestrator.collect import collect, new_run_name
-from orchestrator.faults import KILLED, Faults, write_disk_read
 from orchestrator.instances import first_free
 from orchestrator.interrupts import undisturbed
 from orchestrator.journal import NODE as LAB
-from orchestrator.journal import Journal
 from orchestrator.judging import Judge
 from orchestrator.leftovers import aside_of, held, rename_held
-from orchestrator.operations import Operations
 from orchestrator.places import Places
-from orchestrator.played import RunRecord
 from orchestrator.ready import running
-from orchestrator.runner import Runner, make_whole
-from orchestrator.stage import Stage, StepFailed
+from orchestrator.real_world import RealWorld, write_disk_read
+from orchestrator.runner import RealRun, Runner, make_whole
 from orchestrator.typed import typed
 from orchestrator.watch import Watch
 from orchestrator.web.commands import InForce, Order, Situation, read_orders, read_wait, said_of
@@ -42,6 +38,9 @@ from orchestrator.web.safety import Refusal, sentence
 from orchestrator.web.seen import Seen, Sight, cut_off
 from orchestrator.yaml_file import schema_comment
 from paxos.events import Line, encode, narrate
+from paxos.lab.errors import StepFailed
+from paxos.lab.script import Cue
+from paxos.lab.world import KILLED, ClientAnswer
 from paxos.scenario import model as do
 
 FIRST: Final = "live-1"
@@ -67,18 +66,6 @@ class _Watch(Watch):
         with self._changed:
             # No line of theirs can have come: their numbers are above all that nodes know of.
             self.lines._numbers = frozenset(self.lines.instances.values())
-
-
-class _Faults(Faults):
-    """Faults, and ends of nodes that nobody commanded."""
-
-    def notice(self, node: str, limit_s: float) -> Exit | None:
-        """A node has ended by another's hand: say so, and bring it back in the end."""
-        exit_ = self._cluster.wait_exit(node, limit_s)
-        if exit_ is not None:
-            self._enter_down(node, "kill" if exit_.code == KILLED else "stop")
-            self._write_exit(node, exit_)
-        return exit_
 
 
 class LiveRun(Runner):
@@ -107,9 +94,7 @@ class LiveRun(Runner):
         self._bells = bells
         self._notes = Notes(cluster.members)
         self._sight = Sight()
-        self._settings: dict[str, Any] = {}
         self._armed: set[str] = set()
-        self._step = 0
         self._known: dict[str, Condition] = {}
         with contextlib.ExitStack() as opened:
             opened.callback(cluster.close)
@@ -141,11 +126,12 @@ class LiveRun(Runner):
         made.callback(feed.close)
         self.live = Live(run, feed)
         self._watch = _Watch(self._situation.instances, self._take)
-        journal = Journal(self._watch.put)
-        operations = Operations(self._clients, journal)
+        self._world = RealWorld(self._cluster, self._clients, self._watch)
         scenario = self._notes.played(self._situation.instances)
         instances = self._situation.instances
-        self._played = RunRecord(scenario, run, instances, self._watch, journal, operations)
+        self._played = RealRun(scenario, run, instances, self._world)
+        self._player = self._played.player
+        self._faults = self._player.stage.faults
         opened.callback(self._restore_settings, self._played)
         self._judge = Judge(self._folder / FEED, lambda: feed.size, self._table, self._publish)
         opened.callback(self._judge.close)
@@ -153,12 +139,6 @@ class LiveRun(Runner):
         opened.callback(self._follower.close)
         self._began = time.monotonic()
         self._begin(self._played)
-        self._faults = _Faults(
-            self._cluster, self._clients, journal, instances, lambda node: self._settle([node])
-        )
-        self._stage = Stage(
-            self._cluster, self._played, self._faults, self._clients, self._configure_all
-        )
         self._write_table()
 
     # --- what the desk asks ---------------------------------------------------
@@ -213,7 +193,7 @@ class LiveRun(Runner):
                 continue
             struck = node in self._armed
             self._armed.discard(node)
-            notice = self._faults.exits if struck else self._faults.notice
+            notice = self._faults.await_exit if struck else self._faults.notice
             exit_ = notice(node, _NOTICE_LIMIT_S)
             if exit_ is not None:
                 noticed = True
@@ -241,12 +221,7 @@ class LiveRun(Runner):
             started = [node for node in down if node not in self._faults.down]
             if started:
                 self._notes.steps.append({"start": started})
-            self._played.operations.give_up()
-            self._played.journal.write(
-                "run_finished",
-                completed=self._played.failure is None,
-                reason=self._played.failure or "",
-            )
+            self._player.finish(self._played.failure)
             self._played.command_count = self._notes.command_count
             self._played.scenario = self._notes.played(self._situation.instances)
             self._played.elapsed_s = time.monotonic() - self._began
@@ -269,7 +244,7 @@ class LiveRun(Runner):
         faults = [fault.as_json() for fault in self._situation.in_force.values()]
         changed = [
             f"{name} is set to {value}"
-            for name, value in self._settings.items()
+            for name, value in self._world.settings.items()
             if any(usual.get(name) != value for usual in self._played.settings.values())
         ]
         return {
@@ -293,8 +268,9 @@ class LiveRun(Runner):
     def answer_to(self, name: str) -> dict[str, Any]:
         """What the client of a wish that has ended was told."""
         wish = self._played.operations.named(name)
-        assert wish.told is not None, "it was waited for"
-        return {"name": name, "wanted": wish.value, "instance": wish.instance, **asdict(wish.told)}
+        assert wish.outcome, "it was waited for"
+        answer = ClientAnswer(wish.outcome, wish.told, wish.yours, wish.reason)
+        return {"name": name, "wanted": wish.value, "instance": wish.instance, **asdict(answer)}
 
     def wait(self, data: Mapping[str, Any]) -> do.Action:
         """Carry out a step that waits; its action. Safe to use from any thread.
@@ -314,7 +290,7 @@ class LiveRun(Runner):
                 raise TimeoutError(f"the node {node} was to end with exit code {code}, and {found}")
             return step.action
         try:
-            self._stage.perform(self._step, step)
+            self._player.stage.perform(1, step)
         except StepFailed as failed:
             raise TimeoutError(str(failed.__cause__ or failed)) from failed
         return step.action
@@ -325,10 +301,9 @@ class LiveRun(Runner):
         if order.new_instance:
             self._make_instance(order.new_instance)
         before = len(self._watch.of_node(LAB))
-        self._step += 1
         action = order.step.action
         try:
-            self._stage.perform(self._step, order.step)
+            self._player.play([Cue(order.step)], self._player.give)
         except StepFailed as failed:
             self._mend(action)
             raise Refusal(500, sentence(f"Not done: {failed.__cause__ or failed}")) from failed
@@ -372,7 +347,7 @@ class LiveRun(Runner):
         """Take back a fault of the network that could not be confirmed."""
         if isinstance(action, do.Cut | do.GateRule):
             with contextlib.suppress(LabError, NodeSilent):
-                self._faults.network.heal([action.name])
+                self._faults.heal([action.name])
 
     def _make_instance(self, name: str) -> None:
         up = running(self._cluster)
@@ -383,17 +358,8 @@ class LiveRun(Runner):
         own = max(self._situation.instances.values())
         self._situation.instances[name] = max(first, own + 1)
         self._watch.grow()
-        self._settle(up)
+        at_once(self._world.give_settings, up)
         self._write_table()
-
-    def _configure_all(self, changed: dict[str, Any]) -> None:
-        self._settings.update(changed)
-        self._settle(running(self._cluster))
-
-    def _settle(self, nodes: Sequence[str]) -> None:
-        """Bring nodes to the run's settings."""
-        if self._settings:
-            at_once(lambda node: self._configure(node, self._played, self._settings), nodes)
 
     def _read_disks(self, nodes: Sequence[str]) -> None:
         """Say what is on the disks of nodes that are down: how their last batch ended."""
@@ -464,7 +430,7 @@ class LiveRun(Runner):
     def _undo(self) -> str | None:
         """Undo every fault; what could not be undone."""
         try:
-            self._faults.__exit__(None, None, None)
+            self._faults.undo_all()
             # A cluster that ends with its run gets no node back by that.
             self._start_those_down()
         except (LabError, NodeSilent) as error:

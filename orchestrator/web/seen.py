@@ -13,8 +13,8 @@ from itertools import islice
 from typing import Any, Final
 
 from orchestrator.cluster import Condition
-from orchestrator.operations import Operation
 from paxos.events import Line
+from paxos.lab.operations import Operation
 from paxos.scenario import Lines
 from paxos.scenario import model as do
 

@@ -9,20 +9,19 @@ from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
 from paxos.events import Line, closing_fields
+from paxos.lab.errors import NotPossible, StepFailed
+from paxos.lab.run import Player
+from paxos.lab.script import LONGEST_WAIT_S
 from paxos.sandbox.possible import Possible
 from paxos.sandbox.recipe import Command, OnMessage, Recipe
 from paxos.sandbox.takeover import take_over
-from paxos.sandbox.world import Cut, Full, SandboxStage, SandboxWorld
+from paxos.sandbox.world import Cut, CutWorld, Full, SandboxWorld
 from paxos.scenario import Step
 from paxos.scenario import model as do
-from paxos.simulator.faults import NotPossible
 from paxos.simulator.node import EXIT_STATE_REFUSED, Node
-from paxos.simulator.player import WORLD, begin_fields
-from paxos.simulator.stage import StepFailed
 
 _MS: Final = 1_000_000
 _S: Final = 1_000_000_000
-_LONGEST_WAIT_S: Final = 600
 PARTITION: Final = "partition"
 NAME: Final = "sandbox"
 """What a run without a scenario is called."""
@@ -76,7 +75,7 @@ class Transcript:
 Told = Transcript  # Its released name.
 
 
-class Play:
+class Play(Player):
     """One run of a recipe.
 
     Attributes:
@@ -95,13 +94,13 @@ class Play:
     def __init__(self, recipe: Recipe) -> None:
         self.recipe = recipe
         self.world = world = SandboxWorld(recipe)
-        self.starts = {n.name: (n.incarnation, n.seq + 1) for n in world.nodes.values()}
-        self.settings = {node.name: world.settings.shown() for node in world.nodes.values()}
         rows = recipe.rows
         names = [*recipe.instances, *(name for row in rows.values() for name in row)]
         self.instances = {name: number for number, name in enumerate(names, start=1)}
         self._of_rows = frozenset(names[len(recipe.instances) :])
-        self.stage = SandboxStage(world, self.instances, rows)
+        self._virtual = CutWorld(world, self.instances)
+        super().__init__(self._virtual, rows)
+        self.starts, self.settings = self._virtual.starts, self._virtual.settings
         self.stopped = REST
         self.refused: list[Refused] = []
         self.given: list[int] = []
@@ -110,7 +109,7 @@ class Play:
         self.is_early = False
         self.failure: str | None = None
         self.told = Transcript()
-        self._possible = Possible(world, self.stage.faults)
+        self._possible = Possible(self._virtual, self.stage.faults)
         self._known_down: set[str] = set()
         self._noticed = 0
         self._acts = False
@@ -151,8 +150,7 @@ class Play:
         try:
             if self.recipe.scenario is not None:
                 self._play_scenario()
-            for number, command in enumerate(self.recipe.commands):
-                self._give(number, command)
+            self.play(self.recipe.script(), lambda number, one: self._give(number - 1, one))
             if self.is_early and not is_last:
                 return
             self._rest()
@@ -161,26 +159,10 @@ class Play:
         self._close()
 
     def _tell_start(self) -> None:
-        world, scenario = self.world, self.recipe.scenario
-        world.tell(
-            {
-                "event": "run_started",
-                "run": self.run_name,
-                "scenario": self.name,
-                "title": self.title,
-                "world": WORLD,
-                "members": [node.name for node in world.nodes.values()],
-                "instances": dict(self.instances),
-                "predict": "" if scenario is None else scenario.predict,
-                **begin_fields(world, self.starts, self.settings),
-            }
-        )
-        for node in world.running():
-            # The piece of a node's log begins with a line, however soon the node is killed.
-            node.write({"event": "gate_changed", "rules": []})
-        settings = self.recipe.settings if scenario is None else scenario.settings
-        if settings:
-            self.stage.configure(dict(settings))
+        scenario = self.recipe.scenario
+        heading = self.name, self.title, "" if scenario is None else scenario.predict
+        self.begin(self.run_name, heading, self.starts, self.settings, variant=self.world.variant)
+        self._virtual.begin((scenario or self.recipe).settings)
 
     # --- the scenario -----------------------------------------------------------------
 
@@ -195,11 +177,12 @@ class Play:
         if self.recipe.commands:
             world.cut_at = self.recipe.commands[0].after
         try:
-            try:
-                self._perform(scenario.steps)
-            except StepFailed as failed:
+            if failed := self.play_steps(scenario.steps):
                 self.failure = str(failed)
-            self._put_right()
+            world.begin_step()
+            self.told.is_closed = True
+            self.stage.faults.undo_all()
+            self.finish(self.failure)
         except Cut:
             if self.failure is not None:
                 self.told.inexact = "It is not exact: a step of its scenario came to no end."
@@ -207,41 +190,25 @@ class Play:
             world.cut_at = None
             self._known_down = self._told_down()
 
-    def _perform(self, steps: tuple[Step, ...]) -> None:
+    def _perform(self, number: int, step: Step) -> None:
         world, told = self.world, self.told
-        for number, step in enumerate(steps):
-            if step.say:
-                world.begin_step()
-                world.tell({"event": "step_started", "step": number + 1, "say": step.say})
-            told.said = step.say
-            world.begin_step()
-            told.said = ""
-            before = world.wait_count
-            try:
-                self.stage.carry_out(number + 1, step)
-            except Cut:
-                told.cut_step = number
-                told.cut_nodes = self.stage.done_to
-                if world.wait_count > before:
-                    told.cut_wait = self._wait_for_last()
-                raise
-            told.step_count = number + 1
-
-    def _put_right(self) -> None:
-        """End every fault, as a player does when the steps are done."""
-        world, stage = self.world, self.stage
+        told.said = step.say
         world.begin_step()
-        self.told.is_closed = True
-        stage.faults.undo_all()
-        world.begin_step()
-        stage.clients.give_up()
-        completed, reason = self.failure is None, self.failure or ""
-        world.tell({"event": "run_finished", "completed": completed, "reason": reason})
+        told.said = ""
+        before = world.wait_count
+        try:
+            self.stage.carry_out(number, step)
+        except Cut:
+            told.cut_step = number - 1
+            told.cut_nodes = self._virtual.done_to
+            if world.wait_count > before:
+                told.cut_wait = self._wait_for_last()
+            raise
+        told.step_count = number
 
     # --- commands ---------------------------------------------------------------------
 
-    def _give(self, number: int, command: Command) -> None:
-        self._let_pass(command.after)
+    def _give(self, number: int, command: Command) -> bool:
         before = self.world.log_count
         self.given.append(before)
         self.acted.append(before)
@@ -257,6 +224,8 @@ class Play:
         except (NotPossible, StepFailed) as failed:
             sentence = str(failed).removeprefix(f"step {number + 1}: ")
             self.refused.append(Refused(number, before, sentence))
+            return False
+        return True
 
     def _note_act(self, number: int) -> None:
         """Note that a command does something now, if it has not begun already."""
@@ -269,7 +238,7 @@ class Play:
             # The scenario before it was by hand, and has come to its end with this.
             return
         self.world.tick()
-        self._notice_ends()
+        self._look()
         self._note_act(number)
         say = "From here on every message and every timer waits for a hand."
         self.world.tell({"event": "step_started", "step": number + 1, "say": say})
@@ -304,7 +273,7 @@ class Play:
         if isinstance(action, do.Cut) and action.fault == action.name == PARTITION:
             self._end_partition(number)
         self.world.tick()
-        self._notice_ends()
+        self._look()
         self._note_act(number)
         try:
             action = self._possible.checked(action)
@@ -346,21 +315,6 @@ class Play:
 
     # --- time -------------------------------------------------------------------------
 
-    def _let_pass(self, after: int) -> None:
-        """Let time pass until the run has so many lines, and note the last as a wait."""
-        world = self.world
-        world.tick()
-        self._notice_ends()
-        began_ns = world.now_ns
-        until_ns = began_ns + self.recipe.most_ms * _MS
-        while world.log_count < after:
-            next_ns = world.next_ns()
-            if next_ns is None or next_ns > until_ns:
-                break
-            world.advance(next_ns)
-            self._notice_ends()
-        self._note_wait(began_ns)
-
     def _rest(self) -> None:
         """Let time pass until nothing is left to happen, or for as long as it may."""
         scenario_only = self.recipe.scenario is not None and not self.recipe.commands
@@ -370,16 +324,14 @@ class Play:
         world.tick()
         began_ns = world.now_ns
         until_ns = began_ns + self.recipe.most_ms * _MS
-        self._notice_ends()
-        while (next_ns := world.next_ns()) is not None:
-            if next_ns > until_ns:
-                self.stopped = TIME
-                break
-            world.advance(next_ns)
-            self._notice_ends()
+        self._look()
+        while self._virtual.go_on(until_ns):
+            self._look()
+        if world.next_ns() is not None:
+            self.stopped = TIME
         self._note_wait(began_ns)
 
-    def _notice_ends(self) -> None:
+    def _look(self) -> None:
         """Tell of nodes that ended without a command: by a failpoint, or a sync that failed."""
         if self.world.end_count == self._noticed:
             return
@@ -388,25 +340,25 @@ class Play:
             node = self._node(name)
             assert node.exit is not None, f"{name} has ended"
             exits = do.Exits(name, node.exit[0])
-            self.stage.faults.exits(name, exits.code)
+            self.stage.faults.await_exit(name, 0.0)
             self.told.done.append(
-                {"exits": {"node": name, "code": exits.code}, "limit_s": _LONGEST_WAIT_S}
+                {"exits": {"node": name, "code": exits.code}, "limit_s": LONGEST_WAIT_S}
             )
             self._known_down.add(name)
             self.world.tick()
 
     def _note_wait(self, began_ns: int | None = None) -> None:
         line = self.world.lines[-1]
-        if began_ns is not None and line["at_ns"] - began_ns > _LONGEST_WAIT_S * _S:
+        if began_ns is not None and line["at_ns"] - began_ns > LONGEST_WAIT_S * _S:
             self.told.inexact = self.told.inexact or (
-                f"A scenario waits for at most {_LONGEST_WAIT_S} seconds, and this run for longer."
+                f"A scenario waits for at most {LONGEST_WAIT_S} seconds, and this run for longer."
             )
         self.told.done.append(self._wait_for_last())
 
     def _wait_for_last(self) -> Mapping[str, Any]:
         line = self.world.lines[-1]
         place = {name: line[name] for name in ("event", "node", "incarnation", "seq")}
-        return {"wait": place, "limit_s": _LONGEST_WAIT_S}
+        return {"wait": place, "limit_s": LONGEST_WAIT_S}
 
     def _close(self) -> None:
         """Tell what the disks of nodes that are down hold, and that the log is complete."""

@@ -6,19 +6,19 @@ later command relied on: neither is an error, and neither leaves a line.
 
 from dataclasses import replace
 
-from paxos.events import node_key
+from paxos.lab.errors import NotPossible
+from paxos.lab.faults import Faults
 from paxos.scenario import model as do
 from paxos.scenario.obstacles import DYING, Obstacle, able_nodes, obstacles
 from paxos.scenario.verb import DOWN, PAUSED, RUNNING
 from paxos.scenario.verbs import verb_of
-from paxos.simulator.faults import Faults, NotPossible
-from paxos.simulator.world import World
+from paxos.simulator.virtual import VirtualWorld
 
 
 class Possible:
     """Looks at commands before they are carried out."""
 
-    def __init__(self, world: World, faults: Faults) -> None:
+    def __init__(self, world: VirtualWorld, faults: Faults) -> None:
         self._world = world
         self._faults = faults
         self._cut_counts: dict[str, int] = {}
@@ -31,7 +31,7 @@ class Possible:
         """
         if not isinstance(action, do.Command) or action.nodes:
             return action
-        able = able_nodes(action, self._faults.state())
+        able = able_nodes(action, self._world.state(self._faults))
         if not able:
             raise NotPossible(f"there is no node to {action.verb.replace('_', ' ')}")
         return replace(action, nodes=able)
@@ -45,17 +45,17 @@ class Possible:
         faults = self._faults
         if isinstance(action, do.DiskFault):
             # Whatever else is against it, the disk says when it is tried.
-            is_up = self._world.nodes[node_key(action.node)].up
-            if action.fault == "corrupt" and not is_up and not faults.allows(action):
+            is_up = self._world.condition(action.node) != DOWN
+            if action.fault == "corrupt" and not is_up and not self._world.allows(action, faults):
                 raise NotPossible(f"the disk of {action.node} holds no sound record to be damaged")
             return action
         if (
             isinstance(action, do.Release)
             and action.name in faults.in_force
-            and not faults.allows(action)
+            and not self._world.allows(action, faults)
         ):
             raise NotPossible(f"not so many messages are held by {action.name!r}")
-        for obstacle in obstacles(action, faults.state()):
+        for obstacle in obstacles(action, self._world.state(faults)):
             raise NotPossible(_sentence(verb_of(action).name, obstacle, faults.in_force))
         return self._beside_others(action) if isinstance(action, do.Cut) else action
 

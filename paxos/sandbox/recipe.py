@@ -8,6 +8,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
+from paxos.lab.script import AtLine, Cue, rows_of
 from paxos.parts import parts_of
 from paxos.scenario import (
     Names,
@@ -25,7 +26,6 @@ from paxos.scenario.reading import Fields, Node
 from paxos.scenario.steps import read_settings
 from paxos.scenario.verb import Place
 from paxos.simulator.parts import CORRECT, Parts
-from paxos.simulator.player import row_names
 from paxos.variants import UnknownVariant
 
 VERSION: Final = 1
@@ -141,7 +141,11 @@ class Recipe:
     @property
     def rows(self) -> dict[str, list[str]]:
         """The names of the instances of each row that the scenario measures."""
-        return _rows(self.scenario)
+        return rows_of(self.scenario)
+
+    def script(self) -> list[Cue[Command]]:
+        """Its commands, each at its line."""
+        return [Cue(one, AtLine(one.after, self.most_ms)) for one in self.commands]
 
 
 def read_recipe(data: object, stories: Stories) -> Recipe:
@@ -215,11 +219,6 @@ def rewound(
     return {**recipe, "commands": commands}
 
 
-def _rows(scenario: Scenario | None) -> dict[str, list[str]]:
-    measurements = () if scenario is None else scenario.measurements()
-    return {measure.row: row_names(measure) for measure in measurements}
-
-
 def _told(error: ScenarioError) -> str:
     if not error.path:
         return f"the recipe: {error.reason}"
@@ -286,7 +285,7 @@ def _read(node: Node, stories: Stories) -> Recipe:
         variant = variant or scenario.variant
         manual, instances = scenario.manual, scenario.instances
     most_lines, most_ms = _limits(fields)
-    measured = (name for row in _rows(scenario).values() for name in row)
+    measured = (name for row in rows_of(scenario).values() for name in row)
     members = tuple(f"n{number}" for number in range(1, node_count + 1))
     names = Names(members, (*instances, *measured), manual=manual)
     return Recipe(

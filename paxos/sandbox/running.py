@@ -137,11 +137,11 @@ def _faults(play: Play) -> list[Mapping[str, str]]:
     """The faults of the network in force at the end; ``name`` is what heals each."""
     faults = play.stage.faults
     cuts = [
-        {"name": name, "verb": cut.fault, "text": _shape(cut)} for name, cut in faults._cuts.items()
+        {"name": name, "verb": cut.fault, "text": _shape(cut)} for name, cut in faults.cuts.items()
     ]
     rules = [
         {"name": name, "verb": _verb(rule), "text": do.gate_text(rule)}
-        for name, rule in faults._rules.items()
+        for name, rule in faults.rules.items()
     ]
     return [*cuts, *rules]
 

@@ -8,8 +8,9 @@ import heapq
 from collections import deque
 from typing import Any
 
+from paxos.lab.errors import NotPossible
+from paxos.lab.faults import Faults
 from paxos.protocol import Received, TimeoutFired
-from paxos.simulator.faults import Faults, NotPossible
 from paxos.simulator.network import Network, Sent
 from paxos.simulator.node import Node
 from paxos.simulator.steps import Given

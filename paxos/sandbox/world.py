@@ -1,21 +1,21 @@
 """A world that can be stopped at a line, and whose messages in flight can be reached."""
 
 import heapq
-from collections.abc import Callable, Mapping
-from dataclasses import replace
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from itertools import takewhile
 from typing import Any, Final
 
 from paxos.faults.gate import Passage
+from paxos.lab.errors import NotPossible
+from paxos.lab.world import Exit
 from paxos.protocol import Received
 from paxos.sandbox.recipe import OnMessage, Recipe
 from paxos.sandbox.takeover import RememberingNetwork
-from paxos.scenario import model as do
-from paxos.simulator.faults import NotPossible
 from paxos.simulator.network import Network
 from paxos.simulator.node import Node
 from paxos.simulator.stage import Stage
 from paxos.simulator.steps import Given
+from paxos.simulator.virtual import VirtualWorld
 from paxos.simulator.world import World
 
 _MS: Final = 1_000_000
@@ -23,7 +23,7 @@ _TICK_NS: Final = 1_000
 _EVENTS_A_LINE: Final = 20
 """An event that writes no line costs time, too: so many of them count as one line."""
 
-_SETTLE_NS: Final = 15_000_000_000
+_SETTLE_S: Final = 15.0
 
 BY_HAND: Final = "by hand"
 """Stands where a line of a gate names its rule, when it was the sandbox's own doing."""
@@ -201,46 +201,38 @@ def _carries(entry: Entry, name: str) -> bool:
     return entry[3][3] == name and isinstance(given.input, Received)
 
 
-class SandboxStage(Stage):
-    """A stage whose waiting can be cut, and whose commands cannot.
-
-    Args:
-        instances: the names of instances, and their numbers.
-        rows: the names of the instances of each measured row.
+class CutWorld(VirtualWorld):
+    """The sandbox as a world of the lab: its waiting can be cut, and its commands cannot.
 
     Attributes:
         done_to: the nodes to which the last command was done.
     """
 
-    def __init__(
-        self, world: SandboxWorld, instances: Mapping[str, int], rows: Mapping[str, list[str]]
-    ) -> None:
-        super().__init__(world, instances, rows)
-        self.done_to: tuple[str, ...] = ()
+    def __init__(self, world: SandboxWorld, instances: Mapping[str, int]) -> None:
+        super().__init__(world, instances)
         self._sandbox = world
-        self._uncut = world.uncut
+        self.done_to: tuple[str, ...] = ()
 
-    def command(self, action: do.Action) -> None:
-        """Carry out what is done at once; to several nodes, one after the other.
+    def begin_step(self) -> None:
+        """No step begins behind the cut."""
+        self._sandbox.begin_step()
 
-        Raises:
-            Cut: the scenario goes no further than to the nodes :attr:`done_to`.
-            NotPossible: things are not as they must be for it.
-        """
+    def together(self, nodes: Sequence[str]) -> Iterator[Sequence[str]]:
+        """One after the other, as far as the cut."""
         self.done_to = ()
-        if not isinstance(action, do.Command):
-            super().command(action)
-            return
-        for name in action.nodes or self._everyone():
+        for name in nodes:
             if self.done_to and self._sandbox.is_cut_between:
                 raise Cut
-            super().command(replace(action, nodes=(name,)))
+            yield [name]
             self.done_to += (name,)
 
-    def _let_end(self, node: Node) -> bool:
-        return bool(self._uncut(super()._let_end, node))
+    def end(self, verb: str, nodes: Sequence[str]) -> list[Exit]:
+        """A node that was asked to stop is waited for."""
+        return list(self._sandbox.uncut(super().end, verb, nodes))
 
-    def _settle(self, node: Node, until_ns: int) -> None:
-        # A delivery that waits for nothing still lets its effects be carried out.
-        until_ns = max(until_ns, self._world.now_ns + _SETTLE_NS)
-        self._uncut(super()._settle, node, until_ns)
+    def settle(self, node: str, limit_s: float) -> None:
+        """A delivery that waits for nothing still lets its effects be carried out."""
+        self._sandbox.uncut(super().settle, node, max(limit_s, _SETTLE_S))
+
+
+SandboxStage = Stage  # Its released name.

@@ -6,11 +6,11 @@ expected. Everything is frozen and checked once, when it is read
 named as in the log (``n1``), instances by the scenario's own words.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from paxos.events import messages
+from paxos.events import messages, node_key
 from paxos.scenario.pattern import Sight
 
 VERSION = 1
@@ -118,6 +118,15 @@ class GateRule:
     delay_most_ms: int = 0
     copies: int = 0
 
+    @property
+    def loses_all(self) -> bool:
+        """Whether nothing passes on its ways, not even probes and signs of life."""
+        return self.action == "cut" and not self.kinds and self.instance is None
+
+    def ways(self, members: tuple[str, ...]) -> list[tuple[str, str]]:
+        """From which node to which other it acts."""
+        return [(a, b) for a in self.sources or members for b in self.to or members if a != b]
+
 
 def gate_text(rule: GateRule) -> str:
     """What a rule of the gates is about, in words, the same in every world: ``accept from n1``.
@@ -170,6 +179,17 @@ class Deliver:
         """Whether a message that carries this has all that is asked for."""
         return all(getattr(self, name) in {None, carried.get(name)} for name in messages.MARKS)
 
+    def envelope(self, instances: Mapping[str, int]) -> tuple[bool, str, int, int, int]:
+        """Whether the message was delivered before, its kind, sender, addressee and instance."""
+        ends = node_key(self.source), node_key(self.to)
+        return self.again, self.kind, *ends, instances[self.instance]
+
+    def lacking(self) -> str:
+        """What to say if there is no such message."""
+        at = "" if self.ballot is None else f" at {self.ballot}"
+        how = "was delivered before" if self.again else "waits to be delivered"
+        return f"no {self.kind}{at} from {self.source} to {self.to} {how}"
+
 
 @dataclass(frozen=True, slots=True)
 class Fire:
@@ -182,6 +202,10 @@ class Fire:
     node: str
     timer: str
     instance: str = ""
+
+    def lacking(self) -> str:
+        """What to say if there is no such timer."""
+        return f"{self.node} has set no timer {self.timer}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -197,6 +221,14 @@ class Release:
     kinds: tuple[str, ...] = ()
     sources: tuple[str, ...] = ()
     to: tuple[str, ...] = ()
+
+    def fits(self, kind: str, source: int, to: int) -> bool:
+        """Whether a held message is among those to choose from."""
+        return (
+            (not self.kinds or kind in self.kinds)
+            and (not self.sources or f"n{source}" in self.sources)
+            and (not self.to or f"n{to}" in self.to)
+        )
 
 
 @dataclass(frozen=True, slots=True)

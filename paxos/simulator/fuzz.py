@@ -20,14 +20,16 @@ from typing import Final
 from paxos.chance import Chance
 from paxos.checker import VIOLATED, Verdict, check_lines
 from paxos.events import Line
+from paxos.lab.errors import StepFailed
+from paxos.lab.run import Player
+from paxos.lab.script import sight_of
 from paxos.protocol import NumberScheme
 from paxos.scenario import Step
 from paxos.scenario import model as do
-from paxos.scenario.pattern import Is, Pattern
 from paxos.simulator.node import EXIT_STATE_REFUSED, Node
 from paxos.simulator.parts import CORRECT, Parts
 from paxos.simulator.plan import NODE_COUNTS, WEATHER, Plan, make_plan, with_recoveries
-from paxos.simulator.stage import Stage, StepFailed
+from paxos.simulator.virtual import VirtualWorld
 from paxos.simulator.world import World
 
 LIVENESS_S: Final = 120
@@ -43,8 +45,6 @@ LIVENESS_LINES: Final = 8_000
 LIVENESS: Final = "liveness"
 """The name of the finding that a run is safe and does not decide."""
 
-_WAIT_LIMIT_S: Final = 600
-"""How long a saved command waits for its line: virtual time costs nothing."""
 _LAST_TIMEOUT_MS: Final = 60_000
 _RUNS_A_COLLECTION: Final = 50
 _S: Final = 1_000_000_000
@@ -220,7 +220,7 @@ def run_plan(plan: Plan, parts: Parts = CORRECT) -> Outcome:
     )
 
 
-class _Run:
+class _Run(Player):
     """One plan in its world."""
 
     def __init__(self, plan: Plan, parts: Parts) -> None:
@@ -237,69 +237,48 @@ class _Run:
         self.steps: list[Step] = []
         self.must_decide = False
         instances = {name: number for number, name in enumerate(plan.instances, start=1)}
-        self._base = self.world.line_count
-        self._stage = Stage(self.world, instances, {})
         self._instances = instances
-        for node in self.world.running():
-            node.write({"event": "gate_changed", "rules": []})
-        if plan.settings:
-            self._stage.configure(dict(plan.settings))
+        self._virtual = VirtualWorld(self.world, instances)
+        super().__init__(self._virtual)
+        self._virtual.begin(plan.settings)
 
     def perform(self) -> float | None:
         """Do all of it; how long it took to decide in the end, in seconds."""
-        for command in self.plan.commands:
-            self._do(command.action, command.after)
+        self.play(self.plan.script(), lambda _, action: self._do(action))
         self._put_right()
         return self._settle()
 
     # --- one command at a time --------------------------------------------------------
 
-    def _do(self, action: do.Action, after: int = 0) -> None:
-        """Carry out a command so many lines after the one before it, if it is possible then."""
-        if after:
-            self._let_pass(after)
+    def _do(self, action: do.Action) -> bool:
+        """Carry out a command if it is possible now; whether it was."""
         self.world.tick()
-        if not self._stage.faults.allows(action):
+        if not self._virtual.allows(action, self.stage.faults):
             # The tick, too, must be told, so that a player's clock goes the same.
             self._note_wait()
-            return
+            return False
         step = Step(action)
         try:
-            self._stage.carry_out(0, step)
+            self.stage.carry_out(0, step)
         except StepFailed as failed:
             if not (isinstance(action, do.Command) and action.verb == "start"):
                 raise AssertionError(f"it was possible, and failed: {failed}") from failed
             # Only a start may be refused.
             step = Step(do.Refuses(action.nodes[0]))
         self.steps.append(step)
-        self._base = self.world.line_count
+        return True
 
-    def _let_pass(self, count: int) -> None:
-        """Let time pass until so many lines are there, and note the last as a wait."""
-        world = self.world
-        world.tick()
-        until_ns = world.now_ns + (_WAIT_LIMIT_S - 1) * _S
-        while world.line_count < self._base + count:
-            next_ns = world.next_ns()
-            if next_ns is None or next_ns > until_ns:
-                # Nothing happens any more, and a saved command waits for the last line.
-                break
-            world.advance(next_ns)
-        self._note_wait()
-
-    def _note_wait(self) -> None:
+    def _note_wait(self, _began_ns: int | None = None) -> None:
         """Note a wait for the last line of a node."""
         lines = reversed(self.world.lines)
         line = next(line for line in lines if line["node"] != "orchestrator")
-        place = tuple((name, Is((line[name],))) for name in ("node", "incarnation", "seq"))
-        wait = do.Wait((Pattern(line["event"], place),))
-        self.steps.append(Step(wait, limit_s=_WAIT_LIMIT_S))
+        self.steps.append(sight_of(line))
 
     # --- the end ----------------------------------------------------------------------
 
     def _put_right(self) -> None:
         """End every fault; nodes with one that is still to come are started anew."""
-        for name in self._stage.faults.in_force:
+        for name in self.stage.faults.in_force:
             if name != WEATHER:
                 self._do(do.Heal((name,)))
         for node in self.world.nodes.values():

@@ -38,6 +38,7 @@ from typing import Any, Final
 
 from paxos.chance import Chance
 from paxos.events.messages import KINDS
+from paxos.lab.script import LONGEST_WAIT_S, AtLine, Cue
 from paxos.protocol import node_name, tolerated
 from paxos.protocol.config import PUBLIC_NAMES
 from paxos.scenario import model as do
@@ -99,6 +100,14 @@ class Plan:
     def members(self) -> tuple[str, ...]:
         """The nodes, by name."""
         return tuple(node_name(number) for number in range(1, self.node_count + 1))
+
+    def script(self) -> list[Cue[do.Action]]:
+        """Its commands, none of which waits for longer than a scenario could."""
+        limit_ms = (LONGEST_WAIT_S - 1) * 1_000
+        return [
+            Cue(one.action, AtLine(one.after, limit_ms, since_command=True) if one.after else None)
+            for one in self.commands
+        ]
 
 
 def make_plan(

@@ -1,18 +1,18 @@
 """A scenario, played in virtual time from its first line to its last."""
 
-from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from paxos.events import Line, closing_fields
+from paxos.lab import script
+from paxos.lab.operations import Operation
+from paxos.lab.run import Player, RunRecord
 from paxos.scenario import Scenario
-from paxos.scenario.model import Measure
-from paxos.simulator.clients import Operation
 from paxos.simulator.conditions import CALM, Conditions
 from paxos.simulator.parts import CORRECT, Parts
-from paxos.simulator.stage import Stage, StepFailed
+from paxos.simulator.virtual import VirtualWorld
 from paxos.simulator.world import World
 
-WORLD = "sim"
+WORLD = VirtualWorld.name
 """What this world is called on the command line and in a run's table."""
 
 
@@ -27,6 +27,7 @@ class SimulatedRun:
         lines: the run's lines, in the order in which they were written.
         rows: the operations of each measured row.
         failure: why it stopped early; ``None`` when every step came to its end.
+        record: what a folder is made from, as in any world.
     """
 
     scenario: Scenario
@@ -38,6 +39,7 @@ class SimulatedRun:
     operations: list[Operation]
     rows: dict[str, list[Operation]] = field(default_factory=dict)
     failure: str | None = None
+    record: RunRecord = field(init=False, repr=False, compare=False)
 
     @property
     def members(self) -> tuple[str, ...]:
@@ -77,94 +79,35 @@ def play(
     # The run begins when every node serves and every link is ready, as in any world.
     world.run()
     first = len(world.lines)
-    starts = {node.name: (node.incarnation, node.seq + 1) for node in world.nodes.values()}
-    settings = {node.name: world.settings.shown() for node in world.nodes.values()}
-    rows = {measure.row: row_names(measure) for measure in scenario.measurements()}
-    names = [*scenario.instances, *(name for row in rows.values() for name in row)]
-    instances = {name: number for number, name in enumerate(names, start=1)}
-    stage = Stage(world, instances, rows)
-    _tell_start(world, scenario, instances, seed, begin_fields(world, starts, settings))
-    for node in world.running():
-        # The piece of a node's log begins with a line, however soon the node is killed.
-        node.write({"event": "gate_changed", "rules": []})
-    if scenario.settings:
-        stage.configure(dict(scenario.settings))
-    failure = _perform(world, scenario, stage)
+    instances = script.number_instances(scenario, 1)
+    virtual = VirtualWorld(world, instances)
+    player = Player(virtual, script.rows_of(scenario))
+    # No clock in its name: the same seed and commands are the same bytes.
+    name = f"{scenario.name}-{node_count}-seed-{seed}"
+    record = RunRecord(scenario, name, instances, player, settings=virtual.settings)
+    record.begin(virtual.starts)
+    virtual.begin(scenario.settings)
+    if failed := player.play_steps(scenario.steps):
+        record.failure = str(failed)
+    world.tick()
+    player.stage.faults.undo_all()
+    player.finish(record.failure)
     world.read_disks()
-    world.tell(closing_fields(world.lines[first:], starts, instances))
-    return SimulatedRun(
+    world.tell(closing_fields(world.lines[first:], virtual.starts, instances))
+    record.end({node.name: node.seq if node.up else None for node in world.nodes.values()})
+    played = SimulatedRun(
         scenario=scenario,
         world=world,
         instances=instances,
-        starts=starts,
-        settings=settings,
+        starts=virtual.starts,
+        settings=virtual.settings,
         lines=world.lines[first:],
-        operations=stage.clients.all,
-        rows=stage.measured,
-        failure=failure,
+        operations=record.operations.all,
+        rows=record.rows,
+        failure=record.failure,
     )
+    played.record, record.elapsed_s = record, played.elapsed_s
+    return played
 
 
-def row_names(measure: Measure) -> list[str]:
-    """The names of a measured row's instances."""
-    return [f"{measure.row} {number}" for number in range(1, measure.proposals + 1)]
-
-
-def begin_fields(
-    world: World,
-    starts: Mapping[str, tuple[int, int]],
-    settings: Mapping[str, Mapping[str, object]],
-) -> dict[str, object]:
-    """What ``run_started`` says for the log to be whole without a table: how each node begins.
-
-    Args:
-        starts: for each node, incarnation and number of the run's first line.
-        settings: those of each node, by name.
-    """
-    begins = {node: f"{node}/{place[0]}/{place[1]}" for node, place in starts.items()}
-    told: dict[str, object] = {"begins": begins, "settings": dict(settings), "fresh": True}
-    return told if world.variant is None else {**told, "variant": world.variant}
-
-
-def _tell_start(
-    world: World,
-    scenario: Scenario,
-    instances: Mapping[str, int],
-    seed: int,
-    begin: Mapping[str, object],
-) -> None:
-    world.tell(
-        {
-            "event": "run_started",
-            # No clock in it: the same seed and commands are the same bytes.
-            "run": f"{scenario.name}-{len(world.members)}-seed-{seed}",
-            "scenario": scenario.name,
-            "title": scenario.title,
-            "world": WORLD,
-            "members": [node.name for node in world.nodes.values()],
-            "instances": dict(instances),
-            "predict": scenario.predict,
-            **begin,
-        }
-    )
-
-
-def _perform(world: World, scenario: Scenario, stage: Stage) -> str | None:
-    failure = None
-    try:
-        for number, step in enumerate(scenario.steps, start=1):
-            if step.say:
-                world.tick()
-                world.tell({"event": "step_started", "step": number, "say": step.say})
-            stage.perform(number, step)
-    except StepFailed as failed:
-        failure = str(failed)
-    world.tick()
-    stage.faults.undo_all()
-    world.tick()
-    stage.clients.give_up()
-    world.tell({"event": "run_finished", "completed": failure is None, "reason": failure or ""})
-    return failure
-
-
-Played = SimulatedRun  # Released under this name.
+Played, row_names = SimulatedRun, script.row_names  # Released under these names.

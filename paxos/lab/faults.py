@@ -1,0 +1,337 @@
+"""Faults: each is a pair (apply, undo), told only once confirmed, undone on every exit.
+
+The words of a fault are here, and the same in every world; what a world has to show for it
+stands behind them, after a semicolon. Old seeds and links give these words to the letter.
+"""
+
+from collections.abc import Iterable, Mapping, Sequence
+from functools import partial
+from typing import Any, Final, Self
+
+from paxos.events import node_key
+from paxos.lab.errors import LabError, NotPossible
+from paxos.lab.ledger import Ledger
+from paxos.lab.world import KILLED, REFUSED, Exit, Way, World, both_ways
+from paxos.scenario import model as do
+from paxos.scenario.verb import DOWN
+
+_APPLIED: Final = "fault_applied"
+_UNDONE: Final = "fault_undone"
+_END_LIMIT_S: Final = 60.0
+_NOTICE_LIMIT_S: Final = 0.5
+_OF_DISK: Final = {
+    "fail_sync": "its next sync fails",
+    "tear": "its next power loss leaves some first part of what is not synced",
+    "lose": "its directory is empty",
+    "recover": "its new disk says that it never votes",
+}
+
+
+class Faults:
+    """What is wrong with a world on purpose; leaving the context undoes all of it.
+
+    Whatever cannot be done, or not be confirmed, raises a ``WorldError``.
+
+    Attributes:
+        cuts, rules: those in force, by name.
+    """
+
+    def __init__(self, world: World) -> None:
+        self.cuts: dict[str, do.Cut] = {}
+        self.rules: dict[str, do.GateRule] = {}
+        self._world = world
+        self._ledger = Ledger()
+        self._down: dict[str, str] = {}
+        self._paused: set[str] = set()
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.undo_all()
+
+    def undo_all(self) -> None:
+        """End every fault, the last one first; nodes are started where the world runs on."""
+        with self._world.undisturbed():
+            self._ledger.undo_all(self._notice_ends)
+
+    @property
+    def in_force(self) -> tuple[str, ...]:
+        """The names of the cuts and rules in force."""
+        return (*self.cuts, *self.rules)
+
+    @property
+    def down(self) -> tuple[str, ...]:
+        """The nodes that have ended and were not started again."""
+        return tuple(self._down)
+
+    # --- processes ------------------------------------------------------------------
+
+    def kill(self, nodes: Sequence[str]) -> None:
+        """SIGKILL: memory is lost; what was written stays in the page cache."""
+        self._end("kill", nodes)
+
+    def power_loss(self, nodes: Sequence[str]) -> None:
+        """Memory is lost, and whatever was not synced."""
+        self._end("power_loss", nodes)
+
+    def stop(self, nodes: Sequence[str]) -> None:
+        """SIGTERM: the node finishes its batch and writes its last line."""
+        self._end("stop", nodes)
+
+    def _end(self, verb: str, nodes: Sequence[str]) -> None:
+        for group in self._world.together(nodes):
+            began = self._world.now_ns()
+            for node in group:
+                self._enter_down(node)
+            # A fault for each node: each is undone by itself.
+            for node, exit_ in zip(group, self._world.end(verb, group), strict=True):
+                self._tell_end(node, verb, exit_, began)
+
+    def start(self, nodes: Sequence[str]) -> None:
+        """Start nodes that are down; returns when they serve."""
+        for group in self._world.together(nodes):
+            began, by = self._world.now_ns(), self._world.mechanism("start")
+            for node, found in zip(group, self._world.start(group), strict=True):
+                if isinstance(found, Exit):
+                    self._tell_exit(node, found)
+                    raise NotPossible(f"{node} did not start: {found.reason}")
+                self._ledger.strike(f"the end of {node}")
+                self._paused.discard(node)
+                fault = self._down.pop(node, "kill")
+                self._tell(_UNDONE, fault, [node], f"it serves as incarnation {found}", began, by)
+
+    def pause(self, nodes: Sequence[str]) -> None:
+        """Let nodes stand still. It is no crash: they forget nothing."""
+        for group in self._world.together(nodes):
+            began = self._world.now_ns()
+            for node in group:
+                self._paused.add(node)
+                self._ledger.enter(f"the pause of {node}", partial(self._end_pause, node))
+            for node, proof in zip(group, self._world.pause(group), strict=True):
+                self._tell(_APPLIED, "pause", [node], _with("it stands still", proof), began)
+
+    def resume(self, nodes: Sequence[str]) -> None:
+        """End a pause."""
+        began = self._world.now_ns()
+
+        def tell(node: str, proof: str) -> None:
+            self._ledger.strike(f"the pause of {node}")
+            self._paused.discard(node)
+            self._tell(_UNDONE, "pause", [node], _with("it goes on", proof), began)
+
+        for group in self._world.together(nodes):
+            self._world.resume(group, tell)
+
+    def _end_pause(self, node: str) -> None:
+        # It may have been killed meanwhile, which ends a pause, too.
+        if node in self._paused and self._world.condition(node) != DOWN:
+            self.resume([node])
+
+    def _enter_down(self, node: str, fault: str = "kill") -> None:
+        self._down.setdefault(node, fault)
+        if self._world.outlives_run:
+            self._ledger.enter(f"the end of {node}", partial(self.start, [node]))
+
+    # --- failpoints, disks, and ends without a command --------------------------------
+
+    def failpoint(self, failpoint: do.Failpoint) -> None:
+        """Arm a failpoint. It is told as a fault once it has struck: see :meth:`await_exit`."""
+        node, control = failpoint.node, self._world.control
+
+        def disarm() -> None:
+            # It may have struck though nobody waited for that.
+            if not (node in self._down or control.disarm(node) or self.await_exit(node)):
+                raise LabError(f"{node} neither answers nor ends")
+
+        self._ledger.enter(f"the failpoint at {node}", disarm)
+        control.arm(failpoint)
+
+    def await_exit(
+        self, node: str, limit_s: float = _END_LIMIT_S, code: int | None = None
+    ) -> Exit | None:
+        """Wait until a failpoint or its disk has ended a node; ``None`` when it goes on.
+
+        Raises:
+            NotPossible: it ended with another exit code than the one that is given.
+        """
+        began = self._world.now_ns()
+        exit_ = self._world.wait_exit(node, limit_s)
+        if exit_ is None:
+            return None
+        self._enter_down(node, "kill" if exit_.code == KILLED else self._world.own_end)
+        self._ledger.strike(f"the failpoint at {node}")
+        if exit_.code == KILLED and code in {None, KILLED}:
+            verb = "power_loss" if exit_.lost_power else "kill"
+            self._tell_end(node, verb, exit_, began, "failpoint")
+        else:
+            self._tell_exit(node, exit_, code)
+        return exit_
+
+    def notice(self, node: str, limit_s: float) -> Exit | None:
+        """A node has ended by another's hand: say so, and bring it back in the end."""
+        exit_ = self._world.wait_exit(node, limit_s)
+        if exit_ is not None:
+            self._enter_down(node, "kill" if exit_.code == KILLED else "stop")
+            self._tell_exit(node, exit_)
+        return exit_
+
+    def _notice_ends(self) -> bool:
+        """Take note of nodes that a failpoint has just ended; whether there was one."""
+        up = [n for n in self._world.members if n not in (*self._down, *self._world.absent)]
+        exits = [self.await_exit(node, _NOTICE_LIMIT_S) for node in up]
+        return any(exits)
+
+    def refuses(self, node: str, limit_s: float = _END_LIMIT_S) -> Exit | None:
+        """Start a node and see it refuse its disk; ``None`` when it serves."""
+        exit_ = self._world.disks.refusal(node, limit_s)
+        if exit_ is None:
+            self._paused.discard(node)
+        else:
+            self._tell_exit(node, exit_, REFUSED)
+        return exit_
+
+    def disk_fault(self, fault: do.DiskFault) -> None:
+        """Let the disk of a node fail, or change it while the node is down."""
+        began, what = self._world.now_ns(), fault.fault
+        found = self._world.disks.hurt(fault)
+        words = f"{found} is another byte" if what == "corrupt" else _with(_OF_DISK[what], found)
+        by = self._world.mechanism(what)
+        self._tell(_APPLIED, "disk_fault", [fault.node], words, began, by, {"fault": what})
+
+    # --- the network ------------------------------------------------------------------
+
+    def cut(self, cut: do.Cut) -> None:
+        """Cut links, both ways."""
+        began, links = self._world.now_ns(), self._world.links
+        pairs = cut.pairs(self._world.members)
+        self._ledger.enter(_key(cut.name), partial(self.heal, [cut.name]))
+        self.cuts[cut.name] = cut
+        links.cut(cut.name, pairs)
+        shape = " | ".join(", ".join(group) for group in cut.groups)
+        probed = self._probed(both_ways(pairs), answered=False)
+        self._tell_cut(_APPLIED, cut, pairs, f"{shape}; {probed}", began)
+
+    def rule(self, rule: do.GateRule) -> None:
+        """Put a rule of the gates in force."""
+        began = self._world.now_ns()
+        # First of all: what no gate can be told is never in force.
+        self._world.check(rule)
+        self._ledger.enter(_key(rule.name), partial(self.heal, [rule.name]))
+        self.rules[rule.name] = rule
+        words = f"{do.gate_text(rule)}; {self._world.links.set_rule(rule)} gates confirm it"
+        if rule.loses_all:
+            words = self._probed(rule.ways(self._world.members), answered=False)
+        self._tell_rule(_APPLIED, rule, words, began)
+
+    def heal(self, names: Iterable[str] = ()) -> None:
+        """End faults of the network by name, or all. One whose end breaks off stays in force."""
+        for name in list(names) or self.in_force:
+            if name in self.cuts:
+                self._end_cut(self.cuts[name])
+            elif name in self.rules:
+                self._end_rule(self.rules[name])
+
+    def release(self, release: do.Release) -> None:
+        """Let held messages go on: the first few, or all with the end of their rule."""
+        if release.first is None:
+            if release.name in self.rules:
+                self._end_rule(self.rules[release.name])
+        elif left := release.first - self._world.links.release(release):
+            raise NotPossible(
+                f"{release.first} messages were to be released, but {left} of them are not held"
+            )
+
+    def _end_cut(self, cut: do.Cut) -> None:
+        began, pairs = self._world.now_ns(), cut.pairs(self._world.members)
+        words = self._probed(self._world.links.mend(cut.name, pairs), answered=True)
+        del self.cuts[cut.name]
+        self._ledger.strike(_key(cut.name))
+        self._tell_cut(_UNDONE, cut, pairs, words, began)
+
+    def _end_rule(self, rule: do.GateRule) -> None:
+        began = self._world.now_ns()
+        released = self._world.links.end_rule(rule)
+        del self.rules[rule.name]
+        self._ledger.strike(_key(rule.name))
+        words = f"{do.gate_text(rule)} may pass again"
+        if rule.action == "hold":
+            words = f"{released} held messages go on"
+        self._tell_rule(_UNDONE, rule, words, began)
+
+    def _probed(self, ways: Sequence[Way], *, answered: bool) -> str:
+        count = self._world.links.probe(ways, answered=answered)
+        return f"all {count} probes over it {'answered' if answered else 'failed'}"
+
+    # --- lines ------------------------------------------------------------------------
+
+    def _tell_exit(self, node: str, exit_: Exit, expected: int | None = None) -> None:
+        self._world.tick()
+        self._world.write("node_exited", of=node, exit_code=exit_.code, reason=exit_.reason)
+        if expected not in {None, exit_.code}:
+            raise NotPossible(
+                f"{node} was to end with exit code {expected} and ended with {exit_.code}: "
+                + _with(exit_.reason, self._world.complaint(node))
+            )
+
+    def _tell_end(self, node: str, verb: str, exit_: Exit, began: int, by: str = "") -> None:
+        self._down[node] = verb
+        self._tell_exit(node, exit_)
+        reason = "power loss" if exit_.lost_power else exit_.reason
+        if verb == "stop" and exit_.code == 0:
+            reason = "it was asked to stop"
+        self._tell(_APPLIED, verb, [node], f"exit code {exit_.code} ({reason})", began, by)
+
+    def _tell_cut(
+        self, event: str, cut: do.Cut, pairs: Sequence[Way], words: str, began: int
+    ) -> None:
+        targets = cut.groups[0] if cut.fault == "isolate" else {n for pair in pairs for n in pair}
+        detail = {"groups": [list(g) for g in cut.groups], "pairs": [list(p) for p in pairs]}
+        self._tell(event, cut.fault, targets, words, began, self._world.mechanism("cut"), detail)
+
+    def _tell_rule(self, event: str, rule: do.GateRule, words: str, began: int) -> None:
+        fields = {
+            "rule": rule.name,
+            "action": rule.action,
+            "from": list(rule.sources),
+            "to": list(rule.to),
+            "kinds": list(rule.kinds),
+            "percent": rule.percent,
+            "delay_ms": rule.delay_ms,
+            "delay_most_ms": rule.delay_most_ms,
+            "copies": rule.copies,
+        }
+        targets = rule.sources or rule.to or self._world.members
+        fault = "cut one way" if rule.action == "cut" else rule.action
+        detail = {name: found for name, found in fields.items() if found}
+        self._tell(event, fault, targets, words, began, "gate", detail)
+
+    def _tell(
+        self,
+        event: str,
+        fault: str,
+        targets: Iterable[str],
+        words: str,
+        began: int,
+        by: str = "",
+        detail: Mapping[str, Any] | None = None,
+    ) -> None:
+        """Fault, targets and detail are the same at both ends: a reader knows which is over."""
+        self._world.write(
+            event,
+            fault=fault,
+            targets=sorted(targets, key=node_key),
+            mechanism=by or self._world.mechanism(fault),
+            detail=detail or {},
+            evidence=words,
+            elapsed_ms=self._world.took_ms(began),
+        )
+
+
+def _with(words: str, proof: str) -> str:
+    return f"{words}; {proof}" if proof else words
+
+
+def _key(name: str) -> str:
+    # A name is anybody's choice: no name can be another fault's entry of the ledger.
+    return f"the fault {name!r}"

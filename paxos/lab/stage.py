@@ -1,0 +1,153 @@
+"""One step, carried out. A wait is a wait for lines, and a limit is time on the world's clock."""
+
+from collections.abc import Mapping
+
+from paxos.events import node_key
+from paxos.lab.errors import StepFailed, WorldError
+from paxos.lab.faults import Faults
+from paxos.lab.operations import Operation, Operations
+from paxos.lab.world import MS, SECOND, World
+from paxos.scenario import Lines, learners, sentence
+from paxos.scenario import model as do
+
+
+class Stage:
+    """Carries out the steps of one run.
+
+    Args:
+        rows: the names of the instances of each measured row.
+
+    Attributes:
+        measured: the operations of each measured row.
+    """
+
+    def __init__(self, world: World, rows: Mapping[str, list[str]]) -> None:
+        self.world = world
+        self.operations = Operations(world)
+        self.faults = Faults(world)
+        self.measured: dict[str, list[Operation]] = {}
+        self._rows = rows
+        # How many lines there were when the last command began.
+        self._commanded_at = 0
+
+    def perform(self, number: int, step: do.Step) -> None:
+        """Carry out one step.
+
+        Raises:
+            StepFailed: it could not be done, or not within its limit.
+        """
+        self.world.begin_step()
+        self.carry_out(number, step)
+
+    def carry_out(self, number: int, step: do.Step) -> None:
+        """The same, for one who has let the moment pass that lies before every step."""
+        if not isinstance(step.action, (do.Wait, do.Await, do.Learned)):
+            self._commanded_at = len(self.world.lines().all)
+        try:
+            self._do(step.action, step.limit_s)
+        except (StepFailed, WorldError) as failed:
+            raise StepFailed(f"step {number}: {failed}") from failed
+
+    def _do(self, action: do.Action, limit_s: float) -> None:
+        match action:
+            case do.Propose():
+                self._propose(action, limit_s)
+            case do.Await(names):
+                self._await(names, limit_s)
+            case do.Wait():
+                self._wait(action, limit_s)
+            case do.Learned():
+                self._learned(action, limit_s)
+            case do.Exits(node, code):
+                if self.faults.await_exit(node, limit_s, code) is None:
+                    raise StepFailed(f"{node} went on for {limit_s:g} s and never ended")
+            case do.Measure():
+                self._measure(action, limit_s)
+            case do.Deliver():
+                self.world.hand.deliver(action, limit_s)
+            case do.Fire():
+                self.world.hand.fire(action, limit_s)
+            case _:
+                # What changes nodes or links is done whole, and then undone whole.
+                with self.world.undisturbed():
+                    self.command(action, limit_s)
+
+    def command(self, action: do.Action, limit_s: float = 0.0) -> None:
+        """Carry out what changes nodes or links."""
+        faults = self.faults
+        match action:
+            case do.GateRule():
+                faults.rule(action)
+            case do.Release():
+                faults.release(action)
+            case do.Cut():
+                faults.cut(action)
+            case do.Heal(names):
+                faults.heal(names)
+            case do.Command(verb, nodes):
+                getattr(faults, verb)(nodes or self.world.members)
+            case do.Failpoint():
+                faults.failpoint(action)
+            case do.DiskFault():
+                faults.disk_fault(action)
+            case do.Refuses(node):
+                if faults.refuses(node, limit_s) is None:
+                    raise StepFailed(f"{node} was to refuse its disk, and serves")
+            case do.Configure(settings):
+                self.world.control.configure(dict(settings))
+            case _:
+                raise AssertionError(f"the stage does not know {action}")
+
+    def _wait(self, wait: do.Wait, limit_s: float) -> None:
+        start = self._commanded_at if wait.new else 0
+        if not self.world.until_lines(
+            lambda lines: lines.find(wait.sight, start) is not None, self.world.deadline(limit_s)
+        ):
+            raise StepFailed(f"waited {limit_s:g} s in vain for {sentence(wait.sight)}")
+
+    def _await(self, names: tuple[str, ...], limit_s: float) -> None:
+        if late := self.operations.await_all(names, limit_s):
+            named = ", ".join(operation.name for operation in late)
+            raise StepFailed(f"after {limit_s:g} s no answer had come to the client of {named}")
+
+    def _learned(self, learned: do.Learned, limit_s: float) -> None:
+        wanted = set(learned.by or self.world.members)
+        instances = [learned.instance] if learned.row is None else self._rows[learned.row]
+
+        def all_know(lines: Lines) -> bool:
+            return all(
+                node in known and learned.value in (None, known[node])
+                for known in (learners(lines, instance) for instance in instances)
+                for node in wanted
+            )
+
+        if not self.world.until_lines(all_know, self.world.deadline(limit_s)):
+            known = learners(self.world.lines(), instances[0])
+            told = ", ".join(f"{node} {value}" for node, value in sorted(known.items()))
+            raise StepFailed(
+                f"after {limit_s:g} s not all of {', '.join(sorted(wanted, key=node_key))} "
+                f"had learned {learned.value or 'a value'}; known: {told or 'nothing'}"
+            )
+
+    def _propose(self, propose: do.Propose, limit_s: float) -> None:
+        until_ns = self.world.deadline(limit_s)
+        self.operations.begin(propose)
+        if self.world.manual:
+            self.world.hand.settle(propose.at, limit_s)
+            limit_s = (until_ns - self.world.now_ns()) / SECOND
+        if not propose.background:
+            self._await((propose.name,), max(limit_s, propose.timeout_ms / 1000))
+
+    def _measure(self, measure: do.Measure, limit_s: float) -> None:
+        """With a pace clients come whatever becomes of those before them, as real ones do."""
+        until_ns = self.world.deadline(max(limit_s, measure.timeout_ms / 1000))
+        begun: list[Operation] = []
+        for name in self._rows[measure.row]:
+            wish = do.Propose(name, measure.at, name, name, timeout_ms=measure.timeout_ms)
+            begun.append(self.operations.begin(wish))
+            if measure.every_ms:
+                self.world.until(lambda: False, begun[-1].invoked_ns + measure.every_ms * MS)
+            else:
+                self.operations.wait(begun[-1:], until_ns)
+        self.operations.wait(begun, until_ns)
+        self.measured[measure.row] = begun

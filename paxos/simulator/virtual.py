@@ -1,0 +1,360 @@
+"""The simulator as a world of the lab.
+
+Old seeds and links count lines: what is done here keeps its order, to the tick.
+"""
+
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import Any, Final, Self
+
+from paxos.events import Line, node_key
+from paxos.faults.failpoints import armed_at
+from paxos.lab import world as lab
+from paxos.lab.errors import NotPossible
+from paxos.lab.faults import Faults
+from paxos.lab.world import MS, SECOND, ClientAnswer, Exit, Way
+from paxos.protocol import Answer, Outcome, Received, Timer, majority
+from paxos.recorder import carried_by
+from paxos.scenario import Lines
+from paxos.scenario import model as do
+from paxos.scenario.obstacles import DYING, NOTHING_IN_FORCE, ClusterState, obstacles
+from paxos.scenario.verb import DOWN, PAUSED, RUNNING
+from paxos.simulator.conditions import changed
+from paxos.simulator.gate import Held
+from paxos.simulator.network import Sent
+from paxos.simulator.node import Node
+from paxos.simulator.world import World
+
+_GRACE_MS: Final = 1_000
+"""How much longer than its time-out a client waits, for the answer is on its way."""
+
+
+class VirtualWorld(lab.World):
+    """A simulated cluster from now on. It is all of its parts itself.
+
+    Attributes:
+        starts: for each node, incarnation and number of the run's first line.
+        settings: those of each node when the run began.
+    """
+
+    name = "sim"
+    own_end = "kill"
+
+    def __init__(self, world: World, instances: Mapping[str, int]) -> None:
+        self._world = world
+        self._nodes = {node.name: node for node in world.nodes.values()}
+        self.members = tuple(self._nodes)
+        self.instances = instances
+        self.starts = {name: (node.incarnation, node.seq + 1) for name, node in self._nodes.items()}
+        self.settings = dict.fromkeys(self.members, world.settings.shown())
+        self._lines = Lines(instances)
+        self._first = self._taken = len(world.lines)
+        self._first_of_nodes = world.line_count
+        self._waiting: dict[tuple[str, int], tuple[str, Callable[[ClientAnswer], None]]] = {}
+
+    def begin(self, settings: Sequence[tuple[str, Any]]) -> None:
+        """Let each node's log begin with a line, however soon it is killed; then set settings."""
+        for node in self._world.running():
+            node.write({"event": "gate_changed", "rules": []})
+        if settings:
+            self.configure(dict(settings))
+
+    @property
+    def links(self) -> Self:
+        return self
+
+    control = disks = hand = links
+
+    @property
+    def manual(self) -> bool:
+        return self._world.manual
+
+    # --- what can be seen beforehand ------------------------------------------------
+
+    def state(self, faults: Faults) -> ClusterState:
+        """How things are."""
+        nodes = {name: self.condition(name) for name in self.members}
+        dying = [name for name, node in self._nodes.items() if node.dying]
+        return ClusterState(nodes, faults.cuts, faults.rules, dying)
+
+    def allows(self, action: do.Action, faults: Faults) -> bool:
+        """Whether a command can be carried out as things are."""
+        # A plan may heal where nothing is wrong, and pause a node on its way to its end.
+        pauses = isinstance(action, do.Command) and action.verb == "pause"
+        harmless = DYING if pauses else NOTHING_IN_FORCE
+        if any(found.reason != harmless for found in obstacles(action, self.state(faults))):
+            return False
+        match action:
+            case do.DiskFault(name, "recover"):
+                return not self._against_recovery(self._nodes[name])
+            case do.DiskFault(name, "corrupt" | "lose" as fault):
+                return self._nodes[name].disk.is_sound(with_promise=fault == "corrupt")
+            case do.Release(first=int(first)):
+                return len(self._held(action)) >= first
+            case _:
+                return True
+
+    # --- clock and log ----------------------------------------------------------------
+
+    def now_ns(self) -> int:
+        return self._world.now_ns
+
+    def took_ms(self, began_ns: int) -> int:
+        return 0
+
+    def tick(self) -> None:
+        self._world.tick()
+
+    def write(self, event: str, **fields: Any) -> str:
+        return self._world.tell({"event": event, **fields})
+
+    def lines(self) -> Lines:
+        self._lines.extend(self._world.lines[self._taken :])
+        self._taken = len(self._world.lines)
+        return self._lines
+
+    def logs(self) -> dict[str, list[Line]]:
+        logs: dict[str, list[Line]] = {}
+        for line in self._world.lines[self._first :]:
+            logs.setdefault(line["node"], []).append(line)
+        return dict(sorted(logs.items()))
+
+    def line_count(self, *, of_lab: bool) -> int:
+        world = self._world
+        return len(world.lines) - self._first if of_lab else world.line_count - self._first_of_nodes
+
+    def until(self, done: Callable[[], bool], until_ns: int) -> bool:
+        while not done():
+            if not self._world.advance(until_ns):
+                return False
+        return True
+
+    def until_lines(self, seen: Callable[[Lines], bool], until_ns: int) -> bool:
+        written = self._world.lines
+        return seen(self.lines()) or self.until(
+            lambda: len(written) > self._taken and seen(self.lines()), until_ns
+        )
+
+    def go_on(self, until_ns: int) -> bool:
+        next_ns = self._world.next_ns()
+        return next_ns is not None and next_ns <= until_ns and self._world.advance(next_ns)
+
+    # --- processes --------------------------------------------------------------------
+
+    def together(self, nodes: Sequence[str]) -> Iterable[Sequence[str]]:
+        return [[node] for node in nodes]
+
+    def mechanism(self, fault: str) -> str:
+        return "simulator"
+
+    def condition(self, node: str) -> str:
+        found = self._nodes[node]
+        return PAUSED if found.paused else RUNNING if found.up else DOWN
+
+    def end(self, verb: str, nodes: Sequence[str]) -> list[Exit]:
+        node = self._up(*nodes)
+        if verb == "kill":
+            node.end(lab.KILLED, "SIGKILL")
+        elif verb == "power_loss":
+            node.lose_power()
+        elif node.paused:
+            raise NotPossible(f"{node.name} is paused, and hears no signal")
+        else:
+            node.ask_to_stop()
+            if self.wait_exit(node.name, 1.0) is None:
+                raise NotPossible(f"{node.name} did not stop")
+        return [_exit_of(node)]
+
+    def start(self, nodes: Sequence[str]) -> list[int | Exit]:
+        (name,) = nodes
+        if refusal := self.refusal(name, 0.0):
+            return [refusal]
+        self.tick()
+        return [self._nodes[name].incarnation]
+
+    def pause(self, nodes: Sequence[str]) -> list[str]:
+        node = self._up(*nodes)
+        if node.paused:
+            raise NotPossible(f"{node.name} is paused already")
+        node.pause()
+        return [""]
+
+    def resume(self, nodes: Sequence[str], tell: Callable[[str, str], None]) -> None:
+        (name,) = nodes
+        if not self._nodes[name].paused:
+            raise NotPossible(f"{name} is not paused")
+        tell(name, "")
+        self._nodes[name].resume()
+
+    def wait_exit(self, node: str, limit_s: float) -> Exit | None:
+        found = self._nodes[node]
+        return _exit_of(found) if self.until(lambda: not found.up, self.deadline(limit_s)) else None
+
+    def _up(self, name: str) -> Node:
+        if not self._nodes[name].up:
+            raise NotPossible(f"{name} is down")
+        return self._nodes[name]
+
+    # --- clients ----------------------------------------------------------------------
+
+    def ask(self, wish: do.Propose, cause: str, answer: Callable[[ClientAnswer], None]) -> None:
+        world, node = self._world, self._nodes[wish.at]
+        if not node.up:
+            answer(ClientAnswer("failed", reason=f"{node.name} is down"))
+            return
+        # Before the node may take it: its answer may come at once.
+        world.on_answer, world.on_end = self._answered, self._ended
+        self._waiting[node.name, node.request_count + 1] = wish.value, answer
+        world.ask(node, self.instances[wish.instance], wish.value, wish.timeout_ms, cause)
+        if not world.manual:
+            late = ClientAnswer("unknown", reason="no answer came in time")
+            world.after((wish.timeout_ms + _GRACE_MS) * MS, answer, late)
+
+    def _answered(self, node: Node, answer: Answer) -> None:
+        if (node.name, answer.request) not in self._waiting:
+            return
+        wished, tell = self._waiting.pop((node.name, answer.request))
+        if answer.outcome is Outcome.CHOSEN:
+            assert answer.learned is not None, "a chosen value is told"
+            value = answer.learned.value
+            tell(ClientAnswer("ok", value, value == wished, answer.reason))
+        else:
+            tell(ClientAnswer(str(answer.outcome), reason=answer.reason))
+
+    def _ended(self, node: Node) -> None:
+        for key in [key for key in self._waiting if key[0] == node.name]:
+            _, tell = self._waiting.pop(key)
+            tell(ClientAnswer("unknown", reason=f"{node.name} ended before it answered"))
+
+    # --- links ------------------------------------------------------------------------
+
+    def cut(self, name: str, pairs: Sequence[Way]) -> None:
+        self._world.network.cut(name, [(node_key(a), node_key(b)) for a, b in lab.both_ways(pairs)])
+
+    def mend(self, name: str, pairs: Sequence[Way]) -> list[Way]:
+        self._world.network.mend(name)
+        return [way for way in lab.both_ways(pairs) if self._passes(*way)]
+
+    def probe(self, ways: Sequence[Way], *, answered: bool) -> int:
+        asked = [(a, b) for a, b in ways if self._nodes[a].up and self._nodes[b].up]
+        assert all(self._passes(*way) is answered for way in asked), f"{asked} are not as told"
+        return len(asked)
+
+    def set_rule(self, rule: do.GateRule) -> int:
+        instance = 0 if rule.instance is None else self.instances[rule.instance]
+        self._world.network.set_rule(rule, instance)
+        return len(self._world.running())
+
+    def end_rule(self, rule: do.GateRule) -> int:
+        return self._world.network.end_rule(rule.name)
+
+    def release(self, release: do.Release) -> int:
+        first = self._held(release)[: release.first]
+        for node, held in first:
+            node.gate.release(held)
+        return len(first)
+
+    def _held(self, release: do.Release) -> list[tuple[Node, Held]]:
+        return [
+            (node, held)
+            for node, held in self._world.network.held_by(release.name)
+            if release.fits(held.passage.kind, held.passage.source, held.passage.to)
+        ]
+
+    def _passes(self, source: str, to: str) -> bool:
+        return self._world.network.passes(self._nodes[source].node_id, self._nodes[to].node_id)
+
+    # --- control and disks --------------------------------------------------------------
+
+    def configure(self, changes: Mapping[str, Any]) -> None:
+        self._world.configure(changed(self._world.settings, changes))
+        numbers = self.instances.values()
+        which = {"first_instance": min(numbers), "last_instance": max(numbers)}
+        for node in self._world.running():
+            node.write({"event": "settings_changed", **which, "settings": dict(changes)})
+
+    def arm(self, failpoint: do.Failpoint) -> None:
+        node, instance = self._up(failpoint.node), self.instances[failpoint.instance]
+        node.arm(armed_at(failpoint.point, instance, failpoint.kind, failpoint.power))
+
+    def disarm(self, node: str) -> bool:
+        self._nodes[node].armed.clear()
+        return True
+
+    def refusal(self, node: str, limit_s: float) -> Exit | None:
+        found = self._nodes[node]
+        if found.up:
+            raise NotPossible(f"{node} runs already")
+        return None if self._world.start_now(found.node_id) else _exit_of(found)
+
+    def hurt(self, fault: do.DiskFault) -> str:
+        node = self._nodes[fault.node]
+        if node.up != (fault.fault in {"fail_sync", "tear"}):
+            state = "runs" if node.up else "is down"
+            raise NotPossible(f"{node.name} {state}, and its disk cannot {fault.fault}")
+        match fault.fault:
+            case "fail_sync":
+                node.disk.fail_sync()
+            case "tear":
+                node.disk.tears = True
+            case "corrupt":
+                self._world.read_disk(node)
+                try:
+                    return node.disk.corrupt()
+                except LookupError as error:
+                    raise NotPossible(str(error)) from error
+            case "lose":
+                self._world.read_disk(node)
+                node.disk.lose()
+            case "recover":
+                if refusal := self._against_recovery(node):
+                    raise NotPossible(f"{node.name} is not recovered: {refusal}")
+                node.disk.replace(node.incarnation)
+            case unknown:
+                raise AssertionError(f"no disk can {unknown}")
+        return ""
+
+    def _against_recovery(self, node: Node) -> str:
+        """Why a node gets no new disk; empty if it does."""
+        if node.up or node.disk.is_sound(with_promise=False):
+            return "its disk is sound"
+        nodes = self._nodes.values()
+        left, quorum = sum(one.disk.can_vote() for one in nodes), majority(len(nodes))
+        return f"{left} would be left to vote, and it takes {quorum}" if left < quorum else ""
+
+    # --- the hand -----------------------------------------------------------------------
+
+    def deliver(self, deliver: do.Deliver, limit_s: float) -> None:
+        until_ns = self.deadline(limit_s)
+        while (sent := self._oldest(deliver)) is None:
+            if not self._world.advance(until_ns):
+                raise NotPossible(deliver.lacking())
+        if not self._nodes[deliver.to].up:
+            raise NotPossible(f"{deliver.to} is down, and nothing can be delivered to it")
+        sent.delivered = True
+        self._nodes[deliver.to].give(sent.given, sent.name)
+        self.settle(deliver.to, (until_ns - self.now_ns()) / SECOND)
+
+    def fire(self, fire: do.Fire, limit_s: float) -> None:
+        if not self._nodes[fire.node].fire(Timer(fire.timer), self.instances[fire.instance]):
+            raise NotPossible(fire.lacking())
+        self.settle(fire.node, limit_s)
+
+    def settle(self, node: str, limit_s: float) -> None:
+        if not self.until(lambda: not self._nodes[node].busy, self.deadline(limit_s)):
+            raise NotPossible(f"{node} did not come to the end of its effects")
+
+    def _oldest(self, deliver: do.Deliver) -> Sent | None:
+        wanted = deliver.envelope(self.instances)
+        for sent in self._world.network.sent:
+            given = sent.given
+            if (sent.delivered, given.kind, given.source, sent.to, given.instance) == wanted:
+                assert isinstance(given.input, Received), "only a message is sent"
+                if deliver.fits(carried_by(given.input.message)):
+                    return sent
+        return None
+
+
+def _exit_of(node: Node) -> Exit:
+    assert node.exit is not None, f"{node.name} has ended"
+    code, reason = node.exit
+    return Exit(code, reason, lost_power=reason == "power loss")

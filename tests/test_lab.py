@@ -1,0 +1,161 @@
+"""One lab over every world: the same words, the same moments, and worlds that lack something."""
+
+import contextlib
+import re
+
+import pytest
+
+from orchestrator.clients import Clients
+from orchestrator.cluster import Unsafe
+from orchestrator.local import LocalCluster
+from orchestrator.places import Places
+from orchestrator.runner import Runner, make_whole
+from paxos import simulator
+from paxos.events import narrate
+from paxos.lab.errors import NotPossible
+from paxos.lab.run import Player
+from paxos.lab.script import AtLine, Cue
+from paxos.lab.world import World
+from paxos.scenario import Step, parse, verbs
+from paxos.scenario import model as do
+from paxos.scenario.verb import Place, Role
+from paxos.simulator.player import play
+from paxos.simulator.virtual import VirtualWorld
+
+RULES = [
+    {
+        name: {"name": name, "from": "n1", "to": "n2"}
+        | {one.name: 5 for one in verb.fields if one.schema.get("type") == "integer"}
+        # Nothing of that kind is sent, so nothing depends on who is faster.
+        | ({} if name == "cut_one_way" else {"kinds": "accept"})
+    }
+    for name, verb in verbs.VERBS.items()
+    if verb.action is do.GateRule
+]
+STEPS = [
+    *RULES,
+    {"heal": "all"},
+    {"partition": [["n1", "n2"], ["n3"]]},
+    {"isolate": "n1"},
+    {"cut": ["n2", "n3"]},
+    {"heal": "all"},
+    {"pause": ["n2", "n3"]},
+    {"configure": {"patience_ms": 777}},
+    {"resume": ["n2", "n3"]},
+    {"disk_fault": {"node": "n3", "fault": "tear"}},
+    {"kill": "n1"},
+    {"stop": "n2"},
+    {"power_loss": "n3"},
+    {"start": "all"},
+    {"failpoint": {"node": "n3", "point": "after_sync", "kind": "prepare", "power": True}},
+    {"disk_fault": {"node": "n2", "fault": "fail_sync"}},
+    {"propose": {"at": "n1", "value": "apple", "background": True}},
+    {"exits": {"node": "n3"}},
+    {"exits": {"node": "n2", "code": 4}},
+    {"start": "n2"},
+    {"disk_fault": {"node": "n3", "fault": "corrupt"}},
+    {"refuses": "n3"},
+    {"kill": "n2"},
+    {"disk_fault": {"node": "n2", "fault": "lose"}},
+    {"hold": {"name": "none", "kinds": "learn"}},
+    {"release": {"name": "none", "first": 1}},
+]
+
+
+@pytest.fixture(scope="module")
+def runs(tmp_path_factory):
+    """Every fault, and a last step that fails: in virtual time, and on real processes."""
+    steps = [{**step, "limit_s": 120} for step in STEPS]
+    ends = {"fact": "it ends", "lines": {"event": "run_finished"}}
+    words = {"title": "All", "predict": "how?", "notice": "words.", "must_happen": [ends]}
+    scenario = parse("all", {"version": 1, "nodes": 3, "steps": steps, "expectations": [], **words})
+    cluster = LocalCluster(Places(tmp_path_factory.mktemp("home")), 3, Unsafe.of(scenario))
+    with contextlib.closing(cluster), contextlib.closing(Clients(cluster)) as clients:
+        cluster.open()
+        make_whole(cluster, clients)
+        return play(scenario, 3, 1).record, Runner(cluster, clients).play(scenario, "run")
+
+
+def faults_of(run):
+    """Each fault's sentence and detail. Where on a disk a record lies is the world's own."""
+    return [
+        (re.sub(r": .* is another byte", ": a byte", narrate(line))[:-1], line["detail"])
+        for line in run.world.logs()["orchestrator"]
+        if line["event"] in {"fault_applied", "fault_undone"}
+    ]
+
+
+def test_every_fault_is_told_in_the_same_words_in_every_world(runs):
+    """A real world may only add its proof."""
+    faults = {name for name, verb in verbs.allowed(Place.FILE).items() if verb.role is Role.FAULT}
+    assert faults <= {name for step in STEPS for name in step}
+    virtual, real = map(faults_of, runs)
+    assert len(virtual) > len(STEPS)
+    for (words, detail), (real_words, real_detail) in zip(virtual, real, strict=True):
+        assert f"{real_words};".startswith(f"{words};")
+        assert real_detail == detail
+
+
+def test_a_step_fails_in_the_same_words(runs):
+    """And all before it came to their end."""
+    assert {run.failure for run in runs} == {
+        f"step {len(STEPS)}: 1 messages were to be released, but 1 of them are not held"
+    }
+
+
+def test_a_real_node_that_was_paused_gets_the_settings_that_it_missed(runs):
+    """As a simulated one has them."""
+    changes = [one for one in runs[1].world.logs()["n2"] if one["event"] == "settings_changed"]
+    assert (changes[0]["incarnation"], changes[0]["settings"]["patience_ms"]) == (1, 777)
+
+
+class Bare(VirtualWorld):
+    """A world with nothing but what the port demands."""
+
+    name = "bare"
+    links, control, disks, hand = World.links, World.control, World.disks, World.hand
+    line_count, go_on = World.line_count, World.go_on
+
+
+def world_of(kind):
+    """Three nodes that serve."""
+    cluster = simulator.World(1, 3)
+    cluster.run()
+    return kind(cluster, {"fruit": 1})
+
+
+@pytest.mark.parametrize(
+    ("action", "what"),
+    [
+        (do.GateRule("hold", "late"), "get between its nodes"),
+        (do.Failpoint("n1", "after_sync", "", "fruit"), "give its nodes settings or failpoints"),
+        (do.Command("power_loss", ("n1",)), "reach its nodes' disks"),
+        (do.Fire("n1", "patience", "fruit"), "hand over"),
+    ],
+)
+def test_a_world_says_what_it_lacks_before_the_first_step(action, what):
+    """And plays what needs none of it."""
+    world = world_of(Bare)
+    steps = [Step(do.Command("kill", ("n3",))), Step(do.Propose("apple", "n1", "apple", "fruit"))]
+    player = Player(world)
+    with pytest.raises(NotPossible, match=f"the world 'bare' cannot {what}"):
+        player.play_steps([*steps, Step(action)])
+    assert world.logs() == {}
+    assert player.play_steps(steps) is None
+    assert player.stage.operations.named("apple").told == "apple"
+
+
+@pytest.mark.parametrize("kind", [VirtualWorld, Bare])
+def test_a_command_comes_at_its_line(kind):
+    """Or when nothing happens any more."""
+    world = world_of(kind)
+    player = Player(world)
+    script = [
+        Cue(Step(do.Propose("apple", "n1", "apple", "fruit", background=True))),
+        Cue(Step(do.Heal(), "midway"), AtLine(20, 1_000)),
+        Cue(Step(do.Heal(), "at rest"), AtLine(10_000, 1_000)),
+    ]
+    player.play(script, player.give)
+    events = [line["event"] for line in world.lines().all]
+    assert 20 <= events.index("step_started") < events.index("value_learned")
+    assert events[-1] == "step_started"
