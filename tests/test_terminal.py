@@ -216,6 +216,15 @@ def test_another_users_run_is_named(tmp_path, monkeypatch):
             holders(Places(tmp_path))
 
 
+def test_down_does_not_claim_an_end_that_was_refused(tmp_path, monkeypatch):
+    """As it is while another ``down`` is at work."""
+    monkeypatch.setenv(HOME_VARIABLE, str(tmp_path))
+    monkeypatch.setattr(Holder, "ask", lambda *_: {"ok": False, "sentence": "No.", "run": "run"})
+    note = noted(Places(tmp_path), Holder("run", "local", 3, None, True, 1, 1, ""))
+    with note, pytest.raises(LabError, match="another command is ending"):
+        app.main(["down", "--world", "local"], standalone_mode=False)
+
+
 def test_a_killed_keeper_takes_its_nodes_and_its_note_is_not_believed(terminal):
     """Nor is one that a loss of power has emptied."""
     terminal.done(UP)

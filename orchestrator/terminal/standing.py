@@ -26,9 +26,15 @@ def end(places: Places, holder: Holder, *, aside: bool = False) -> int:
     """End a live run, and tell its verdict; the exit code of ``down``.
 
     A run in which nothing happened has the verdict unknown, which is no failure of its end.
+
+    Raises:
+        LabError: it goes on.
     """
     with waiting("Ending the live run, and judging it ..."):
         ended = holder.ask("/live/end")
+    if not ended["ok"] and "run" in ended:
+        # A refusal names the run only while that goes on.
+        raise LabError("another command is ending the live run, or too many wait: try again soon")
     tell(as_seen_here(places, holder, ended), aside=aside)
     code = int(ended.get("exit_code", 2))
     if code in {1, 3}:
