@@ -16,7 +16,6 @@ from node.codec import NUMBER_LIMIT
 from node.wire import control_pb2, control_pb2_grpc, paxos_pb2, paxos_pb2_grpc
 from orchestrator.cluster import Cluster
 from paxos.events import node_key
-from paxos.lab.errors import WorldError
 from paxos.lab.world import ClientAnswer
 
 _Given = TypeVar("_Given")
@@ -36,7 +35,7 @@ _CHANNEL_OPTIONS: Final = (
 )
 
 
-class NodeSilent(WorldError):
+class NodeSilent(Exception):
     """A node did not answer a control call; the text says which and how it ended."""
 
 

@@ -52,6 +52,7 @@ class RealWorld(World):
         self.absent = tuple(cluster.roster.out)
         self.instances = watch.lines.instances
         self.answering = self._answered = threading.Condition()
+        self.errors = LabError, NodeSilent
         self.watch = watch
         self.journal = journal or Journal(watch.put)
         self._cluster = cluster

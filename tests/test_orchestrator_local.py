@@ -206,7 +206,7 @@ def test_whatever_one_undoing_meets_the_others_are_done() -> None:
     def is_silent() -> None:
         raise LabError("no answer")
 
-    ledger = Ledger()
+    ledger = Ledger((LabError,))
     ledger.enter("first", lambda: undone.append("first"))
     ledger.enter("second", fails)
     ledger.enter("third", is_silent)

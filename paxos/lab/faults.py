@@ -9,7 +9,6 @@ from functools import partial
 from typing import Any, Final, Self
 
 from paxos.events import node_key
-from paxos.lab.errors import LabError, NotPossible
 from paxos.lab.ledger import Ledger
 from paxos.lab.world import KILLED, REFUSED, Exit, Way, World, both_ways
 from paxos.scenario import model as do
@@ -30,7 +29,7 @@ _OF_DISK: Final = {
 class Faults:
     """What is wrong with a world on purpose; leaving the context undoes all of it.
 
-    Whatever cannot be done, or not be confirmed, raises a ``WorldError``.
+    Whatever cannot be done, or not be confirmed, raises one of the world's errors.
 
     Attributes:
         cuts, rules: those in force, by name.
@@ -40,7 +39,8 @@ class Faults:
         self.cuts: dict[str, do.Cut] = {}
         self.rules: dict[str, do.GateRule] = {}
         self._world = world
-        self._ledger = Ledger()
+        self._ledger = Ledger(world.errors)
+        self._error = world.errors[0]
         self._down: dict[str, str] = {}
         self._paused: set[str] = set()
 
@@ -95,7 +95,7 @@ class Faults:
             for node, found in zip(group, self._world.start(group), strict=True):
                 if isinstance(found, Exit):
                     self._tell_exit(node, found)
-                    raise NotPossible(f"{node} did not start: {found.reason}")
+                    raise self._error(f"{node} did not start: {found.reason}")
                 self._ledger.strike(f"the end of {node}")
                 self._paused.discard(node)
                 fault = self._down.pop(node, "kill")
@@ -142,7 +142,7 @@ class Faults:
         def disarm() -> None:
             # It may have struck though nobody waited for that.
             if not (node in self._down or control.disarm(node) or self.await_exit(node)):
-                raise LabError(f"{node} neither answers nor ends")
+                raise self._error(f"{node} neither answers nor ends")
 
         self._ledger.enter(f"the failpoint at {node}", disarm)
         control.arm(failpoint)
@@ -152,8 +152,7 @@ class Faults:
     ) -> Exit | None:
         """Wait until a failpoint or its disk has ended a node; ``None`` when it goes on.
 
-        Raises:
-            NotPossible: it ended with another exit code than the one that is given.
+        It is an error if it ended with another exit code than one that is given.
         """
         began = self._world.now_ns()
         exit_ = self._world.wait_exit(node, limit_s)
@@ -238,7 +237,7 @@ class Faults:
             if release.name in self.rules:
                 self._end_rule(self.rules[release.name])
         elif left := release.first - self._world.links.release(release):
-            raise NotPossible(
+            raise self._error(
                 f"{release.first} messages were to be released, but {left} of them are not held"
             )
 
@@ -269,7 +268,7 @@ class Faults:
         self._world.tick()
         self._world.write("node_exited", of=node, exit_code=exit_.code, reason=exit_.reason)
         if expected not in {None, exit_.code}:
-            raise NotPossible(
+            raise self._error(
                 f"{node} was to end with exit code {expected} and ended with {exit_.code}: "
                 + _with(exit_.reason, self._world.complaint(node))
             )

@@ -3,8 +3,6 @@
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from paxos.lab.errors import LabError, WorldError
-
 
 @dataclass(slots=True)
 class Ledger:
@@ -12,8 +10,12 @@ class Ledger:
 
     An undoing is entered *before* its fault is applied: one that was applied
     in part, or whose confirmation failed, is undone as well.
+
+    Attributes:
+        errors: those of the world.
     """
 
+    errors: tuple[type[Exception], ...]
     _undo: dict[str, Callable[[], object]] = field(default_factory=dict)
 
     def enter(self, key: str, undo: Callable[[], object]) -> None:
@@ -32,27 +34,27 @@ class Ledger:
                 and takes note of it: then it is tried once more.
 
         Raises:
-            LabError: some could not be undone; all others are, and the text
-                names those that are left.
+            Exception: the first of the errors, if some could not be undone; all others
+                are, and the text names those that are left.
         """
         failures = []
         while self._undo:
             key = next(reversed(self._undo))
             undo = self._undo.pop(key)
-            failure = _tried(undo)
+            failure = _tried(undo, self.errors)
             if failure is not None and notice():
-                failure = _tried(undo)
+                failure = _tried(undo, self.errors)
             if failure is not None:
                 failures.append(f"{key} ({failure})")
         if failures:
-            raise LabError("not everything could be undone: " + "; ".join(failures))
+            raise self.errors[0]("not everything could be undone: " + "; ".join(failures))
 
 
-def _tried(undo: Callable[[], object]) -> str | None:
+def _tried(undo: Callable[[], object], errors: tuple[type[Exception], ...]) -> str | None:
     """Undo one fault; what went wrong."""
     try:
         undo()
-    except WorldError as error:
+    except errors as error:
         return str(error)
     except Exception as error:
         # The root of a task: whatever one undoing meets, the others must be tried.

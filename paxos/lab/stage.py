@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 
 from paxos.events import node_key
-from paxos.lab.errors import StepFailed, WorldError
+from paxos.lab.errors import NotPossible, StepFailed
 from paxos.lab.faults import Faults
 from paxos.lab.operations import Operation, Operations
 from paxos.lab.world import MS, SECOND, World
@@ -27,6 +27,7 @@ class Stage:
         self.faults = Faults(world)
         self.measured: dict[str, list[Operation]] = {}
         self._rows = rows
+        self._errors: tuple[type[Exception], ...] = (StepFailed, NotPossible, *world.errors)
         # How many lines there were when the last command began.
         self._commanded_at = 0
 
@@ -45,7 +46,7 @@ class Stage:
             self._commanded_at = len(self.world.lines().all)
         try:
             self._do(step.action, step.limit_s)
-        except (StepFailed, WorldError) as failed:
+        except self._errors as failed:
             raise StepFailed(f"step {number}: {failed}") from failed
 
     def _do(self, action: do.Action, limit_s: float) -> None:

@@ -2,7 +2,7 @@
 
 Every world has a clock, a log, processes and clients. Links, control, disks and a hand are
 parts that it may lack: a script that needs one is refused before its first step. A world acts
-and confirms, or raises a ``WorldError``; what is in force, how it is told and when it is undone
+and confirms, or raises one of its errors; what is in force, how it is told and when it is undone
 is the lab's business. Nodes go by their names in the log (``n1``).
 """
 
@@ -116,6 +116,7 @@ class World(ABC):
     Attributes:
         instances: the script's names of instances, and their numbers.
         absent: the members that take no part in the run.
+        errors: by which it says that something was not done; the lab raises the first, too.
         own_end: the fault that a start undoes where the node had ended by its own decision.
         answering: is held while a client's answer is noted.
     """
@@ -124,6 +125,7 @@ class World(ABC):
     members: tuple[str, ...]
     instances: Mapping[str, int]
     absent: tuple[str, ...] = ()
+    errors: tuple[type[Exception], ...] = (NotPossible,)
     own_end = "disk_fault"
     answering: AbstractContextManager[object] = nullcontext()
 
