@@ -153,6 +153,10 @@ page-types: ## Check the page's code and its types (needs npm)
 	@cd web && npm ci --no-audit --no-fund --ignore-scripts --loglevel=error
 	@cd web && npm run --silent check
 
+.PHONY: examples
+examples: ## Fetch what the examples in JavaScript need (needs npm)
+	@cd examples && npm ci --no-audit --no-fund --ignore-scripts --loglevel=error
+
 .PHONY: imports
 imports: setup-dev ## Check which package imports which
 	@PYTHONPATH=.ci $(PY) -c 'from importlinter.cli import lint_imports_command as main; main()' --no-logo

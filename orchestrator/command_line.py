@@ -366,6 +366,11 @@ _LATER: Final = (
         "orchestrator.runs:runs_command",
         "List runs, the newest first, or remove those that nobody needs.",
     ),
+    (
+        "try",
+        "orchestrator.own.command:try_command",
+        "Judge an acceptor or a node of your own, in any language.",
+    ),
     ("new", "orchestrator.new_command:new_command", "Write a scenario of your own to begin with."),
     (
         "base-image",

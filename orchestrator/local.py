@@ -258,7 +258,7 @@ class LocalCluster:
                             f"{PORT_BASE_VARIABLE}=9000 for other ports"
                         )
             return
-        free = _free_ports(self._ports)
+        free = free_ports(self._ports)
         for node in self.members:
             self._endpoints[node] = cluster.Endpoints(
                 f"127.0.0.1:{next(free)}", f"127.0.0.1:{next(free)}"
@@ -299,7 +299,7 @@ class LocalCluster:
             time.sleep(0.002)
 
 
-def _free_ports(claims: contextlib.ExitStack) -> Iterator[int]:
+def free_ports(claims: contextlib.ExitStack) -> Iterator[int]:
     """Ports that nobody listens on, and that no other lab takes until the claims are closed.
 
     A port is free while its node starts or is down, so labs claim the same number of UDP.

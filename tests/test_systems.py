@@ -324,4 +324,4 @@ def test_two_labs_never_take_the_same_port(monkeypatch: pytest.MonkeyPatch) -> N
     """Though they look in the same place, and no node listens yet."""
     monkeypatch.setattr(local.random, "randrange", lambda _count: 0)
     with contextlib.ExitStack() as one, contextlib.ExitStack() as other:
-        assert next(local._free_ports(one)) != next(local._free_ports(other))
+        assert next(local.free_ports(one)) != next(local.free_ports(other))

@@ -1,0 +1,1 @@
+"""Bring your own Paxos: ``paxos-lab try`` judges a program that the lab knows nothing of."""

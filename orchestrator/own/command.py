@@ -1,0 +1,113 @@
+"""``paxos-lab try``: the parts of a trial, and what is printed of them."""
+
+import json
+import sys
+import time
+from collections.abc import Callable, Iterable, Sequence
+from pathlib import Path
+from typing import Final
+
+import click
+
+from orchestrator.interrupts import interruptible
+from orchestrator.options import JSON
+from orchestrator.own import trial
+from orchestrator.own.processes import Command
+from orchestrator.own.program import Program, Trouble
+from orchestrator.own.report import Outcome, Report, Result
+from orchestrator.own.trial import Part
+from orchestrator.wrapping import WIDTH, text_width
+
+PARTS: Final[tuple[Part, ...]] = (
+    # In the order in which they are played.
+)
+
+_START_LIMIT_S: Final = 25.0
+
+Rows = Iterable[tuple[str, Result]]
+
+
+@click.command("try")
+@click.argument("words", nargs=-1, metavar="-- COMMAND...")
+@click.option(
+    "--time",
+    "time_s",
+    type=click.IntRange(1, 86_400),
+    metavar="SECONDS",
+    help="For all parts together; without it, 30 for an acceptor, and more for a node.",
+)
+@click.option("--only", multiple=True, metavar="PART", help="Play this part, or group of parts.")
+@click.option(
+    "--junit",
+    type=click.Path(dir_okay=False, writable=True, path_type=Path),
+    help="Write a test case for each part to this file.",
+)
+@JSON
+def try_command(
+    words: tuple[str, ...],
+    time_s: int | None,
+    only: tuple[str, ...],
+    junit: Path | None,
+    *,
+    as_json: bool,
+) -> None:
+    """Judge an acceptor or a node of your own, in any language.
+
+    \b
+    paxos-lab try -- node my-acceptor.js
+
+    It runs with your rights: this is no sandbox. See docs/own.md.
+
+    \b
+    Exit codes: 0 all that could be judged is kept
+                1 broken
+                2 a wrong call, or the program does not run
+                3 no verdict, as when the time is up
+    """  # noqa: D301 - \b is click's
+    if not words:
+        raise click.UsageError("Say what to run: paxos-lab try -- node my-acceptor.js")
+    if junit:
+        # A wrong place is told at once, and no earlier grade outlives an interrupt.
+        junit.write_bytes(b"")
+    say: Callable[[str], None] = (lambda _: None) if as_json else click.echo
+    with interruptible():
+        judged_as, rows = _of_program(Command(words), _chosen(only), time_s, say)
+        report = Report(judged_as, {})
+        for name, result in rows:
+            report.results[name] = result
+            say(result.row(name, text_width()))
+    if junit:
+        junit.write_bytes(report.as_junit(WIDTH))
+    click.echo(json.dumps(report.as_json(), indent=2) if as_json else report.ending(text_width()))
+    sys.exit(report.exit_code)
+
+
+def _chosen(only: Sequence[str]) -> list[Part]:
+    def fits(part: Part, name: str) -> bool:
+        return f"{part.name}.".startswith(f"{name}.")
+
+    for name in only:
+        if not any(fits(part, name) for part in PARTS):
+            names = ", ".join(part.name for part in PARTS)
+            raise click.UsageError(f"No part is called {name!r}; there are {names}.")
+    return [part for part in PARTS if not only or any(fits(part, name) for name in only)]
+
+
+def _of_program(
+    program: Program, parts: Sequence[Part], time_s: int | None, say: Callable[[str], None]
+) -> tuple[str, Rows]:
+    """What a program is judged as, and its rows, each as it is played."""
+    began = time.monotonic()
+    try:
+        serves = trial.served(program, began + (time_s or _START_LIMIT_S))
+    except Trouble as trouble:
+        failed = Result(Outcome.UNUSABLE, sentence=str(trouble), output=trouble.output)
+        return "nothing", [(part.name, failed) for part in parts]
+    is_node = "Propose" in serves
+    say(
+        "It serves Propose: judged as a whole node.\n"
+        if is_node
+        else "It serves Prepare and Accept, but not Propose: judged as an acceptor.\n"
+    )
+    deadline = began + (time_s or sum(part.share_s for part in PARTS if part.needs <= serves))
+    return "node" if is_node else "acceptor", trial.play(program, parts, serves, deadline)

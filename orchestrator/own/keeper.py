@@ -1,0 +1,174 @@
+"""The parent of one stranger's node: it ends all that the node started, also when the lab dies.
+
+It reads one order in a line of JSON, and answers each with a line. When its input ends,
+be it because the lab was killed, it kills the node and removes the node's folder.
+
+A process may leave its group. On Linux it stays a descendant all the same, for orphans come
+to the keeper; elsewhere it is known by the node's folder in its environment.
+
+This is no sandbox: it clears up after mistakes. It imports nothing of the lab, to start fast.
+"""
+
+# ruff: noqa: PTH123, PTH208 - pathlib is slow to load.
+import contextlib
+import ctypes
+import json
+import os
+import select
+import shutil
+import signal
+import subprocess
+import sys
+import time
+from typing import Final
+
+_PR_SET_CHILD_SUBREAPER: Final = 36
+_WATCH_S: Final = 0.25
+_KILL_LIMIT_S: Final = 30.0
+_BLOCK_BYTES: Final = 512
+
+
+class Keeper:
+    """One node's processes, and the limits of what they may take."""
+
+    def __init__(self, folder: str, disk_limit_bytes: int, process_limit_count: int) -> None:
+        self._folder = folder
+        self._disk_limit_bytes = disk_limit_bytes
+        self._process_limit_count = process_limit_count
+        self._group = 0
+        self._ended: str | None = "was not started"
+
+    def serve(self) -> None:
+        """Carry out orders until there are no more."""
+        due = 0.0
+        while True:
+            if (began := time.monotonic()) > due:
+                self._watch()
+                # Thousands of files take a while to add up.
+                due = began + max(_WATCH_S, 20 * (time.monotonic() - began))
+            if not select.select([sys.stdin], [], [], _WATCH_S)[0]:
+                continue
+            match json.loads(sys.stdin.readline() or "null"):
+                case None:
+                    return
+                case ["start", words, environment]:
+                    self._start(words, environment)
+                case ["kill"]:
+                    self.kill("was killed")
+                case ["signal", number]:
+                    self._signal(number)
+                case _:
+                    self._reap()
+            print(json.dumps([self._group, self._ended]), flush=True)
+
+    def kill(self, why: str) -> None:
+        """End all, and wait until they are gone."""
+        self._ended = self._ended or why
+        deadline = time.monotonic() + _KILL_LIMIT_S
+        while self._group and self._signal(signal.SIGKILL) and time.monotonic() < deadline:
+            time.sleep(0.005)
+            self._reap()
+        self._group = 0
+
+    def _start(self, words: list[str], environment: dict[str, str]) -> None:
+        self.kill("was killed")
+        try:
+            self._group = os.posix_spawnp(
+                words[0],
+                words,
+                environment,
+                file_actions=[
+                    (os.POSIX_SPAWN_OPEN, 0, os.devnull, os.O_RDONLY, 0),
+                    (os.POSIX_SPAWN_DUP2, 2, 1),
+                ],
+                setpgroup=0,
+                setsigdef=[signal.SIGPIPE, signal.SIGXFSZ],
+            )
+            self._ended = None
+        except OSError as error:
+            self._ended = f"could not be run ({words[0]}: {error.strerror})"
+
+    def _watch(self) -> None:
+        self._reap()
+        if self._ended:
+            self.kill(self._ended)
+        elif len(self._family()) > self._process_limit_count:
+            self.kill(f"was ended for having more than {self._process_limit_count} processes")
+        elif _taken_bytes(self._folder) > self._disk_limit_bytes:
+            self.kill(f"was ended for filling more than {self._disk_limit_bytes >> 20} MiB of disk")
+
+    def _reap(self) -> None:
+        with contextlib.suppress(ChildProcessError):
+            while (found := os.waitpid(-1, os.WNOHANG))[0]:
+                if found[0] == self._group and not self._ended:
+                    code = os.waitstatus_to_exitcode(found[1])
+                    self._ended = (
+                        f"ended with exit code {code}"
+                        if code >= 0
+                        else f"ended by signal {-code} ({signal.strsignal(-code)})"
+                    )
+
+    def _signal(self, number: int) -> bool:
+        """Whether there was anybody to send it to."""
+        family = self._family() if self._group else []
+        for process in [-self._group, *family] if family else []:
+            with contextlib.suppress(ProcessLookupError, PermissionError):
+                os.kill(process, number)
+        return bool(family)
+
+    def _family(self) -> list[int]:
+        if sys.platform == "linux":
+            return _descendants()
+        else:  # noqa: RET505 - so mypy knows that this is for other systems
+            words = ["ps", "-axwwE", "-o", "pid=,pgid=,command="]
+            table = subprocess.run(words, capture_output=True, check=False).stdout
+            return marked(os.fsdecode(table), self._group, self._folder)
+
+
+def marked(table: str, group: int, folder: str) -> list[int]:
+    """The processes in a table of ``ps`` that are of a group, or have their disk in a folder."""
+    rows = (row.split(None, 2) for row in table.splitlines())
+    return [
+        int(row[0])
+        for row in rows
+        if len(row) == 3 and row[0].isdecimal()
+        if row[1] == str(group) or f"PAXOS_STATE_DIR={folder}/" in row[2]
+    ]
+
+
+def _descendants() -> list[int]:
+    children: dict[int, list[int]] = {}
+    for name in filter(str.isdecimal, os.listdir("/proc")):
+        with contextlib.suppress(OSError, IndexError), open(f"/proc/{name}/stat", "rb") as stat:
+            parent = int(stat.read().rpartition(b")")[2].split()[1])
+            children.setdefault(parent, []).append(int(name))
+    found = children.pop(os.getpid(), [])
+    for process in found:
+        found.extend(children.pop(process, []))
+    return found
+
+
+def _taken_bytes(folder: str) -> int:
+    blocks = 0
+    for place, _, names in os.walk(folder):
+        for name in names:
+            with contextlib.suppress(OSError):
+                blocks += max(1, os.lstat(f"{place}/{name}").st_blocks)
+    return blocks * _BLOCK_BYTES
+
+
+def _main(folder: str, *limits: str) -> None:
+    if sys.platform == "linux":
+        ctypes.CDLL(None).prctl(_PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
+    # Whoever ends the lab with all its children must leave this one the time to clear up.
+    signal.signal(signal.SIGTERM, lambda *_: None)
+    keeper = Keeper(folder, *map(int, limits))
+    try:
+        keeper.serve()
+    finally:
+        keeper.kill("was killed")
+        shutil.rmtree(folder, ignore_errors=True)
+
+
+if __name__ == "__main__":
+    _main(*sys.argv[1:])

@@ -1,0 +1,35 @@
+"""The strangers' programs that tests try, and a trial that no clock ends."""
+
+import sys
+import time
+from pathlib import Path
+
+from orchestrator.own.processes import Command
+from orchestrator.own.trial import Trial
+from tests.web_node import node_path, without
+
+HERE = Path(__file__).parent
+EXAMPLES = HERE.parents[1] / "examples"
+
+
+def python(file, *words, **limits):
+    """A program in Python."""
+    return Command([sys.executable, str(file), *words], **limits)
+
+
+def javascript(file, *words):
+    """A program in JavaScript, wherever it lies, with the examples' packages."""
+    packages = EXAMPLES / "node_modules"
+    if not packages.is_dir():
+        without("the examples' packages are missing: `make examples`")
+    return Command([node_path(), str(file), *words], {"NODE_PATH": str(packages)})
+
+
+def lab_node(*variant):
+    """The lab's own node, or a broken variant of it."""
+    return python(HERE / "lab_node.py", *variant)
+
+
+def trial(program, serves=()):
+    """With time for all that must be done, and for nothing else."""
+    return Trial(program, 0, time.monotonic() + 170, frozenset(serves))
