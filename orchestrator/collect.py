@@ -124,27 +124,17 @@ def collect(
             met=finding.met,
             evidence=finding.evidence,
         )
-    folder = places.logs / played.run
-    part = part_of(places.logs, played.run)
     told = f"{len(lines):,} lines are"
     tell(f"{told} put in one order and written.")
-    try:
-        with writing(places, places.logs), contextlib.ExitStack() as holding:
-            holding.enter_context(made(part))
-            with _uncollected():
-                _write_lines(part, played)
-                tell(f"{told} judged by the rules, and replayed through the core.")
-                is_long = len(lines) >= _LONG_COUNT
-                verdict = _write_folder(part, place, played, findings, rows, is_long=is_long)
-            rename_held(lambda: part.rename(folder), holding)
-    except BaseException:
-        shutil.rmtree(part, ignore_errors=True)
-        raise
-    _point_latest(places.logs, played.run)
+    with _new_folder(places, played.run) as part:
+        _write_lines(part, {node: [] for node in played.pieces} | played.world.logs())
+        tell(f"{told} judged by the rules, and replayed through the core.")
+        is_long = len(lines) >= _LONG_COUNT
+        verdict = _write_folder(part, place, played, findings, rows, is_long=is_long)
     return Result(
         scenario=played.scenario.name,
         node_count=len(place.members),
-        folder=folder,
+        folder=places.logs / played.run,
         verdict=verdict,
         findings=tuple(findings),
         figures=rows,
@@ -152,6 +142,38 @@ def collect(
         failure=played.failure,
         elapsed_s=played.elapsed_s,
     )
+
+
+def keep_log(places: Places, logs: dict[str, list[Line]]) -> Path:
+    """The same for a run without a scenario, whose first and last line say what its table does."""
+    clear_leftovers(places.logs)
+    first, last = logs[LAB][0], logs[LAB][-1]
+    names = ("v", "run", "scenario", "title", "world", "members", "instances", "settings")
+    table = {name: first[name] for name in names}
+    with _new_folder(places, first["run"]) as part:
+        _write_lines(part, logs)
+        _write_json(
+            part / "run.json", table | {"guests": [], "pieces": last["pieces"], "variant": None}
+        )
+        _write_json_lines(part / "history.jsonl", [])
+        _write_verdict(part, *judge_and_explain(part, is_long=False))
+    return places.logs / str(first["run"])
+
+
+@contextlib.contextmanager
+def _new_folder(places: Places, run: str) -> Iterator[Path]:
+    """A folder to fill, which then becomes the run's, and the latest."""
+    part = part_of(places.logs, run)
+    try:
+        with writing(places, places.logs), contextlib.ExitStack() as holding:
+            holding.enter_context(made(part))
+            with _uncollected():
+                yield part
+            rename_held(lambda: part.rename(places.logs / run), holding)
+    except BaseException:
+        shutil.rmtree(part, ignore_errors=True)
+        raise
+    _point_latest(places.logs, run)
 
 
 @contextlib.contextmanager
@@ -197,11 +219,15 @@ def _write_folder(
         }
         for finding in findings
     )
+    _write_verdict(folder, verdict, whys)
+    return verdict
+
+
+def _write_verdict(folder: Path, verdict: Verdict, whys: dict[str, Any]) -> None:
     verdict.write(folder / "verdict.json")
     # In one row: with an indentation the encoder is slower by far.
     row = json.dumps(whys, ensure_ascii=False, separators=(",", ":"))
     (folder / "why.json").write_text(row + "\n", encoding="utf-8")
-    return verdict
 
 
 def _judge(
@@ -222,13 +248,10 @@ def _judge(
     return [end, *judge(played.scenario, run)]
 
 
-def _write_lines(folder: Path, played: RunRecord) -> None:
-    logs = played.world.logs()
-    nodes = dict.fromkeys([*played.pieces, *logs])
+def _write_lines(folder: Path, logs: dict[str, list[Line]]) -> None:
     everything: list[Line] = []
     rows: dict[int, bytes] = {}
-    for node in nodes:
-        lines = logs.get(node, [])
+    for node, lines in logs.items():
         everything.extend(lines)
         rows |= {id(line): encode(line) for line in lines}
         _write_bytes(folder / f"{node}.jsonl", (rows[id(line)] for line in lines))

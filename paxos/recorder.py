@@ -91,7 +91,7 @@ def _input_line(given: protocol.Input, before: protocol.Instance, after: protoco
                 "event": f"{message_kind(message)}_received",
                 "instance": message.instance,
                 "source": protocol.node_name(source),
-                **_message_fields(message),
+                **message_fields(message),
                 **_counted(message, after),
             }
             if answer:
@@ -120,7 +120,8 @@ def _input_line(given: protocol.Input, before: protocol.Instance, after: protoco
             return {"event": "instance_resumed", "instance": instance}
 
 
-def _message_fields(message: protocol.Message) -> Line:
+def message_fields(message: protocol.Message) -> Line:
+    """What a message carries beside its instance, as its lines have it."""
     line = {}
     for name, write in _WRITERS[type(message)]:
         line[name] = write(getattr(message, name))
@@ -244,7 +245,7 @@ def _sent_line(
         "event": f"{message_kind(message)}_sent",
         "instance": message.instance,
         "to": protocol.node_name(to),
-        **_message_fields(message),
+        **message_fields(message),
     }
     if isinstance(message, protocol.Nack) and isinstance(given, protocol.Received):
         line["request"] = message_kind(given.message)

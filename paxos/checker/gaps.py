@@ -13,6 +13,7 @@ from paxos.checker.order import START, Key, Order, incarnation_of, key_at, key_o
 from paxos.checker.table import Piece
 from paxos.events import Line, line_id
 from paxos.events.rules import RULEBOOK
+from paxos.events.witnessed import witnessed
 
 # Every node plays every role, so a line that is missing may matter to any rule.
 ALL_RULES: Final = tuple(RULEBOOK)
@@ -68,6 +69,7 @@ class Gaps:
     Attributes:
         members: the acceptors; empty when no line and no table names them.
         nodes: every writer but the runner; a member without lines is there too.
+        witnessed: the nodes whose lines the lab wrote from the wire, and what each was.
         silent: (node, where, why) for each start between two others of which there is
             no line, and which nobody quotes.
             A node may end before its first line, and has done nothing then: it is a
@@ -81,6 +83,7 @@ class Gaps:
         self._silence_hides = silence_hides
         self.silent: list[tuple[str, Key, str]] = []
         self.doubts: list[Doubt] = []
+        self.witnessed: Final = witnessed(order.lines)
         self.members: Final = self._find_members()
         self.nodes: dict[str, NodeLog] = self._node_logs()
         self._look_for_gaps()
@@ -296,6 +299,9 @@ class Gaps:
         torn = self._torn(node)
         if torn is not None:
             own.gaps.append((own.ends_at + 1, f"{torn}, so nobody knows what followed {end}"))
+            return
+        # Its lines were written by the lab, which outlived it, and knows no disk anyway.
+        if node in self.witnessed and own.last_named is not None:
             return
         # Without a table it may run on: then what it has logged is all there is.
         if (

@@ -16,6 +16,7 @@ from paxos.checker.log import ORCHESTRATOR, Log
 from paxos.checker.order import START, Order, key_of, named
 from paxos.checker.table import Bookends
 from paxos.events import Line, ballot_key, logged_value, show
+from paxos.events.witnessed import PLAYED
 
 BallotKey = tuple[int, int]
 ValueKey = str | tuple[int, str]
@@ -160,7 +161,7 @@ class History:
 
     Attributes:
         log: the lines that it is made of.
-        members, voteless, nodes, doubts, silent: as :class:`Gaps` finds them.
+        members, voteless, nodes, doubts, silent, witnessed: as :class:`Gaps` finds them.
         quorum: how many members it takes, or 0 when they are not known.
         instances: those that are judged, by number.
     """
@@ -175,6 +176,7 @@ class History:
         self.nodes: Final = gaps.nodes
         self.doubts: list[Doubt] = gaps.doubts
         self.silent: Final = gaps.silent
+        self.witnessed: Final = gaps.witnessed
         self.quorum: Final = len(self.members) // 2 + 1 if self.members else 0
         self.instances: dict[int, InstanceHistory] = {}
         self._fill()
@@ -221,6 +223,18 @@ class History:
             for steps in instance.acceptors.values()
             for step in steps
         )
+
+    @cached_property
+    def asks_inside(self) -> set[tuple[str, str]]:
+        """Each stranger's node with each event by which it asked others, and never itself."""
+        ways = {
+            (line["node"], line["event"], line["to"])
+            for node, role in self.witnessed.items()
+            if role != PLAYED
+            for line in self.log.lines[node]
+            if line["event"] in {"prepare_sent", "accept_sent"}
+        }
+        return {(node, event) for node, event, _ in ways if (node, event, node) not in ways}
 
     def had_nothing_before(self, node: str, line: Line) -> bool:
         """Whether all that a node's disk holds at a line came about in this log, or is listed in it.

@@ -8,6 +8,7 @@ from paxos.checker.history import History
 from paxos.checker.log import Log
 from paxos.checker.rules import RULES
 from paxos.checker.rules.findings import Findings, Violation
+from paxos.checker.sight import why_not_applied
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,4 +48,8 @@ def apply_rules(log: Log, *, tells: bool = False) -> Judged:
 def _apply(history: History, *, tells: bool) -> Judged:
     facts: list[Fact] = []
     tell: Callable[[Fact], None] | None = facts.append if tells else None
-    return Judged(history, [rule(history, tell) for _, rule in RULES.values()], facts)
+    findings = [
+        Findings(name, history) if why_not_applied(history, name) else rule(history, tell)
+        for name, (_, rule) in RULES.items()
+    ]
+    return Judged(history, findings, facts)

@@ -19,12 +19,14 @@ from paxos.checker.judged import apply_rules
 from paxos.checker.log import Log
 from paxos.checker.reader import collect, decoded, load
 from paxos.checker.rules import RULES, Violation
+from paxos.checker.sight import why_not_judged
 from paxos.checker.table import Run
 from paxos.events import Line, line_id, show
 
 OK: Final = "ok"
 VIOLATED: Final = "violated"
 UNKNOWN: Final = "unknown"
+NOT_JUDGED: Final = "not judged"
 DEPARTED: Final = "departed"
 
 SCHEMA_VERSION: Final = 1
@@ -38,14 +40,16 @@ class RuleVerdict:
     """What became of one rule.
 
     Attributes:
-        verdict: ``ok``, ``violated`` or ``unknown``.
+        verdict: ``ok``, ``violated`` or ``unknown``; in a log from the wire also ``not judged``.
         title: the rule in a few words.
         judged: how many replies, ballots, learned values ... it looked at.
+        reason: why it is not judged.
     """
 
     verdict: str
     title: str
     judged: int
+    reason: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,8 +98,17 @@ class Verdict:
 
     @property
     def ok(self) -> bool:
-        """Whether every rule was judged to the end, and held."""
+        """Whether every rule but those :attr:`not_judged` was judged to the end, and held."""
         return self.verdict == OK
+
+    @property
+    def not_judged(self) -> dict[str, list[str]]:
+        """The rules that a log from the wire cannot show to be kept, by the reason."""
+        found: dict[str, list[str]] = {}
+        for name, rule in self.rules.items():
+            if rule.verdict == NOT_JUDGED:
+                found.setdefault(rule.reason, []).append(name)
+        return found
 
     @property
     def departed(self) -> bool:
@@ -136,6 +149,7 @@ class Verdict:
             },
             "rules": {
                 name: {"verdict": rule.verdict, "title": rule.title, "judged": rule.judged}
+                | ({"reason": rule.reason} if rule.reason else {})
                 for name, rule in self.rules.items()
             },
             "chosen": {
@@ -162,6 +176,7 @@ class Verdict:
         """
         parts = [
             self._table(width),
+            self._unseen_text(width),
             self.breaches_text(rest=rest, width=width),
             self.conformance_text(width),
             self._chosen_text(width),
@@ -189,6 +204,10 @@ class Verdict:
     def summary(self) -> str:
         """One sentence: whether safety held, over how much."""
         events = _counted(self.event_count, "event") + self._not_judged_text()
+        unseen = [name for name, rule in self.rules.items() if rule.verdict == NOT_JUDGED]
+        if self.verdict == OK and unseen:
+            kept = _counted(len(self.rules) - len(unseen), "rule")
+            return f"on the wire {kept} held over {events}; not judged: {show('rules', unseen)}"
         if self.verdict == OK:
             return f"safety held: {len(self.rules)} rules over {events}"
         if self.verdict == VIOLATED:
@@ -224,10 +243,18 @@ class Verdict:
         for name, rule in self.rules.items():
             judged = f"{rule.judged:,} judged" if rule.judged else "nothing to judge"
             row = f"{name:<10} {rule.title:<28} {rule.verdict:<9} {judged:>16}"
-            if len(row) > width:
+            if rule.verdict == NOT_JUDGED:
+                row = _wrapped(f"{name:<10} {rule.title:<28} {rule.verdict}", width, "  ")
+            elif len(row) > width:
                 row = _wrapped(f"{name:<10} {rule.title:<28} {rule.verdict}, {judged}", width, "  ")
             rows.append(row)
         return "\n".join(rows)
+
+    def _unseen_text(self, width: int) -> str:
+        return "\n".join(
+            _wrapped(f"Not judged ({', '.join(rules)}): {reason}.", width, "  ")
+            for reason, rules in self.not_judged.items()
+        )
 
     def _doubts_text(self, rest: str, width: int) -> str:
         rows = [
@@ -337,6 +364,9 @@ def judge(log: Log) -> Verdict:
         )
         for name, found in zip(RULES, findings, strict=True)
     }
+    for name, rule in rules.items():
+        if rule.verdict == OK and (reason := why_not_judged(history, name, rule.judged)):
+            rules[name] = RuleVerdict(NOT_JUDGED, rule.title, 0, reason)
     started = _run_started(history)
     return Verdict(
         verdict=VIOLATED if broken else UNKNOWN if doubted else OK,

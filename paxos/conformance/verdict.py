@@ -14,6 +14,7 @@ UNKNOWN: Final = "unknown"
 SKIPPED: Final = "skipped"
 
 _ORCHESTRATOR: Final = "orchestrator"
+_FROM_THE_WIRE: Final = "the log is from the wire, which does not show the steps of a program"
 # Whoever wants more replays the log.
 _TOLD: Final = 20
 
@@ -107,6 +108,8 @@ def conform(lines: Iterable[Line], table: RunSetup | None = None) -> Conformance
         node = line["node"]
         if node == _ORCHESTRATOR:
             continue
+        if "witnessed" in line:
+            return Conformance(SKIPPED, (_FROM_THE_WIRE,), 0, 0, 0, ())
         replay = replays.get(node)
         if replay is None:
             replay = replays[node] = replay_of(node, table)

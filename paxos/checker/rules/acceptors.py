@@ -1,6 +1,7 @@
 """R1 and R2: what an acceptor says in its replies."""
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
+from typing import Final
 
 from paxos.checker.facts import Refused, Reported, Tell
 from paxos.checker.history import (
@@ -22,10 +23,13 @@ from paxos.checker.rules.findings import (
     Findings,
     acceptors_of,
     judges,
+    lines_of,
     proposal_text,
     reply_name,
 )
 from paxos.events import Line, line_id
+
+_REPLIES: Final = ("promise_sent", "accepted_sent", "nack_sent")
 
 
 @judges("R1")
@@ -38,6 +42,8 @@ def promise_kept(history: History, tell: Tell | None = None) -> Findings:
     anything new below b, though it may have ended before it could say so.
 
     A node that lost its disk may have promised anything, so every vote breaks this.
+
+    A stranger is held to "Paxos Made Simple" and no more: only a Promise binds it.
     """
     found = Findings("R1", history, tell)
     for instance, node, steps in acceptors_of(history):
@@ -45,7 +51,8 @@ def promise_kept(history: History, tell: Tell | None = None) -> Findings:
         disk: Durable | None = None
         held: set[Pair] = set()
         unsaid: tuple[Durable, Line] | None = None
-        for line in steps:
+        is_stranger = node in history.witnessed
+        for line in lines_of(steps, *_REPLIES) if is_stranger else steps:
             if not history.votes_at(node, line):
                 if _judge_voteless(found, instance, node, line) and tell is None:
                     break
@@ -65,7 +72,8 @@ def promise_kept(history: History, tell: Tell | None = None) -> Findings:
                 continue
             found.judged += 1
             if highest is None or order_of(line["ballot"]) >= order_of(highest["ballot"]):
-                highest = line
+                if not is_stranger or line["event"] == "promise_sent":
+                    highest = line
                 continue
             found.broken(
                 instance,
@@ -132,6 +140,9 @@ def honest_promise(history: History, tell: Tell | None = None) -> Findings:
     """
     found = Findings("R2", history, tell)
     for instance, node, steps in acceptors_of(history):
+        if node in history.witnessed:
+            _judge_stranger(found, instance, node, steps)
+            continue
         highest = NO_BALLOT
         # The values accepted at the highest ballot, with the line that proves each.
         accepted: dict[ValueKey, Line] = {}
@@ -156,6 +167,34 @@ def honest_promise(history: History, tell: Tell | None = None) -> Findings:
             elif ballot == highest:
                 accepted.setdefault(value, line)
     return found
+
+
+def _judge_stranger(
+    found: Findings, instance: InstanceHistory, node: str, steps: Iterable[Line | Durable]
+) -> None:
+    """R2 from the wire: what an acceptor said binds it, and a guessed record only excuses.
+
+    It may pass over pairs that are not below the ballot that it promises: §2.2 asks
+    for "the proposal with the highest number less than n".
+    """
+    said: dict[Pair, Line] = {}
+    guessed: dict[Pair, Line] = {}
+    for step in steps:
+        if isinstance(step, Durable):
+            if step.accepted is not None:
+                guessed.setdefault(pair_of(step.accepted), step.line)
+        elif step["event"] == "accepted_sent":
+            said.setdefault(pair_of(step), step)
+        elif step["event"] == "promise_sent":
+            found.judged += 1
+            report = step["accepted"] and pair_of(step["accepted"])
+            if report in guessed:
+                said.setdefault(report, guessed[report])
+            due = [pair[0] for pair in said if pair == report or pair[0] < order_of(step["ballot"])]
+            highest = max(due, default=NO_BALLOT)
+            accepted = {value: line for (at, value), line in said.items() if at == highest}
+            if _judge_report(found, instance, node, step, highest, accepted) and found.tell is None:
+                return
 
 
 def _judge_report(

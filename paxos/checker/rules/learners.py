@@ -100,6 +100,8 @@ def not_accepted_before(
     is_order_known = (
         not instance.hearsay_without_cause
         and history.all_whole
+        # Strangers may tell each other in ways that the witness does not know.
+        and not history.witnessed
         # A disk that the runner read was written at some time before.
         and acceptance["event"] != "disk_read"
     )

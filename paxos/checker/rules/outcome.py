@@ -160,7 +160,7 @@ def _judge_origin(found: Findings, instance: InstanceHistory, key: ValueKey) -> 
         )
         return
     # A wish may stand on a line that is missing, or may have come by an unseen way.
-    is_order_known = all("cause" in line for line in requests)
+    is_order_known = not history.witnessed and all("cause" in line for line in requests)
     is_after = all(order.before(first, wish) for wish in wishes)
     if not history.all_whole or not (is_order_known or is_after):
         return

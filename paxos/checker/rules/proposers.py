@@ -93,6 +93,12 @@ def _judge_begins(
     for line in lines_of(lines, "prepare_sent", "accept_sent"):
         ballot = order_of(line["ballot"])
         use = ballot, line["incarnation"]
+        if node in found.history.witnessed:
+            # To ask its own acceptor first may be how it makes a ballot durable.
+            if line["event"] == "prepare_sent" and line["to"] == node:
+                continue
+            # On the wire requests overtake each other: only a restart shows a second use.
+            current = ballot, first_use.get(ballot, line)["incarnation"]
         if found.tell is not None and ballot not in first_use:
             before = first_use[max(first_use)] if first_use else None
             found.told(instance, line, Begun(before))
@@ -214,6 +220,14 @@ def _judge_accept(
         if line["source"] in history.members:
             reports.setdefault(line["source"], []).append(line["accepted"])
     wrong = _unjustified(history, instance, accept["value"], reports)
+    if wrong is not None and (node, "prepare_sent") in history.asks_inside:
+        wrongs = [
+            _unjustified(history, instance, accept["value"], {**reports, node: [report]})
+            for report in _unseen_reports(instance, node, accept)
+        ]
+        if None in wrongs:
+            return
+        wrong = f"{wrongs[0]} (its own Promise is taken on trust)"
     # A Promise may stand on a line that is missing.
     if wrong is None or not history.is_whole_until(accept):
         if wrong is None and found.tell is not None:
@@ -232,6 +246,25 @@ def _judge_accept(
         f"({line_id(accept)}), but {wrong}",
         [*witness, *received, *history.causes_of(received)],
     )
+
+
+def _unseen_reports(instance: InstanceHistory, node: str, accept: Line) -> list[Line | None]:
+    """What a node may have reported to itself, inside; first, what it is known to have accepted.
+
+    Above that it may hold what anybody pushed, or what it pushed itself, unseen, at an
+    earlier ballot that somebody had promised.
+    """
+    ballot = order_of(accept["ballot"])
+    said = lines_of(instance.acceptors.get(node, ()), "accepted_sent")
+    below = [line for line in said if order_of(line["ballot"]) < ballot]
+    known = max(below, key=lambda line: order_of(line["ballot"]), default=None)
+    least = NO_BALLOT if known is None else order_of(known["ballot"])
+    unseen = [
+        {"ballot": line["ballot"], "value": accept["value"]}
+        for line in lines_of(instance.proposers[node], "promise_received")
+    ]
+    pushed = [*_requests_by_value(instance), *unseen]
+    return [known, *(pair for pair in pushed if least < order_of(pair["ballot"]) < ballot)]
 
 
 def _witness(

@@ -1,0 +1,79 @@
+"""A stranger's requests and replies as messages of the protocol.
+
+A node's codec refuses what no correct peer sends. Here that is what is looked for, so
+all is let through that a line of the log can say, and the checker judges it.
+"""
+
+from node.codec import NUMBER_LIMIT, WireError
+from node.wire import paxos_pb2 as wire
+from paxos import protocol
+
+Request = protocol.Prepare | protocol.Accept | protocol.Learn
+
+
+def request_of(request: wire.PrepareRequest | wire.AcceptRequest | wire.LearnRequest) -> Request:
+    """Read a request.
+
+    Raises:
+        WireError: no line can say it.
+    """
+    instance = request.instance
+    if not 1 <= instance <= NUMBER_LIMIT:
+        raise WireError("instance out of range", f"instance {instance} is not from 1 to 2^53 - 1")
+    match request:
+        case wire.PrepareRequest():
+            return protocol.Prepare(instance, _ballot(request.ballot))
+        case wire.AcceptRequest():
+            return protocol.Accept(instance, _ballot(request.ballot), text_of(request.value))
+        case wire.LearnRequest():
+            return learn_of(instance, request)
+
+
+def learn_of(instance: int, known: wire.LearnRequest | wire.LearnedValue) -> protocol.Learn:
+    """Read what is said to be chosen, in a ``Learn`` or in the answer to a ``Status``.
+
+    Raises:
+        WireError: no line can say it.
+    """
+    acceptors = tuple(_node(number, least=1) for number in known.acceptors)
+    return protocol.Learn(instance, _ballot(known.ballot), text_of(known.value), acceptors)
+
+
+def reply_of(
+    asked: Request, reply: wire.PrepareReply | wire.AcceptReply | wire.LearnReply
+) -> protocol.Message:
+    """Read a reply. It answers the request of its call, whatever it repeats of that.
+
+    Raises:
+        WireError: no line can say it.
+    """
+    instance, ballot = asked.instance, asked.ballot
+    if isinstance(reply, wire.LearnReply):
+        return protocol.Learned(instance)
+    if reply.WhichOneof("reply") is None:
+        raise WireError("empty reply", "the reply says neither yes nor no")
+    if reply.HasField("nack"):
+        return protocol.Nack(instance, ballot, _ballot(reply.nack.promised))
+    if isinstance(reply, wire.AcceptReply):
+        assert isinstance(asked, protocol.Accept), "an AcceptReply answers an Accept"
+        return protocol.Accepted(instance, ballot, asked.value)
+    report = reply.promise.accepted
+    pair = protocol.Proposal(_ballot(report.ballot), text_of(report.value))
+    return protocol.Promise(instance, ballot, None if pair.ballot == protocol.Ballot.ZERO else pair)
+
+
+def text_of(value: bytes) -> str:
+    """A value; bytes that are no text stay apart from every value that the lab proposes."""
+    return value.decode("utf-8", "backslashreplace")
+
+
+def _ballot(ballot: wire.Ballot) -> protocol.Ballot:
+    if ballot.round > NUMBER_LIMIT:
+        raise WireError("round out of range", f"round {ballot.round} is above 2^53 - 1")
+    return protocol.Ballot(ballot.round, _node(ballot.node_id, least=0))
+
+
+def _node(number: int, least: int) -> protocol.NodeId:
+    if not least <= number < 100 and number not in protocol.GUESTS:
+        raise WireError("unknown node", f"{number} is no node's id: that of n1 is 1")
+    return number
