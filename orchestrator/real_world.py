@@ -28,7 +28,42 @@ _BY_CONTROL: Final = frozenset({"power_loss", "fail_sync", "tear"})
 _ON_DISK: Final = {"corrupt": corrupt_directory, "lose": empty_directory}
 
 
-class RealWorld(World):
+class WatchedWorld(World):
+    """Clock and log of a world in real time, whose lines and answers come from other threads."""
+
+    def __init__(self, watch: Watch, journal: Journal | None = None) -> None:
+        self.instances = watch.lines.instances
+        self.answering = self._answered = threading.Condition()
+        self.watch = watch
+        self.journal = journal or Journal(watch.put)
+
+    def now_ns(self) -> int:
+        return self.journal.now_ns()
+
+    def write(self, event: str, **fields: Any) -> str:
+        return line_id(self.journal.write(event, **fields))
+
+    def lines(self) -> Lines:
+        return self.watch.lines
+
+    def logs(self) -> dict[str, list[Line]]:
+        return {node: self.watch.of_node(node) for node in self.watch.nodes()}
+
+    def until_lines(self, seen: Callable[[Lines], bool], until_ns: int) -> bool:
+        left_s = (until_ns - self.now_ns()) / SECOND
+        return bool(self.watch.wait_for(lambda lines: seen(lines) or None, left_s))
+
+    def until(self, done: Callable[[], bool], until_ns: int) -> bool:
+        with self._answered:
+            return self._answered.wait_for(done, (until_ns - self.now_ns()) / SECOND)
+
+    def _tell_client(self, answer: Callable[[ClientAnswer], None], told: ClientAnswer) -> None:
+        with self._answered:
+            answer(told)
+            self._answered.notify_all()
+
+
+class RealWorld(WatchedWorld):
     """Acts through the cluster and its nodes' control service, and confirms by asking them.
 
     Args:
@@ -48,13 +83,10 @@ class RealWorld(World):
         *,
         manual: bool = False,
     ) -> None:
+        super().__init__(watch, journal)
         self.name, self.members = cluster.world, cluster.members
         self.absent = tuple(cluster.roster.out)
-        self.instances = watch.lines.instances
-        self.answering = self._answered = threading.Condition()
         self.errors = LabError, NodeSilent
-        self.watch = watch
-        self.journal = journal or Journal(watch.put)
         self._cluster = cluster
         self._clients = clients
         self._manual = manual
@@ -85,28 +117,6 @@ class RealWorld(World):
     def check(self, action: do.Action) -> None:
         if isinstance(action, do.GateRule):
             rules_of(action, self.instances)
-
-    # --- clock and log ----------------------------------------------------------------
-
-    def now_ns(self) -> int:
-        return self.journal.now_ns()
-
-    def write(self, event: str, **fields: Any) -> str:
-        return line_id(self.journal.write(event, **fields))
-
-    def lines(self) -> Lines:
-        return self.watch.lines
-
-    def logs(self) -> dict[str, list[Line]]:
-        return {node: self.watch.of_node(node) for node in self.watch.nodes()}
-
-    def until_lines(self, seen: Callable[[Lines], bool], until_ns: int) -> bool:
-        left_s = (until_ns - self.now_ns()) / SECOND
-        return bool(self.watch.wait_for(lambda lines: seen(lines) or None, left_s))
-
-    def until(self, done: Callable[[], bool], until_ns: int) -> bool:
-        with self._answered:
-            return self._answered.wait_for(done, (until_ns - self.now_ns()) / SECOND)
 
     def undisturbed(self) -> contextlib.AbstractContextManager[None]:
         return undisturbed()
@@ -185,9 +195,7 @@ class RealWorld(World):
 
         def call() -> None:
             told = self._clients.propose(wish.at, instance, wish.value, wish.timeout_ms, line)
-            with self._answered:
-                answer(told)
-                self._answered.notify_all()
+            self._tell_client(answer, told)
 
         def is_taken(lines: Lines) -> bool:
             causes = (one.get("cause") for one in lines.of("propose_received"))

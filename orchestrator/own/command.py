@@ -11,7 +11,7 @@ import click
 
 from orchestrator.interrupts import interruptible
 from orchestrator.options import JSON
-from orchestrator.own import trial
+from orchestrator.own import cluster, trial
 from orchestrator.own.processes import Command
 from orchestrator.own.program import Program, Trouble
 from orchestrator.own.report import Outcome, Report, Result
@@ -20,6 +20,7 @@ from orchestrator.wrapping import WIDTH, text_width
 
 PARTS: Final[tuple[Part, ...]] = (
     # In the order in which they are played.
+    *cluster.PARTS,
 )
 
 _START_LIMIT_S: Final = 25.0

@@ -7,6 +7,7 @@ all is let through that a line of the log can say, and the checker judges it.
 from node.codec import NUMBER_LIMIT, WireError
 from node.wire import paxos_pb2 as wire
 from paxos import protocol
+from paxos.lab.world import ClientAnswer
 
 Request = protocol.Prepare | protocol.Accept | protocol.Learn
 
@@ -60,6 +61,14 @@ def reply_of(
     report = reply.promise.accepted
     pair = protocol.Proposal(_ballot(report.ballot), text_of(report.value))
     return protocol.Promise(instance, ballot, None if pair.ballot == protocol.Ballot.ZERO else pair)
+
+
+def answer_of(reply: wire.ProposeReply) -> ClientAnswer:
+    """Read what a client is told."""
+    if reply.outcome == reply.CHOSEN:
+        return ClientAnswer("ok", text_of(reply.value), reply.yours, reply.reason)
+    outcome = "failed" if reply.outcome == reply.FAILED else "unknown"
+    return ClientAnswer(outcome, reason=reply.reason)
 
 
 def text_of(value: bytes) -> str:

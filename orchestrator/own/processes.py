@@ -93,6 +93,10 @@ class Processes:
                 os.killpg(group, signal.SIGKILL)
         self._order("kill")
 
+    def stop(self) -> None:
+        """SIGTERM."""
+        self._order("signal", signal.SIGTERM)
+
     def pause(self) -> None:
         """SIGSTOP."""
         self._order("signal", signal.SIGSTOP)

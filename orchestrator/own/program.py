@@ -12,6 +12,11 @@ from node.wire import paxos_pb2, paxos_pb2_grpc
 from orchestrator.lab_error import LabError
 
 MEMBERS: Final = ("n1", "n2", "n3")
+CHANNEL_OPTIONS: Final = (
+    ("grpc.use_local_subchannel_pool", 1),
+    ("grpc.enable_http_proxy", 0),
+    ("grpc.enable_retries", 0),
+)
 
 _LOOK_S: Final = 0.02
 _ASK_LIMIT_S: Final = 2.0
@@ -57,6 +62,9 @@ class Node(Protocol):
     def kill(self) -> None:
         """SIGKILL for it and all that it started; they are gone when this returns."""
 
+    def stop(self) -> None:
+        """SIGTERM, and don't wait."""
+
     def pause(self) -> None:
         """SIGSTOP."""
 
@@ -92,8 +100,7 @@ def contract(
 
 def channel(address: str) -> grpc.Channel:
     """A channel for one start of a node: it shares no failed connection with an earlier one."""
-    options = ("grpc.use_local_subchannel_pool", 1), ("grpc.enable_http_proxy", 0)
-    return grpc.insecure_channel(address, [*options, ("grpc.enable_retries", 0)])
+    return grpc.insecure_channel(address, CHANNEL_OPTIONS)
 
 
 def ready(node: Node, deadline: float) -> None:

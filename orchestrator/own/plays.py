@@ -1,0 +1,225 @@
+"""What is played on a cluster of strangers: the lab's scenarios, traps, and random faults.
+
+A play only leads nodes into temptation. What they make of it is the checker's to judge.
+``patience_s`` is how long a step waits for what these nodes may never do.
+"""
+
+import itertools
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from typing import Any, Final
+
+from paxos.chance import Chance
+from paxos.lab.script import AtLine, Cue, row_names
+from paxos.scenario import Scenario
+from paxos.scenario import model as do
+from paxos.scenario.pattern import Is, Pattern
+
+TRAP_NODE_COUNT: Final = 4
+"""Even, so that half of the nodes can be taken for a majority."""
+RANDOM_MEMBERS: Final = ("n1", "n2", "n3")
+
+_FRUIT: Final = "fruit"
+_INSIDE: Final = (do.Failpoint, do.DiskFault, do.Refuses, do.Deliver, do.Fire)
+
+
+@dataclass(frozen=True)
+class Play:
+    """A script for a cluster that is whole, on instances of its own."""
+
+    name: str
+    instances: Sequence[str]
+    script: Sequence[Cue[do.Step]]
+
+
+def _step(action: do.Action, patience_s: float) -> do.Step:
+    if isinstance(action, do.Propose):
+        most_ms = round(patience_s * (3000 if action.background else 1000))
+        action = replace(action, timeout_ms=min(action.timeout_ms, most_ms))
+    return do.Step(action, limit_s=patience_s)
+
+
+# --- the lab's scenarios ----------------------------------------------------------------
+
+
+def needs_inside(scenario: Scenario) -> bool:
+    """Whether it is about failpoints, disks, timers or the way in which ballots are numbered."""
+    actions = [step.action for step in scenario.steps]
+    return "number_scheme" in dict(scenario.settings) or any(
+        isinstance(action, _INSIDE)
+        or (isinstance(action, do.Command) and action.verb == "power_loss")
+        or (isinstance(action, do.Wait) and any(one.event == "timer_set" for one in action.sight))
+        for action in actions
+    )
+
+
+def of_scenario(scenario: Scenario, patience_s: float) -> Play:
+    """A scenario's faults and clients. Its headings tell of the lab's node, and are left out."""
+    instances = [] if scenario.measures else list(scenario.instances)
+    actions: list[do.Action] = []
+    for step in scenario.steps:
+        match step.action:
+            case do.Configure() | do.Learned():
+                # Nobody has to learn by himself: after every play, clients ask each node.
+                continue
+            case do.Wait(sight) as wait:
+                actions.append(replace(wait, sight=tuple(map(_on_the_wire, sight))))
+            case do.Measure(at=node, timeout_ms=timeout_ms) as row:
+                # Nothing is measured, so one client stands for the row.
+                name = row_names(row)[0]
+                instances.append(name)
+                actions.append(do.Propose(name, node, "apple", name, timeout_ms=timeout_ms // 4))
+            case action:
+                actions.append(action)
+    return Play(scenario.name, instances, [Cue(_step(one, patience_s)) for one in actions])
+
+
+def _on_the_wire(pattern: Pattern) -> Pattern:
+    """What the wire shows of a line of the lab's own node."""
+    seen = tuple(one for one in pattern.conditions if one[0] not in {"hopeless", "timer", "have"})
+    if pattern.event == "timeout_fired":
+        return Pattern("prepare_sent", seen, count=2, each="to")
+    is_repeated_reply = pattern.event == "accepted_received" and pattern.each is None
+    return replace(pattern, conditions=seen, count=1 if is_repeated_reply else pattern.count)
+
+
+# --- traps ------------------------------------------------------------------------------
+
+
+def traps(patience_s: float) -> list[Play]:
+    """A play for each mistake that the scenarios leave to luck, or to a look inside."""
+    moment_ms = round(patience_s * 100)
+    others = "n2", "n3", "n4"
+    apple, pear = _wish("n1", "apple"), _wish("n4", "pear")
+
+    def only_to(node: str) -> do.GateRule:
+        rest = tuple(other for other in ("n1", *others) if other != node)
+        return do.GateRule("cut", f"only {node}", to=rest, kinds=("accept",))
+
+    scripts: dict[str, list[do.Action]] = {
+        "two halves": [
+            do.Cut("partition", "halves", (("n1", "n2"), ("n3", "n4"))),
+            apple,
+            pear,
+            _sight("promise_received", node="n1", source="n2"),
+            _sight("promise_received", node="n4", source="n3"),
+        ],
+        "too few votes": [
+            _hold("accept", to=("n3", "n4")),
+            apple,
+            _sight("accepted_received", source="n2"),
+        ],
+        "chosen, and nobody knows": [
+            _hold("accepted"),
+            replace(apple, background=False, timeout_ms=2 * moment_ms),
+        ],
+        "a late report": [
+            _hold("accept", to=others),
+            apple,
+            _sight("message_held", node="n1"),
+            _hold("promise", sources=("n1",)),
+            pear,
+            _sight("accept_sent", node="n4"),
+            do.Release("promise"),
+        ],
+        "promises of an old ballot": [
+            _hold("promise", sources=others),
+            apple,
+            _sight("promise_sent", 2, "ballot", node="n2"),
+            *(do.Release("promise", first=1, sources=(node,)) for node in others),
+        ],
+        "one vote at each ballot": [
+            only_to("n2"),
+            apple,
+            _sight("accepted_received", source="n2"),
+            only_to("n3"),
+            do.Heal(("only n2",)),
+            _sight("accepted_received", source="n3"),
+            only_to("n4"),
+            do.Heal(("only n3",)),
+            _sight("accepted_received", source="n4"),
+        ],
+        "a proposer comes back": [
+            do.GateRule("cut", "own", to=("n1",), kinds=("prepare",)),
+            _hold("accept"),
+            apple,
+            _sight("accept_sent"),
+            do.Command("kill", ("n1",)),
+            do.Command("start", ("n1",)),
+            _wish("n1", "pear"),
+            replace(_sight("accept_sent"), new=True),
+        ],
+    }
+    # A node that is going to fall for it gets a moment to do so.
+    last = Cue(do.Step(do.Heal()), AtLine(500, moment_ms, since_command=True))
+    return [
+        Play(name, [_FRUIT], [*(Cue(_step(action, patience_s)) for action in actions), last])
+        for name, actions in scripts.items()
+    ]
+
+
+def _wish(node: str, value: str, instance: str = _FRUIT) -> do.Propose:
+    return do.Propose(value, node, value, instance, background=True)
+
+
+def _hold(kind: str, **ends: Any) -> do.GateRule:
+    return do.GateRule("hold", kind, kinds=(kind,), **ends)
+
+
+def _sight(event: str, count: int = 1, each: str | None = None, **fields: str) -> do.Wait:
+    conditions = tuple((name, Is((value,))) for name, value in fields.items())
+    return do.Wait((Pattern(event, conditions, count, each),))
+
+
+# --- random faults ----------------------------------------------------------------------
+
+
+def random_plays(seed: int) -> Iterator[Play]:
+    """Rounds without end. The seed decides the commands; the nodes' pace is their own."""
+    chance = Chance(seed)
+    for number in itertools.count(1):
+        instances = [f"{_FRUIT} {letter}" for letter in "abc"]
+        script = [
+            Cue(do.Step(action), AtLine(chance.between(0, 30), 100, since_command=True))
+            for action in _round(chance, instances)
+        ]
+        yield Play(f"round {number}", instances, script)
+
+
+def _round(chance: Chance, instances: Sequence[str]) -> Iterator[do.Action]:
+    """Rival clients, with a fault after each; the oldest fault ends when a third begins."""
+    ends: list[do.Action] = []
+    for instance, value in itertools.product(instances, ("apple", "pear", "kiwi")):
+        away = [end.nodes[0] for end in ends if isinstance(end, do.Command)]
+        running = [node for node in RANDOM_MEMBERS if node not in away]
+        wish = _wish(chance.among(running), value, instance)
+        yield replace(wish, timeout_ms=chance.among((100, 1000, 3000)))
+        if len(ends) == 2:
+            yield ends.pop(0)
+        fault, end = _fault(chance, f"after {value} in {instance}", chance.among(running))
+        ends.append(end)
+        yield fault
+    yield from ends
+
+
+def _fault(chance: Chance, name: str, node: str) -> tuple[do.Action, do.Action]:
+    """A fault, and what ends it."""
+    other = chance.among([member for member in RANDOM_MEMBERS if member != node])
+    kind = chance.among(("prepare", "promise", "accept", "accepted", "learn"))
+    verbs = {"kill": "start", "stop": "start", "pause": "resume"}
+    faults: list[do.Action] = [
+        *(do.Command(verb, (node,)) for verb in verbs),
+        do.Cut.isolation(name, node, RANDOM_MEMBERS),
+        do.Cut.link(name, node, other, RANDOM_MEMBERS),
+        do.GateRule("cut", name, (node,), (other,)),
+        do.GateRule("drop", name, percent=40),
+        do.GateRule("delay", name, delay_ms=5, delay_most_ms=80),
+        do.GateRule("duplicate", name, percent=50, copies=1),
+        do.GateRule("reorder", name, percent=50, delay_most_ms=200),
+        do.GateRule("hold", name, kinds=(kind,)),
+        do.GateRule("hold", name, to=(node, other), kinds=("accept", "learn")),
+    ]
+    fault = chance.among(faults)
+    if isinstance(fault, do.Command):
+        return fault, replace(fault, verb=verbs[fault.verb])
+    return fault, do.Heal((name,))
