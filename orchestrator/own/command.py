@@ -12,6 +12,7 @@ import click
 from orchestrator.interrupts import interruptible
 from orchestrator.options import JSON
 from orchestrator.own import cluster, trial
+from orchestrator.own.acceptor import parts as acceptor
 from orchestrator.own.processes import Command
 from orchestrator.own.program import Program, Trouble
 from orchestrator.own.report import Outcome, Report, Result
@@ -20,6 +21,7 @@ from orchestrator.wrapping import WIDTH, text_width
 
 PARTS: Final[tuple[Part, ...]] = (
     # In the order in which they are played.
+    *acceptor.PARTS,
     *cluster.PARTS,
 )
 
@@ -39,6 +41,12 @@ Rows = Iterable[tuple[str, Result]]
 )
 @click.option("--only", multiple=True, metavar="PART", help="Play this part, or group of parts.")
 @click.option(
+    "--require",
+    multiple=True,
+    metavar="PART",
+    help="Fail if this part, or one of this group, is not judged.",
+)
+@click.option(
     "--junit",
     type=click.Path(dir_okay=False, writable=True, path_type=Path),
     help="Write a test case for each part to this file.",
@@ -48,6 +56,7 @@ def try_command(
     words: tuple[str, ...],
     time_s: int | None,
     only: tuple[str, ...],
+    require: tuple[str, ...],
     junit: Path | None,
     *,
     as_json: bool,
@@ -70,10 +79,12 @@ def try_command(
     if junit:
         # A wrong place is told at once, and no earlier grade outlives an interrupt.
         junit.write_bytes(b"")
+    required = frozenset(part.name for part in _chosen(require) if require)
+    only = only and (*only, *require)
     say: Callable[[str], None] = (lambda _: None) if as_json else click.echo
     with interruptible():
         judged_as, rows = _of_program(Command(words), _chosen(only), time_s, say)
-        report = Report(judged_as, {})
+        report = Report(judged_as, {}, required)
         for name, result in rows:
             report.results[name] = result
             say(result.row(name, text_width()))

@@ -73,8 +73,8 @@ class Processes:
             start_new_session=True,
         )
 
-    def start(self, acceptors: Mapping[str, str] | None = None) -> None:
-        """Start it, and don't wait."""
+    def start(self, acceptors: Mapping[str, str] | None = None, before: Sequence[str] = ()) -> None:
+        """Start it, and don't wait; ``before`` are the words of a program that is to run it."""
         environment = {
             "PYTHONUNBUFFERED": "1",
             **os.environ,
@@ -82,7 +82,7 @@ class Processes:
             "TMPDIR": str(self._temporary),
             **contract(self.name, self.address, str(self.state_dir), acceptors or self._alone),
         }
-        if why := self._order("start", list(self.command.words), environment):
+        if why := self._order("start", [*before, *self.command.words], environment):
             raise Trouble(f"{self.name} {why}.")
 
     def kill(self) -> None:

@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any, Final
 from xml.etree import ElementTree as ET
 
+from orchestrator.places import Places
 from orchestrator.wrapping import wrapped
 
 
@@ -70,7 +71,10 @@ class Result:
         if self.output:
             rows += ["The end of what it printed:", *(f"  | {r}" for r in self.output.split("\n"))]
         if self.run and rows:
-            rows += [f"The run, for `paxos-lab web` and `paxos-lab check`:\n  {self.run}"]
+            rows += [
+                "The run, for `paxos-lab web` and `paxos-lab check`:",
+                f"  {Places.shown(self.run)}",
+            ]
         return rows
 
 
@@ -81,15 +85,25 @@ class Report:
     Attributes:
         judged_as: ``acceptor``, ``node``, ``class``; ``nothing`` where it never answered.
         results: by the names of the parts, which a course may rely on.
+        required: the parts without which the whole is not kept.
     """
 
     judged_as: str
     results: dict[str, Result]
+    required: frozenset[str] = frozenset()
+
+    @property
+    def missed(self) -> list[str]:
+        """The required parts that are not kept."""
+        kept = {name for name, result in self.results.items() if result.outcome is Outcome.KEPT}
+        return sorted(self.required - kept)
 
     @property
     def outcome(self) -> Outcome:
         """That of the whole."""
         found = {result.outcome for result in self.results.values()}
+        if self.missed:
+            found.discard(Outcome.KEPT)
         return next((outcome for outcome in _ENDS if outcome in found), Outcome.NOT_JUDGED)
 
     @property
@@ -107,7 +121,9 @@ class Report:
             last += ", as an acceptor only" if self.judged_as == "acceptor" else ""
             last += f": {len(alike)} of {len(self.results)} parts"
             last += f"; {left} not judged." if left else "."
-        return "\n".join(["", *rows, "", last] if rows else ["", last])
+        elif self.outcome is Outcome.NOT_JUDGED and self.missed:
+            last = f"No verdict: required, and not judged: {', '.join(self.missed)}."
+        return "\n".join(["", *(rows and [*rows, ""]), *wrapped(last, width)])
 
     def as_json(self) -> dict[str, Any]:
         """For a program; every part has every field."""
@@ -128,7 +144,10 @@ class Report:
         }
 
     def as_junit(self, width: int) -> bytes:
-        """A test case for each part; only one that is kept has no child."""
+        """A test case for each part; only one that is kept has no child.
+
+        One that is not judged is skipped if the whole is kept, and else an error.
+        """
         suite = ET.Element("testsuite", name="paxos-lab try", tests=str(len(self.results)))
         about = ET.SubElement(suite, "properties")
         ET.SubElement(about, "property", name="judged_as", value=self.judged_as)
@@ -136,7 +155,11 @@ class Report:
         for name, result in self.results.items():
             case = ET.SubElement(suite, "testcase", classname=name.partition(".")[0], name=name)
             if result.outcome is not Outcome.KEPT:
-                why = ET.SubElement(case, tags.get(result.outcome, "error"))
+                tag = tags.get(result.outcome, "error")
+                # Many graders count what is skipped as passed.
+                if tag == "skipped" and self.exit_code:
+                    tag = "error"
+                why = ET.SubElement(case, tag)
                 why.set("type", result.rule or result.outcome.value)
                 why.set("message", _plain(result.sentence or result.detail))
                 why.text = _plain("\n".join(result.told(width)))

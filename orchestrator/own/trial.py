@@ -65,11 +65,12 @@ class Part:
 def served(program: Program, deadline: float) -> frozenset[str]:
     """The calls that a program has: to the others it answers UNIMPLEMENTED by itself."""
     ballot = pb.Ballot(round=1, node_id=2)
+    # Propose first: an acceptor that a Prepare ends could not say that it has none.
     requests = {
+        "Propose": pb.ProposeRequest(instance=1, value=b"a", timeout_ms=1),
+        "Learn": pb.LearnRequest(instance=1, source=2, ballot=ballot, value=b"a", acceptors=[1, 2]),
         "Prepare": pb.PrepareRequest(instance=1, source=2, ballot=ballot),
         "Accept": pb.AcceptRequest(instance=1, source=2, ballot=ballot, value=b"a"),
-        "Learn": pb.LearnRequest(instance=1, source=2, ballot=ballot, value=b"a", acceptors=[1, 2]),
-        "Propose": pb.ProposeRequest(instance=1, value=b"a", timeout_ms=1),
     }
     found = set(requests)
     with program.node() as node:
@@ -83,6 +84,10 @@ def served(program: Program, deadline: float) -> frozenset[str]:
                 except grpc.RpcError as error:
                     if error.code() is grpc.StatusCode.UNIMPLEMENTED:
                         found.remove(call)
+        if lacking := sorted({"Prepare", "Accept"} - found):
+            raise Trouble(
+                f"It does not serve {' and '.join(lacking)} of paxos.v1.Paxos.", node.output()
+            )
     return frozenset(found)
 
 

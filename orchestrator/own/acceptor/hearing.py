@@ -1,0 +1,240 @@
+"""Sequences played on one node: each in an instance of its own, so all share the same kills."""
+
+import contextlib
+import shutil
+import time
+from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass, field
+from typing import Any, Final
+
+import grpc
+
+from node.codec import WireError
+from node.wire import paxos_pb2 as wire
+from node.wire.paxos_pb2_grpc import PaxosStub
+from orchestrator.own import heard, program
+from orchestrator.own.acceptor import last_frame, power, tracing
+from orchestrator.own.acceptor.sequences import Fault, Step, Steps
+from orchestrator.own.processes import Processes
+from orchestrator.own.recording import Recording
+from orchestrator.own.trial import Trial
+from paxos import protocol
+
+_END_WAIT_S: Final = 1.0
+_SILENT_S: Final = 3.0
+
+
+@dataclass
+class Exchange:
+    """A step, and what came of it.
+
+    Attributes:
+        line: of the reply, in the log.
+        instead: what came in place of a reply.
+        lost: the files that a power loss took from.
+    """
+
+    step: Step
+    request: protocol.Prepare | protocol.Accept
+    reply: protocol.Message | None = None
+    line: str | None = None
+    instead: str = ""
+    lost: Sequence[str] = ()
+
+
+@dataclass
+class Played:
+    """What was seen of some sequences.
+
+    Attributes:
+        exchanges: by instance.
+        unanswered: the instances whose last request got no reply, though it was due.
+        trouble: why the program could not be asked any further.
+        refuses_disk: that is because it does not start on the disk that it left.
+    """
+
+    recording: Recording
+    exchanges: dict[int, list[Exchange]]
+    unanswered: list[int] = field(default_factory=list)
+    trouble: program.Trouble | None = None
+    refuses_disk: bool = False
+    output: str = ""
+
+
+@dataclass
+class Hearing:
+    """One node that is asked.
+
+    Attributes:
+        caller_count: how many instances are asked about at once.
+        nth_write: at which :attr:`Fault.AT_WRITE` strikes.
+    """
+
+    trial: Trial
+    node: program.Node
+    ballots: Sequence[protocol.Ballot]
+    caller_count: int = 4
+    nth_write: int = 1
+    _instance_count: int = 0
+    _is_new: bool = True
+
+    def play(self, sequences: Sequence[Steps]) -> Played:
+        """Play them side by side; one with more than plain kills must be alone."""
+        plans = dict(enumerate(sequences, self._instance_count + 1))
+        names = {f"sequence-{instance}": instance for instance in plans}
+        recording = Recording("try-acceptor", "An acceptor alone", names, acceptors_only=True)
+        played = Played(recording, {instance: [] for instance in plans})
+        try:
+            if self._is_new:
+                self._is_new = False
+                self._start()
+            self._instance_count += len(plans)
+            while plans := self._until_faults(played, plans):
+                instance, steps = next(iter(plans.items()))
+                done = len(played.exchanges[instance])
+                self.node.kill()
+                recording.killed("power_loss" if steps[done - 1].then is Fault.POWER else "kill")
+                if steps[done].then is Fault.AT_WRITE:
+                    self._start_traced()
+                else:
+                    self._start_again(played)
+                recording.started()
+        except program.Trouble as trouble:
+            played.trouble = trouble
+        played.output = played.trouble.output if played.trouble else self.node.output()
+        return played
+
+    def _start(self) -> None:
+        self.node.start()
+        program.ready(self.node, self.trial.deadline)
+
+    def _start_again(self, played: Played) -> None:
+        try:
+            self._start()
+        except program.TimeIsUp:
+            raise
+        except program.Trouble:
+            # The disk is to blame, and no port or lack of memory, if it fails on that disk
+            # once more and then starts on an empty one.
+            with contextlib.suppress(program.Trouble):
+                self._start()
+                return
+            if disk := self.node.state_dir:
+                self.node.kill()
+                with contextlib.suppress(program.Trouble, OSError):
+                    shutil.rmtree(disk)
+                    disk.mkdir()
+                    self._start()
+                    played.refuses_disk = True
+            raise
+
+    def _start_traced(self) -> None:
+        node = self.node
+        assert isinstance(node, Processes), "only a process of this machine is traced"
+        files = [node.state_dir, *power.files(node.state_dir)]
+        node.start(before=tracing.killing(files, self.nth_write))
+        # It may write, and so be killed, while it starts.
+        with contextlib.suppress(program.Trouble):
+            program.ready(node, self.trial.deadline)
+
+    def _until_faults(self, played: Played, plans: dict[int, Steps]) -> dict[int, Steps]:
+        """Play each up to its next fault; those that go on behind it."""
+
+        def go_on(instance: int) -> None:
+            done = played.exchanges[instance]
+            for step in plans[instance][len(done) :]:
+                if played.unanswered:
+                    return
+                exchange = Exchange(step, step.request(instance, self.ballots))
+                self._exchange(played.recording, stub, exchange)
+                done.append(exchange)
+                if exchange.reply is None and step.then is not Fault.AT_WRITE:
+                    played.unanswered.append(instance)
+                if step.then:
+                    return
+
+        # The channel is closed first, which ends the calls that an interrupt finds waiting.
+        with (
+            ThreadPoolExecutor(self.caller_count) as pool,
+            program.channel(self.node.address) as way,
+        ):
+            stub = PaxosStub(way)
+            list(pool.map(go_on, plans) if len(plans) > 1 else map(go_on, plans))
+        if played.unanswered:
+            self._look_after(played)
+            return {}
+        return {n: steps for n, steps in plans.items() if len(played.exchanges[n]) < len(steps)}
+
+    def _look_after(self, played: Played) -> None:
+        """Say so, if it has ended: its connections close a moment before that can be seen."""
+        is_cut = any("UNAVAILABLE" in played.exchanges[n][-1].instead for n in played.unanswered)
+        until = time.monotonic() + is_cut * _END_WAIT_S
+        while not (why := self.node.ended()) and time.monotonic() < until:
+            time.sleep(0.02)
+        if why or is_cut:
+            why = why or "could not be reached any more"
+            raise program.Trouble(f"It {why} while it was asked.", self.node.output())
+
+    def _exchange(self, recording: Recording, stub: PaxosStub, exchange: Exchange) -> None:
+        request, witness = exchange.request, recording.witness
+        call = witness.sent(protocol.node_name(request.ballot.node_id), self.node.name, request)
+        entered = call and witness.delivered(call)
+        assert entered, "guests are always there, and the node is started"
+        try:
+            if exchange.step.then in (Fault.AT_REPLY, Fault.POWER):
+                exchange.reply = self._call_and_kill(exchange)
+            else:
+                exchange.reply = self._call(stub, request)
+        except grpc.RpcError as error:
+            exchange.instead = f"{error.code().name}: {(error.details() or '')[:120]!r}"
+        except ConnectionError:
+            exchange.instead = grpc.StatusCode.UNAVAILABLE.name
+        except WireError as error:
+            exchange.instead = str(error)
+        else:
+            back = witness.replied(entered, exchange.reply)
+            exchange.line = back.line if back else None
+
+    def _call_and_kill(self, exchange: Exchange) -> protocol.Message:
+        with contextlib.ExitStack() as held:
+            disk = self.node.state_dir if exchange.step.then is Fault.POWER else None
+            supply = held.enter_context(power.Power(disk)) if disk else None
+            address = held.enter_context(last_frame.relay(self.node.address, self.node.kill))
+            way = held.enter_context(program.channel(address))
+            reply = self._call(PaxosStub(way), exchange.request)
+            exchange.lost = supply.lose() if supply else ()
+            return reply
+
+    def _call(
+        self, stub: PaxosStub, request: protocol.Prepare | protocol.Accept
+    ) -> protocol.Message:
+        ballot = wire.Ballot(round=request.ballot.round, node_id=request.ballot.node_id)
+        fields: dict[str, Any] = {
+            "instance": request.instance,
+            "source": ballot.node_id,
+            "ballot": ballot,
+        }
+        # No shorter limit tells a slow machine from a program that hangs.
+        left_s = self.trial.left_s()
+        try:
+            if isinstance(request, protocol.Prepare):
+                promise = stub.Prepare(wire.PrepareRequest(**fields), timeout=left_s)
+                return heard.reply_of(request, promise)
+            accept = wire.AcceptRequest(**fields, value=request.value.encode())
+            return heard.reply_of(request, stub.Accept(accept, timeout=left_s))
+        except grpc.RpcError as error:
+            # The other side has the deadline, too, and may end the call in its own way.
+            if time.monotonic() < self.trial.deadline - _END_WAIT_S:
+                raise
+            if left_s < _SILENT_S:
+                raise program.TimeIsUp("") from error
+            raise Silence(
+                f"It had not answered {type(request).__name__} at {request.ballot} for {left_s:.0f} s "
+                "when the time was up. Does it hang, or refuse by silence and not by a nack?",
+                self.node.output(),
+            ) from error
+
+
+class Silence(program.TimeIsUp):
+    """The time ran out while one call waited long."""

@@ -1,0 +1,79 @@
+"""What an acceptor is asked, and what befalls it in between."""
+
+import enum
+import itertools
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import Final
+
+from paxos.protocol import Accept, Ballot, Prepare
+
+TRICKY: Final = (Ballot(9, 101), Ballot(9, 102), Ballot(10, 101))
+"""They catch ballots that are compared by round alone, by node first, or as text."""
+PLAIN: Final = (Ballot(1, 101), Ballot(2, 101), Ballot(3, 101))
+_VALUES: Final = ("apple", "pear", "fig")
+
+
+class Fault(enum.StrEnum):
+    """How a process ends, in the words of a story."""
+
+    KILL = "killed"
+    AT_REPLY = "killed as that reply left"
+    POWER = "power lost as that reply left"
+    AT_WRITE = "killed as it was about to write"
+
+
+@dataclass(frozen=True, slots=True)
+class Step:
+    """A request at the ballot of a rank (0 to 2), and the fault that follows it."""
+
+    call: type[Prepare | Accept]
+    rank: int
+    then: Fault | None = None
+
+    def request(self, instance: int, ballots: Sequence[Ballot]) -> Prepare | Accept:
+        """Each ballot has one value, as with correct proposers."""
+        if self.call is Prepare:
+            return Prepare(instance, ballots[self.rank])
+        return Accept(instance, ballots[self.rank], _VALUES[self.rank])
+
+
+Steps = tuple[Step, ...]
+
+OVERWRITING: Final = (
+    Step(Prepare, 0),
+    Step(Accept, 0, Fault.KILL),
+    Step(Prepare, 1, Fault.AT_WRITE),
+    Step(Prepare, 2),
+)
+
+
+def every(length: int) -> list[Steps]:
+    """All sequences of so many requests, with and without a kill between any two.
+
+    Those of two requests try every pair of ballots. So of longer ones that differ only in
+    which ballots they leave out, one is enough.
+    """
+    kinds = itertools.product((Prepare, Accept), range(3), (None, Fault.KILL))
+    steps = list(itertools.starmap(Step, kinds))
+    return [
+        one
+        for one in itertools.product(steps, repeat=length)
+        if one[-1].then is None
+        if length <= 2 or {step.rank for step in one} in ({0}, {0, 1}, {0, 1, 2})
+    ]
+
+
+def around(fault: Fault) -> list[Steps]:
+    """A word is given, the fault comes, the word is asked for: as first write, and as second."""
+    return [
+        (Step(Prepare, 1, fault), Step(Prepare, 0)),
+        (Step(Accept, 0, fault), Step(Prepare, 1)),
+        (Step(Prepare, 0), Step(Prepare, 1, fault), Step(Accept, 0)),
+        (Step(Prepare, 0), Step(Accept, 0, fault), Step(Prepare, 1)),
+    ]
+
+
+def fault_count(steps: Steps) -> int:
+    """How often it is started again."""
+    return sum(step.then is not None for step in steps)
