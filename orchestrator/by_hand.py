@@ -109,13 +109,16 @@ class ByHand:
         wanted = deliver.envelope(self._instances)
         return found == wanted and deliver.fits(carried_by(message_in(one)))
 
-    def _nothing_fits(self, deliver: Deliver) -> str:
-        there = [
+    def messages(self, instance: str, *, delivered: bool = False) -> list[str]:
+        """Those of an instance that wait, or were delivered, in words."""
+        return [
             in_words(one.message)
             for one in self._waiting
-            if one.delivered is deliver.again
-            and one.message.instance == self._instances[deliver.instance]
+            if one.delivered is delivered and one.message.instance == self._instances[instance]
         ]
+
+    def _nothing_fits(self, deliver: Deliver) -> str:
+        there = self.messages(deliver.instance, delivered=deliver.again)
         return f"{deliver.lacking()}; there is: {'; '.join(there) or 'nothing'}"
 
     def _check_up(self, node: str) -> None:

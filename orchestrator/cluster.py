@@ -50,6 +50,11 @@ class Unsafe:
         faults = any(isinstance(step.action, DiskFault) for step in scenario.steps)
         return cls(scenario.variant or "", scenario.manual, faults, scenario.name if faults else "")
 
+    @classmethod
+    def live(cls, flag: str) -> "Unsafe":
+        """What a live run asks for by ``disk-faults``, by ``manual``, or by no flag."""
+        return cls(manual=flag == "manual", faults=True, apart="live") if flag else SAFE
+
     def __bool__(self) -> bool:
         return self != SAFE
 

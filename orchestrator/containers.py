@@ -74,13 +74,25 @@ class _Progress:
 @NODES
 @_TAKE_OVER
 @click.option("--world", type=_WORLDS, help="Containers (the default), or local processes.")
-def up(nodes: str | None, *, take_over: bool, world: str | None = None) -> None:
+@click.option("--disk-faults", is_flag=True, help="On disks for this run alone, which may be hurt.")
+@click.option("--manual", is_flag=True, help="The same, and messages wait for `deliver`.")
+def up(
+    nodes: str | None,
+    *,
+    take_over: bool,
+    world: str | None = None,
+    disk_faults: bool = False,
+    manual: bool = False,
+) -> None:
     """Start a cluster that stays; returns when every node and link is ready."""
     from orchestrator import clusters
     from orchestrator.engine import layout_of
 
     count = int(nodes or DEFAULT_NODE_COUNT)
     places = Places.from_environment()
+    if manual or disk_faults:
+        _up_unsafe(places, world or "docker", count, "manual" if manual else "disk-faults")
+        return
     if world == "local":
         _up_local(places, count, layout_of(count).settings.port_base)
         return
@@ -106,14 +118,35 @@ def _up_local(places: Places, count: int, port_base: int | None) -> None:
         f"Clients ask n1 to n{count} at 127.0.0.1:{base + 1} to {base + count}, the lab at "
         f"{base + CONTROL_ABOVE + 1} to {base + CONTROL_ABOVE + count}.",
     )
+    _tell_verbs({"paxos-lab kill n3": "or pause, cut, partition, heal, start"})
+
+
+def _up_unsafe(places: Places, world: str, count: int, flag: str) -> None:
+    from orchestrator.engine import layout_of
+    from orchestrator.local import PORT_BASE
+    from orchestrator.waiting import waiting
+
+    base = (layout_of(count).settings.port_base or PORT_BASE) if world == "local" else None
+    with waiting(f"Starting {count} nodes ..."):
+        keeper = holder.keep(places, holder.Plan(world, count, base, unsafe=flag))
+    standing.tell(f"{keeper.state()['why']} Their disks are made for this run alone.")
+    by_hand = {"paxos-lab deliver prepare n1 n2 --ballot 1.n1": "hand over a message"}
+    _tell_verbs(
+        by_hand if flag == "manual" else {"paxos-lab disk-fault n3 fail_sync": "hurt a disk"}
+    )
+
+
+def _tell_verbs(verbs: dict[str, str]) -> None:
     print("\nTry next:")
-    for words, meaning in {
+    hints = {
         "paxos-lab propose n1 apple": "have a value chosen",
-        "paxos-lab kill n3": "or pause, cut, partition, heal, start",
-        "make web": "a page on which it is live",
-        "make down": "ends it, with a verdict",
-    }.items():
-        print(f"  {command(words):<36}  {meaning}")
+        **verbs,
+        "make web": "see it live",
+        "make down": "end it, and judge it",
+    }
+    width = max(len(command(words)) for words in hints)
+    for words, meaning in hints.items():
+        print(f"  {command(words):<{width}}  {meaning}")
 
 
 def _tell_what_next(layout: Layout, roster: "Roster", elapsed_s: float) -> None:
@@ -162,6 +195,8 @@ def recover(node: str, world: str | None, nodes: str | None) -> None:
     places = Places.from_environment()
     found = find(places, world, _count(nodes))
     print(typed(found.why))
+    if found.unsafe:
+        raise LabError("the disks of this live run are for it alone: `make down` ends it")
     if found.keeper is not None:
         recovery.need_cause(places, found, node)
     free = standing.borrowed(places, [(found.world, found.node_count)], but_for=node)
@@ -193,10 +228,14 @@ def down(nodes: str | None, *, take_over: bool, world: str | None = None) -> Non
     codes = [standing.end(places, one) for one in found]
     local = [one for one in found if one.world == "local"]
     for one in local:
-        kept = "; `make up WORLD=local` goes on with their disks" if one.is_keeper else ""
+        kept = (
+            "; `make up WORLD=local` goes on with their disks"
+            if one.is_keeper and not one.unsafe
+            else ""
+        )
         standing.tell(f"The {one.cluster} have ended{kept}.")
     if world != "local" and (not local or engine_answers()):
-        _down_docker(nodes, take_over=take_over, is_all=not local)
+        _down_docker(nodes, take_over=take_over, is_all=not found)
     elif not local:
         print("Nothing was up.")
     if any(codes):

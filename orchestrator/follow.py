@@ -93,7 +93,7 @@ def follow(places: Places, found: Found, printer: Printer, last_count: int, *, o
 
 @contextlib.contextmanager
 def _of_docker(_places: Places, found: Found, sink: Sink, last_count: int) -> Iterator[Follower]:
-    with inside(found.node_count) as cluster:
+    with inside(found.node_count, found.unsafe) as cluster:
         containers = {
             node: entry["Name"].removeprefix("/") for node, entry in cluster.containers.items()
         }
@@ -111,7 +111,7 @@ def _of_docker(_places: Places, found: Found, sink: Sink, last_count: int) -> It
 
 @contextlib.contextmanager
 def _of_local(places: Places, found: Found, sink: Sink, last_count: int) -> Iterator[Follower]:
-    folder = places.state / "local" / str(found.node_count)
+    folder = found.local(places).disks[0]
     paths = {path.stem: path for path in sorted(folder.glob("n*.log"))}
     if not paths:
         raise LabError(f"no node has written a line in {Places.shown(folder)}")

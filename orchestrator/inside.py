@@ -12,8 +12,9 @@ from docker.errors import APIError
 
 from orchestrator import engine
 from orchestrator.base_image import NODE_IMAGE
-from orchestrator.cluster import Condition, LabError
+from orchestrator.cluster import SAFE, Condition, LabError, Unsafe
 from orchestrator.layout import DEFAULT_NODE_COUNT, NODE_COUNTS, Layout
+from orchestrator.local import LocalCluster
 from orchestrator.locks import LAB_LOCK, lock
 from orchestrator.places import Places
 from orchestrator.roster import NO_CONTAINER
@@ -39,6 +40,16 @@ class Found:
     node_count: int
     why: str
     keeper: Holder | None = None
+
+    @property
+    def unsafe(self) -> Unsafe:
+        """What makes its nodes unfit for data, if anything does."""
+        return Unsafe.live(self.keeper.unsafe if self.keeper else "")
+
+    def local(self, places: Places) -> LocalCluster:
+        """Its local processes, to be looked at."""
+        base = self.keeper.port_base if self.keeper else None
+        return LocalCluster(places, self.node_count, self.unsafe, port_base=base)
 
 
 def find(places: Places, world: str | None, node_count: int | None) -> Found:
@@ -164,13 +175,13 @@ class Inside:
 
 
 @contextlib.contextmanager
-def inside(node_count: int) -> Iterator[Inside]:
+def inside(node_count: int, unsafe: Unsafe = SAFE) -> Iterator[Inside]:
     """Look at a cluster of containers.
 
     Raises:
         LabError: the engine does not answer.
     """
-    layout = engine.layout_of(node_count)
+    layout = engine.unsafe_layout_of(node_count, unsafe) if unsafe else engine.layout_of(node_count)
     with contextlib.closing(engine.connect()) as api:
         there = engine.containers_of(api, layout)
         members = tuple(f"n{number}" for number in layout.node_ids)

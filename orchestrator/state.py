@@ -17,7 +17,6 @@ from orchestrator.clients import Clients, NodeSilent, at_once
 from orchestrator.cluster import Cluster, Condition, LabError
 from orchestrator.docker_world import DockerCluster, copy_steadily, disk_folder
 from orchestrator.inside import IN_A_RUN, NO_PROCESS, Found, in_use, inside
-from orchestrator.local import LocalCluster
 from orchestrator.places import Places
 from orchestrator.show import paragraph, show_table
 from orchestrator.state_directory import read_state_directory
@@ -110,7 +109,7 @@ def read_cluster(places: Places, found: Found) -> ClusterState:
 
 
 def _of_local(places: Places, found: Found) -> ClusterState:
-    folder = places.state / "local" / str(found.node_count)
+    folder = found.local(places).disks[0]
     # Without a keeper local nodes live as long as their run, which alone knows their ports.
     condition = IN_A_RUN if in_use(folder) else NO_PROCESS
     nodes = []
@@ -118,18 +117,18 @@ def _of_local(places: Places, found: Found) -> ClusterState:
         node = NodeState(f"n{number}", condition, folder / f"n{number}")
         _take_disk(node, lambda place=node.place: read_state_directory(place))
         nodes.append(node)
-    name = f"paxos-lab-local-{found.node_count}"
+    name = found.local(places).disks[1]
     _leave_out_foreign(folder, name, nodes)
     if found.keeper is not None:
         conditions = found.keeper.look()["conditions"]
         for node in nodes:
             node.condition = conditions.get(node.node, NO_PROCESS)
-        _ask(LocalCluster(places, found.node_count, port_base=found.keeper.port_base), nodes)
+        _ask(found.local(places), nodes)
     return ClusterState(found, name, nodes)
 
 
 def _of_docker(places: Places, found: Found) -> ClusterState:
-    with inside(found.node_count) as cluster:
+    with inside(found.node_count, found.unsafe) as cluster:
         folder = disk_folder(places, cluster.layout)
 
         def look(name: str) -> NodeState:
@@ -150,7 +149,7 @@ def _of_docker(places: Places, found: Found) -> ClusterState:
         runs = cluster.runs
     _leave_out_foreign(folder, name, nodes)
     if runs:
-        _ask(DockerCluster(places, found.node_count, only_look=True), nodes)
+        _ask(DockerCluster(places, found.node_count, only_look=True, layout=cluster.layout), nodes)
     return ClusterState(found, name, nodes)
 
 

@@ -16,7 +16,6 @@ from orchestrator.clients import Clients, NodeSilent, at_once
 from orchestrator.cluster import Cluster, Condition, LabError, Pair
 from orchestrator.docker_world import DockerCluster
 from orchestrator.inside import IN_A_RUN, NO_PROCESS, Found, Inside, in_use, inside
-from orchestrator.local import LocalCluster
 from orchestrator.places import Places
 from orchestrator.ready import pair_of
 from orchestrator.roster import Roster
@@ -47,7 +46,7 @@ def read_status(places: Places, found: Found) -> dict[str, Any]:
     live = {"run": found.keeper.run, "standing": seen["standing"]}
     if found.world == "docker":
         return {**_of_docker(places, found), **live}
-    cluster = LocalCluster(places, found.node_count, port_base=found.keeper.port_base)
+    cluster = found.local(places)
     nodes = [
         {
             "node": node,
@@ -62,7 +61,7 @@ def read_status(places: Places, found: Found) -> dict[str, Any]:
 
 def _of_local(places: Places, found: Found) -> dict[str, Any]:
     """Without a keeper local nodes live as long as their run: there are disks alone."""
-    folder = places.state / "local" / str(found.node_count)
+    folder = found.local(places).disks[0]
     condition = IN_A_RUN if in_use(folder) else NO_PROCESS
     nodes = []
     for number in range(1, found.node_count + 1):
@@ -72,7 +71,7 @@ def _of_local(places: Places, found: Found) -> dict[str, Any]:
             node["incarnation"] = disk["incarnation"]
             node["highest_instance"] = max((i["instance"] for i in disk["instances"]), default=0)
         nodes.append(node)
-    roster = Roster.of("local", survey(*LocalCluster(places, found.node_count).disks))
+    roster = Roster.of("local", survey(*found.local(places).disks))
     return {
         "world": "local",
         "nodes": nodes,
@@ -87,7 +86,7 @@ def _of_roster(roster: Roster) -> dict[str, Any]:
 
 
 def _of_docker(places: Places, found: Found) -> dict[str, Any]:
-    with inside(found.node_count) as cluster:
+    with inside(found.node_count, found.unsafe) as cluster:
         nodes = [_outside(cluster, node) for node in cluster.members]
         if not cluster.runs:
             disks = survey_volumes(cluster.api, cluster.layout, cluster.layout.image)
@@ -101,7 +100,9 @@ def _of_docker(places: Places, found: Found) -> dict[str, Any]:
             }
         unplugged = DockerCables(cluster.api, cluster.layout, cluster.removed).unplugged()
         name = cluster.layout.project
-    with contextlib.closing(DockerCluster(places, found.node_count, only_look=True)) as asked:
+    with contextlib.closing(
+        DockerCluster(places, found.node_count, only_look=True, layout=cluster.layout)
+    ) as asked:
         return _of_running(asked, name, nodes, asked.muster(), unplugged)
 
 

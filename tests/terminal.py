@@ -23,6 +23,7 @@ class Terminal:
 
     home: Path
     port_base: int
+    has_engine: bool = False
 
     def begin(self, words: str, **streams: Any) -> "subprocess.Popen[str]":
         """Let a command go on."""
@@ -31,7 +32,7 @@ class Terminal:
             **os.environ,
             "PAXOS_LAB_HOME": str(self.home),
             "PAXOS_LAB_PORT_BASE": str(self.port_base),
-            "DOCKER_HOST": "unix:///nowhere/docker.sock",
+            **({} if self.has_engine else {"DOCKER_HOST": "unix:///nowhere/docker.sock"}),
             "WORLD": "",
         }
         command = [sys.executable, "-m", "orchestrator", *shlex.split(words)]
@@ -68,3 +69,25 @@ def terminal_in(home: Path) -> Iterator[Terminal]:
         finally:
             if holders(Places(home)):
                 terminal.begin("down").communicate(timeout=240)
+
+
+def play_by_hand(terminal: Terminal) -> None:
+    """A decision and a lost disk on three manual nodes, up to the scenario that they leave."""
+    assert "prepare 1.n1 from n1 to n3" in terminal.done("propose n1 apple")
+    assert "there is: prepare" in terminal.done("deliver accept n1 n2 --ballot 1.n1", 2)
+    assert "don't deliver it" in terminal.done("cut n1 n2", 2)
+    for ask, answer in (("prepare", "promise"), ("accept", "accepted")):
+        for node in ("n2", "n3"):
+            assert f"{answer} 1.n1" in terminal.done(f"deliver {ask} n1 {node} --ballot 1.n1")
+            terminal.done(f"deliver {answer} {node} n1 --ballot 1.n1")
+    assert "'apple' is chosen" in terminal.done("await apple")
+    assert "apple" in terminal.done("state")
+    terminal.done("propose n2 pear --instance new")
+    terminal.done("fire n2 patience")
+    terminal.done("kill n3")
+    assert terminal.json("status")["standing"] == ["n3 is down"]
+    assert "nothing to refuse" in terminal.done("refuses n3", 2)
+    terminal.done("disk-fault n3 lose")
+    assert "n3 refuses its disk" in terminal.done("refuses n3")
+    assert "safety is ok. n3 stays down" in terminal.done("down", 1)
+    terminal.done(f"scenario '{terminal.home}/logs/latest/scenario.yaml' --world sim --seed 1")

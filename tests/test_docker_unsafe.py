@@ -13,6 +13,7 @@ from orchestrator.play import Session
 from orchestrator.yaml_file import BROKEN, read_scenario
 from paxos.checker import VIOLATED
 from tests.docker_lab import Lab, lab_of
+from tests.terminal import Terminal, play_by_hand
 from tests.thorough import IN_CI
 
 pytestmark = [pytest.mark.docker, pytest.mark.timeout(600)]
@@ -75,3 +76,14 @@ def test_an_unsafe_cluster_shares_nothing_with_the_one_that_make_up_starts(lab: 
     others = [unsafe.control_subnet, *(cable.subnet for cable in unsafe.cables)]
     assert not any(one.overlaps(other) for one in networks for other in others)
     assert safe.control_port(1) != unsafe.control_port(1)
+
+
+def test_a_terminal_is_the_network_of_containers(lab: Lab) -> None:
+    """As on local processes; `down` removes them."""
+    terminal = Terminal(lab.home, lab.layout.settings.port_base, has_engine=True)
+    terminal.done("up --manual --nodes 3")
+    try:
+        play_by_hand(terminal)
+    finally:
+        lab.run("down", "--nodes", "3")
+    assert left_behind(lab) == []

@@ -23,7 +23,7 @@ from orchestrator.terminal.holder import Holder, holders, noted
 from paxos.scenario import Names, read_step, verbs
 from paxos.scenario.verb import Place
 from tests.conftest import ROOT
-from tests.terminal import ended, terminal_in
+from tests.terminal import ended, play_by_hand, terminal_in
 from tests.web_page import visiting
 from tests.web_server import Listener, lab_web
 
@@ -85,11 +85,20 @@ def test_words_become_the_step_of_a_file(words, content):
     assert verb.makes(read_step(step, Names(("n1", "n2", "n3"), ("one",))).action)
 
 
-@pytest.mark.parametrize("verb", ["deliver", "fire", "measure", "refuses"])
-def test_what_cannot_be_done_by_hand_says_what_to_do(verb):
-    """Whatever its arguments are."""
-    with pytest.raises(LabError, match=re.escape(verbs.VERBS[verb].instead)):
-        app.main([verb, "n1", "--any"], standalone_mode=False)
+def test_a_hand_is_the_network_and_hurts_a_disk(terminal):
+    """On disks of their own; another kind of cluster does not take its place."""
+    terminal.done(f"{UP} --manual")
+    assert "up already, with --manual" in terminal.done(UP, 2)
+    play_by_hand(terminal)
+    assert not (terminal.home / "state" / "local" / "3").exists()
+
+
+def test_a_row_is_measured_and_what_needs_another_cluster_names_it(up):
+    """One after another, and at a pace."""
+    assert up.json("measure calm n1 3")["figures"]["ok"] == 3
+    assert "2 of 2 values are chosen" in up.done("measure calm n2 2 --every-ms 1")
+    assert "up --manual" in up.done("deliver prepare n1 n2", 2)
+    assert "up --disk-faults" in up.done("disk-fault n1 lose", 2)
 
 
 def test_the_shell_completes_verbs_choices_and_the_nodes_that_there_are(up, monkeypatch):

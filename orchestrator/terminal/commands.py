@@ -25,7 +25,6 @@ from paxos.scenario.shapes import Field, Shape
 from paxos.scenario.verb import Role, Verb
 from paxos.scenario.verbs import VERBS
 
-_MOVES: Final = "messages and timers of a live run move by themselves, so "
 _HOW: Final = {
     "groups": "As n1,n2,n3 n4,n5.",
     "lines": "As value_learned node=n2, or in YAML as in a file.",
@@ -49,9 +48,6 @@ def __getattr__(name: str) -> click.Command:
 
 def command_of(verb: Verb) -> click.Command:
     """The command that gives a verb."""
-    if verb.instead:
-        why = _MOVES if verb.manual else ""
-        return _refusing(verb, f"{verb.name} is for scenarios: {why}{verb.instead}")
     fields = (*_fields(verb), *_beside(verb))
     arguments = [
         f"{one.name.upper()}: {one.help} {_how(one.shape)}"
@@ -66,17 +62,6 @@ def command_of(verb: Verb) -> click.Command:
         epilog=_EXIT_CODES,
     )
     return JSON(NODES(REAL_WORLD(command)))
-
-
-def _refusing(verb: Verb, why: str) -> click.Command:
-    return JSON(
-        click.Command(
-            verb.name,
-            {"ignore_unknown_options": True, "allow_extra_args": True},
-            partial(_finish, {"sentence": why}),
-            help=typed(f"{verb.help}\n\n{why}."),
-        )
-    )
 
 
 def _fields(verb: Verb) -> tuple[Field, ...]:

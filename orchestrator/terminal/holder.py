@@ -38,12 +38,14 @@ class Plan:
         port_base: above which local nodes listen.
         lender: the process id of the page's server that it is for, and ends with unless a
             terminal has commanded; 0: none.
+        unsafe: ``disk-faults`` or ``manual``, where nodes and disks are made for this run alone.
     """
 
     world: str
     node_count: int
     port_base: int | None = None
     lender: int = 0
+    unsafe: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,6 +60,7 @@ class Holder:
     process: int
     port: int
     token: str = field(repr=False)
+    unsafe: str = ""
 
     @property
     def cluster(self) -> str:
@@ -205,6 +208,9 @@ def keep(places: Places, plan: Plan) -> Holder:
         found = keeper_of(places, plan.world, plan.node_count)
     if found is None:
         raise LabError(f"the keeper has ended at once: can files in {folder} be locked?")
+    if found.unsafe != plan.unsafe:
+        how = f"with --{found.unsafe}" if found.unsafe else f"without --{plan.unsafe}"
+        raise LabError(f"{found.cluster} are up already, {how}: `make down` ends them")
     return found
 
 

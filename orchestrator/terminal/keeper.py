@@ -28,7 +28,9 @@ def main(plan: Plan) -> None:
     starter = os.dup(1)
     os.dup2(2, 1)
     clear_leftovers(places.logs)
-    world = LabWorld(places, plan.world, plan.node_count, port_base=plan.port_base)
+    world = LabWorld(
+        places, plan.world, plan.node_count, port_base=plan.port_base, unsafe=plan.unsafe
+    )
     shared = SharedWorld(places, world, plan)
 
     def begun(answer: "Future[dict[str, Any]]") -> None:

@@ -62,7 +62,7 @@ def borrowed(
         LabError: orders stand there, and nobody agreed that they end.
     """
     real = [one for one in dict.fromkeys(clusters) if one[0] != "sim"]
-    keepers = [found for one in real if (found := keeper_of(places, *one))]
+    keepers = [found for one in real if (found := keeper_of(places, *one)) and not found.unsafe]
     for keeper in keepers:
         orders = [one for one in keeper.look()["standing"] if one != f"{but_for} is down"]
         if orders:

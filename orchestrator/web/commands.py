@@ -80,11 +80,18 @@ class Situation:
     operations: set[str] = field(default_factory=set)
     in_force: dict[str, InForce] = field(default_factory=dict)
     roster: Roster | None = None
+    manual: bool = False
 
     @property
     def verbs(self) -> tuple[str, ...]:
         """What can be commanded."""
-        live = verbs.allowed(Place.LIVE)
+        live = tuple(verbs.allowed(Place.LIVE))
+        if self.manual:
+            live = tuple(
+                name
+                for name, verb in verbs.VERBS.items()
+                if verb.manual or (name in live and verb.manual is None)
+            )
         return tuple(verb for verb in live if self.hurts_disks or verb != "disk_fault")
 
     @property
@@ -135,7 +142,7 @@ def read_orders(
         return [*first, *read_orders({begin: nodes}, situation, ended)]
     data, new_instance = _completed(data, verb, situation)
     instances = (*situation.instances, *([new_instance] if new_instance else []))
-    step = _read(data, situation.members, instances)
+    step = _read(data, situation, instances)
     _need_possible(step.action, situation.roster)
     state = _state(situation, conditions)
     for obstacle in obstacles(step.action, state):
@@ -163,20 +170,22 @@ def read_wait(data: Mapping[str, Any], situation: Situation) -> Step:
     Raises:
         Refusal: it is none, or speaks of what this run does not have.
     """
-    step = _read(data, situation.members, tuple(situation.instances))
+    step = _read(data, situation, tuple(situation.instances))
     match step.action:
         case do.Await(names) if unknown := set(names) - situation.operations:
             raise Refusal(409, f"No wish is named {min(unknown)!r}: propose it first.")
-        case do.Measure() | do.Refuses() | do.Learned(row=str()):
-            raise Refusal(400, "Only a scenario measures rows, or expects a node to refuse.")
+        case do.Learned(row=str()):
+            raise Refusal(400, "A live run keeps no rows: name an instance.")
         case _:
             return step
 
 
-def _read(data: Mapping[str, Any], members: tuple[str, ...], instances: Sequence[str]) -> Step:
+def _read(data: Mapping[str, Any], situation: Situation, instances: Sequence[str]) -> Step:
     try:
         # The last one first: a step that names none means the current one.
-        return read_step(data, Names(members, tuple(reversed(instances))))
+        return read_step(
+            data, Names(situation.members, tuple(reversed(instances)), situation.manual)
+        )
     except ScenarioError as error:
         raise Refusal(400, sentence(str(error))) from error
 
@@ -218,18 +227,23 @@ def _verb(data: Mapping[str, Any], situation: Situation) -> str:
     verb = str(given[0])
     if verb in verbs.WAITS:
         raise Refusal(400, f"A live run waits for nothing, so there is no {verb}: watch the lines.")
-    if verb in verbs.VERBS and (instead := verbs.VERBS[verb].instead):
+    if situation.manual and verb in verbs.VERBS and verbs.VERBS[verb].manual is False:
+        raise Refusal(
+            400, f"No message moves by itself here, so there is no {verb}: just don't deliver it."
+        )
+    if not situation.manual and verb in verbs.VERBS and (instead := verbs.VERBS[verb].instead):
         raise Refusal(
             400,
             f"Messages and timers of a live run move by themselves, so none can be handed over: "
-            f"{instead}. By hand is the sandbox's, and that of a scenario with `manual: true`.",
+            f"{instead}. By hand is the sandbox's, and that of a scenario with `manual: true`. "
+            "`paxos-lab up --manual` starts such a cluster.",
         )
     if verb == "disk_fault" and not situation.hurts_disks:
         raise Refusal(
             400,
             "The disks of this cluster outlive the run, and what is done to them cannot be undone. "
-            "End this run, and begin one on the page of `make web DISK_FAULTS=1`, which makes "
-            "containers for it, or of `make web WORLD=local`; or use the sandbox.",
+            "End this run, and begin one by `paxos-lab up --disk-faults`, or on the page of "
+            "`make web DISK_FAULTS=1`, which makes containers for it, or of `make web WORLD=local`; or use the sandbox.",
         )
     if verb not in situation.verbs:
         raise Refusal(400, f"There is no verb {verb!r}; there are {', '.join(situation.verbs)}.")
@@ -242,7 +256,7 @@ def _completed(
     """The step with what a live run adds, and the instance that has to be made for it."""
     found = {name: content for name, content in data.items() if name not in BESIDE}
     content = found[verb]
-    if not isinstance(content, Mapping) or verb not in {"propose", "failpoint"}:
+    if not isinstance(content, Mapping) or verb not in {"propose", "failpoint", "deliver", "fire"}:
         return found, ""
     content = dict(content)
     name, new = content.get("instance", situation.current), ""

@@ -24,6 +24,7 @@ from orchestrator.interrupts import undisturbed
 from orchestrator.journal import NODE as LAB
 from orchestrator.judging import Judge
 from orchestrator.leftovers import aside_of, held, rename_held
+from orchestrator.measure import Figures, figures
 from orchestrator.places import Places
 from orchestrator.ready import running
 from orchestrator.real_world import RealWorld, write_disk_read
@@ -88,11 +89,12 @@ class LiveRun(Runner):
         bells: Bells,
         *,
         hurts_disks: bool,
+        manual: bool = False,
     ) -> None:
         super().__init__(cluster, clients)
         self._places = places
         self._bells = bells
-        self._notes = Notes(cluster.members)
+        self._notes = Notes(cluster.members, manual=manual)
         self._sight = Sight()
         self._armed: set[str] = set()
         self._known: dict[str, Condition] = {}
@@ -103,7 +105,7 @@ class LiveRun(Runner):
                 make_whole(cluster, clients)
                 # It gets its number when the run begins.
                 self._situation = Situation(
-                    cluster.members, {FIRST: 1}, hurts_disks, roster=cluster.roster
+                    cluster.members, {FIRST: 1}, hurts_disks, roster=cluster.roster, manual=manual
                 )
                 with contextlib.ExitStack() as made:
                     self._set_up(new_run_name(places, "live"), opened, made)
@@ -126,7 +128,9 @@ class LiveRun(Runner):
         made.callback(feed.close)
         self.live = Live(run, feed)
         self._watch = _Watch(self._situation.instances, self._take)
-        self._world = RealWorld(self._cluster, self._clients, self._watch)
+        self._world = RealWorld(
+            self._cluster, self._clients, self._watch, manual=self._situation.manual
+        )
         scenario = self._notes.played(self._situation.instances)
         instances = self._situation.instances
         self._played = RealRun(scenario, run, instances, self._world)
@@ -272,6 +276,29 @@ class LiveRun(Runner):
         answer = ClientAnswer(wish.outcome, wish.told, wish.yours, wish.reason)
         return {"name": name, "wanted": wish.value, "instance": wish.instance, **asdict(answer)}
 
+    @property
+    def manual(self) -> bool:
+        """Whether every message and timer waits for a hand."""
+        return self._world.manual
+
+    def read_wait(self, data: Mapping[str, Any]) -> do.Step:
+        """A step that waits, checked against this run."""
+        return read_wait(data, self._situation)
+
+    def figures_of(self, wishes: Sequence[str]) -> Figures:
+        """Those of some wishes, by their names."""
+        operations = [self._played.operations.named(name) for name in wishes]
+        return figures(operations, list(self._watch.lines.all))
+
+    def see_refusal(self, step: do.Step, node: str) -> str:
+        """Start a node that must refuse its disk; what it said."""
+        if self._hurt_disks().get(node) not in _KEEPS_DOWN:
+            raise Refusal(409, f"{node} has nothing to refuse: corrupt or lose its disk first.")
+        order, seen = Order(step, ({"refuses": node},)), self._seen()
+        self._carry_out(order)
+        self._notes.add(order.file, seen)
+        return sentence(f"{node} refuses its disk: {self._cluster.complaint(node)}")
+
     def wait(self, data: Mapping[str, Any]) -> do.Action:
         """Carry out a step that waits; its action. Safe to use from any thread.
 
@@ -279,7 +306,7 @@ class LiveRun(Runner):
             Refusal: it is no such step.
             TimeoutError: it was in vain; the text says what is so instead.
         """
-        step = read_wait(data, self._situation)
+        step = self.read_wait(data)
         if isinstance(step.action, do.Exits):
             # The stage would write it down, which is left to `look`, on the lab's thread.
             node, code = step.action.node, step.action.code
@@ -313,7 +340,11 @@ class LiveRun(Runner):
             raise
         self._remember(order)
         told = [line for line in self._watch.of_node(LAB)[before:] if line["event"] in _TOLD]
-        return " ".join(narrate(line) for line in told) or said_of(action)
+        said = " ".join(narrate(line) for line in told) or said_of(action)
+        if self._world.manual and isinstance(action, (do.Propose, do.Deliver, do.Fire)):
+            waiting = self._world.hand.messages(action.instance)
+            said += f" To be delivered: {'; '.join(waiting) or 'nothing'}."
+        return said
 
     def _remember(self, order: Order) -> None:
         """What the next command is checked against."""

@@ -21,7 +21,8 @@ _TOLD_COUNT: Final = 3
 class Notes:
     """Takes down commands in their order."""
 
-    def __init__(self, members: tuple[str, ...]) -> None:
+    def __init__(self, members: tuple[str, ...], *, manual: bool = False) -> None:
+        self._manual = manual
         self.steps: list[dict[str, Any]] = []
         self._members = members
         self._commands: list[str] = []
@@ -78,6 +79,7 @@ class Notes:
             ),
             "nodes": len(self._members),
             "instances": list(instances),
+            **({"manual": True} if self._manual else {}),
             "steps": self.steps,
             "expectations": [],
             "must_happen": [{"fact": fact, "lines": {"event": event}}],

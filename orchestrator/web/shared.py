@@ -7,6 +7,7 @@ that answers it.
 
 import contextlib
 import os
+import time
 from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
@@ -17,6 +18,7 @@ from orchestrator.web.desk import AtWork, Desk, Offer
 from orchestrator.web.feed import Bells
 from orchestrator.web.safety import Refusal, sentence
 from orchestrator.web.world import LabWorld
+from paxos.lab.script import row_names
 from paxos.scenario import model as do
 from paxos.scenario import verbs
 
@@ -60,7 +62,14 @@ class SharedWorld:
         try:
             state, plan = self.state(), self.plan
             cluster = (state["world"], len(state["members"]), plan.port_base if plan else None)
-            holder = Holder(self.live.run, *cluster, plan is not None, os.getpid(), *self.address)
+            holder = Holder(
+                self.live.run,
+                *cluster,
+                plan is not None,
+                os.getpid(),
+                *self.address,
+                plan.unsafe if plan else "",
+            )
             self._note = self._noting.enter_context(noted(self.places, holder))
         except BaseException:
             self._run.end()
@@ -105,7 +114,7 @@ class SharedWorld:
 
     def _order(self, data: Mapping[str, Any]) -> Answer:
         if data.keys() & verbs.WAITS:
-            return _wait(self.desk.do(lambda: {"run": self._run}).result()["run"], data)
+            return self._waiting(self.desk.do(lambda: {"run": self._run}).result()["run"], data)
 
         def command() -> Answer:
             done = self.desk.command(data)
@@ -115,10 +124,38 @@ class SharedWorld:
         done = self.desk.do(command).result()
         run, name = done.pop("run"), done.pop("name")
         if "propose" in data:
-            if not data["propose"].get("background"):
+            if not data["propose"].get("background", run.manual):
                 return _wait(run, {"await": name, "limit_s": _LONGEST_WAIT_S})
             done |= {"name": name, "sentence": f"{done['sentence']} Its wish is named {name!r}."}
         return {**done, "exit_code": 0}
+
+    def _waiting(self, run: "LiveRun", data: Mapping[str, Any]) -> Answer:
+        step = run.read_wait(data)
+        match step.action:
+            case do.Refuses(node):
+                told = self.desk.do(lambda: {"sentence": run.see_refusal(step, node)}).result()
+                return {**told, "exit_code": 0}
+            case do.Measure():
+                return self._measure(run, step.action)
+            case _:
+                return _wait(run, data)
+
+    def _measure(self, run: "LiveRun", measure: do.Measure) -> Answer:
+        """Each wish is an order of its own, so that another terminal can hurt nodes meanwhile."""
+        wish = {"at": measure.at, "instance": "new", "timeout_ms": measure.timeout_ms}
+        names, began = [], time.monotonic()
+        for number, value in enumerate(row_names(measure)):
+            time.sleep(max(0, began + number * measure.every_ms / 1000 - time.monotonic()))
+            asked = self._order({"propose": {**wish, "value": value, "background": True}})
+            names.append(asked["name"])
+            if not measure.every_ms:
+                _wait(run, {"await": names[-1], "limit_s": _LONGEST_WAIT_S})
+        _wait(run, {"await": names, "limit_s": _LONGEST_WAIT_S})
+        found = run.figures_of(names)
+        told = f"{measure.row}: {found['ok']} of {len(names)} values are chosen"
+        if found["ok"]:
+            told += f", half of them within {found['p50_ms']} ms"
+        return {"sentence": f"{told}.", "figures": found, "exit_code": 0}
 
 
 def _wait(run: "LiveRun", data: Mapping[str, Any]) -> Answer:

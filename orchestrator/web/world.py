@@ -7,7 +7,7 @@ for it: these have disks that may be hurt.
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
-from orchestrator.cluster import SAFE, LabError, Unsafe
+from orchestrator.cluster import LabError, Unsafe
 from orchestrator.places import Places
 from orchestrator.terminal.holder import Holder
 from orchestrator.typed import typed
@@ -23,8 +23,6 @@ if TYPE_CHECKING:
 
 _USUAL_COUNT: Final = 5
 _INSTEAD: Final = typed("`make up` starts one, `make web WORLD=local` takes local processes")
-_HURT: Final = Unsafe(faults=True, apart="live")
-"""Disks that are made for the run, and may be hurt."""
 
 
 class LabWorld:
@@ -37,6 +35,7 @@ class LabWorld:
         disk_faults: containers are made for each run, so that their disks may be
             hurt. Those of local processes always may.
         port_base: local processes listen above it instead, and have the disks that stay.
+        unsafe: as a keeper's plan has it.
     """
 
     def __init__(
@@ -47,11 +46,14 @@ class LabWorld:
         *,
         disk_faults: bool = False,
         port_base: int | None = None,
+        unsafe: str = "",
     ) -> None:
         self._places = places
         self._world = world
         self._count = node_count
-        self._disk_faults = disk_faults
+        self._disk_faults = disk_faults or bool(unsafe)
+        is_made = disk_faults or (world == "local" and port_base is None)
+        self._unsafe = Unsafe.live(unsafe or ("disk-faults" if is_made else ""))
         self._port_base = port_base
 
     def means(self, holder: Holder) -> bool:
@@ -118,7 +120,7 @@ class LabWorld:
         from orchestrator.local import LocalCluster
         from orchestrator.web.live_run import LiveRun
 
-        unsafe = _HURT if self._port_base is None else SAFE
+        unsafe = self._unsafe
         count = self._count or _USUAL_COUNT
         cluster = LocalCluster(self._places, count, unsafe, port_base=self._port_base)
         try:
@@ -126,7 +128,14 @@ class LabWorld:
         except BaseException:
             cluster.close()
             raise
-        return LiveRun(self._places, cluster, Clients(cluster), bells, hurts_disks=bool(unsafe))
+        return LiveRun(
+            self._places,
+            cluster,
+            Clients(cluster),
+            bells,
+            hurts_disks=bool(unsafe),
+            manual=unsafe.manual,
+        )
 
     def _begin_docker(self, bells: Bells) -> "LiveRun":
         from orchestrator.clients import Clients
@@ -141,8 +150,15 @@ class LabWorld:
         from orchestrator.web.live_run import LiveRun
         from orchestrator.web.own_containers import MadeContainers
 
-        cluster = MadeContainers(self._places, self._count or _USUAL_COUNT, _HURT)
-        return LiveRun(self._places, cluster, Clients(cluster), bells, hurts_disks=True)
+        cluster = MadeContainers(self._places, self._count or _USUAL_COUNT, self._unsafe)
+        return LiveRun(
+            self._places,
+            cluster,
+            Clients(cluster),
+            bells,
+            hurts_disks=True,
+            manual=self._unsafe.manual,
+        )
 
 
 def _members(count: int) -> tuple[str, ...]:

@@ -28,15 +28,7 @@ def json_schema() -> dict[str, Any]:
 def _command() -> dict[str, Any]:
     """The verbs that are commands: ``paxos-lab --help`` lists them from here."""
     found = [verb for verb in VERBS.values() if verb.places != (Place.RECIPE,)]
-    return {
-        "oneOf": [
-            {
-                "const": verb.name,
-                "description": "Only in a scenario; it says why." if verb.instead else verb.help,
-            }
-            for verb in found
-        ]
-    }
+    return {"oneOf": [{"const": verb.name, "description": verb.help} for verb in found]}
 
 
 def schema_text() -> str:

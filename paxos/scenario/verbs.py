@@ -379,7 +379,6 @@ _TABLE: Final = (
         "Start a node that must refuse its disk.",
         _NODE,
         do.Refuses,
-        instead="nothing is expected of a live run; `start` says so where a node refuses",
     ),
     Verb(
         "configure",
@@ -414,7 +413,6 @@ _TABLE: Final = (
         ),
         do.Measure,
         manual=False,
-        instead="a row's instances are set aside before its run begins; `make bench` measures, too",
     ),
     Verb(
         "by_hand",
