@@ -80,3 +80,13 @@ def test_a_text_that_is_no_log_is_refused_with_its_line():
         paxos.check_lines("logs/latest")
     with pytest.raises(paxos.LogFormatError, match="line 3 of those given"):
         paxos.check_lines(killed().log().splitlines()[0] + b"\n\n{")
+
+
+@pytest.mark.parametrize("wrong", ["n1", 4, [1, 2]])
+def test_a_wrong_node_is_refused_where_it_is_named(wrong):
+    """And no part of its command is done."""
+    world = paxos.World(1, 3)
+    with pytest.raises(KeyError, match="a number from 1 to 3"):
+        world.kill(0, 2, wrong)
+    world.run()
+    assert len(world.running()) == 3

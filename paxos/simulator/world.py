@@ -97,35 +97,35 @@ class World:
         self, at_ms: int, node: NodeId, value: str, *, instance: int = 1, timeout_ms: int = 5_000
     ) -> None:
         """A client asks ``node`` to have ``value`` chosen."""
-        self._at(at_ms, self._propose, node, value, instance, timeout_ms)
+        self._at(at_ms, self._propose, *self._known(node), value, instance, timeout_ms)
 
     def kill(self, at_ms: int, *nodes: NodeId) -> None:
         """Memory is lost; what was written to the disk stays, synced or not."""
-        for node in nodes:
+        for node in self._known(*nodes):
             self._at(at_ms, self._kill, node)
 
     def power_loss(self, at_ms: int, *nodes: NodeId, tears: bool = False) -> None:
         """Memory is lost, and so is whatever was not synced; some first part may survive a tear."""
-        for node in nodes:
+        for node in self._known(*nodes):
             self._at(at_ms, self._power_loss, node, tears)
 
     def stop(self, at_ms: int, *nodes: NodeId) -> None:
         """SIGTERM: a node finishes what it does and ends."""
-        for node in nodes:
+        for node in self._known(*nodes):
             self._at(at_ms, self._stop, node)
 
     def start(self, at_ms: int, *nodes: NodeId) -> None:
         """A node starts from its disk."""
-        for node in nodes:
+        for node in self._known(*nodes):
             self._at(at_ms, self.start_now, node)
 
     def pause(self, at_ms: int, node: NodeId) -> None:
         """A node stands still; messages and timers wait for it. It is no crash."""
-        self._at(at_ms, self._pause, node)
+        self._at(at_ms, self._pause, *self._known(node))
 
     def resume(self, at_ms: int, node: NodeId) -> None:
         """A paused node goes on."""
-        self._at(at_ms, self._resume, node)
+        self._at(at_ms, self._resume, *self._known(node))
 
     def partition(self, at_ms: int, *sides: Iterable[NodeId]) -> None:
         """Cut every pair of nodes that are on different sides."""
@@ -139,6 +139,15 @@ class World:
     def heal(self, at_ms: int) -> None:
         """Mend every cut."""
         self._at(at_ms, self._heal)
+
+    def _known(self, *nodes: NodeId) -> tuple[NodeId, ...]:
+        """Refuse a wrong node where it is named, and not when its command's time has come."""
+        for node in nodes:
+            if node not in self.members:
+                raise KeyError(
+                    f"there is no node {node!r}: give a number from 1 to {len(self.members)}"
+                )
+        return nodes
 
     # --- time ---------------------------------------------------------------------
 
