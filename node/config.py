@@ -204,6 +204,11 @@ class Config:
         "Runs a protocol that is broken on purpose. Not for data.",
         default="",
     )
+    unsafe_classes: str = _setting(
+        _text(".+", "a file"),
+        "Runs the roles of this Python file, under the name of `--unsafe-variant`. Not for data.",
+        default="",
+    )
     unsafe_manual: bool = _setting(
         _yes_or_no,
         "Lets no message and no timer move by itself: the orchestrator hands over each. "

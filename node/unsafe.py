@@ -1,16 +1,19 @@
 """The only door to what makes a node unfit for data; nothing comes through it by accident.
 
-Broken variants, manual mode and disks that fail on command need a setting that
+Broken variants, classes from a file, manual mode and disks that fail need a setting that
 says unsafe and an installation that holds the variants: the image that
 `make up` starts is none.
 """
 
 import importlib
 import importlib.util
+import sys
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from pathlib import Path
 from typing import Any, Final
 
+from node import classes
 from node.config import BadConfiguration, Config
 from paxos.protocol import ROLES, Roles
 from paxos.storage import KEEPING, Keeping
@@ -38,10 +41,11 @@ def played_by(config: Config) -> NodeParts:
 
     Raises:
         BadConfiguration: they do, and this installation is not for that; or
-            there is no such variant.
+            there is no such variant, or class.
     """
     asked = {
         "PAXOS_UNSAFE_VARIANT": config.unsafe_variant,
+        "PAXOS_UNSAFE_CLASSES": config.unsafe_classes,
         "PAXOS_UNSAFE_MANUAL": config.unsafe_manual,
         "PAXOS_UNSAFE_FAULTS": config.unsafe_faults,
     }
@@ -51,7 +55,22 @@ def played_by(config: Config) -> NodeParts:
             f"{given[0]} is given, and this installation is not for that: use the image "
             "that is built with the target unsafe"
         )
+    if config.unsafe_classes:
+        return _load_classes(config)
     return _load(config.unsafe_variant) if config.unsafe_variant else CORRECT
+
+
+def _load_classes(config: Config) -> NodeParts:
+    if not config.unsafe_variant:
+        raise BadConfiguration(
+            "PAXOS_UNSAFE_CLASSES needs PAXOS_UNSAFE_VARIANT: the log must say what runs"
+        )
+    # What they print must not get into the log, which is written to the descriptor itself.
+    sys.stdout = sys.stderr
+    try:
+        return NodeParts(Roles(**classes.load(Path(config.unsafe_classes).resolve())))
+    except classes.BadClass as error:
+        raise BadConfiguration(f"PAXOS_UNSAFE_CLASSES: {error}") from error
 
 
 def _load(name: str) -> NodeParts:

@@ -37,12 +37,14 @@ class Unsafe:
         manual: no message and no timer moves by itself.
         faults: their syncs can be made to fail.
         apart: names the only run whose cluster this is: its disks are hurt.
+        classes: a Python file whose roles they run; no scenario can ask for one.
     """
 
     variant: str = ""
     manual: bool = False
     faults: bool = False
     apart: str = ""
+    classes: str = ""
 
     @classmethod
     def of(cls, scenario: Scenario) -> "Unsafe":
@@ -69,6 +71,7 @@ class Unsafe:
         """What its nodes are told."""
         told = {
             "PAXOS_UNSAFE_VARIANT": self.variant,
+            "PAXOS_UNSAFE_CLASSES": self.classes,
             "PAXOS_UNSAFE_MANUAL": "yes" if self.manual else "",
             "PAXOS_UNSAFE_FAULTS": "yes" if self.faults else "",
         }

@@ -5,7 +5,7 @@ from dataclasses import replace
 from paxos.explorer import Accused
 from paxos.protocol import Settings
 from paxos.simulator.parts import CORRECT, Parts
-from paxos.variants import load
+from paxos.variants import UnknownVariant, load
 
 
 def parts_of(variant: str | None) -> Parts:
@@ -16,6 +16,10 @@ def parts_of(variant: str | None) -> Parts:
     """
     if variant is None:
         return CORRECT
+    if Parts(name=variant).are_own:
+        raise UnknownVariant(
+            f"{variant} stands for the classes of a file, which only `paxos-lab try FILE` runs"
+        )
     found = load(variant)
     return Parts(found.roles, found.keeping, dict(found.settings), found.name)
 
@@ -23,4 +27,10 @@ def parts_of(variant: str | None) -> Parts:
 def accused_of(parts: Parts) -> Accused:
     """What the explorer explores: the same parts, by the settings of its model."""
     settings = replace(Settings(), own_ballots=False, **parts.settings)
-    return Accused(parts.roles, settings, parts.keeping.faults, parts.name or "")
+    return Accused(
+        parts.roles,
+        settings,
+        parts.keeping.faults,
+        parts.name or "",
+        only_promises_bind=parts.are_own,
+    )

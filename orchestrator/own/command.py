@@ -13,6 +13,7 @@ from orchestrator.interrupts import interruptible
 from orchestrator.options import JSON
 from orchestrator.own import cluster, trial
 from orchestrator.own.acceptor import parts as acceptor
+from orchestrator.own.classes import trial as classes
 from orchestrator.own.processes import Command
 from orchestrator.own.program import Program, Trouble
 from orchestrator.own.report import Outcome, Report, Result
@@ -30,8 +31,16 @@ _START_LIMIT_S: Final = 25.0
 Rows = Iterable[tuple[str, Result]]
 
 
-@click.command("try")
-@click.argument("words", nargs=-1, metavar="-- COMMAND...")
+class _NotingDashes(click.Command):
+    """``--`` tells a script that is run from a file of classes, and click drops it."""
+
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        ctx.meta["dashes"] = "--" in args
+        return super().parse_args(ctx, args)
+
+
+@click.command("try", cls=_NotingDashes)
+@click.argument("words", nargs=-1, metavar="FILE.py | -- COMMAND...")
 @click.option(
     "--time",
     "time_s",
@@ -65,6 +74,7 @@ def try_command(
 
     \b
     paxos-lab try -- node my-acceptor.js
+    paxos-lab try my_classes.py   (of paxos.Acceptor, Proposer or Learner)
 
     It runs with your rights: this is no sandbox. See docs/own.md.
 
@@ -79,11 +89,18 @@ def try_command(
     if junit:
         # A wrong place is told at once, and no earlier grade outlives an interrupt.
         junit.write_bytes(b"")
-    required = frozenset(part.name for part in _chosen(require) if require)
-    only = only and (*only, *require)
+    file = _file_of_classes(words)
+    names = classes.PARTS if file else [part.name for part in PARTS]
+    required = frozenset(_chosen(names, require))
+    played = _chosen(names, (*only, *require)) if only else names
     say: Callable[[str], None] = (lambda _: None) if as_json else click.echo
     with interruptible():
-        judged_as, rows = _of_program(Command(words), _chosen(only), time_s, say)
+        rows: Rows
+        if file:
+            judged_as, rows = "class", classes.play(file, played, time_s, say)
+        else:
+            parts = [part for part in PARTS if part.name in played]
+            judged_as, rows = _of_program(Command(words), parts, time_s, say)
         report = Report(judged_as, {}, required)
         for name, result in rows:
             report.results[name] = result
@@ -94,15 +111,22 @@ def try_command(
     sys.exit(report.exit_code)
 
 
-def _chosen(only: Sequence[str]) -> list[Part]:
-    def fits(part: Part, name: str) -> bool:
-        return f"{part.name}.".startswith(f"{name}.")
+def _file_of_classes(words: Sequence[str]) -> Path | None:
+    if not words or not words[0].endswith(".py") or click.get_current_context().meta["dashes"]:
+        return None
+    if len(words) > 1:
+        raise click.UsageError("Give one file of classes; it may import those of others.")
+    return Path(words[0])
 
-    for name in only:
-        if not any(fits(part, name) for part in PARTS):
-            names = ", ".join(part.name for part in PARTS)
-            raise click.UsageError(f"No part is called {name!r}; there are {names}.")
-    return [part for part in PARTS if not only or any(fits(part, name) for name in only)]
+
+def _chosen(parts: Sequence[str], asked: Sequence[str]) -> list[str]:
+    def fits(part: str, name: str) -> bool:
+        return f"{part}.".startswith(f"{name}.")
+
+    for name in asked:
+        if not any(fits(part, name) for part in parts):
+            raise click.UsageError(f"No part is called {name!r}; there are {', '.join(parts)}.")
+    return [part for part in parts if any(fits(part, name) for name in asked)]
 
 
 def _of_program(

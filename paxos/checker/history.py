@@ -16,6 +16,7 @@ from paxos.checker.log import ORCHESTRATOR, Log
 from paxos.checker.order import START, Order, key_of, named
 from paxos.checker.table import Bookends
 from paxos.events import Line, ballot_key, logged_value, show
+from paxos.events.rules import OWN_CLASSES
 from paxos.events.witnessed import PLAYED
 
 BallotKey = tuple[int, int]
@@ -188,6 +189,14 @@ class History:
     def told(self) -> Bookends | None:
         """What the log says of itself, where no file says it."""
         return None if self.run is None else self.run.told
+
+    @cached_property
+    def held_to_the_paper(self) -> frozenset[str]:
+        """The nodes whose acceptors are not the lab's: strangers' programs, and their classes."""
+        is_own = (self.run is not None and self.run.variant == OWN_CLASSES) or any(
+            line.get("variant") == OWN_CLASSES for line in self.order.lines
+        )
+        return frozenset(self.nodes if is_own else self.witnessed)
 
     @cached_property
     def all_whole(self) -> bool:

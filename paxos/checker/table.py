@@ -68,7 +68,7 @@ class Run:
         instances: the run's instances, by the scenario's names.
         pieces: the stretches of each node's log that belong to the run.
         settings: with which settings each node began it; rules use only ``votes``.
-        variant: the broken variant that ran; no rule uses it.
+        variant: the broken variant that ran, or the name of somebody's own classes.
         told: where lines of the log say all this, and no file: what else they say.
             Then each node has one piece, where its log begins, without an end.
     """

@@ -6,6 +6,7 @@ from typing import Any, Final
 
 from paxos.conformance.replay import Departure, NodeReplay, Place
 from paxos.events import Line, line_id, narrate, node_key
+from paxos.events.rules import OWN_CLASSES
 from paxos.protocol import ROLES, Roles
 
 OK: Final = "ok"
@@ -160,6 +161,8 @@ def _judge(
     variants = {variant for replay in replays for variant in replay.variants}
     if table is not None and table.variant is not None:
         variants.add(table.variant)
+    if variants == {OWN_CLASSES}:
+        return SKIPPED, ["the nodes ran somebody's own classes, which may differ from the core"]
     if variants:
         return SKIPPED, [f"the nodes ran the broken variant {', '.join(sorted(variants))}"]
     doubts = [doubt for replay in replays for doubt in replay.doubts]

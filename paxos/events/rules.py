@@ -39,3 +39,9 @@ RULEBOOK: Final[Mapping[str, RuleEntry]] = {
     "validity": RuleEntry("a chosen value was proposed", "chosen"),
 }
 """The rules by their short names, in the order in which they are told."""
+
+OWN_CLASSES: Final = "own-classes"
+"""What a log names as its variant where somebody's own classes ran: a name, never a path.
+
+Their acceptors are held to "Paxos Made Simple", and no more.
+"""

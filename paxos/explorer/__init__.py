@@ -9,6 +9,7 @@
 ``plain``    the engine with the standard library only: the reference;
 ``arrays``   the engine with numpy: millions of states a second;
 ``reduced``  a search that forgets messages which can do nothing any more;
+``latecomer`` one of all orders in which requests reach one acceptor;
 ``messages`` another model, that of ``Paxos.tla``, whose counts others published.
 
 ``docs/exploring.md`` describes the model and how to use it.

@@ -122,12 +122,17 @@ class Accused:
 
     The correct protocol is the default; a broken variant is handed in by the
     caller, and the explorer knows no variant by name.
+
+    Attributes:
+        only_promises_bind: its acceptor is held to "Paxos Made Simple" and no more: it
+            may answer below what it has accepted, and need report only what is below a ballot.
     """
 
     roles: Roles = ROLES
     settings: Settings = field(default_factory=Settings)
     faults: DiskFaults = field(default_factory=DiskFaults)
     name: str = ""
+    only_promises_bind: bool = field(default=False, kw_only=True)
 
 
 MODELS: Final[dict[str, Model]] = {

@@ -47,7 +47,9 @@ class Outbox:
     accepts: frozenset[Pair] = frozenset()
     accepted: frozenset[Pair] = frozenset()
 
-    def plus(self, to: protocol.NodeId, message: protocol.Message) -> "Outbox":
+    def plus(
+        self, to: protocol.NodeId, message: protocol.Message, *, only_promises_bind: bool = False
+    ) -> "Outbox":
         """The same with one message more."""
         match message:
             case protocol.Prepare(_, ballot):
@@ -58,7 +60,8 @@ class Outbox:
                 return replace(self, accepts=self.accepts | {(ballot, value)})
             case protocol.Accepted(_, ballot, value):
                 accepted = self.accepted | {(ballot, value)}
-                return replace(self, replied=max(self.replied, ballot), accepted=accepted)
+                replied = self.replied if only_promises_bind else max(self.replied, ballot)
+                return replace(self, replied=replied, accepted=accepted)
             case _:
                 return self
 
@@ -69,6 +72,8 @@ def broken_by_sending(
     send: protocol.Send,
     node_id: protocol.NodeId,
     members: Sequence[protocol.NodeId],
+    *,
+    only_promises_bind: bool = False,
 ) -> tuple[str, ...]:
     """The rules that a node breaks by sending a message in this state, in order.
 
@@ -83,14 +88,16 @@ def broken_by_sending(
         case protocol.Promise(_, ballot, accepted):
             if ballot < outbox.replied:
                 broken.append("R1")
-            if not _is_honest(local, outbox, accepted):
+            if not _is_honest(local, outbox, accepted, ballot if only_promises_bind else None):
                 broken.append("R2")
             if not _is_durable(local, ballot, accepted):
                 broken.append("R6")
         case protocol.Accepted(_, ballot, value):
             if ballot < outbox.replied:
                 broken.append("R1")
-            elif (ballot, value) not in accepted_on_disk(local):
+            elif (ballot, value) not in accepted_on_disk(local) and not (
+                only_promises_bind and ballot < _number(local.disk.durable.accepted)
+            ):
                 broken.append("R6")
         case protocol.Prepare(_, ballot):
             # The core sends each Prepare of a ballot once, so the same again
@@ -138,8 +145,14 @@ def _values(outbox: Outbox, ballot: protocol.Ballot) -> set[str]:
     return {value for at, value in outbox.accepts if at == ballot}
 
 
-def _is_honest(local: Local, outbox: Outbox, reported: protocol.Proposal | None) -> bool:
+def _is_honest(
+    local: Local, outbox: Outbox, reported: protocol.Proposal | None, below: protocol.Ballot | None
+) -> bool:
     accepted = accepted_on_disk(local) | outbox.accepted
+    if below is not None:
+        accepted = frozenset(
+            pair for pair in accepted if pair[0] < below or pair[0] == _number(reported)
+        )
     if not accepted:
         return reported is None
     highest = max(ballot for ballot, _ in accepted)

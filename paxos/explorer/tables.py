@@ -276,7 +276,9 @@ class Tables:
         for envelope in start.network:
             bits |= 1 << self._leaving_bit(table, Send(envelope.to, envelope.message))
         for envelope in start.told:
-            outbox = outbox.plus(envelope.to, envelope.message)
+            outbox = outbox.plus(
+                envelope.to, envelope.message, only_promises_bind=self.accused.only_promises_bind
+            )
         return table.sents.number(Sent(bits, outbox))
 
     @property
@@ -466,10 +468,15 @@ class Tables:
         send = local.pending[0]
         assert isinstance(send, Send), f"{send} has no bit"
         bits, outbox = table.sents.items[sent]
-        broken = broken_by_sending(local, outbox, send, table.node_id, self.model.members)
+        lenient = self.accused.only_promises_bind
+        broken = broken_by_sending(
+            local, outbox, send, table.node_id, self.model.members, only_promises_bind=lenient
+        )
         leaves = table.more_sent.get((sent, bit))
         if leaves is None:
-            more = Sent(bits | 1 << bit, outbox.plus(send.to, send.message))
+            more = Sent(
+                bits | 1 << bit, outbox.plus(send.to, send.message, only_promises_bind=lenient)
+            )
             leaves = table.more_sent[sent, bit] = table.sents.number(more)
         return after, leaves, _bits(broken) if broken else 0
 

@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any, Final
 
+from paxos.events.rules import OWN_CLASSES
 from paxos.protocol import ROLES, Roles, Settings
 from paxos.simulator.conditions import changed
 from paxos.storage import KEEPING, Keeping
@@ -22,6 +23,11 @@ class Parts:
     keeping: Keeping = KEEPING
     settings: Mapping[str, Any] = field(default_factory=dict)
     name: str | None = None
+
+    @property
+    def are_own(self) -> bool:
+        """Whether they are somebody's own classes, and no variant of the lab."""
+        return self.name == OWN_CLASSES
 
     def core_settings(self, changes: Mapping[str, Any] | None = None) -> Settings:
         """The settings of its instances, with the changes of a scenario on top."""

@@ -51,7 +51,7 @@ def promise_kept(history: History, tell: Tell | None = None) -> Findings:
         disk: Durable | None = None
         held: set[Pair] = set()
         unsaid: tuple[Durable, Line] | None = None
-        is_stranger = node in history.witnessed
+        is_stranger = node in history.held_to_the_paper
         for line in lines_of(steps, *_REPLIES) if is_stranger else steps:
             if not history.votes_at(node, line):
                 if _judge_voteless(found, instance, node, line) and tell is None:
@@ -140,7 +140,7 @@ def honest_promise(history: History, tell: Tell | None = None) -> Findings:
     """
     found = Findings("R2", history, tell)
     for instance, node, steps in acceptors_of(history):
-        if node in history.witnessed:
+        if node in history.held_to_the_paper:
             _judge_stranger(found, instance, node, steps)
             continue
         highest = NO_BALLOT

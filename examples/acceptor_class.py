@@ -1,0 +1,43 @@
+"""The acceptor of "Paxos Made Simple", word for word, as a class for the lab's nodes.
+
+    paxos-lab try examples/acceptor_class.py
+
+A handler returns the next state, and what the node shall do, in order. Swap a
+`Persist` with its `Send`, or change a comparison, and try it again.
+"""
+
+from dataclasses import replace
+
+import paxos
+from paxos.protocol import AcceptorRecord, Effect
+
+Step = tuple[paxos.Acceptor, list[Effect]]
+
+
+class PaperAcceptor(paxos.Acceptor):
+    """It inherits three fields: `instance`, `promised` and `accepted`."""
+
+    def on_prepare(self, source: int, message: paxos.Prepare) -> Step:
+        """Promise, if the number is greater than that of any Prepare answered before."""
+        if message.ballot <= self.promised:
+            return self.refuse(source, message.ballot)
+        state = replace(self, promised=message.ballot)
+        return state.reply(source, paxos.Promise(self.instance, message.ballot, self.accepted))
+
+    def on_accept(self, source: int, message: paxos.Accept) -> Step:
+        """Accept, unless a greater number was promised; remember the highest proposal."""
+        if message.ballot < self.promised:
+            return self.refuse(source, message.ballot)
+        state = self
+        if self.accepted is None or message.ballot > self.accepted.ballot:
+            state = replace(self, accepted=paxos.Proposal(message.ballot, message.value))
+        return state.reply(source, paxos.Accepted(self.instance, message.ballot, message.value))
+
+    def reply(self, to: int, message: paxos.Promise | paxos.Accepted) -> Step:
+        """First the disk, then the word."""
+        record = AcceptorRecord(self.instance, self.promised, self.accepted)
+        return self, [paxos.Persist(record), paxos.Send(to, message)]
+
+    def refuse(self, to: int, ballot: paxos.Ballot) -> Step:
+        """Say how high the proposer must go."""
+        return self, [paxos.Send(to, paxos.Nack(self.instance, ballot, self.promised))]

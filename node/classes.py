@@ -1,0 +1,120 @@
+"""Roles from somebody's Python file, found by their types.
+
+To load a file is to run it. So its path comes from a command line or a node's settings, and
+never from a scenario, a log, a recipe or a link: those know names only.
+"""
+
+import inspect
+import os
+import re
+import sys
+import traceback
+from collections.abc import Iterable
+from pathlib import Path
+from types import ModuleType
+from typing import Any, Final
+
+from paxos import protocol
+
+IN_PLACE: Final = "changes a state in place. Return a new one: dataclasses.replace(self, ...)"
+_BASES: Final = {
+    "acceptor": protocol.Acceptor,
+    "proposer": protocol.Proposer,
+    "learner": protocol.Learner,
+    "config": protocol.Config,
+}
+_MODULE: Final = "_paxos_own_classes"
+"""Not the file's name, which may be ``node.py``."""
+_SAID_LIMIT_COUNT: Final = 300
+_SERVER: Final = re.compile(rb"PAXOS_LISTEN|(import|from) grpc")
+_SUBCLASS: Final = re.compile(rb"class .*\(.*\b(Acceptor|Proposer|Learner)\b")
+
+
+class BadClass(Exception):
+    """A file or a class that cannot be played; the text names file and line."""
+
+
+def load(path: Path) -> dict[str, Any]:
+    """The classes that a file defines or imports, by the fields of ``Roles``.
+
+    One that only serves another as its base does not count.
+
+    Raises:
+        BadClass: the file does not run, or has no such class, or several for a role.
+    """
+    things = [one for one in vars(_run(path)).values() if isinstance(one, type)]
+    own = [one for one in dict.fromkeys(things) if not one.__module__.startswith("paxos.protocol")]
+    bases = {base for one in own for base in one.__mro__[1:]}
+    found = {}
+    for role, base in _BASES.items():
+        match [one for one in own if issubclass(one, base) and one not in bases]:
+            case []:
+                continue
+            case [one]:
+                found[role] = one
+            case several:
+                names = " and ".join(f"{one.__name__} ({place_of(path, one)})" for one in several)
+                raise BadClass(f"There are several {role}s: {names}. Keep one in the file.")
+    if not found:
+        raise _no_class(path)
+    return found
+
+
+def place(path: Path, frames: Iterable[tuple[str, int | None]]) -> str:
+    """File and line of the last frame that is in a file or beside it; empty if none is."""
+    own = [(Path(file).name, line) for file, line in frames if Path(file).parent == path.parent]
+    return "{}, line {}".format(*own[-1]) if own else ""
+
+
+def place_of(path: Path, thing: Any) -> str:
+    """Where a class or a function begins; the file alone if it does so elsewhere."""
+    try:
+        return (
+            place(path, [(inspect.getfile(thing), inspect.getsourcelines(thing)[1])]) or path.name
+        )
+    except (OSError, TypeError):
+        return path.name
+
+
+def raised(path: Path, error: BaseException, who: str, otherwise: str) -> BadClass:
+    """An exception as a sentence; ``otherwise`` is its place if no line of the user's has it."""
+    stack = traceback.extract_tb(error.__traceback__)
+    frames = [(frame.filename, frame.lineno) for frame in stack]
+    did = f"raised {type(error).__name__}: {str(error)[:_SAID_LIMIT_COUNT]}".rstrip(": .")
+    if isinstance(error, SyntaxError):
+        frames.append((error.filename or "", error.lineno))
+        did = f"has a syntax error: {error.msg}"
+    elif isinstance(error, SystemExit):
+        did = "exits, which would end the node"
+    elif isinstance(error, ImportError):
+        did += ". It can import what the lab's Python has, and files beside it by their plain names"
+    elif stack[-1].name == "__setattr__":
+        did = IN_PLACE
+    return BadClass(f"{place(path, frames) or otherwise}: {who} {did}.")
+
+
+def _run(path: Path) -> ModuleType:
+    try:
+        source = path.read_bytes()
+    except OSError as error:
+        raise BadClass(f"{path} cannot be read: {error.strerror}.") from error
+    # To run a server would be to wait for it.
+    if _SERVER.search(source) and not _SUBCLASS.search(source):
+        raise _no_class(path)
+    module = sys.modules[_MODULE] = ModuleType(_MODULE)
+    module.__file__, module.__package__ = str(path), ""
+    # Last, so that no file beside it takes the place of a module of the lab.
+    sys.path.append(str(path.parent))
+    sys.dont_write_bytecode = True
+    try:
+        exec(compile(source, path, "exec"), vars(module))  # noqa: S102 - what was asked for
+    except BaseException as error:  # The root of somebody else's code.
+        raise raised(path, error, "the file", path.name) from error
+    return module
+
+
+def _no_class(path: Path) -> BadClass:
+    advice = "docs/library.md shows one."
+    if _SERVER.search(path.read_bytes()):
+        advice = f"It looks like a server: paxos-lab try -- python {os.path.relpath(path)}"
+    return BadClass(f"{path.name} has no subclass of paxos.Acceptor, Proposer or Learner. {advice}")
