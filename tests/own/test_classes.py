@@ -11,9 +11,12 @@ import pytest
 
 from node import classes
 from orchestrator.own.classes.guard import Guard
-from orchestrator.own.classes.judges import Judges
+from orchestrator.own.classes.judges import _ON_PROCESSES, Judges
 from paxos import explorer
 from paxos.protocol import ROLES, Roles
+from paxos.scenario import parse
+from paxos.simulator.parts import Parts
+from paxos.simulator.player import play
 from paxos.variants import VARIANTS
 
 EXAMPLE = Path(__file__).parents[2] / "examples" / "acceptor_class.py"
@@ -101,6 +104,34 @@ def test_the_labs_own_acceptors_are_still_bound_by_what_they_accept():
     assert explorer.explore(model, accused, limit=20_000).first_broken == "R1"
     lenient = replace(accused, only_promises_bind=True)
     assert explorer.explore(model, lenient, limit=20_000).first_broken is None
+
+
+def test_a_higher_pair_that_was_never_told_excuses_a_lower_one_from_the_disk():
+    """n3 syncs 2, dies before its reply, and then accepts 1: it goes on holding 2."""
+
+    def deliver(kind, source, to):
+        owner = source if kind in ("prepare", "accept") else to
+        more = {"prepare": {}, "promise": {"accepted": "none"}}.get(kind, {"value": owner})
+        return {"deliver": {"kind": kind, "from": source, "to": to, "ballot": f"1.{owner}", **more}}
+
+    steps = []
+    for node in ("n1", "n2"):
+        steps.append({"propose": {"name": f"at-{node}", "at": node, "value": node}})
+        for voter in ("n1", "n2"):
+            steps += [deliver("prepare", node, voter), deliver("promise", voter, node)]
+    steps += [
+        {"failpoint": {"node": "n3", "point": "after_sync", "kind": "accept"}},
+        deliver("accept", "n2", "n3"),
+        {"exits": "n3"},
+        {"start": "n3"},
+        deliver("accept", "n1", "n3"),
+        deliver("accepted", "n3", "n1"),
+    ]
+    data = _ON_PROCESSES | {"manual": True, "steps": steps, "expectations": []}
+    scenario = replace(parse("late", data), variant="own-classes")
+    played = play(scenario, 3, 1, Parts(Roles(**classes.load(EXAMPLE)), name="own-classes"))
+    assert played.failure is None
+    assert not played.world.verdict().violations
 
 
 DIFFERENT = {

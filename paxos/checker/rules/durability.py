@@ -54,6 +54,9 @@ def reply_was_durable(history: History, tell: Tell | None = None) -> Findings:
                 disk = step
                 if step.accepted is not None:
                     pairs.setdefault(pair_of(step.accepted), step.line)
+                    if node in history.held_to_the_paper:
+                        # It need keep its highest pair only, told or not (§2.2).
+                        replied = max(replied, order_of(step.accepted["ballot"]))
                 continue
             if step["event"] == "accept_received":
                 requested.add(pair_of(step))
