@@ -145,5 +145,6 @@ def _of_program(
         if is_node
         else "It serves Prepare and Accept, but not Propose: judged as an acceptor.\n"
     )
-    deadline = began + (time_s or sum(part.share_s for part in PARTS if part.needs <= serves))
+    shares_s = sum(part.share_s for part in parts if part.needs <= serves)
+    deadline = began + (time_s or max(_START_LIMIT_S, shares_s))
     return "node" if is_node else "acceptor", trial.play(program, parts, serves, deadline)

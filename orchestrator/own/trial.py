@@ -13,6 +13,8 @@ from orchestrator.own.program import Program, TimeIsUp, Trouble, channel, ready
 from orchestrator.own.report import Outcome, Result
 
 _PROBE_LIMIT_S: Final = 3.0
+_SPARE: Final = 0.25
+"""So much of the time is in no share: what can be left out must not use up what cannot."""
 
 
 @dataclass(frozen=True)
@@ -95,6 +97,7 @@ def play(
     program: Program, parts: Sequence[Part], serves: frozenset[str], deadline: float
 ) -> Iterator[tuple[str, Result]]:
     """Play the parts, up to the first that fails; time that one leaves goes to the others."""
+    spare_s = (deadline - time.monotonic()) * _SPARE
     shares_s = sum(part.share_s for part in parts if part.needs <= serves)
     stopped = ""
     for part in parts:
@@ -104,7 +107,7 @@ def play(
             result = Result(Outcome.NOT_JUDGED, stopped)
         else:
             now = time.monotonic()
-            share_ends = now + (deadline - now) * part.share_s / shares_s
+            share_ends = now + (deadline - spare_s - now) * part.share_s / shares_s
             shares_s -= part.share_s
             try:
                 result = part.play(Trial(program, share_ends, deadline, serves))

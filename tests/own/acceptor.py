@@ -97,7 +97,9 @@ def _misbehave(request):
 class _Acceptor(rpc.PaxosServicer):
     def __init__(self):
         self.disk = _Sqlite() if "sqlite" in ON else _Log() if "log" in ON else _Files()
-        self.states = {} if "keeps-nothing" in ON else self.disk.load()
+        self.states = self.disk.load()
+        if "keeps-nothing" in ON:
+            self.states = {}
         if "forgets-pair" in ON:
             self.states = {n: [promised, []] for n, (promised, _) in self.states.items()}
         self.locks = defaultdict(threading.Lock)

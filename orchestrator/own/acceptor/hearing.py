@@ -5,7 +5,7 @@ import shutil
 import time
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
 import grpc
@@ -23,6 +23,10 @@ from paxos import protocol
 
 _END_WAIT_S: Final = 1.0
 _SILENT_S: Final = 3.0
+
+
+class Silence(program.TimeIsUp):
+    """The time ran out while one call waited long."""
 
 
 @dataclass
@@ -76,8 +80,8 @@ class Hearing:
     ballots: Sequence[protocol.Ballot]
     caller_count: int = 4
     nth_write: int = 1
-    _instance_count: int = 0
-    _is_new: bool = True
+    _instance_count: int = field(default=0, init=False)
+    _is_new: bool = field(default=True, init=False)
 
     def play(self, sequences: Sequence[Steps]) -> Played:
         """Play them side by side; one with more than plain kills must be alone."""
@@ -95,7 +99,7 @@ class Hearing:
                 done = len(played.exchanges[instance])
                 self.node.kill()
                 recording.killed("power_loss" if steps[done - 1].then is Fault.POWER else "kill")
-                if steps[done].then is Fault.AT_WRITE:
+                if _is_traced(steps[done:]):
                     self._start_traced()
                 else:
                     self._start_again(played)
@@ -143,15 +147,19 @@ class Hearing:
 
         def go_on(instance: int) -> None:
             done = played.exchanges[instance]
-            for step in plans[instance][len(done) :]:
+            left = plans[instance][len(done) :]
+            for step in left:
                 if played.unanswered:
                     return
                 exchange = Exchange(step, step.request(instance, self.ballots))
                 self._exchange(played.recording, stub, exchange)
                 done.append(exchange)
-                if exchange.reply is None and step.then is not Fault.AT_WRITE:
+                if exchange.reply is None and _is_traced(left):
+                    exchange.step = replace(step, then=Fault.AT_WRITE)
+                    plans[instance] = (*(one.step for one in done), left[-1])
+                elif exchange.reply is None:
                     played.unanswered.append(instance)
-                if step.then:
+                if exchange.step.then:
                     return
 
         # The channel is closed first, which ends the calls that an interrupt finds waiting.
@@ -236,5 +244,5 @@ class Hearing:
             ) from error
 
 
-class Silence(program.TimeIsUp):
-    """The time ran out while one call waited long."""
+def _is_traced(left: Steps) -> bool:
+    return next((step.then for step in left if step.then), None) is Fault.AT_WRITE

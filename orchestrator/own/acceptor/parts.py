@@ -18,7 +18,8 @@ from orchestrator.places import Places
 from paxos.protocol import Ballot
 
 _KILL_LIMIT_COUNT: Final = 20
-_WRITE_LIMIT_COUNT: Final = 4
+_WRITE_LEAST_COUNT: Final = 3
+_WRITE_LIMIT_COUNT: Final = 12
 _BATCH_COUNT: Final = 300
 
 
@@ -65,8 +66,11 @@ def killed_at_write(trial: Trial) -> Result:
     if not isinstance(trial.program, Command) or not tracing.works():
         return Result(Outcome.NOT_JUDGED, "needs strace, and a program on this machine")
     count = 0
-    while not count or (count < _WRITE_LIMIT_COUNT and trial.has_time()):
+    while count < _WRITE_LEAST_COUNT or (count < _WRITE_LIMIT_COUNT and trial.has_time()):
         played = _played(trial, [sequences.OVERWRITING], PLAIN, nth_write=count + 1)
+        if isinstance(played.trouble, TimeIsUp):
+            # A machine that has strace must not give a worse grade for being slowed by it.
+            return Result(Outcome.NOT_JUDGED, "no time left")
         if failure := _failure(trial, played):
             return _told(trial, failure, [PLAIN], nth_write=count + 1)
         if all(exchange.reply for exchange in played.exchanges[1]):

@@ -43,9 +43,11 @@ Steps = tuple[Step, ...]
 OVERWRITING: Final = (
     Step(Prepare, 0),
     Step(Accept, 0, Fault.KILL),
-    Step(Prepare, 1, Fault.AT_WRITE),
+    Step(Prepare, 1),
+    Step(Accept, 1, Fault.AT_WRITE),
     Step(Prepare, 2),
 )
+"""The kill at a write may come in any request since the start; the last one follows then."""
 
 
 def every(length: int) -> list[Steps]:
