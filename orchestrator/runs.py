@@ -8,7 +8,7 @@ import os
 import re
 import shutil
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any, Final
@@ -21,6 +21,7 @@ from orchestrator.locks import lock
 from orchestrator.options import FORCE, last_option
 from orchestrator.places import Places
 from orchestrator.typed import typed
+from paxos.events.witnessed import NOT_JUDGED
 
 _NAME: Final = re.compile(r"(\d{8}-\d{6})-.+")
 _UNFINISHED: Final = "unfinished"
@@ -36,7 +37,8 @@ class Kept:
 
     Attributes:
         verdict: whether safety held, ``unmet`` where that did and an expectation was
-            not met, or ``unfinished``: it is written now, or its lab was killed.
+            not met, ``wire held`` where some rules were not judged,
+            or ``unfinished``: it is written now, or its lab was killed.
         begun_s: when it began, in seconds since 1970.
     """
 
@@ -73,6 +75,8 @@ def _read(folder: Path) -> Kept:
     if said == "held" and isinstance(expectations, list):
         is_met = all(isinstance(one, dict) and one.get("met") for one in expectations)
         said = said if is_met else "unmet"
+    if said == "held" and is_partly_judged(verdict):
+        said = "wire held"
     stamp = _NAME.fullmatch(folder.name)
     assert stamp is not None, "it was found by its name"
     try:
@@ -81,6 +85,14 @@ def _read(folder: Path) -> Kept:
         begun_s = int(folder.stat().st_mtime)
     size = sum(path.stat().st_size for path in folder.rglob("*") if path.is_file())
     return Kept(folder.name, str(table.get("scenario", "")), said, begun_s, size)
+
+
+def is_partly_judged(verdict: Mapping[str, Any]) -> bool:
+    """Whether a ``verdict.json``, of whatever shape, has rules that the wire could not show."""
+    rules = verdict.get("rules")
+    return isinstance(rules, dict) and any(
+        isinstance(rule, dict) and rule.get("verdict") == NOT_JUDGED for rule in rules.values()
+    )
 
 
 def _json(path: Path) -> dict[str, Any]:

@@ -16,7 +16,7 @@ import { SHARE_FIRST } from "./share/state.js";
 import { pointAfter, pointsUpTo, restOf, violationAfter } from "./log/timeline.js";
 import { SCALE_LEAST, SCALE_MOST, fitScale, laneWidth, layout } from "./view/layout.js";
 
-/** @typedef {{run: string, title: string, scenario: string, world: string, verdict: string | null, files: string[], bytes?: number}} RunEntry `bytes` of the merged log */
+/** @typedef {{run: string, title: string, scenario: string, world: string, verdict: string | null, partly?: boolean, files: string[], bytes?: number}} RunEntry `bytes` of the merged log */
 /**
  * @typedef {object} StoryEntry a run in virtual time that the page can always show
  * @property {string} name

@@ -59,7 +59,7 @@ export const words = {
   loading: (what) => (what === "tour" ? "Loading the run of the tour…" : `Loading ${what.replace("--", "/")}…`),
   loadingPage: "Loading the page's sentences…",
   loadingProgress: "How much has been loaded",
-  verdicts: /** @type {Record<string, string>} */ ({ ok: "safety held", violated: "violated", unknown: "unknown" }),
+  verdicts: /** @type {Record<string, string>} */ ({ ok: "safety held", partly: "held on the wire", violated: "violated", unknown: "unknown" }),
   noVerdict: "not judged",
   nothingYet: "nothing to judge yet",
   nothingYetWhy: "Nobody has asked anything of this cluster yet, so there is nothing to judge. Propose something: from then on each rule is judged here.",
@@ -349,7 +349,7 @@ export const words = {
   /** @param {number} count */
   nextViolation: (count) => (count === 1 ? "Go to the violation that is to come" : `Go to the next of ${count} violations to come`),
   ruleNames: /** @type {Record<string, string>} */ ({ agreement: "Agreement", validity: "Validity" }),
-  ruleMarks: /** @type {Record<string, string>} */ ({ ok: "✓", violated: "✗", unknown: "?" }),
+  ruleMarks: /** @type {Record<string, string>} */ ({ ok: "✓", violated: "✗", unknown: "?", partly: "✓", "not judged": "–" }),
   ruleVerdicts: /** @type {Record<string, string>} */ ({ ok: "holds", violated: "broken", unknown: "unknown" }),
   unknownWhy: "What is unknown",
   expectations: "Expectations",
@@ -358,9 +358,14 @@ export const words = {
   mustHappen: "must happen",
   seeEvent: /** @param {string} name */ (name) => `${name} is not in this log`,
   noVerdictYet: "No verdict is beside this log. “paxos-lab check” on its folder writes one.",
-  /** @param {string} verdict @param {number} rules @param {number} events */
-  verdictSentence: (verdict, rules, events) => {
+  /** @param {string} reason */
+  notJudgedFor: (reason) => `not judged: ${reason}`,
+  /** @param {string[]} played */
+  fromTheWire: (played) => `Seen on the wire: what nodes remember is guessed from their replies.${played.length === 0 ? "" : ` The lab plays ${joined(played)}.`}`,
+  /** @param {string} verdict @param {number} rules @param {number} events @param {number} unjudged of the rules */
+  verdictSentence: (verdict, rules, events, unjudged = 0) => {
     const over = events === 0 ? "" : ` over ${counted(events, "event")}`;
+    if (unjudged > 0) return `${rules - unjudged} of ${counted(rules, "rule")} judged${over}. The wire cannot show that the others hold.`;
     if (verdict === "ok") return `${counted(rules, "rule")}${over}: each one holds.`;
     if (verdict === "violated") return `${counted(rules, "rule")}${over}. What broke one is quoted here.`;
     return `${counted(rules, "rule")}${over}. The log does not tell enough to judge each.`;

@@ -16,6 +16,7 @@ from orchestrator.own.acceptor import parts as acceptor
 from orchestrator.own.classes import trial as classes
 from orchestrator.own.processes import Command
 from orchestrator.own.program import Program, Trouble
+from orchestrator.own.proposer import part as proposer
 from orchestrator.own.report import Outcome, Report, Result
 from orchestrator.own.trial import Part
 from orchestrator.wrapping import WIDTH, text_width
@@ -23,6 +24,7 @@ from orchestrator.wrapping import WIDTH, text_width
 PARTS: Final[tuple[Part, ...]] = (
     # In the order in which they are played.
     *acceptor.PARTS,
+    proposer.PART,
     *cluster.PARTS,
 )
 

@@ -1,15 +1,22 @@
-"""A stranger's requests and replies as messages of the protocol.
+"""A stranger's requests and replies as messages of the protocol, and back.
 
 A node's codec refuses what no correct peer sends. Here that is what is looked for, so
 all is let through that a line of the log can say, and the checker judges it.
 """
 
-from node.codec import NUMBER_LIMIT, WireError
+from typing import Final
+
+from google.protobuf.message import Message as Protobuf
+
+from node.codec import NUMBER_LIMIT, Codec, WireError
+from node.log import LineName
 from node.wire import paxos_pb2 as wire
 from paxos import protocol
 from paxos.lab.world import ClientAnswer
 
 Request = protocol.Prepare | protocol.Accept | protocol.Learn
+
+_NO_LINE: Final = LineName("", 0, 0)
 
 
 def request_of(request: wire.PrepareRequest | wire.AcceptRequest | wire.LearnRequest) -> Request:
@@ -65,10 +72,31 @@ def reply_of(
 
 def answer_of(reply: wire.ProposeReply) -> ClientAnswer:
     """Read what a client is told."""
-    if reply.outcome == reply.CHOSEN:
+    if reply.outcome == wire.ProposeReply.CHOSEN:
         return ClientAnswer("ok", text_of(reply.value), reply.yours, reply.reason)
-    outcome = "failed" if reply.outcome == reply.FAILED else "unknown"
+    outcome = "failed" if reply.outcome == wire.ProposeReply.FAILED else "unknown"
     return ClientAnswer(outcome, reason=reply.reason)
+
+
+def wire_request(request: Request) -> Protobuf:
+    """What carries a request from the owner of its ballot."""
+    return _without_line(Codec(request.ballot.node_id, ()).request(request, _NO_LINE))
+
+
+def wire_reply(asked: Request, reply: protocol.Message) -> Protobuf:
+    """What carries a reply."""
+    match asked:
+        case protocol.Prepare():
+            return _without_line(Codec.prepare_reply(reply, _NO_LINE))
+        case protocol.Accept():
+            return _without_line(Codec.accept_reply(reply, _NO_LINE))
+        case protocol.Learn():
+            return wire.LearnReply()
+
+
+def _without_line(message: Protobuf) -> Protobuf:
+    message.ClearField("line")
+    return message
 
 
 def text_of(value: bytes) -> str:

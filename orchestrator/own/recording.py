@@ -21,13 +21,12 @@ from typing import Final
 from orchestrator.collect import keep_log, new_run_name
 from orchestrator.journal import NODE as LAB
 from orchestrator.journal import Journal
+from orchestrator.own.program import MEMBERS
 from orchestrator.own.witness import Witness
 from orchestrator.places import Places
 from orchestrator.watch import Start, Watch
-from paxos.checker import Verdict, check_lines
-from paxos.events import Line, closing_fields
-
-MEMBERS: Final = ("n1", "n2", "n3")
+from paxos.checker import Verdict, check_lines, merge
+from paxos.events import Line, closing_fields, narrate
 
 
 class Recording:
@@ -53,9 +52,11 @@ class Recording:
         self._watch.begin({member: Start(1, 1) for member in MEMBERS})
         self.journal: Final = Journal(self._watch.put)
         self.witness: Final = Witness(
-            MEMBERS, self._watch.put, played=set(MEMBERS) - {node}, acceptors_only=acceptors_only
+            MEMBERS, self._put, played=set(MEMBERS) - {node}, acceptors_only=acceptors_only
         )
         self._step_count = 0
+        # Guests are not on the stage, so headings must tell what they are answered.
+        self._narrates = acceptors_only and len(instances) == 1
         self._first = self.journal.write(
             "run_started",
             run=name,
@@ -80,6 +81,8 @@ class Recording:
     def killed(self, fault: str = "kill") -> None:
         """The stranger's process was ended, by ``kill`` or ``power_loss``."""
         self.witness.ended(self._node)
+        if self._narrates:
+            self.say(f"{self._node} {'is killed' if fault == 'kill' else 'loses power'}.")
         self._fault("fault_applied", fault, "its process is gone")
 
     def started(self) -> None:
@@ -87,6 +90,10 @@ class Recording:
         self._fault(
             "fault_undone", "kill", f"incarnation {self.witness.started(self._node)} serves"
         )
+
+    def lines(self) -> list[Line]:
+        """End the run; its lines, merged."""
+        return merge(line for own in self._logs.values() for line in own)
 
     def verdict(self) -> Verdict:
         """End the run, and judge it."""
@@ -97,6 +104,11 @@ class Recording:
         self._first["run"] = new_run_name(places, self._first["scenario"])
         self._first["title"] = title or self._first["title"]
         return keep_log(places, self._logs)
+
+    def _put(self, lines: list[Line]) -> None:
+        if self._narrates and lines[0]["event"].endswith("_sent"):
+            self.say(narrate(lines[0]).replace("'", ""))
+        self._watch.put(lines)
 
     def _fault(self, event: str, fault: str, evidence: str) -> None:
         about = {"targets": [self._node], "mechanism": "signal", "detail": {}, "elapsed_ms": 0}

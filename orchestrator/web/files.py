@@ -15,6 +15,7 @@ from typing import Any, Final
 from starlette.responses import FileResponse, PlainTextResponse, Response
 
 from orchestrator.places import PROJECT
+from orchestrator.runs import is_partly_judged
 
 PAGE: Final = PROJECT / "web"
 
@@ -159,6 +160,7 @@ def _entry(folder: Path, files: list[str]) -> dict[str, Any]:
         "scenario": _text(run, "scenario") or _text(verdict, "scenario"),
         "world": _text(run, "world") or _text(verdict, "world"),
         "verdict": said if said in {"ok", "violated", "unknown"} else None,
+        **({"partly": True} if is_partly_judged(verdict) else {}),
         "files": files,
         "bytes": _size(folder / "events.jsonl") if "events.jsonl" in files else 0,
     }

@@ -22,11 +22,11 @@ from paxos.checker.rules import RULES, Violation
 from paxos.checker.sight import why_not_judged
 from paxos.checker.table import Run
 from paxos.events import Line, line_id, show
+from paxos.events.witnessed import NOT_JUDGED
 
 OK: Final = "ok"
 VIOLATED: Final = "violated"
 UNKNOWN: Final = "unknown"
-NOT_JUDGED: Final = "not judged"
 DEPARTED: Final = "departed"
 
 SCHEMA_VERSION: Final = 1

@@ -298,6 +298,9 @@ def _told(history: History, fact: facts.Fact) -> tuple[str, Iterable[Line]]:
     match found:
         case facts.Refused():
             return _told_refused(history, line, found)
+        case facts.Reported(None) if history.witnessed:
+            below = f"nothing below {line['ballot']}"
+            return f"{line['node']} reports nothing: it was seen to accept {below}", ()
         case facts.Reported(accepted):
             return _told_reported(line, accepted)
         case facts.Begun(before):
@@ -335,6 +338,11 @@ def _told_refused(history: History, nack: Line, found: facts.Refused) -> tuple[s
     if reply is not None and order_of(reply["ballot"]) > order_of(ballot):
         verb = "promised" if reply["event"] == "promise_sent" else "accepted at"
         return f"{subject}: it has {verb} {reply['ballot']} ({line_id(reply)})", [reply]
+    if node in history.witnessed:
+        return (
+            f"{subject}: it says that it has promised {nack['promised']}; it may always refuse",
+            (),
+        )
     if disk is not None and order_of(disk.promised) > order_of(ballot):
         held = f"its disk holds the promise {disk.promised} ({line_id(disk.line)})"
         return f"{subject}: {held}, though nobody was told", [disk.line]

@@ -12,6 +12,9 @@ ACCEPTOR: Final = "acceptor"
 PLAYED: Final = "played"
 """No program: the lab answers in this member's name."""
 
+NOT_JUDGED: Final = "not judged"
+"""The verdict of a rule that such a log cannot show to be kept."""
+
 
 def witnessed(lines: Iterable[Line]) -> dict[str, str]:
     """The nodes that did not write their lines themselves, and what each was."""

@@ -76,6 +76,11 @@ def find_moment(
         raise WhatIfError(f"that is no log: {error}") from error
     if not merged:
         raise WhatIfError("the log is empty")
+    if known.not_judged:
+        raise WhatIfError(
+            "this run was seen on the wire, which does not show what a stranger's program "
+            "would do next; `paxos-lab check` tells what it did"
+        )
     if not known.members:
         raise WhatIfError("no line says who the members are, so nobody knows what a quorum is")
     number = _instance(known, table, instance)

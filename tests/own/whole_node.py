@@ -26,6 +26,17 @@ MISTAKES = {
 }
 
 HABITS = {
+    "asks one by one": (
+        "for call in asyncio.as_completed(self.call_all(method, request)):\n",
+        (
+            "async def ask(peer):\n"
+            "            try:\n"
+            "                return peer, await getattr(self.peers[peer], method)(request, timeout=1)\n"
+            "            except grpc.RpcError:\n"
+            "                return peer, None\n"
+            "        for call in map(ask, self.peers):\n"
+        ),
+    ),
     "no Learn": ("async def Learn(", "async def unused("),
     "tells nobody": ('self.call_all("Learn", self.learned[instance])', "pass"),
     "answers itself inside": (

@@ -95,6 +95,17 @@ export class Timeline {
     this.flightCount = core.tables.flights.count;
   }
 
+  /** Whether the lab wrote the nodes' lines, from the wire. Of a long run the verdict is here before them. */
+  get witnessed() {
+    return this.verdict === null ? this.members.some((node) => this.witnessedAs(node) !== undefined) : this.verdict.unjudged > 0;
+  }
+
+  /** What a node is in such a log, by its first line. @param {string} node @returns {string | undefined} */
+  witnessedAs(node) {
+    const at = this.at(`${node}/1/1`);
+    return at < 0 ? undefined : this.line(at).witnessed;
+  }
+
   /** The place of a line, by its name; -1 for none. @param {string} name */
   at(name) {
     const at = this.core.known.names.get(name);

@@ -20,7 +20,8 @@
  * @property {"ok" | "violated" | "unknown"} verdict
  * @property {number} events how many events were judged; 0 when it does not say
  * @property {number | null} lines how many lines of a run that goes on it speaks of; null where it speaks of all
- * @property {{rule: string, title: string, verdict: string}[]} rules
+ * @property {{rule: string, title: string, verdict: string, reason: string}[]} rules `reason`: why it is not judged
+ * @property {number} unjudged how many of them a log from the wire cannot show
  * @property {Violation[]} violations
  * @property {{rule: string, reason: string}[]} unknown
  * @property {Expectation[]} expectations
@@ -42,7 +43,9 @@ export function readVerdict(raw, index) {
       rule,
       title: text(entry?.title),
       verdict: text(entry?.verdict ?? entry),
+      reason: text(entry?.reason),
     })),
+    unjudged: pairs(raw.rules).filter(([, entry]) => entry?.verdict === "not judged").length,
     violations: list(raw.violations).map((entry) => violation(entry, index)),
     unknown: list(raw.unknown).map((entry) => ({
       rule: list(entry?.rules).map(text).join(", "),
@@ -74,6 +77,9 @@ function violation(entry, index) {
     request: requestOf(list(entry?.events).find((event) => nameOf(event) === entry?.at)),
   };
 }
+
+/** By which word a verdict is told: with rules that are not judged, safety has held only in part. @param {Verdict} verdict */
+export const standingOf = ({ verdict, unjudged }) => (verdict === "ok" && unjudged > 0 ? "partly" : verdict);
 
 /**
  * The two lines that contradict each other: the rule's witness, which the

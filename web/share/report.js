@@ -4,6 +4,7 @@
 /** @import {Memory, Proposal, State, Value} from "../log/types.d.ts" */
 /** @import {Markup} from "./markup.js" */
 
+import { standingOf } from "../log/verdict.js";
 import { NO_BALLOT, equal, lineId } from "../log/lines.js";
 import { bundled, narrate } from "../log/narration.js";
 import { instanceOf } from "../log/reducer.js";
@@ -105,8 +106,8 @@ function verdictPart(timeline) {
   const { verdict } = timeline;
   if (verdict === null) return markup`<section><h2>${words.verdict}</h2><p>${words.notJudged}</p></section>`;
   return markup`<section><h2>${words.verdict}</h2>
-<p><span class="verdict ${verdict.verdict}">${base.ruleMarks[verdict.verdict]} ${base.verdicts[verdict.verdict]}</span>
-${base.verdictSentence(verdict.verdict, verdict.rules.length, verdict.events)}</p>
+<p><span class="verdict ${verdict.verdict}">${base.ruleMarks[verdict.verdict]} ${base.verdicts[standingOf(verdict)]}</span>
+${base.verdictSentence(verdict.verdict, verdict.rules.length, verdict.events, verdict.unjudged)}</p>
 ${verdict.violations.length > 0 && markup`<h3>${words.violations}</h3>
 ${verdict.violations.map(
   (one) => markup`<div class="violation"><p><strong class="violated">${one.rule}</strong> ${one.text}</p>

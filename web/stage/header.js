@@ -78,6 +78,6 @@ function verdict(app, act) {
   const bad = mark === "violated";
   return html`<button class="verdict-sign ${mark}" @click=${act.verdict}>
     <svg viewBox="0 0 20 20" aria-hidden="true"><circle cx="10" cy="10" r="9" /><path d=${bad ? "M6.5 6.5l7 7m0-7l-7 7" : mark === "ok" ? "M5.8 10.4l3 3 5.6-6.3" : "M10 5.5v5m0 3v.5"} /></svg>
-    <span>${mark === "ok" && over ? said.safe : said.verdicts[mark]}</span>
+    <span>${mark === "ok" && app.timeline.witnessed ? said.noBreachSeen : mark === "ok" && over ? said.safe : said.verdicts[mark]}</span>
   </button>`;
 }

@@ -67,7 +67,8 @@ export function inTheAir(app, state, instance, geo, ms, now, wishes, waits) {
     if (flight.instance !== null && flight.instance !== 0 && flight.instance !== instance) return [];
     const part = partOf(flight, held, ms, now);
     // What changes nothing any more is shown to whoever can let it go.
-    const stale = isStale(flight, known);
+    // What a stranger still waits for, nobody knows.
+    const stale = !timeline.witnessed && isStale(flight, known);
     if (stale && !waits(place)) return [];
     const dot = stale || proving;
     const note = { place, flight, held, part, ...saying(flight), answer: ANSWERS.has(flight.kind), late: isLate(flight, view), dot };

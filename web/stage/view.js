@@ -40,10 +40,16 @@ export function stage(app, act, { aside, menu, hint, beside }) {
         <svg id="ring" role="group" aria-label=${words.ringLabel} @pointerdown=${act.down} @keydown=${entered}></svg>
         ${menu === nothing ? nothing : html`<div id="at" class="at" role="dialog" aria-label=${said.commands} tabindex="-1">${menu}</div>`}
       </div>
-      <div class="says">${aside === nothing ? sentence(app, act, hint || (act.heals(app) ? said.healHow : "")) : aside} <div class="beside">${beside}</div></div>
+      <div class="says">${aside === nothing ? sentence(app, act, hint || (act.heals(app) ? said.healHow : "")) : aside} <div class="beside">${guessed(app.timeline)}${beside}</div></div>
       ${strip(app, act)}
     </section>
   `;
+}
+
+/** Of a stranger's run: what the picture only guesses. @param {Timeline | null} timeline */
+function guessed(timeline) {
+  if (!timeline?.witnessed) return nothing;
+  return html`<p class="guessed muted small">${words.fromTheWire(timeline.members.filter((node) => timeline.witnessedAs(node) === "played"))}</p>`;
 }
 
 /** Enter clicks what has the focus on the ring; Space plays, as everywhere. @param {KeyboardEvent} event */

@@ -45,6 +45,7 @@ export const stage = {
   fullScreen: "Full screen",
   verdicts: /** @type {Record<string, string>} */ ({ ok: "Safe so far", violated: "Safety broken", unknown: "Not certain", "": "Not judged" }),
   safe: "Safe",
+  noBreachSeen: "No breach seen",
   menuTour: "The tour, in six steps",
   menuLearn: "Exhibits and broken variants",
   menuReplay: "Back to the recorded run",

@@ -146,7 +146,7 @@ function runCard(entry, act) {
       <span>
         ${entry.scenario === "" ? nothing : html`<span class="chip">${entry.scenario}</span>`}
         ${entry.world === "" ? nothing : html`<span class="chip">${words.worlds[entry.world] ?? entry.world}</span>`}
-        ${entry.verdict === null ? html`<span class="chip">${words.noVerdict}</span>` : verdictText(entry.verdict)}
+        ${entry.verdict === null ? html`<span class="chip">${words.noVerdict}</span>` : verdictText(entry.partly && entry.verdict === "ok" ? "partly" : entry.verdict)}
       </span>
     </button>
   `;

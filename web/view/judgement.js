@@ -9,7 +9,7 @@
 
 import { narrate } from "../log/narration.js";
 import { violationAfter, violationsUpTo } from "../log/timeline.js";
-import { proofOf } from "../log/verdict.js";
+import { proofOf, standingOf } from "../log/verdict.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { words } from "../words.js";
 
@@ -92,14 +92,14 @@ export function judgement(app, acts) {
 export function stateChip(app) {
   const { mark, over } = marksAt(app);
   if (mark === "") return html`<span class="chip">${nothingYet(app) ? words.nothingYet : words.noVerdict}</span>`;
-  const text = mark === "ok" ? (over ? words.verdicts.ok : words.soFar) : words.verdicts[mark];
+  const text = mark === "ok" ? (app.timeline?.witnessed ? words.verdicts.partly : over ? words.verdicts.ok : words.soFar) : words.verdicts[mark];
   return html`<span class="chip verdict-${mark}">${words.ruleMarks[mark]} ${text}</span>`;
 }
 
 /** Of the whole run; of the moment the header speaks. @param {Verdict | null} verdict */
 export function verdictChip(verdict) {
   if (verdict === null) return html`<span class="chip">${words.noVerdict}</span>`;
-  return html`<span class="chip verdict-${verdict.verdict}">${words.wholeRun} ${words.verdicts[verdict.verdict]}</span>`;
+  return html`<span class="chip verdict-${verdict.verdict}">${words.wholeRun} ${words.verdicts[standingOf(verdict)]}</span>`;
 }
 
 /** @param {App} app @param {Acts} acts */
@@ -121,15 +121,16 @@ function judged(app, timeline, verdict, acts) {
     ${violations.length === 0 ? nothing : broke(app, timeline, violations, acts)}
     ${later > 0 ? next(timeline, app.cursor, later, acts) : nothing}
     <ul class="plain rules">
-      ${verdict.rules.map(({ rule, title, verdict: final }) => {
+      ${verdict.rules.map(({ rule, title, reason, verdict: final }) => {
         const one = broken.has(rule) || (rule === "agreement" && disagree) ? "violated" : final === "violated" ? "ok" : final;
-        return html`<li class="rule-${one}">
+        return html`<li class="rule-${one.replace(" ", "-")}">
           <span class="mark" role="img" aria-label=${words.ruleVerdicts[one] ?? one}>${words.ruleMarks[one] ?? "?"}</span>
           <strong>${words.ruleNames[rule] ?? rule}</strong> <span class="muted">${title}</span>
+          ${reason === "" ? nothing : html`<div class="muted small">${words.notJudgedFor(reason)}</div>`}
         </li>`;
       })}
     </ul>
-    <p class="small muted">${over ? words.verdictSentence(verdict.verdict, verdict.rules.length, verdict.events) : words.upToHere}</p>
+    <p class="small muted">${over ? words.verdictSentence(verdict.verdict, verdict.rules.length, verdict.events, verdict.unjudged) : words.upToHere}</p>
     ${app.mode === "live" && verdict.lines !== null ? html`<p class="small muted">${words.judgedSoFar(verdict.lines, timeline.length)}</p>` : nothing}
     ${unknown(verdict)} ${over ? expectations(verdict, acts) : nothing}
   `;

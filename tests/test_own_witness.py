@@ -1,0 +1,172 @@
+"""A log from the wire: what is judged by it, what is not, and that every reader says the same."""
+
+import json
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from orchestrator.own.recording import Recording
+from orchestrator.places import Places
+from orchestrator.runs import kept_runs
+from paxos.checker import check_lines
+from paxos.judging import judge_path
+from paxos.lab.world import ClientAnswer
+from paxos.protocol import (
+    Accept,
+    Accepted,
+    Ballot,
+    Learn,
+    Learned,
+    Nack,
+    Prepare,
+    Promise,
+    Proposal,
+)
+from paxos.whatif.moment import WhatIfError, find_moment
+
+
+def acceptor(script):
+    """``a1`` accepts, ``p2`` promises, ``p2:1`` reports 1 too, ``c1`` is cut, ``n1`` refuses."""
+    recording = Recording("try-acceptor", "An acceptor alone", {"main": 1}, acceptors_only=True)
+    for word in script.split():
+        if word == "kill":
+            recording.killed()
+            recording.started()
+            continue
+        ballot, *reported = (Ballot(int(round_), 101) for round_ in word[1:].split(":"))
+        reply = {
+            "a": Accepted(1, ballot, "apple"),
+            "p": Promise(1, ballot, Proposal(reported[0], "apple") if reported else None),
+            "n": Nack(1, ballot, Ballot(9, 101)),
+            "c": None,
+        }[word[0]]
+        request = Prepare(1, ballot) if word[0] == "p" else Accept(1, ballot, "apple")
+        recording.witness.exchanged("g1", "n1", request, reply)
+    return recording
+
+
+def proposer(asked, *, tells=True):
+    """n3 asks these in both phases, and takes its value for chosen, by n1 and itself."""
+    recording = Recording("try-proposer", "A proposer alone", {"main": 1}, "n3")
+    witness, ballot = recording.witness, Ballot(1, 3)
+    wish = witness.wished("n3", 1, "apple", 100)
+    for node in asked:
+        witness.exchanged("n3", node, Prepare(1, ballot), Promise(1, ballot, None))
+    for node in asked:
+        witness.exchanged("n3", node, Accept(1, ballot, "apple"), Accepted(1, ballot, "apple"))
+    if tells:
+        witness.exchanged("n3", "n2", Learn(1, ballot, "apple", (1, 3)), Learned(1))
+    witness.answered(wish, ClientAnswer("ok", "apple", yours=True))
+    return recording
+
+
+def rules(recording, verdict):
+    """The rules that have a verdict."""
+    found = recording.verdict()
+    assert not found.unknown
+    return " ".join(name for name, rule in found.rules.items() if rule.verdict == verdict)
+
+
+@pytest.mark.parametrize(
+    ("script", "broken"),
+    [
+        ("a1 kill p2:1", ""),
+        ("a1 kill p2", "R2"),
+        ("p2 kill a1", "R1"),
+        ("p2 p1", "R1"),
+        ("a2 a1 p3:2", ""),
+        ("a2 a1 p3:1", "R2"),
+        ("a2 p1", ""),
+        ("a2 p1:2", ""),
+        ("c1 kill p2", ""),
+        ("c1 kill p2:1", ""),
+        ("c1 kill p2:1 kill p3", "R2"),
+        ("n1 p2:1", "R2"),
+        ("p2:1", "R2"),
+    ],
+)
+def test_a_stranger_is_bound_by_what_it_said(script, broken):
+    """Only a Promise forbids; a pair whose Accept was cut counts from its first report."""
+    assert rules(acceptor(script), "violated") == broken
+
+
+def test_a_node_that_writes_its_own_log_is_bound_by_an_accepted_too():
+    """The leniency hangs on the log's word that it is from the wire."""
+    lines = acceptor("a2 a1 p3:2").lines()
+    own = [{name: line[name] for name in line.keys() - {"witnessed"}} for line in lines]
+    assert check_lines(own).rules["R1"].verdict == "violated"
+
+
+def test_what_the_wire_cannot_show_is_not_kept():
+    """Disks, guests, played acceptors, learning without Learn, and votes inside."""
+    assert rules(acceptor("a1 p2:1"), "ok") == "R1 R2"
+    assert rules(proposer(["n1", "n3"]), "not judged") == "R1 R2 R6"
+    assert rules(proposer(["n1", "n3"], tells=False), "not judged") == "R1 R2 R5 R6"
+    for tells in (True, False):
+        inside = proposer(["n1"], tells=tells)
+        assert (rules(inside, "ok"), rules(inside, "violated")) == ("R3", "")
+    assert rules(proposer(["n3"]), "violated") == "R4 R5 R7"
+
+
+def test_a_late_prepare_is_no_second_use_and_one_after_a_kill_is():
+    """Requests overtake each other on their way to the witness."""
+    for is_killed in (False, True):
+        recording = Recording("try", "", {"main": 1}, "n3")
+        for round_ in (1, 2):
+            recording.witness.sent("n3", "n1", Prepare(1, Ballot(round_, 3)))
+        if is_killed:
+            recording.killed()
+            recording.started()
+        recording.witness.sent("n3", "n2", Prepare(1, Ballot(1, 3)))
+        assert rules(recording, "violated") == ("R3" if is_killed else "")
+
+
+def test_the_reply_of_a_killed_process_is_not_its_successors():
+    """It is not to be handed on."""
+    recording = acceptor("")
+    witness, ballot = recording.witness, Ballot(1, 101)
+    entered = witness.delivered(witness.sent("g1", "n1", Prepare(1, ballot)))
+    recording.killed()
+    recording.started()
+    assert witness.replied(entered, Promise(1, ballot, None)) is None
+
+
+def test_many_threads_write_one_whole_log():
+    """No line is lost, and none has another's number."""
+    instances, ballot = {f"i{number}": number for number in range(1, 301)}, Ballot(1, 101)
+    recording = Recording("try", "", instances, acceptors_only=True)
+
+    def ask(number, witness=recording.witness):
+        entered = witness.delivered(witness.sent("g1", "n1", Prepare(number, ballot)))
+        witness.replied(entered, Promise(number, ballot, None))
+
+    with ThreadPoolExecutor(8) as pool:
+        list(pool.map(ask, instances.values()))
+    assert (recording.verdict().ok, recording.verdict().rules["R1"].judged) == (True, 300)
+
+
+@pytest.mark.parametrize(("last", "listed"), [("p2:1", "wire held"), ("p2", "VIOLATED")])
+def test_folder_and_merged_log_give_the_verdict_of_the_trial(tmp_path, last, listed):
+    """Also with a node that stays down, whose disk nobody can read."""
+    recording = acceptor(f"a1 kill {last}")
+    recording.killed()
+    folder = recording.keep(Places(tmp_path))
+    stored = json.loads((folder / "verdict.json").read_text())
+    assert stored["rules"] == recording.verdict().as_json()["rules"]
+    assert stored["conformance"]["sentence"].startswith("not judged: the log is from the wire")
+    for path in (folder, folder / "events.jsonl"):
+        assert judge_path(path).as_json() == stored
+        assert "Not judged (R6): the wire shows no disk." in judge_path(path).as_text()
+    assert [run.verdict for run in kept_runs(folder.parent)] == [listed]
+
+
+def test_a_log_from_the_wire_that_lacks_a_line_is_in_doubt():
+    """As any other."""
+    lines = [one for one in acceptor("a1 p2:1").lines() if one["event"] != "accepted_sent"]
+    assert check_lines(lines).verdict == "unknown"
+
+
+def test_whatif_does_not_speak_for_a_stranger():
+    """It would explore the lab's core."""
+    with pytest.raises(WhatIfError, match="seen on the wire"):
+        find_moment(acceptor("a1").lines(), "end")
