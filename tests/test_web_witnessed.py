@@ -9,6 +9,8 @@ from tests.test_own_witness import acceptor, proposer
 from tests.web_replay import run
 from tests.web_server import serving
 
+pytestmark = pytest.mark.browser
+
 VISIT = CALM
 
 

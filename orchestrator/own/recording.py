@@ -55,7 +55,7 @@ class Recording:
             MEMBERS, self._put, played=set(MEMBERS) - {node}, acceptors_only=acceptors_only
         )
         self._step_count = 0
-        # Guests are not on the stage, so headings must tell what they are answered.
+        # A guest's call is no turning point of the stage, so a heading must tell it.
         self._narrates = acceptors_only and len(instances) == 1
         self._first = self.journal.write(
             "run_started",

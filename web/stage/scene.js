@@ -219,6 +219,8 @@ function lossesOf(timeline, cursor, geo, ms, now) {
     const place = timeline.flightAt[at];
     if (place < 0 || found.has(place)) continue;
     const flight = timeline.flight(place);
+    // The lab's own guests hear every reply, though no line says so.
+    if (timeline.witnessed && flight.to.startsWith("g")) continue;
     if (flight.fate === "received" || SMALL_TALK.has(flight.kind) || lostAt(timeline, flight) !== at) continue;
     const [from, to] = [geo.spots.get(flight.source), geo.spots.get(flight.to)];
     if (from === undefined || to === undefined || from === to) continue;
