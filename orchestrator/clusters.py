@@ -45,6 +45,7 @@ from orchestrator.layout import (
     SUBNET_PREFIX_VARIABLE,
     Layout,
 )
+from orchestrator.own.rack import abandoned
 from orchestrator.owner import claim, has_note, need_own, note_of, other_owner, release
 from orchestrator.places import PROJECT, Places
 from orchestrator.roster import Roster
@@ -537,6 +538,10 @@ def everything(
                 networks += sorted(networks_of(api, layout))
                 volumes += volumes_of(api, layout)
                 notes += [note_of(layout)] if has_note(api, layout) else []
+            left = abandoned(api)
+            containers += left.containers
+            networks += left.networks
+            volumes += left.volumes
             images = images and not _others_live(api, containers)
     names = [image for image in IMAGE_OF_TARGET.values() if engine and images and has_image(image)]
     return Belongings(
@@ -585,7 +590,9 @@ def remove(places: Places, node_counts: Sequence[int], found: Belongings, say: S
         take_down(places, node_counts, say)
         say(f"removing {len(found.volumes)} volumes")
         with contextlib.closing(connect()) as api:
-            for name in found.volumes:
+            left = abandoned(api)
+            left.remove(api)
+            for name in sorted({*found.volumes} - {*left.volumes}):
                 with doing(f"removing the volume {name}"):
                     api.remove_volume(name)
             for layout in (layout for count in node_counts for layout in layouts_of(count)):

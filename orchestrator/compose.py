@@ -18,7 +18,7 @@ from orchestrator import layout as names
 from orchestrator.layout import DEFAULT_SETTINGS, ComposeSettings, Layout
 
 _FRAME: Final = Path(__file__).with_name("compose_frame.yml")
-_LIMITS: Final = {"pids_limit": 256, "mem_limit": "512m", "cpus": 1.0}
+LIMITS: Final = {"pids_limit": 256, "mem_limit": "512m", "cpus": 1.0}
 _HEAD: Final = """\
 # A cluster of {count} nodes.  Written by `make compose`; edit
 # orchestrator/compose.py or compose_frame.yml instead.
@@ -59,7 +59,7 @@ def document_of(layout: Layout, context: str = ".", without: Collection[str] = (
     common = document["x-common"]
     common["image"] = layout.image
     common["build"].update(context=context, target=layout.target)
-    for limit, most in _LIMITS.items():
+    for limit, most in LIMITS.items():
         if limit not in without:
             common.insert(list(common).index("logging"), limit, most)
     _fill(document, layout)

@@ -110,15 +110,16 @@ def doing(what: str) -> Iterator[None]:
         yield
     except NotFound as error:
         raise LabError(
-            f"{what}: {_reason(error)}. `make status` shows what there is, `make up` makes it whole"
+            f"{what}: {reason(error)}. `make status` shows what there is, `make up` makes it whole"
         ) from error
     except APIError as error:
-        raise LabError(f"{what}: Docker refused: {_reason(error)}") from error
+        raise LabError(f"{what}: Docker refused: {reason(error)}") from error
     except (DockerException, requests.RequestException) as error:
         raise LabError(f"{what}: the Docker engine does not answer any more: {error}") from error
 
 
-def _reason(error: APIError) -> str:
+def reason(error: APIError) -> str:
+    """What the engine said, without the call that it said it to."""
     return str(error.explanation or error).strip().rstrip(".")
 
 

@@ -100,6 +100,12 @@ class ComposeSettings:
         if base is not None and not 1024 <= base <= highest:
             raise ComposeError(f"{PORT_BASE_VARIABLE} is {base}: it must be from 1024 to {highest}")
 
+    @property
+    def trial_blocks(self) -> list[IPv4Network]:
+        """Addresses above those of all clusters, a block for each ``try --image`` that runs."""
+        thirds = range(2 * _UNSAFE_THIRD_OCTET, 256, 2)
+        return [IPv4Network(f"{self.subnet_prefix}.{third}.0/23") for third in thirds]
+
     @classmethod
     def from_environment(cls, environment: Mapping[str, str] = os.environ) -> Self:
         """Read the settings that the environment gives.

@@ -76,6 +76,14 @@ def test_a_new_scenario_names_the_schema_of_the_package(python: Path, tmp_path: 
     assert "carried" in schema.parts
 
 
+def test_a_skeleton_comes_from_the_package(python: Path, tmp_path: Path) -> None:
+    """With the proto file, which no module of it is."""
+    done = lab(python, tmp_path, "try", "--skeleton", "python", "mine")
+    assert done.returncode == 0, done.stderr
+    names = {path.name for path in (tmp_path / "mine").iterdir()}
+    assert names == {"README.md", "acceptor.py", "paxos.proto"}
+
+
 def test_modules_of_ones_own_are_not_the_labs(python: Path, tmp_path: Path) -> None:
     """Neither those on ``PYTHONPATH`` nor those beside which one stands."""
     for name in ("orchestrator", "paxos", "node"):

@@ -1,5 +1,6 @@
 """``paxos-lab try``: the parts of a trial, and what is printed of them."""
 
+import contextlib
 import json
 import sys
 import time
@@ -14,10 +15,12 @@ from orchestrator.options import JSON
 from orchestrator.own import cluster, trial
 from orchestrator.own.acceptor import parts as acceptor
 from orchestrator.own.classes import trial as classes
+from orchestrator.own.image import opened
 from orchestrator.own.processes import Command
 from orchestrator.own.program import Program, Trouble
 from orchestrator.own.proposer import part as proposer
 from orchestrator.own.report import Outcome, Report, Result
+from orchestrator.own.skeleton import LANGUAGES, write_skeleton
 from orchestrator.own.trial import Part
 from orchestrator.wrapping import WIDTH, text_width
 
@@ -29,6 +32,8 @@ PARTS: Final[tuple[Part, ...]] = (
 )
 
 _START_LIMIT_S: Final = 25.0
+_PACES: Final = {"local": 1, "docker": 3}
+"""How many times as long a world gets without ``--time``: containers start slowly."""
 
 Rows = Iterable[tuple[str, Result]]
 
@@ -62,6 +67,18 @@ class _NotingDashes(click.Command):
     type=click.Path(dir_okay=False, writable=True, path_type=Path),
     help="Write a test case for each part to this file.",
 )
+@click.option(
+    "--image",
+    metavar="NAME",
+    help="Play on containers of this image, with thrice the time. A COMMAND replaces its "
+    "ENTRYPOINT and CMD.",
+)
+@click.option(
+    "--skeleton",
+    type=(click.Choice(LANGUAGES), click.Path(file_okay=False, path_type=Path)),
+    metavar="LANGUAGE DIR",
+    help=f"Write the frame of an acceptor: {', '.join(LANGUAGES)}.",
+)
 @JSON
 def try_command(
     words: tuple[str, ...],
@@ -69,6 +86,8 @@ def try_command(
     only: tuple[str, ...],
     require: tuple[str, ...],
     junit: Path | None,
+    image: str | None,
+    skeleton: tuple[str, Path] | None,
     *,
     as_json: bool,
 ) -> None:
@@ -86,23 +105,35 @@ def try_command(
                 2 a wrong call, or the program does not run
                 3 no verdict, as when the time is up
     """  # noqa: D301 - \b is click's
-    if not words:
+    if skeleton:
+        if any((words, time_s, only, require, junit, image, as_json)):
+            raise click.UsageError("--skeleton only writes files: give it nothing else.")
+        click.echo(write_skeleton(*skeleton), nl=False)
+        return
+    if image == "":
+        # As from a variable that is not set: what was meant for a container must not run here.
+        raise click.UsageError("--image is empty: give it the name of an image.")
+    if not words and not image:
         raise click.UsageError("Say what to run: paxos-lab try -- node my-acceptor.js")
     if junit:
         # A wrong place is told at once, and no earlier grade outlives an interrupt.
         junit.write_bytes(b"")
-    file = _file_of_classes(words)
+    file = None if image else _file_of_classes(words)
     names = classes.PARTS if file else [part.name for part in PARTS]
     required = frozenset(_chosen(names, require))
     played = _chosen(names, (*only, *require)) if only else names
     say: Callable[[str], None] = (lambda _: None) if as_json else click.echo
-    with interruptible():
+    with interruptible(), contextlib.ExitStack() as held:
         rows: Rows
         if file:
             judged_as, rows = "class", classes.play(file, played, time_s, say)
         else:
             parts = [part for part in PARTS if part.name in played]
-            judged_as, rows = _of_program(Command(words), parts, time_s, say)
+            program: Program = Command(words)
+            if image:
+                program = held.enter_context(opened(image, words))
+                parts = [program.guarded(part) for part in parts]
+            judged_as, rows = _of_program(program, parts, time_s, say)
         report = Report(judged_as, {}, required)
         for name, result in rows:
             report.results[name] = result
@@ -135,9 +166,9 @@ def _of_program(
     program: Program, parts: Sequence[Part], time_s: int | None, say: Callable[[str], None]
 ) -> tuple[str, Rows]:
     """What a program is judged as, and its rows, each as it is played."""
-    began = time.monotonic()
+    began, pace = time.monotonic(), _PACES[program.world]
     try:
-        serves = trial.served(program, began + (time_s or _START_LIMIT_S))
+        serves = trial.served(program, began + (time_s or pace * _START_LIMIT_S))
     except Trouble as trouble:
         failed = Result(Outcome.UNUSABLE, sentence=str(trouble), output=trouble.output)
         return "nothing", [(part.name, failed) for part in parts]
@@ -148,5 +179,5 @@ def _of_program(
         else "It serves Prepare and Accept, but not Propose: judged as an acceptor.\n"
     )
     shares_s = sum(part.share_s for part in parts if part.needs <= serves)
-    deadline = began + (time_s or max(_START_LIMIT_S, shares_s))
+    deadline = began + (time_s or pace * max(_START_LIMIT_S, shares_s))
     return "node" if is_node else "acceptor", trial.play(program, parts, serves, deadline)

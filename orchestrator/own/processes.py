@@ -31,6 +31,8 @@ _COLOUR: Final = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]")
 class Command:
     """A program that is run by these words, in the folder that one stands in."""
 
+    world = "local"
+
     words: Sequence[str]
     environment: Mapping[str, str] = field(default_factory=dict)
     disk_limit_bytes: int = 1 << 30

@@ -12,6 +12,8 @@ from node.wire import paxos_pb2, paxos_pb2_grpc
 from orchestrator.lab_error import LabError
 
 MEMBERS: Final = ("n1", "n2", "n3")
+MECHANISMS: Final = {"local": "signal", "docker": "docker"}
+"""The log's word for what ends and pauses the nodes of a world."""
 CHANNEL_OPTIONS: Final = (
     ("grpc.use_local_subchannel_pool", 1),
     ("grpc.enable_http_proxy", 0),
@@ -80,6 +82,10 @@ class Node(Protocol):
 
 class Program(Protocol):
     """What nodes are made of."""
+
+    @property
+    def world(self) -> str:
+        """Where they run: ``local`` or ``docker``."""
 
     def node(self, name: str = "n1") -> AbstractContextManager[Node]:
         """A node with an empty disk, not started; nothing of it outlives the block."""

@@ -21,7 +21,7 @@ from typing import Final
 from orchestrator.collect import keep_log, new_run_name
 from orchestrator.journal import NODE as LAB
 from orchestrator.journal import Journal
-from orchestrator.own.program import MEMBERS
+from orchestrator.own.program import MECHANISMS, MEMBERS
 from orchestrator.own.witness import Witness
 from orchestrator.places import Places
 from orchestrator.watch import Start, Watch
@@ -111,7 +111,8 @@ class Recording:
         self._watch.put(lines)
 
     def _fault(self, event: str, fault: str, evidence: str) -> None:
-        about = {"targets": [self._node], "mechanism": "signal", "detail": {}, "elapsed_ms": 0}
+        how = MECHANISMS[self._first["world"]]
+        about = {"targets": [self._node], "mechanism": how, "detail": {}, "elapsed_ms": 0}
         self.journal.write(event, fault=fault, evidence=evidence, **about)
 
     @cached_property

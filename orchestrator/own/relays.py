@@ -8,7 +8,7 @@ as they came. All of this runs in one event loop.
 import asyncio
 import contextlib
 from collections import defaultdict
-from collections.abc import Callable, Coroutine, Iterator, Mapping
+from collections.abc import Callable, Coroutine, Iterator
 from dataclasses import dataclass, field
 from functools import partial
 from typing import Any, Final
@@ -103,14 +103,14 @@ class Relays:
         self._lives = {node: _Life(node) for node in witness.members}
         self._tasks: set[asyncio.Task[None]] = set()
 
-    async def open(self, node: str, hosts: Mapping[str, str]) -> dict[str, int]:
+    async def open(self, node: str, members: tuple[str, ...]) -> dict[str, int]:
         """Listen for a node that is about to start; the port of its link to each member."""
         life = self._lives[node] = _Life(node)
         ports = {}
-        for to, host in hosts.items():
+        for to in members:
             handler = _EveryMethod(partial(self._take, life, to))
             server = grpc.aio.server(handlers=[handler], options=_SERVER_OPTIONS)
-            ports[to] = server.add_insecure_port(f"{host}:0")
+            ports[to] = server.add_insecure_port("127.0.0.1:0")
             await server.start()
             life.servers.append(server)
         return ports

@@ -7,14 +7,13 @@ import signal
 import threading
 import time
 from collections.abc import Callable, Coroutine, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import Any, Final, Protocol, Self, TypeVar, runtime_checkable
 
 from node.wire import paxos_pb2 as wire
 from orchestrator.clients import at_once
-from orchestrator.cluster import Cables
 from orchestrator.interrupts import undisturbed
-from orchestrator.own.program import Node, Program, Trouble, ready
+from orchestrator.own.program import MECHANISMS, Node, Program, Trouble, ready
 from orchestrator.own.relays import Relays
 from orchestrator.own.witness import Witness
 from orchestrator.real_world import WatchedWorld
@@ -33,33 +32,15 @@ _LOOK_S: Final = 0.02
 _REQUESTS: Final = ("prepare", "accept", "learn")
 
 
-@dataclass(frozen=True)
-class Site:
-    """Where a cluster stands.
-
-    Attributes:
-        nodes: by name, not started.
-        host: on which the relay from one node to another listens.
-        address: by which the first node reaches that relay, given its port. Each start of
-            a node has new ports.
-        cables: a cut unplugs them, besides closing the gates.
-        world, mechanism: the log's words for it, and for what ends and pauses its nodes.
-    """
-
-    nodes: Mapping[str, Node]
-    host: Callable[[str, str], str] = lambda _source, _to: "127.0.0.1"
-    address: Callable[[str, str, int], str] = lambda _source, _to, port: f"127.0.0.1:{port}"
-    cables: Cables | None = None
-    world: str = "local"
-    mechanism: str = "signal"
-
-
 @runtime_checkable
-class Sited(Protocol):
-    """A program whose clusters do not stand on this machine's loopback."""
+class Cabled(Protocol):
+    """A node with a real cable for its calls to each peer: a cut takes it, besides the gate."""
 
-    def site(self, members: Sequence[str]) -> contextlib.AbstractContextManager[Site]:
-        """Nodes with empty disks; nothing of them outlives the block."""
+    def unplug(self, peer: str) -> None:
+        """Take it away."""
+
+    def plug(self, peer: str) -> None:
+        """Give it back."""
 
 
 @contextlib.contextmanager
@@ -67,22 +48,21 @@ def relayed(program: Program, node_count: int, seed: int, until: float) -> Itera
     """A world of a program's nodes, not started; none is waited for beyond ``until``."""
     members = [f"n{number}" for number in range(1, node_count + 1)]
     with contextlib.ExitStack() as held:
-        if isinstance(program, Sited):
-            site = held.enter_context(program.site(members))
-        else:
-            site = Site({name: held.enter_context(program.node(name)) for name in members})
-        yield held.enter_context(contextlib.closing(RelayedWorld(site, seed, until)))
+        nodes = {name: held.enter_context(program.node(name)) for name in members}
+        world = RelayedWorld(program.world, nodes, seed, until)
+        yield held.enter_context(contextlib.closing(world))
 
 
 class RelayedWorld(WatchedWorld):
     """It has processes and links, and nothing of the nodes' inside."""
 
-    def __init__(self, site: Site, seed: int, until: float) -> None:
+    def __init__(self, name: str, nodes: Mapping[str, Node], seed: int, until: float) -> None:
         super().__init__(Watch({}))
-        self.name, self.members = site.world, tuple(site.nodes)
+        self.name, self.members = name, tuple(nodes)
         self.watch.begin({node: Start(1, 1) for node in self.members})
         self.witness: Final = Witness(self.members, self.watch.put)
-        self._site = site
+        self._nodes = nodes
+        self._cabled = {at: node for at, node in nodes.items() if isinstance(node, Cabled)}
         self._until = until
         self._relays = Relays(self.witness, seed)
         self._conditions = dict.fromkeys(self.members, DOWN)
@@ -97,7 +77,7 @@ class RelayedWorld(WatchedWorld):
         """End nodes and relays."""
         with undisturbed():
             try:
-                at_once(lambda node: node.kill(), self._site.nodes.values())
+                at_once(lambda node: node.kill(), self._nodes.values())
             finally:
                 self._loop.call_soon_threadsafe(self._closed.set)
                 self._thread.join()
@@ -108,7 +88,7 @@ class RelayedWorld(WatchedWorld):
 
     def look(self) -> None:
         """Raise ``Trouble`` if a node has ended by itself, or has sent what cannot be read."""
-        for name, node in self._site.nodes.items():
+        for name, node in self._nodes.items():
             if self._conditions[name] != DOWN and (why := node.ended()):
                 raise Trouble(f"{name} {why} in a cluster of {len(self.members)}.", node.output())
             if why := self._relays.nonsense.get(name):
@@ -131,15 +111,15 @@ class RelayedWorld(WatchedWorld):
 
     def mechanism(self, fault: str) -> str:
         if fault == "cut":
-            return "gate" if self._site.cables is None else "cable"
-        return self._site.mechanism
+            return "cable" if self._cabled else "gate"
+        return MECHANISMS[self.name]
 
     def condition(self, node: str) -> str:
         return self._conditions[node]
 
     def end(self, verb: str, nodes: Sequence[str]) -> list[Exit]:
         def end(name: str) -> Exit:
-            node, exit_ = self._site.nodes[name], None
+            node, exit_ = self._nodes[name], None
             if verb == "stop":
                 node.stop()
                 exit_ = self.wait_exit(name, _STOP_LIMIT_S)
@@ -152,37 +132,34 @@ class RelayedWorld(WatchedWorld):
         return at_once(end, nodes)
 
     def start(self, nodes: Sequence[str]) -> list[int]:
-        site = self._site
-
         def start(name: str) -> int:
-            hosts = {to: site.host(name, to) for to in self.members}
-            ports = self._await(self._relays.open(name, hosts))
+            ports = self._await(self._relays.open(name, self.members))
             incarnation = self.witness.started(name)
-            site.nodes[name].start({to: site.address(name, to, at) for to, at in ports.items()})
+            self._nodes[name].start({to: f"127.0.0.1:{at}" for to, at in ports.items()})
             return incarnation
 
         incarnations = at_once(start, nodes)
         for name in nodes:
-            ready(site.nodes[name], self._until)
-            self._await(self._relays.connect(name, site.nodes[name].address))
+            ready(self._nodes[name], self._until)
+            self._await(self._relays.connect(name, self._nodes[name].address))
             self._conditions[name] = "running"
         return incarnations
 
     def pause(self, nodes: Sequence[str]) -> list[str]:
         for node in nodes:
-            self._site.nodes[node].pause()
+            self._nodes[node].pause()
             self._conditions[node] = "paused"
         return [""] * len(nodes)
 
     def resume(self, nodes: Sequence[str], tell: Callable[[str, str], None]) -> None:
         for node in nodes:
-            self._site.nodes[node].resume()
+            self._nodes[node].resume()
             self._conditions[node] = "running"
             tell(node, "")
 
     def wait_exit(self, node: str, limit_s: float) -> Exit | None:
         until = time.monotonic() + limit_s
-        while not (why := self._site.nodes[node].ended()):
+        while not (why := self._nodes[node].ended()):
             if time.monotonic() > until:
                 return None
             time.sleep(_LOOK_S)
@@ -190,7 +167,7 @@ class RelayedWorld(WatchedWorld):
         return Exit(int(code[1]) if code else 128 + signal.SIGTERM, why)
 
     def complaint(self, node: str) -> str:
-        return self._site.nodes[node].output()
+        return self._nodes[node].output()
 
     def ask(self, wish: do.Propose, cause: str, answer: Callable[[ClientAnswer], None]) -> None:
         instance, value = self.instances[wish.instance], wish.value.encode()
@@ -211,14 +188,14 @@ class RelayedWorld(WatchedWorld):
         ways = both_ways(pairs)
         self._set(name, [Rule(name, Action.CUT, node_key(a), node_key(b)) for a, b in ways])
         self._cuts[name] = pairs
-        if self._site.cables is not None:
-            self._site.cables.unplug(pairs)
+        if self._cabled:
+            at_once(lambda way: self._cabled[way[0]].unplug(way[1]), ways)
 
     def mend(self, name: str, pairs: Sequence[Way]) -> list[Way]:
         self._cuts.pop(name, None)
         free = [pair for pair in pairs if not any(pair in cut for cut in self._cuts.values())]
-        if self._site.cables is not None:
-            self._site.cables.plug(free)
+        if self._cabled:
+            at_once(lambda way: self._cabled[way[0]].plug(way[1]), both_ways(free))
         self._set(name, [])
         return both_ways(free)
 

@@ -87,7 +87,13 @@ class Hearing:
         """Play them side by side; one with more than plain kills must be alone."""
         plans = dict(enumerate(sequences, self._instance_count + 1))
         names = {f"sequence-{instance}": instance for instance in plans}
-        recording = Recording("try-acceptor", "An acceptor alone", names, acceptors_only=True)
+        recording = Recording(
+            "try-acceptor",
+            "An acceptor alone",
+            names,
+            acceptors_only=True,
+            world=self.trial.program.world,
+        )
         played = Played(recording, {instance: [] for instance in plans})
         try:
             if self._is_new:

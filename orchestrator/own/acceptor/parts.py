@@ -35,6 +35,8 @@ def short_sequences(trial: Trial) -> Result:
 
 def killed_at_reply(trial: Trial) -> Result:
     """A race with a program that saves after it has replied, so it is run often."""
+    if trial.program.world == "docker":
+        return Result(Outcome.NOT_JUDGED, "Docker's kill comes too late for this")
     kinds = sequences.around(Fault.AT_REPLY)
     count = 0
     with trial.program.node() as node:

@@ -86,7 +86,9 @@ class _Session:
 
     def __init__(self, trial: Trial, cases: Sequence[Case]) -> None:
         names = {f"case-{number}": number for number in range(1, len(cases) + 1)}
-        self.recording: Final = Recording("try-proposer", "Your proposer, as n3", names, STRANGER)
+        self.recording: Final = Recording(
+            "try-proposer", "Your proposer, as n3", names, STRANGER, world=trial.program.world
+        )
         self.trouble: Trouble | None = None
         self._trial = trial
         self._witness = self.recording.witness

@@ -1,0 +1,87 @@
+// The frame of a Paxos acceptor. As it stands it says yes to all, and remembers nothing.
+// Fill in the places marked FILL, and try it after each: README.md says how.
+package main
+
+//go:generate protoc --go_out=. --go_opt=module=acceptor,Mpaxos.proto=acceptor/pb --go-grpc_out=. --go-grpc_opt=module=acceptor,Mpaxos.proto=acceptor/pb paxos.proto
+
+import (
+	"context"
+	"log"
+	"net"
+	"os"
+	"sync"
+
+	"google.golang.org/grpc"
+
+	"acceptor/pb"
+)
+
+// Empty at first; it outlives a kill.
+var folder = os.Getenv("PAXOS_STATE_DIR")
+
+type acceptor struct {
+	pb.UnimplementedPaxosServer
+	lock sync.Mutex
+	// By instance. An InstanceStatus has what an acceptor must remember: Promised and Accepted.
+	states map[uint64]*pb.InstanceStatus
+}
+
+// Ballots are ordered by round, then by node; nil is the lowest.
+func isBelow(one, other *pb.Ballot) bool {
+	if one.GetRound() != other.GetRound() {
+		return one.GetRound() < other.GetRound()
+	}
+	return one.GetNodeId() < other.GetNodeId()
+}
+
+// What was last saved of an instance.
+func (a *acceptor) load(instance uint64) *pb.InstanceStatus {
+	// FILL 3: after a kill a.states is empty. Read what save wrote, if it wrote anything:
+	// Unmarshal of google.golang.org/protobuf/proto.
+	if state, found := a.states[instance]; found {
+		return state
+	}
+	return &pb.InstanceStatus{}
+}
+
+// Remember; the reply leaves after this.
+func (a *acceptor) save(instance uint64, state *pb.InstanceStatus) {
+	// FILL 4: write proto.Marshal(state) to a file in folder. The power may fail at any line:
+	// write beside it, Sync that, rename it, Sync the folder. At an error, log.Fatal.
+	a.states[instance] = state
+}
+
+// Prepare promises to refuse every lower ballot, and reports what was accepted.
+func (a *acceptor) Prepare(_ context.Context, request *pb.PrepareRequest) (*pb.PrepareReply, error) {
+	a.lock.Lock()
+	defer a.lock.Unlock()
+	state := a.load(request.Instance)
+	// FILL 1: if request.Ballot is below state.Promised, refuse: the Reply is
+	// &pb.PrepareReply_Nack{Nack: &pb.Nack{Ballot: request.Ballot, Promised: state.Promised}}
+	// If not, it is the new promise.
+	a.save(request.Instance, state)
+	promise := &pb.Promise{Ballot: request.Ballot, Accepted: state.Accepted}
+	return &pb.PrepareReply{Reply: &pb.PrepareReply_Promise{Promise: promise}}, nil
+}
+
+// Accept accepts a value, unless that breaks a promise.
+func (a *acceptor) Accept(_ context.Context, request *pb.AcceptRequest) (*pb.AcceptReply, error) {
+	a.lock.Lock()
+	defer a.lock.Unlock()
+	state := a.load(request.Instance)
+	// FILL 2: refuse as above, with a pb.AcceptReply_Nack. If not, its ballot is promised, and
+	// state.Accepted becomes &pb.Proposal{Ballot: request.Ballot, Value: request.Value}.
+	a.save(request.Instance, state)
+	accepted := &pb.Accepted{Ballot: request.Ballot, Value: request.Value}
+	return &pb.AcceptReply{Reply: &pb.AcceptReply_Accepted{Accepted: accepted}}, nil
+}
+
+func main() {
+	listener, err := net.Listen("tcp", os.Getenv("PAXOS_LISTEN"))
+	if err != nil {
+		log.Fatal(err)
+	}
+	server := grpc.NewServer()
+	pb.RegisterPaxosServer(server, &acceptor{states: map[uint64]*pb.InstanceStatus{}})
+	log.Fatal(server.Serve(listener))
+}

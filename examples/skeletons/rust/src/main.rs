@@ -1,0 +1,88 @@
+//! The frame of a Paxos acceptor. As it stands it says yes to all, and remembers nothing.
+//! Fill in the places marked FILL, and try it after each: README.md says how.
+
+use std::{collections::HashMap, env, path::PathBuf, sync::Mutex};
+use tonic::{transport::Server, Request, Response, Status};
+
+mod pb {
+    tonic::include_proto!("paxos.v1");
+}
+
+/// Ballots are ordered by round, then by node; `None` is the lowest.
+fn is_below(one: Option<pb::Ballot>, other: Option<pb::Ballot>) -> bool {
+    one.map(|it| (it.round, it.node_id)) < other.map(|it| (it.round, it.node_id))
+}
+
+struct Memory {
+    /// Empty at first; it outlives a kill.
+    folder: PathBuf,
+    /// By instance. An InstanceStatus has what an acceptor must remember: promised and accepted.
+    states: HashMap<u64, pb::InstanceStatus>,
+}
+
+impl Memory {
+    /// What was last saved of an instance.
+    fn load(&self, instance: u64) -> pb::InstanceStatus {
+        // FILL 3: after a kill `states` is empty. Read what `save` wrote, if it wrote anything:
+        // `decode` of prost::Message.
+        self.states.get(&instance).cloned().unwrap_or_default()
+    }
+
+    /// Remember; the reply leaves after this.
+    fn save(&mut self, instance: u64, state: &pb::InstanceStatus) {
+        // FILL 4: write state.encode_to_vec() to a file in `folder`. The power may fail at any
+        // line: write beside it, sync_all that, rename it, sync_all the folder.
+        self.states.insert(instance, state.clone());
+    }
+}
+
+struct Acceptor(Mutex<Memory>);
+
+type Answer<Reply> = Result<Response<Reply>, Status>;
+
+#[tonic::async_trait]
+impl pb::paxos_server::Paxos for Acceptor {
+    /// Promise to refuse every lower ballot, and report what was accepted.
+    async fn prepare(&self, request: Request<pb::PrepareRequest>) -> Answer<pb::PrepareReply> {
+        let request = request.into_inner();
+        let mut memory = self.0.lock().unwrap();
+        let mut state = memory.load(request.instance);
+        // FILL 1: if request.ballot is below state.promised, refuse: the reply is a
+        // Reply::Nack(pb::Nack { ballot: request.ballot, promised: state.promised })
+        // If not, it is the new promise.
+        memory.save(request.instance, &state);
+        let reply = Some(pb::prepare_reply::Reply::Promise(pb::Promise {
+            ballot: request.ballot,
+            accepted: state.accepted,
+        }));
+        Ok(Response::new(pb::PrepareReply { reply, line: None }))
+    }
+
+    /// Accept a value, unless that breaks a promise.
+    async fn accept(&self, request: Request<pb::AcceptRequest>) -> Answer<pb::AcceptReply> {
+        let request = request.into_inner();
+        let mut memory = self.0.lock().unwrap();
+        let mut state = memory.load(request.instance);
+        // FILL 2: refuse as above, with an AcceptReply. If not, its ballot is promised, and
+        // state.accepted becomes a pb::Proposal of its ballot and value.
+        memory.save(request.instance, &state);
+        let reply = Some(pb::accept_reply::Reply::Accepted(pb::Accepted {
+            ballot: request.ballot,
+            value: request.value,
+        }));
+        Ok(Response::new(pb::AcceptReply { reply, line: None }))
+    }
+}
+
+#[tokio::main]
+async fn main() -> Result<(), Box<dyn std::error::Error>> {
+    let acceptor = Acceptor(Mutex::new(Memory {
+        folder: env::var("PAXOS_STATE_DIR")?.into(),
+        states: HashMap::new(),
+    }));
+    Server::builder()
+        .add_service(pb::paxos_server::PaxosServer::new(acceptor))
+        .serve(env::var("PAXOS_LISTEN")?.parse()?)
+        .await?;
+    Ok(())
+}
