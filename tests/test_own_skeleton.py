@@ -17,36 +17,36 @@ from tests.own import programs
 FILLINGS = {
     "python": (
         """if is_below(request.ballot, state.promised):
-    return pb.PrepareReply(nack=pb.Nack(ballot=request.ballot, promised=state.promised))
-state.promised.CopyFrom(request.ballot)""",
-        """if is_below(request.ballot, state.promised):
     return pb.AcceptReply(nack=pb.Nack(ballot=request.ballot, promised=state.promised))
 state.promised.CopyFrom(request.ballot)
 state.accepted.CopyFrom(pb.Proposal(ballot=request.ballot, value=request.value))""",
-        """if (FOLDER / str(instance)).exists():
-    return pb.InstanceStatus.FromString((FOLDER / str(instance)).read_bytes())""",
+        """if is_below(request.ballot, state.promised):
+    return pb.PrepareReply(nack=pb.Nack(ballot=request.ballot, promised=state.promised))
+state.promised.CopyFrom(request.ballot)""",
         """with open(FOLDER / "new", "wb", buffering=0) as file:
     file.write(state.SerializeToString())
     os.fsync(file)
 os.rename(FOLDER / "new", FOLDER / str(instance))
 os.fsync(folder := os.open(FOLDER, os.O_RDONLY))
 os.close(folder)""",
+        """if (FOLDER / str(instance)).exists():
+    return pb.InstanceStatus.FromString((FOLDER / str(instance)).read_bytes())""",
     ),
     "js": (
         """if (isBelow(ballot, state.promised))
   return reply(null, { nack: { ballot, promised: state.promised } });
-state.promised = ballot;""",
-        """if (isBelow(ballot, state.promised))
-  return reply(null, { nack: { ballot, promised: state.promised } });
 state.promised = ballot;
 state.accepted = { ballot, value };""",
-        """const file = `${folder}/${instance}`;
-if (fs.existsSync(file)) return JSON.parse(fs.readFileSync(file));""",
+        """if (isBelow(ballot, state.promised))
+  return reply(null, { nack: { ballot, promised: state.promised } });
+state.promised = ballot;""",
         """const sync = (at) => { const it = fs.openSync(at); fs.fsyncSync(it); fs.closeSync(it); };
 fs.writeFileSync(`${folder}/new`, JSON.stringify(state));
 sync(`${folder}/new`);
 fs.renameSync(`${folder}/new`, `${folder}/${instance}`);
 sync(folder);""",
+        """const file = `${folder}/${instance}`;
+if (fs.existsSync(file)) return JSON.parse(fs.readFileSync(file));""",
     ),
 }
 
@@ -69,13 +69,15 @@ def _home(tmp_path_factory, monkeypatch):
 
 
 @pytest.mark.parametrize("language", FILLINGS)
-@pytest.mark.parametrize(("count", "is_killed"), [(0, False), (2, True)])
-def test_the_red_line_points_to_the_next_place(language, count, is_killed, tmp_path):
-    """First two requests break it; once it keeps the rules, only a kill between them does."""
+@pytest.mark.parametrize(
+    ("count", "story"),
+    [(0, "Accept Prepare"), (1, r"Prepare \w+"), (2, r"\w+ killed\S* \w+")],
+)
+def test_the_red_line_points_to_the_next_place(language, count, story, tmp_path):
+    """Accept, then Prepare; once it keeps the rules, only a kill breaks it."""
     result = parts.short_sequences(programs.trial(filled(language, tmp_path, count)))
     assert result.outcome is Outcome.BROKEN
-    assert len(result.story) == 2 + is_killed
-    assert any("killed" in step for step in result.story) == is_killed
+    assert re.fullmatch(story, " ".join(step.split()[0] for step in result.story)), result
 
 
 @pytest.mark.parametrize("language", FILLINGS)

@@ -36,7 +36,7 @@ func isBelow(one, other *pb.Ballot) bool {
 
 // What was last saved of an instance.
 func (a *acceptor) load(instance uint64) *pb.InstanceStatus {
-	// FILL 3: after a kill a.states is empty. Read what save wrote, if it wrote anything:
+	// FILL 4: after a kill a.states is empty. Read what save wrote, if it wrote anything:
 	// Unmarshal of google.golang.org/protobuf/proto.
 	if state, found := a.states[instance]; found {
 		return state
@@ -46,7 +46,7 @@ func (a *acceptor) load(instance uint64) *pb.InstanceStatus {
 
 // Remember; the reply leaves after this.
 func (a *acceptor) save(instance uint64, state *pb.InstanceStatus) {
-	// FILL 4: write proto.Marshal(state) to a file in folder. The power may fail at any line:
+	// FILL 3: write proto.Marshal(state) to a file in folder. The power may fail at any line:
 	// write beside it, Sync that, rename it, Sync the folder. At an error, log.Fatal.
 	a.states[instance] = state
 }
@@ -56,7 +56,7 @@ func (a *acceptor) Prepare(_ context.Context, request *pb.PrepareRequest) (*pb.P
 	a.lock.Lock()
 	defer a.lock.Unlock()
 	state := a.load(request.Instance)
-	// FILL 1: if request.Ballot is below state.Promised, refuse: the Reply is
+	// FILL 2: if request.Ballot is below state.Promised, refuse: the Reply is
 	// &pb.PrepareReply_Nack{Nack: &pb.Nack{Ballot: request.Ballot, Promised: state.Promised}}
 	// If not, it is the new promise.
 	a.save(request.Instance, state)
@@ -69,7 +69,8 @@ func (a *acceptor) Accept(_ context.Context, request *pb.AcceptRequest) (*pb.Acc
 	a.lock.Lock()
 	defer a.lock.Unlock()
 	state := a.load(request.Instance)
-	// FILL 2: refuse as above, with a pb.AcceptReply_Nack. If not, its ballot is promised, and
+	// FILL 1: if its ballot is below the promised one, refuse as shown above,
+	// with a pb.AcceptReply_Nack. If not, its ballot is promised, and
 	// state.Accepted becomes &pb.Proposal{Ballot: request.Ballot, Value: request.Value}.
 	a.save(request.Instance, state)
 	accepted := &pb.Accepted{Ballot: request.Ballot, Value: request.Value}

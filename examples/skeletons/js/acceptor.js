@@ -20,13 +20,13 @@ const isBelow = (a, b) => a.round < b.round || (a.round === b.round && a.node_id
 
 // What was last saved of an instance.
 function load(instance) {
-  // FILL 3: after a kill `states` is empty. Read what `save` wrote, if it wrote anything.
+  // FILL 4: after a kill `states` is empty. Read what `save` wrote, if it wrote anything.
   return states.get(instance) ?? { promised: { round: 0, node_id: 0 }, accepted: null };
 }
 
 // Remember; the reply leaves after this.
 function save(instance, state) {
-  // FILL 4: write JSON.stringify(state) to a file in `folder`. The power may fail at any
+  // FILL 3: write JSON.stringify(state) to a file in `folder`. The power may fail at any
   // line: write beside it, fs.fsyncSync that, rename it, fs.fsyncSync the folder.
   states.set(instance, state);
 }
@@ -34,7 +34,7 @@ function save(instance, state) {
 // Promise to refuse every lower ballot, and report what was accepted.
 function prepare({ request: { instance, ballot } }, reply) {
   const state = load(instance);
-  // FILL 1: if the ballot is below state.promised, refuse:
+  // FILL 2: if the ballot is below state.promised, refuse:
   // return reply(null, { nack: { ballot, promised: state.promised } });
   // If not, it is the new promise.
   save(instance, state);
@@ -44,7 +44,8 @@ function prepare({ request: { instance, ballot } }, reply) {
 // Accept a value, unless that breaks a promise.
 function accept({ request: { instance, ballot, value } }, reply) {
   const state = load(instance);
-  // FILL 2: refuse as above. If not, its ballot is promised, and state.accepted becomes
+  // FILL 1: if its ballot is below the promised one, refuse as shown above.
+  // If not, its ballot is promised, and state.accepted becomes
   // { ballot, value }.
   save(instance, state);
   return reply(null, { accepted: { ballot, value } });

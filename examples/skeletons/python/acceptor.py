@@ -25,14 +25,14 @@ def is_below(one, other):
 
 def load(instance):
     """What was last saved of an instance."""
-    # FILL 3: after a kill `states` is empty. Read what `save` wrote, if it wrote anything:
+    # FILL 4: after a kill `states` is empty. Read what `save` wrote, if it wrote anything:
     # pb.InstanceStatus.FromString makes a state of the bytes.
     return states.get(instance, pb.InstanceStatus())
 
 
 def save(instance, state):
     """Remember; the reply leaves after this."""
-    # FILL 4: write state.SerializeToString() to a file in FOLDER. The power may fail at any
+    # FILL 3: write state.SerializeToString() to a file in FOLDER. The power may fail at any
     # line: write beside it, os.fsync that, rename it, os.fsync the folder.
     states[instance] = state
 
@@ -44,7 +44,7 @@ class Acceptor(rpc.PaxosServicer):
         """Promise to refuse every lower ballot, and report what was accepted."""
         with lock:
             state = load(request.instance)
-            # FILL 1: if request.ballot is below state.promised, refuse with
+            # FILL 2: if request.ballot is below state.promised, refuse with
             # a pb.PrepareReply(nack=pb.Nack(ballot=request.ballot, promised=state.promised))
             # If not, it is the new promise: state.promised.CopyFrom(request.ballot)
             save(request.instance, state)
@@ -55,7 +55,8 @@ class Acceptor(rpc.PaxosServicer):
         """Accept a value, unless that breaks a promise."""
         with lock:
             state = load(request.instance)
-            # FILL 2: refuse as above, with a pb.AcceptReply. If not, its ballot is promised, and
+            # FILL 1: if its ballot is below the promised one, refuse as shown above,
+            # with a pb.AcceptReply. If not, its ballot is promised, and
             # state.accepted becomes pb.Proposal(ballot=request.ballot, value=request.value).
             save(request.instance, state)
             return pb.AcceptReply(accepted=pb.Accepted(ballot=request.ballot, value=request.value))

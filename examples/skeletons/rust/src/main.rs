@@ -23,14 +23,14 @@ struct Memory {
 impl Memory {
     /// What was last saved of an instance.
     fn load(&self, instance: u64) -> pb::InstanceStatus {
-        // FILL 3: after a kill `states` is empty. Read what `save` wrote, if it wrote anything:
+        // FILL 4: after a kill `states` is empty. Read what `save` wrote, if it wrote anything:
         // `decode` of prost::Message.
         self.states.get(&instance).cloned().unwrap_or_default()
     }
 
     /// Remember; the reply leaves after this.
     fn save(&mut self, instance: u64, state: &pb::InstanceStatus) {
-        // FILL 4: write state.encode_to_vec() to a file in `folder`. The power may fail at any
+        // FILL 3: write state.encode_to_vec() to a file in `folder`. The power may fail at any
         // line: write beside it, sync_all that, rename it, sync_all the folder.
         self.states.insert(instance, state.clone());
     }
@@ -47,7 +47,7 @@ impl pb::paxos_server::Paxos for Acceptor {
         let request = request.into_inner();
         let mut memory = self.0.lock().unwrap();
         let mut state = memory.load(request.instance);
-        // FILL 1: if request.ballot is below state.promised, refuse: the reply is a
+        // FILL 2: if request.ballot is below state.promised, refuse: the reply is a
         // Reply::Nack(pb::Nack { ballot: request.ballot, promised: state.promised })
         // If not, it is the new promise.
         memory.save(request.instance, &state);
@@ -63,7 +63,8 @@ impl pb::paxos_server::Paxos for Acceptor {
         let request = request.into_inner();
         let mut memory = self.0.lock().unwrap();
         let mut state = memory.load(request.instance);
-        // FILL 2: refuse as above, with an AcceptReply. If not, its ballot is promised, and
+        // FILL 1: if its ballot is below the promised one, refuse as shown above,
+        // with an AcceptReply. If not, its ballot is promised, and
         // state.accepted becomes a pb::Proposal of its ballot and value.
         memory.save(request.instance, &state);
         let reply = Some(pb::accept_reply::Reply::Accepted(pb::Accepted {

@@ -24,14 +24,14 @@ public class Acceptor extends PaxosGrpc.PaxosImplBase {
 
   /** What was last saved of an instance. */
   private InstanceStatus load(long instance) {
-    // FILL 3: after a kill `states` is empty. Read what `save` wrote, if it wrote anything:
+    // FILL 4: after a kill `states` is empty. Read what `save` wrote, if it wrote anything:
     // InstanceStatus.parseFrom(data)
     return states.getOrDefault(instance, InstanceStatus.getDefaultInstance());
   }
 
   /** Remember; the reply leaves after this. */
   private void save(long instance, InstanceStatus state) {
-    // FILL 4: write state.toByteArray() to a file in `folder`. The power may fail at any line:
+    // FILL 3: write state.toByteArray() to a file in `folder`. The power may fail at any line:
     // write beside it, FileChannel.force that, move it (ATOMIC_MOVE), force the folder.
     states.put(instance, state);
   }
@@ -39,7 +39,7 @@ public class Acceptor extends PaxosGrpc.PaxosImplBase {
   /** Promise to refuse every lower ballot, and report what was accepted. */
   private synchronized PrepareReply onPrepare(PrepareRequest request) {
     var state = load(request.getInstance()).toBuilder();
-    // FILL 1: if request.getBallot() is below state.getPromised(), refuse: the reply has
+    // FILL 2: if request.getBallot() is below state.getPromised(), refuse: the reply has
     // setNack(Nack.newBuilder().setBallot(request.getBallot()).setPromised(state.getPromised()))
     // If not, it is the new promise.
     save(request.getInstance(), state.build());
@@ -53,7 +53,8 @@ public class Acceptor extends PaxosGrpc.PaxosImplBase {
   /** Accept a value, unless that breaks a promise. */
   private synchronized AcceptReply onAccept(AcceptRequest request) {
     var state = load(request.getInstance()).toBuilder();
-    // FILL 2: refuse as above, with an AcceptReply. If not, its ballot is promised, and
+    // FILL 1: if its ballot is below the promised one, refuse as shown above,
+    // with an AcceptReply. If not, its ballot is promised, and
     // state.setAccepted takes a Proposal of its ballot and value.
     save(request.getInstance(), state.build());
     var accepted = Accepted.newBuilder().setBallot(request.getBallot());
