@@ -78,7 +78,8 @@ def _on_the_wire(pattern: Pattern) -> Pattern:
     """What the wire shows of a line of the lab's own node."""
     seen = tuple(one for one in pattern.conditions if one[0] not in {"hopeless", "timer", "have"})
     if pattern.event == "timeout_fired":
-        return Pattern("prepare_sent", seen, count=2, each="to")
+        # One, for a call into a cable that is really out comes to no relay.
+        return Pattern("prepare_sent", seen)
     is_repeated_reply = pattern.event == "accepted_received" and pattern.each is None
     return replace(pattern, conditions=seen, count=1 if is_repeated_reply else pattern.count)
 
