@@ -1,9 +1,8 @@
 """The parts of a trial that judge whole nodes: plays on a cluster, and the checker's word."""
 
 import contextlib
-import re
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from pathlib import Path
 from typing import Final
@@ -13,6 +12,7 @@ from orchestrator.collect import keep_log, new_run_name
 from orchestrator.journal import NODE as LAB
 from orchestrator.own import plays
 from orchestrator.own.program import TimeIsUp, Trouble
+from orchestrator.own.proposer.story import sentence_of
 from orchestrator.own.report import Outcome, Result
 from orchestrator.own.trial import Part, Trial, troubled
 from orchestrator.own.world import RelayedWorld, relayed
@@ -28,30 +28,32 @@ SEED: Final = 1
 """The same for everybody: a course grades with it."""
 
 _SCENARIO_NODE_COUNT: Final = 5
-_LEAST_ROUND_COUNT: Final = 3
+_LEAST_ROUND_COUNT: Final = 2
 _MOST_ROUND_COUNT: Final = 200
 _RESERVE_S: Final = 4.0
+"""For the last round, and the checker."""
+_LONG_ROUND_S: Final = 15.0
 _READ_LIMIT_MS: Final = 5_000
 _READ_PAUSE_S: Final = 0.2
 _STORY_LIMIT_COUNT: Final = 6
-_LINE_NAME: Final = re.compile(r" \(\w+/\d+/\d+\)")
+_ABOUT_VOTES: Final = ("R5", "R7", "agreement")
 
 
-def patience_s(trial: Trial) -> float:
+def _patience_s(trial: Trial) -> float:
     """How long a step waits for what may never come; more time makes the lab more patient."""
     return min(max(trial.left_s() / 40, 1.0), 10.0)
 
 
 def traps(trial: Trial) -> Result:
     """Set each trap once."""
-    return judge(trial, "traps", plays.TRAP_NODE_COUNT, plays.traps(patience_s(trial)))
+    return judge(trial, "traps", plays.TRAP_NODE_COUNT, plays.traps(_patience_s(trial)))
 
 
 def scenarios(trial: Trial) -> Result:
     """Play those of the lab's scenarios that need nothing of a node's inside."""
     known = [read_scenario(listing.FOLDER / f"{name}.yaml") for name in listing.ORDER]
     inside = [one.name for one in known if plays.needs_inside(one)]
-    played = [plays.of_scenario(one, patience_s(trial)) for one in known if one.name not in inside]
+    played = [plays.of_scenario(one, _patience_s(trial)) for one in known if one.name not in inside]
     result = judge(trial, "scenarios", _SCENARIO_NODE_COUNT, played)
     if result.outcome is not Outcome.KEPT:
         return result
@@ -62,13 +64,12 @@ def random_faults(trial: Trial) -> Result:
     """Play rounds of random faults for as long as another one fits into the time."""
 
     def rounds() -> Iterator[plays.Play]:
-        reserve_s = _RESERVE_S
         for count, play in zip(range(_MOST_ROUND_COUNT), plays.random_plays(SEED), strict=False):
-            began = time.monotonic()
-            if count >= _LEAST_ROUND_COUNT and began + reserve_s > trial.share_ends:
-                return
-            yield play
-            reserve_s = max(reserve_s, 2 * (time.monotonic() - began))
+            left_s = trial.share_ends - time.monotonic()
+            if count < _LEAST_ROUND_COUNT:
+                yield play
+            elif left_s > _RESERVE_S:
+                yield replace(play, is_extra=left_s < _LONG_ROUND_S)
 
     return judge(trial, "rounds", len(plays.RANDOM_MEMBERS), rounds())
 
@@ -93,9 +94,9 @@ def judge(trial: Trial, what: str, node_count: int, played: Iterable[plays.Play]
             if (again := alone.verdict()).violations:
                 run, verdict = alone, again
         first = verdict.violations[0]
-        sentence = f"{_LINE_NAME.sub('', first.sentence)}."
+        sentence = f"In instance {first.instance}, {sentence_of(first)}."
         detail = f"in {play.name!r}, on {node_count} nodes"
-        story = _story(first, run.world.logs()[LAB])
+        story = _story(first, run.world.logs())
         return Result(Outcome.BROKEN, detail, first.rule, sentence, story, run.keep())
     if run.trouble is not None:
         return replace(troubled(run.trouble), run=run.keep())
@@ -113,11 +114,15 @@ def _played(trial: Trial, what: str, node_count: int, played: Iterable[plays.Pla
     with relayed(trial.program, node_count, SEED, trial.deadline) as world:
         run = _Run(trial, world, what)
         world.start(world.members)
-        try:
-            for play in played:
+        for play in played:
+            try:
                 run.play(play)
-        except Trouble as trouble:
-            run.trouble = trouble
+            except Trouble as trouble:
+                if isinstance(trouble, TimeIsUp) and play.is_extra:
+                    run.names.pop()
+                else:
+                    run.trouble = trouble
+                break
     run.finish()
     return run
 
@@ -183,9 +188,6 @@ class _Run:
 
     def _give(self, number: int, step: do.Step) -> bool:
         self._trial.left_s()
-        if isinstance(step.action, do.Propose):
-            # Who says "time is up" says it a little after the time.
-            step = replace(step, limit_s=2 * step.limit_s)
         return self._player.give(number, step)
 
     def _read(self, node: str, play: plays.Play) -> None:
@@ -213,23 +215,32 @@ class _Run:
         )
 
 
-def _story(violation: Violation, of_lab: Iterable[Line]) -> list[str]:
-    """The lines that prove a breach, the wishes before it, and the crashes between them."""
+def _story(violation: Violation, logs: Mapping[str, list[Line]]) -> list[str]:
+    """What led to a breach in its instance: wishes, the lines that prove it, and crashes."""
+    at = violation.at
+    before = [line for own in logs.values() for line in own if line["at_ns"] < at["at_ns"]]
+    before.sort(key=lambda line: line["at_ns"])
+
+    def of(event: str) -> list[Line]:
+        return [
+            one for one in before if one["event"] == event and one["instance"] == violation.instance
+        ]
+
+    # A message is told once, and a vote by its reply: the lines of disks are guessed.
     causes = {line.get("cause") for line in violation.lines}
     proof = [
-        line for line in violation.lines if line is violation.at or line_id(line) not in causes
-    ]
-    proof = proof[:_STORY_LIMIT_COUNT]
-    times, nodes = [line["at_ns"] for line in proof], {line["node"] for line in proof}
-    before = [line for line in of_lab if line["at_ns"] < max(times)]
-    wishes = [
         line
-        for line in before
-        if line["event"] == "propose_invoked" and line["instance"] == violation.instance
+        for line in violation.lines
+        if line["at_ns"] < at["at_ns"] and line_id(line) not in causes and "guessed" not in line
     ]
+    if violation.rule in _ABOUT_VOTES:
+        proof += reversed(of("accepted_sent"))
+    proof = [at, *proof[:_STORY_LIMIT_COUNT]]
+    wishes = of("propose_received")
     steps = {line["at_ns"]: violation.tell(line) for line in (*wishes[:2], *wishes[-1:], *proof)}
+    since_ns, nodes = min(line["at_ns"] for line in proof), {line["node"] for line in proof}
     for line in before:
-        if line["event"] == "node_exited" and line["of"] in nodes and line["at_ns"] > min(times):
-            steps[line["at_ns"]] = f"{line['of']} is ended, and started again"
-            nodes.remove(line["of"])
+        if line["event"] == "node_started" and line["node"] in nodes and line["at_ns"] > since_ns:
+            steps[line["at_ns"]] = f"{line['node']} is ended, and started again."
+            nodes.remove(line["node"])
     return [steps[at_ns] for at_ns in sorted(steps)]

@@ -25,18 +25,25 @@ _INSIDE: Final = (do.Failpoint, do.DiskFault, do.Refuses, do.Deliver, do.Fire)
 
 @dataclass(frozen=True)
 class Play:
-    """A script for a cluster that is whole, on instances of its own."""
+    """A script for a cluster that is whole, on instances of its own.
+
+    Attributes:
+        is_extra: it fills the last of the time, and need not come to its end.
+    """
 
     name: str
     instances: Sequence[str]
     script: Sequence[Cue[do.Step]]
+    is_extra: bool = False
 
 
 def _step(action: do.Action, patience_s: float) -> do.Step:
     if isinstance(action, do.Propose):
         most_ms = round(patience_s * (3000 if action.background else 1000))
         action = replace(action, timeout_ms=min(action.timeout_ms, most_ms))
-    return do.Step(action, limit_s=patience_s)
+    # Who tells a client that the time is up does so a little after the time.
+    is_for_answer = isinstance(action, do.Propose | do.Await)
+    return do.Step(action, limit_s=patience_s * (2 if is_for_answer else 1))
 
 
 # --- the lab's scenarios ----------------------------------------------------------------
@@ -151,12 +158,16 @@ def traps(patience_s: float) -> list[Play]:
             replace(_sight("accept_sent"), new=True),
         ],
     }
-    # A node that is going to fall for it gets a moment to do so.
-    last = Cue(do.Step(do.Heal()), AtLine(500, moment_ms, since_command=True))
-    return [
-        Play(name, [_FRUIT], [*(Cue(_step(action, patience_s)) for action in actions), last])
-        for name, actions in scripts.items()
-    ]
+
+    def cues(actions: Sequence[do.Action]) -> Iterator[Cue[do.Step]]:
+        """A node gets a moment to connect after its start, and one to fall for it in the end."""
+        moment, is_new = AtLine(500, moment_ms, since_command=True), True
+        for action in actions:
+            yield Cue(_step(action, patience_s), moment if is_new else None)
+            is_new = isinstance(action, do.Command) and action.verb == "start"
+        yield Cue(do.Step(do.Heal()), moment)
+
+    return [Play(name, [_FRUIT], list(cues(actions))) for name, actions in scripts.items()]
 
 
 def _wish(node: str, value: str, instance: str = _FRUIT) -> do.Propose:

@@ -25,7 +25,7 @@ from orchestrator.own.witness import Flight, Witness
 from paxos import protocol
 from paxos.chance import Chance
 from paxos.events import Line, node_key
-from paxos.faults.gate import PROBE, Passage
+from paxos.faults.gate import Passage
 from paxos.lab.world import ClientAnswer
 from paxos.protocol.kinds import message_kind
 
@@ -170,7 +170,10 @@ class Relays:
     async def _take(self, caller: _Life, to: str, method: str, data: bytes, context: Any) -> bytes:
         call = _Call(caller, to, method, data, tuple(context.invocation_metadata()))
         reply = None
-        if len(self._tasks) < _CALL_LIMIT_COUNT:
+        if method not in {*_WITNESSED, _PROPOSE, _STATUS}:
+            # What nodes told each other unseen could make a right step look wrong.
+            call.error = grpc.StatusCode.UNIMPLEMENTED, "only paxos.v1.Paxos passes between nodes"
+        elif len(self._tasks) < _CALL_LIMIT_COUNT:
             task = self.spawn(self._carry(call) if method in _WITNESSED else self._pass(call))
             task.add_done_callback(lambda _: _answer(call, None))
             reply = await call.reply
@@ -206,18 +209,21 @@ class Relays:
             _answer(call, data)
 
     async def _pass(self, call: _Call) -> None:
-        """A call that is no vote: ``Status``, a wish that is passed on, a method of their own."""
+        """A call that is no vote: ``Status``, or a wish that is passed on."""
         source, gate = call.caller.node, self.gates[call.caller.node]
         there, back = node_key(call.to), node_key(source)
-        kind = {_STATUS: "status", _PROPOSE: "propose"}.get(call.method, PROBE)
+        kind = "status" if call.method == _STATUS else "propose"
         if not await gate.admits(Passage(back, there, kind, 0, None)):
             return
+        wish = None
         if call.method == _PROPOSE:
             with self._reading(source):
-                self._wished(call.to, wire.ProposeRequest.FromString(call.data))
+                wish = self._wished(call.to, wire.ProposeRequest.FromString(call.data))
         if (data := await self._hand_on(call)) is None:
             return
         with self._reading(call.to):
+            if wish is not None:
+                self._witness.answered(wish, heard.answer_of(wire.ProposeReply.FromString(data)))
             listed = wire.StatusReply.FromString(data).instances if call.method == _STATUS else ()
             news = [heard.learn_of(one.instance, one.learned) for one in listed if _has_news(one)]
             for learn in news:

@@ -22,6 +22,8 @@ MISTAKES = {
     "accepts below its promise": ('if ballot < state["promised"]:', "if False:"),
     "tells its own value": ("told = chosen.value", "told = request.value"),
     "calls unknown failed": ('outcome="UNKNOWN"', 'outcome="FAILED"'),
+    "ends at a Learn": ("self.learned[request.instance] = request", "os._exit(7)"),
+    "replies nothing": ("return pb.PrepareReply(promise=", "return pb.PrepareReply() or dict(x="),
     "never decides": ("if not promises:", "if True:"),
 }
 
@@ -35,6 +37,14 @@ HABITS = {
             "            except grpc.RpcError:\n"
             "                return peer, None\n"
             "        for call in map(ask, self.peers):\n"
+        ),
+    ),
+    "passes wishes on": (
+        "        try:\n            async with",
+        (
+            "        if ME != 2:\n"
+            "            return await self.peers[2].Propose(request)\n"
+            "        try:\n            async with"
         ),
     ),
     "no Learn": ("async def Learn(", "async def unused("),
