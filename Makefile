@@ -164,10 +164,12 @@ imports: setup-dev ## Check which package imports which
 .PHONY: stubs
 stubs: setup-dev ## Write node/wire's stubs anew from proto/
 	@$(PY) -m node.wire.generate
+	@cp proto/node/wire/paxos.proto examples/
 
 .PHONY: stubs-check
 stubs-check: setup-dev ## Compare node/wire's stubs with proto/
 	@$(PY) -m node.wire.generate --check
+	@cmp proto/node/wire/paxos.proto examples/paxos.proto
 
 .PHONY: schema
 schema: setup ## Write the schema and the docs of scenarios from the verbs

@@ -8,7 +8,7 @@ from click.testing import CliRunner
 from orchestrator.checkout import CODE
 from orchestrator.lab_error import LabError
 from orchestrator.own.acceptor import parts
-from orchestrator.own.command import try_command
+from orchestrator.own.command import PARTS, try_command
 from orchestrator.own.report import Outcome
 from orchestrator.own.skeleton import LANGUAGES, write_skeleton
 from tests.own import programs
@@ -119,3 +119,12 @@ def test_it_goes_with_nothing_else(more, tmp_path):
     done = CliRunner().invoke(try_command, ["--skeleton", "js", str(tmp_path), *more])
     assert done.exit_code == 2
     assert not any(tmp_path.iterdir())
+
+
+def test_the_worked_example_shows_the_fillings_that_are_tried_here():
+    """And the page names every part."""
+    text = (CODE / "docs" / "own.md").read_text(encoding="utf-8")
+    shown = re.findall(r"```python\n(.*?)\n```", text, re.DOTALL)
+    assert shown
+    assert set(shown) <= set(FILLINGS["python"])
+    assert all(f"| `{part.name}` |" in text for part in PARTS)
