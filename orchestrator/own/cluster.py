@@ -30,6 +30,7 @@ SEED: Final = 1
 _SCENARIO_NODE_COUNT: Final = 5
 _LEAST_ROUND_COUNT: Final = 2
 _MOST_ROUND_COUNT: Final = 200
+_RANDOM_S: Final = 30.0
 _RESERVE_S: Final = 4.0
 """For the last round, and the checker."""
 _LONG_ROUND_S: Final = 15.0
@@ -62,13 +63,15 @@ def scenarios(trial: Trial) -> Result:
 
 def random_faults(trial: Trial) -> Result:
     """Play rounds of random faults for as long as another one fits into the time."""
+    # It is the last part, so the trial's spare time may make up its half minute.
+    ends = max(trial.share_ends, time.monotonic() + _RANDOM_S) if trial.has_time() else 0
 
     def rounds() -> Iterator[plays.Play]:
         for count, play in zip(range(_MOST_ROUND_COUNT), plays.random_plays(SEED), strict=False):
-            left_s = trial.share_ends - time.monotonic()
+            left_s = trial.deadline - time.monotonic()
             if count < _LEAST_ROUND_COUNT:
                 yield play
-            elif left_s > _RESERVE_S:
+            elif left_s > _RESERVE_S and time.monotonic() < ends:
                 yield replace(play, is_extra=left_s < _LONG_ROUND_S)
 
     return judge(trial, "rounds", len(plays.RANDOM_MEMBERS), rounds())
@@ -78,7 +81,7 @@ _NEEDS: Final = frozenset({"Prepare", "Accept", "Propose"})
 PARTS: Final = (
     Part("cluster.traps", traps, 8, _NEEDS),
     Part("cluster.scenarios", scenarios, 17, _NEEDS),
-    Part("cluster.random", random_faults, 30, _NEEDS),
+    Part("cluster.random", random_faults, _RANDOM_S, _NEEDS),
 )
 
 
