@@ -1,23 +1,33 @@
-"""The node's log: one line of JSON per write to standard output, numbered without a gap.
+"""The node's log: lines of JSON on standard output, numbered without a gap.
 
-structlog carries the lines; the last processor is the schema's own encoder,
-so a node's bytes are those of every other world (docs/log-format.md). Lines
-are written ahead of what they announce, one unbuffered write each: a SIGKILL
-loses none that another node could know of.
+Lines are written ahead of what they announce: a SIGKILL loses none that another
+node could know of. There are two ways, and both give the bytes of every other
+world (docs/log-format.md):
+
+- :meth:`Log.write` tells of the node's life (starts, links, faults, refusals),
+  at once. structlog carries the line; its last processor is the schema's encoder.
+- :meth:`Log.gather` takes the lines of steps, dozens for each decision. orjson
+  encodes them, and :meth:`Log.flush` writes them all in one go.
 """
 
 import os
 import time
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
+from functools import lru_cache
 from typing import Any, Final
 
+import orjson
 import structlog
 
-from paxos.events import SCHEMA_VERSION, Line, encode
+from paxos.events import CATALOGUE, SCHEMA_VERSION, Line, encode
 from paxos.protocol.ballot import NodeId, node_name
 
 STANDARD_OUTPUT: Final = 1
+
+_FREE_KINDS: Final = frozenset({"object", "fault", "rules"})
+"""Fields of these kinds may hold a float, which orjson spells in its own way."""
+_OPTIONS: Final = orjson.OPT_APPEND_NEWLINE | orjson.OPT_PASSTHROUGH_DATACLASS
 
 
 class LogBroken(Exception):
@@ -43,14 +53,14 @@ class Output:
         self._descriptor = descriptor
 
     def write(self, data: bytes) -> None:
-        """Write one line.
+        """Write whole lines.
 
         Raises:
             LogBroken: the reader of the log is gone, or its disk is full.
         """
         rest = memoryview(data)
         try:
-            # One write takes a whole line unless a pipe is nearly full.
+            # One write takes them all unless a pipe is nearly full.
             while rest:
                 rest = rest[os.write(self._descriptor, rest) :]
         except OSError as error:
@@ -85,17 +95,48 @@ class Log:
         self._now_ns = now_ns
         self._ended = False
         self._lines = _Lines(output, [self._head, _encoded], {})
+        self._output = output
+        self._gathered: list[bytes] = []
 
     def write(self, line: Line) -> LineName:
-        """Write a line that lacks its header; return its name.
+        """Write a line that lacks its header, behind those gathered; return its name.
 
         Raises:
             LogBroken: it could not be written. The process must end.
         """
         # Whatever happens behind node_stopped or failpoint_hit does not happen.
         assert not self._ended, f"a line behind the last one: {line}"
+        self.flush()
         self._lines.line(line)
         return LineName(self.node, self.incarnation, self.seq)
+
+    def gather(self, line: Line) -> LineName:
+        """Number a line and keep it for the next write; return its name.
+
+        You must call :meth:`flush` before the disk, a peer or a client can
+        learn of what the line tells, or of its name.
+        """
+        assert not self._ended, f"a line behind the last one: {line}"
+        form = _form(line["event"], *line)
+        whole = self._head(None, "", form | line)
+        try:
+            data = orjson.dumps(whole, option=_OPTIONS) if form else encode(whole)
+        except orjson.JSONEncodeError:
+            # The reference writes it (an integer beyond 64 bits), or says what is wrong.
+            data = encode(whole)
+        self._gathered.append(data)
+        return LineName(self.node, self.incarnation, self.seq)
+
+    def flush(self) -> None:
+        """Write the lines that are gathered, if any.
+
+        Raises:
+            LogBroken: they could not be written. The process must end.
+        """
+        if self._gathered:
+            data = b"".join(self._gathered)
+            self._gathered.clear()
+            self._output.write(data)
 
     def write_last(self, line: Line) -> None:
         """Write the line that ends the incarnation; a second one is dropped."""
@@ -111,6 +152,15 @@ class Log:
         fields["seq"] = self.seq
         fields["at_ns"] = self._now_ns()
         return fields
+
+
+@lru_cache(maxsize=1024)
+def _form(event: str, *names: str) -> Line:
+    """A blank line with a header and these fields, in their order; empty if not for orjson."""
+    blank = dict.fromkeys((*CATALOGUE["header"], *names)) | {"event": event}
+    form: Line = orjson.loads(encode(blank))
+    kinds = {kind.removesuffix("?") for kind in CATALOGUE["events"][event]["fields"].values()}
+    return {} if kinds & _FREE_KINDS else form
 
 
 def _encoded(_logger: Any, _method: str, fields: Any) -> bytes:
