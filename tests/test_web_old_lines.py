@@ -161,10 +161,17 @@ def test_the_page_says_that_lines_cannot_be_had_and_tries_again(
     """The server of a long run is gone for a while; what the index knows is shown meanwhile."""
     told = list(log_lines(25_000))
     write_run(tmp_path, RUN, told, title="A long one")
+
+    def only_the_beginning(route):
+        is_first = route.request.headers.get("range", "").startswith("bytes=0-")
+        return route.continue_() if is_first else route.abort()
+
     with serving(tmp_path) as address, visiting(browser, address, complains=False) as visit:
-        tab = visit(f"#run={RUN}")
+        # From the start, or it may have fetched the last lines already.
+        tab = visit(
+            f"#run={RUN}", prepare=lambda new: new.route("**/events.jsonl", only_the_beginning)
+        )
         expect(tab.locator(".happening h2")).to_contain_text("of 25,000")
-        tab.route("**/events.jsonl", lambda route: route.abort())
         tab.keyboard.press("End")
         trouble = tab.locator(".card.notice", has_text="without their details")
         expect(trouble).to_be_visible()
