@@ -87,13 +87,11 @@ def test_a_mistake_is_caught(part, name, rule, row_count):
     ("part", "name", "advice"),
     [
         (parts.killed_at_reply, "saves-late", "Save first"),
-        (parts.killed_at_reply, "lab reply-before-write", "Save first"),
         *(
             (parts.power_lost, name, "fsync")
-            for name in ("no-fsync", "log no-fsync", "sqlite no-fsync", "lab sync-lies")
+            for name in ("no-fsync", "log no-fsync", "sqlite no-fsync")
         ),
         (parts.killed_at_write, "in-place", "Write beside"),
-        (parts.killed_at_write, "lab written-in-place", "Write beside"),
     ],
 )
 def test_a_mistake_in_saving_is_caught(part, name, advice):

@@ -58,7 +58,7 @@ def test_the_labs_node_is_not_accused(part, monkeypatch):
     """It answers itself inside: some scenarios go another way, and some rules are not judged."""
     monkeypatch.setattr(cluster, "_patience_s", lambda _: 1)
     result = part.play(trial(lab_node()))
-    assert result.outcome is Outcome.KEPT, result
+    assert result.outcome is Outcome.NOT_JUDGED, result
     assert "may vote inside" in result.detail
     assert "went another way" in result.detail or part.name != "cluster.scenarios"
 
@@ -74,7 +74,8 @@ def test_the_labs_node_is_not_accused(part, monkeypatch):
 def test_other_ways_to_be_right_are_not_accused(example, habits, unseen):
     """What they hide from the wire is named."""
     result = cluster.random_faults(trial(example(*habits)))
-    assert result.outcome is Outcome.KEPT, result
+    is_blind = "answers itself inside" in habits
+    assert result.outcome is (Outcome.NOT_JUDGED if is_blind else Outcome.KEPT), result
     assert unseen in result.detail.partition("Not judged")[2]
 
 

@@ -109,7 +109,10 @@ def judge(trial: Trial, what: str, node_count: int, played: Iterable[plays.Play]
     if run.astray:
         detail += f"; went another way, and ended early: {', '.join(run.astray)}"
     unseen = (f"{', '.join(rules)} ({why})" for why, rules in verdict.not_judged.items())
-    return Result(Outcome.KEPT, f"{detail}. Not judged: {'; '.join(unseen)}", run=run.keep())
+    # A cluster is there to agree: where that cannot be seen, it has earned no points.
+    is_blind = any("agreement" in rules for rules in verdict.not_judged.values())
+    outcome = Outcome.NOT_JUDGED if is_blind else Outcome.KEPT
+    return Result(outcome, f"{detail}. Not judged: {'; '.join(unseen)}", run=run.keep())
 
 
 def _played(trial: Trial, what: str, node_count: int, played: Iterable[plays.Play]) -> "_Run":
