@@ -116,8 +116,8 @@ status: setup ## Show nodes, links and faults
 	@$(LAB) status $(world) $(nodes)
 
 .PHONY: bench
-bench: setup ## Measure decisions beside their limit, and faults (WORLD=, NODES=)
-	@$(LAB) bench $(world) $(nodes)
+bench: setup ## Measure nodes beside etcd and their limit (WORLD=, NODES=)
+	@$(LAB) bench $(world) $(or $(nodes),$(if $(filter-out local,$(WORLD)),,--all-sizes))
 
 .PHONY: bench-explorer
 bench-explorer: setup-dev ## Measure the explorer beside TLC (needs Java)

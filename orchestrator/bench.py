@@ -7,13 +7,14 @@ means something where the figures do not. What the client sees is compared,
 its own hop to the node included.
 """
 
+import math
 import os
 import tempfile
 import time
 from collections.abc import Callable, Sequence
 from dataclasses import asdict, dataclass
 from pathlib import Path
-from statistics import median, quantiles
+from statistics import median
 from typing import Final
 
 from node.durable import sync_content
@@ -28,6 +29,7 @@ from paxos.events import Line
 from paxos.lab.faults import Faults
 from paxos.scenario.model import Cut
 
+VALUE: Final = "bench"
 RECORD_BYTES: Final = 100
 """What is appended before each measured sync, about as much as a promise."""
 _LINKS_LIMIT_S: Final = 30.0
@@ -75,18 +77,13 @@ def decision_times(
     """Measure a cluster that nothing else uses.
 
     Limit and decisions take turns in ten parts, so that a noisy minute of the
-    machine falls on both. A decision begins when every node has learned the
-    one before it: what is measured is one decision, not how many fit a second.
+    machine falls on both. ``progress`` is called between the parts, off the clock.
+    A decision begins when the one before it is answered.
 
     Raises:
         LabError: the cluster is not whole, or a proposal did not succeed.
     """
-    roster = cluster.muster()
-    if not roster.is_whole:
-        lacks = " ".join([*roster.sentences(), roster.way_to_whole()])
-        raise LabError(f"only a whole cluster is measured. {lacks}")
-    await_serving(cluster, clients, cluster.members, _LINKS_LIMIT_S)
-    await_links(cluster, clients, (), _LINKS_LIMIT_S)
+    await_whole(cluster, clients)
     asked = cluster.members[0]
     instance = first_free(clients, cluster.members, decision_count)
     parts = min(10, decision_count)
@@ -99,16 +96,12 @@ def decision_times(
         count = decision_count * (part + 1) // parts - len(decisions)
         for _ in range(count):
             began = time.perf_counter_ns()
-            told = clients.propose(asked, instance, "bench", 10_000, None)
+            decide(clients, asked, instance)
             decisions.append(time.perf_counter_ns() - began)
-            if told.outcome != "ok":
-                raise LabError(
-                    f"a proposal ended {told.outcome} ({told.reason}): see `make status`"
-                )
             instance += 1
         progress(count)
     limit_ns = 3 * median(syncs) + 2 * median(round_trips)
-    p50_ns, p99_ns = median(decisions), quantiles(decisions, n=100)[98]
+    p50_ns, p99_ns = median(decisions), p99(decisions)
     return DecisionTimes(
         cluster.world,
         len(cluster.members),
@@ -121,6 +114,31 @@ def decision_times(
         round(p50_ns / limit_ns, 2),
         round(p99_ns / limit_ns, 2),
     )
+
+
+def await_whole(cluster: Cluster, clients: Clients) -> None:
+    """Wait until every node serves and every link is ready, or raise ``LabError``."""
+    roster = cluster.muster()
+    if not roster.is_whole:
+        lacks = " ".join([*roster.sentences(), roster.way_to_whole()])
+        raise LabError(f"only a whole cluster is measured. {lacks}")
+    await_serving(cluster, clients, cluster.members, _LINKS_LIMIT_S)
+    await_links(cluster, clients, (), _LINKS_LIMIT_S)
+
+
+def decide(clients: Clients, node: str, instance: int) -> None:
+    """Have a value chosen, or raise ``LabError``: a failure must not count as a decision."""
+    told = clients.propose(node, instance, VALUE, 30_000, None)
+    if told.outcome != "ok":
+        raise LabError(
+            f"a proposal to {node} ended {told.outcome} ({told.reason}): "
+            "measure less, or on a quieter machine"
+        )
+
+
+def p99(times: Sequence[float]) -> float:
+    """The least of the times that 99 of a hundred do not exceed."""
+    return sorted(times)[math.ceil(len(times) * 99 / 100) - 1]
 
 
 def _us(ns: float) -> int:

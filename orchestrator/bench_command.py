@@ -1,63 +1,80 @@
-"""``paxos-lab bench``: the figures of one cluster, for people or for a program."""
+"""``paxos-lab bench``: the figures of clusters, for people or for a program."""
 
 import contextlib
 import json
+import sys
+from collections.abc import Callable, Iterator
+from dataclasses import asdict
+from functools import partial
+from typing import Final
 
 import click
 
-from orchestrator.cluster import Cluster
 from orchestrator.options import JSON
 from orchestrator.places import Places
 from orchestrator.terminal.standing import borrowed
+
+_SIZES: Final = ("3", "5", "7", "9")
+_BURST_MS: Final = 500
 
 
 @click.command()
 @click.option(
     "--world", type=click.Choice(["docker", "local", "sim"]), default="local", show_default=True
 )
-@click.option("--nodes", type=click.Choice(["3", "5", "7", "9"]), default="5", show_default=True)
+@click.option("--nodes", type=click.Choice(_SIZES), default="5", show_default=True)
+@click.option("--all-sizes", is_flag=True, help="3, 5, 7 and 9 local nodes; faults on --nodes.")
 @click.option("--decisions", default=300, show_default=True, help="Values, one after another.")
+@click.option(
+    "--burst-ms",
+    type=click.IntRange(0, 5_000),
+    default=_BURST_MS,
+    show_default=True,
+    help="How long 1, 8 and 64 clients ask in a turn; 0: not at all.",
+)
 @click.option("--rounds", default=5, show_default=True, help="How often each fault; 0: none.")
 @JSON
-def bench(world: str, nodes: str, decisions: int, rounds: int, *, as_json: bool) -> None:
-    """Measure decisions beside their limit, and how fast faults come and go.
+def bench(
+    world: str,
+    nodes: str,
+    decisions: int,
+    rounds: int,
+    *,
+    as_json: bool,
+    all_sizes: bool = False,
+    burst_ms: int = _BURST_MS,
+) -> None:
+    """Measure decisions beside etcd and their limit, and how fast faults act.
 
     In the world sim: how fast virtual time passes, for as many seeds as decisions.
     """
+    if decisions < 1 or rounds < 0:
+        raise click.UsageError("--decisions takes 1 or more, and --rounds 0 or more.")
+    if all_sizes and world != "local":
+        raise click.UsageError("--all-sizes starts local nodes: leave it out, or --world.")
     if world == "sim":
         _bench_sim(decisions, as_json=as_json)
         return
-    from orchestrator.bench import decision_times, fault_times  # noqa: PLC0415 - fast --help
-    from orchestrator.clients import Clients  # noqa: PLC0415
+    from orchestrator import bench_run, bench_told  # noqa: PLC0415 - fast --help
 
-    places = Places.from_environment()
-    with contextlib.ExitStack() as stack:
-        stack.enter_context(borrowed(places, [(world, int(nodes))]))
-        cluster = _open(stack, places, world, int(nodes))
-        clients = Clients(cluster)
-        stack.callback(clients.close)
-        with click.progressbar(
-            length=decisions, label="decisions", hidden=as_json, show_pos=True
-        ) as bar:
-            times = decision_times(cluster, clients, places.state, decisions, bar.update)
-        with click.progressbar(length=rounds, label="faults", hidden=as_json, show_pos=True) as bar:
-            faults = fault_times(cluster, clients, rounds, bar.update) if rounds else []
+    places, size = Places.from_environment(), int(nodes)
+    sizes = [int(one) for one in _SIZES] if all_sizes else [size]
+    plan = bench_run.Plan(world, sizes, decisions, burst_ms / 1000, size, rounds)
+    with borrowed(places, [(world, size)]):
+        figures = bench_run.measure(places, plan, partial(_progress, hidden=as_json))
     if as_json:
-        click.echo(json.dumps({"decisions": times.as_json(), "faults": faults}, indent=1))
-        return
-    click.echo(
-        f"\n{world}, {nodes} nodes, {decisions} decisions one after another\n"
-        f"  limit: 3 syncs ({times.sync_p50_us} us) and 2 round trips "
-        f"({times.round_trip_p50_us} us): {times.limit_us / 1000:.2f} ms\n"
-        f"  p50 {times.p50_us / 1000:6.2f} ms   {times.p50_ratio:5.2f} times the limit\n"
-        f"  p99 {times.p99_us / 1000:6.2f} ms   {times.p99_ratio:5.2f} times the limit"
-    )
-    if faults:
-        click.echo(f"\n  median of {rounds}        apply      undo, until every link is ready")
-    for fault in faults:
-        click.echo(
-            f"  {fault['fault']!s:<14} {fault['apply_p50_ms']!s:>6} ms {fault['undo_p50_ms']!s:>6} ms"
-        )
+        named = figures.sizes[sizes.index(size)].decisions
+        click.echo(json.dumps({"decisions": named.as_json(), **asdict(figures)}, indent=1))
+    else:
+        click.echo("\n".join(bench_told.rows(plan, figures)))
+
+
+@contextlib.contextmanager
+def _progress(label: str, length: int, *, hidden: bool) -> Iterator[Callable[[int], None]]:
+    with click.progressbar(
+        length=length, label=f"{label:<15}", hidden=hidden, show_pos=True, file=sys.stderr
+    ) as bar:
+        yield bar.update
 
 
 def _bench_sim(seed_count: int, *, as_json: bool) -> None:
@@ -74,18 +91,3 @@ def _bench_sim(seed_count: int, *, as_json: bool) -> None:
         click.echo(
             f"  {rate.work:<24} {rate.events_per_s:>9,} events/s {rate.seeds_per_s:>7,} seeds/s"
         )
-
-
-def _open(stack: contextlib.ExitStack, places: Places, world: str, node_count: int) -> Cluster:
-    if world == "docker":
-        from orchestrator.docker_world import DockerCluster  # noqa: PLC0415
-
-        containers = DockerCluster(places, node_count)
-        stack.callback(containers.close)
-        return containers
-    from orchestrator.local import LocalCluster  # noqa: PLC0415
-
-    processes = LocalCluster(places, node_count)
-    stack.callback(processes.close)
-    processes.open()
-    return processes

@@ -27,7 +27,7 @@ _WIRE_GRACE_S: Final = 3.0
 # A node that was started again answers at the same address: look for it often.
 # What gRPC calls the least back-off is also how long it lets a connection be
 # made, and a busy machine takes its time.
-_CHANNEL_OPTIONS: Final = (
+CHANNEL_OPTIONS: Final = (
     ("grpc.initial_reconnect_backoff_ms", 50),
     ("grpc.min_reconnect_backoff_ms", 2_000),
     ("grpc.max_reconnect_backoff_ms", 200),
@@ -271,7 +271,7 @@ class Clients:
 
     def _channel(self, address: str) -> grpc.Channel:
         if address not in self._channels:
-            self._channels[address] = grpc.insecure_channel(address, options=_CHANNEL_OPTIONS)
+            self._channels[address] = grpc.insecure_channel(address, options=CHANNEL_OPTIONS)
         return self._channels[address]
 
 

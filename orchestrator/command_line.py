@@ -400,7 +400,7 @@ _LATER: Final = (
     (
         "bench",
         "orchestrator.bench_command:bench",
-        "Measure decisions beside their limit, and how fast faults come and go.",
+        "Measure decisions beside etcd and their limit, and how fast faults act.",
     ),
     (
         "bench-explorer",

@@ -94,6 +94,11 @@ class LocalCluster:
         """Their folder, the cluster's name and its members, as :mod:`node.survey` takes them."""
         return self._folder, self._cluster, tuple(node_key(node) for node in self.members)
 
+    @property
+    def pids(self) -> list[int]:
+        """The process of each node's last start."""
+        return [process.pid for process in self._processes.values()]
+
     def open(self) -> None:
         """Make the disks when there are none, and start every node whose disk is sound.
 

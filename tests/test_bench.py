@@ -1,12 +1,20 @@
 """The benchmark measures what it says; how fast is never asserted."""
 
 import json
+import os
+import shutil
+import signal
+import sys
+import threading
 from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
 
+from orchestrator import bench, bench_load, bench_run, bench_told
 from orchestrator.__main__ import app
+from orchestrator.bench_load import Contender, Rate
+from orchestrator.cluster import LabError
 from orchestrator.places import HOME_VARIABLE
 
 
@@ -16,7 +24,7 @@ def test_decisions_stand_beside_their_limit_and_faults_come_and_go(
     """Three syncs and two round trips are the limit, taken in the same run."""
     monkeypatch.setenv(HOME_VARIABLE, str(tmp_path))
     words = ["bench", "--nodes", "3", "--decisions", "3", "--rounds", "1", "--json"]
-    result = CliRunner().invoke(app, words)
+    result = CliRunner().invoke(app, [*words, "--burst-ms", "0"])
     assert result.exit_code == 0, result.output
     found = json.loads(result.stdout)
     times = found["decisions"]
@@ -29,3 +37,107 @@ def test_decisions_stand_beside_their_limit_and_faults_come_and_go(
     assert least - 0.006 < times["p50_ratio"] < most + 0.006
     faults = [fault["fault"] for fault in found["faults"]]
     assert faults == ["pause", "kill", "cut", "isolate", "partition"]
+
+
+needs_etcd = pytest.mark.skipif(not shutil.which("etcd"), reason="needs Debian's etcd-server")
+
+
+@pytest.fixture
+def run(tmp_path, monkeypatch):
+    """A short run, after which nothing may be left."""
+    monkeypatch.setenv(HOME_VARIABLE, str(tmp_path))
+    monkeypatch.setattr(bench_load, "TURN_COUNT", 1)
+    short = ["bench", "--nodes", "3", "--decisions", "1", "--rounds", "0", "--burst-ms", "1"]
+    yield lambda *words: CliRunner().invoke(app, [*short, *words])
+    assert list(tmp_path.glob("state/*")) == []
+
+
+@needs_etcd
+def test_nodes_and_etcd_meet_the_same_clients(run, monkeypatch):
+    """Settings of the user's own etcd don't count."""
+    monkeypatch.setenv("ETCD_NAME", "mine")
+    found = json.loads(run("--json").stdout)
+    assert found["left_out"] == {}
+    [size] = found["sizes"]
+    for rates in (size["rates"], size["etcd"]["rates"]):
+        assert [rate["client_count"] for rate in rates] == [1, 8, 64]
+        assert all(bool(rate["cpu_us"]) == (sys.platform == "linux") for rate in rates)
+
+
+@pytest.mark.parametrize(
+    ("script", "why"),
+    [("", "it is not on the PATH"), ("echo no room; exit 3", "it ended with 3 (no room)")],
+)
+def test_a_missing_or_broken_etcd_is_named_and_left_out(run, tmp_path, monkeypatch, script, why):
+    """The nodes are measured all the same."""
+    program = tmp_path / "etcd"
+    program.write_text(f"#!/bin/sh\n{script}\n", encoding="utf-8")
+    program.chmod(0o700)
+    monkeypatch.setattr(shutil, "which", lambda _: str(program) if script else None)
+    told = run("--burst-ms", "0").stdout
+    assert f"Left out: etcd, for {why}" in told
+    assert "times the limit" in told
+    assert "times etcd" not in told
+
+
+@needs_etcd
+def test_an_interrupt_leaves_no_process(run, monkeypatch):
+    """Neither a node nor a member of etcd."""
+    pids = []
+
+    def interrupted(contenders, *_):
+        pids.extend(pid for one in contenders for pid in one.pids)
+        signal.raise_signal(signal.SIGINT)
+
+    monkeypatch.setattr(bench_load, "rates", interrupted)
+    assert run().exit_code != 0
+    assert len(pids) == 6
+    for pid in pids:
+        with pytest.raises(ProcessLookupError):
+            os.kill(pid, 0)
+
+
+@pytest.mark.parametrize("words", ["--decisions 0", "--rounds -1", "--all-sizes --world sim"])
+def test_what_cannot_be_measured_is_refused(run, words):
+    """The flag is named."""
+    result = run(*words.split())
+    assert result.exit_code == 2
+    assert words.split()[0] in result.stderr
+
+
+def test_all_clients_ask_at_once_and_a_failure_is_no_decision():
+    """None is answered before the last has asked."""
+    together = threading.Barrier(64)
+
+    def refuse():
+        together.wait(60)
+        raise LabError("full")
+
+    with pytest.raises(LabError, match="full"):
+        bench_load.burst(Contender(refuse, []), 64, 0)
+
+
+def test_contenders_take_turns_and_the_median_counts(monkeypatch):
+    """One burst that met noise changes nothing."""
+    figures = iter([1, 50, 900, 60, 2, 7] * 3)
+    monkeypatch.setattr(bench_load, "burst", lambda _, count, _s: Rate(count, next(figures), None))
+    first, second = bench_load.rates(["nodes", "etcd"], 0, lambda _: None)
+    assert (first[2], second[2]) == (Rate(64, 2, None), Rate(64, 50, None))
+
+
+def test_the_table_has_a_column_for_each_size_and_fits_a_terminal():
+    """A ratio is ours by the other's."""
+    peer = bench_run.PeerFigures(1000, 4000, [Rate(64, 12_000, 100)])
+    sizes = [
+        bench_run.SizeFigures(
+            bench.DecisionTimes("local", count, 300, 400, 400, 2000, count * 1000, 20_000, 1, 10),
+            [Rate(64, 600, 4000)],
+            peer,
+        )
+        for count in (3, 5, 7, 9)
+    ]
+    plan = bench_run.Plan("local", (3, 5, 7, 9), 300, 1, 5, 0)
+    rows = list(bench_told.rows(plan, bench_run.Figures(128, 100.25, 100.25, sizes)))
+    assert max(map(len, rows)) <= 80
+    ratios = [[*map(float, row.split()[2:])] for row in rows if "times etcd" in row]
+    assert ratios == [[3, 5, 7, 9], [5] * 4, [0.05] * 4, [40] * 4]
