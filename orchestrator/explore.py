@@ -2,11 +2,12 @@
 
 import contextlib
 import json
-import resource
 import shlex
 import sys
-from collections.abc import Iterator
+import time
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import asdict, dataclass, replace
+from functools import partial
 from pathlib import Path
 from typing import Any, Final, Protocol
 
@@ -15,6 +16,7 @@ from rich.console import Console
 from rich.table import Table
 from rich.text import Text
 
+from orchestrator import sweep
 from orchestrator.cluster import LabError
 from orchestrator.interrupts import at_interrupt, interruptible
 from orchestrator.machine import peak_mib
@@ -24,9 +26,10 @@ from orchestrator.parts import parts_of
 from orchestrator.places import Places
 from orchestrator.play import Session
 from orchestrator.show import paragraph
+from orchestrator.sweep.workers import go_on
 from orchestrator.yaml_file import schema_comment
 from paxos import explorer
-from paxos.explorer.messages import MOST_ACCEPTORS, explore_messages
+from paxos.explorer import messages
 from paxos.explorer.schedule import NotPlayable, scenario, told_move
 from paxos.parts import accused_of as accused_by
 from paxos.scenario import ScenarioError, parse
@@ -73,25 +76,38 @@ def run_explore(wish: Wish) -> int:
         0 if everything holds that should; 1 if a property is broken, or what
         must happen sometimes never does; 3 if the search was cut short.
     """
+    _tell_subject(wish)
+    with _watched(quiet=wish.as_json) as progress:
+        found = _search(wish, progress)
+    return _tell(wish, found, _cost())
+
+
+def _search(wish: Wish, watch: explorer.Watch) -> explorer.Explored:
+    try:
+        return explorer.explore(
+            wish.model,
+            wish.accused,
+            engine=wish.engine,
+            until=wish.until,
+            limit=wish.limit,
+            watch=watch,
+        )
+    except (explorer.ModelError, explorer.NotReducible) as error:
+        raise LabError(str(error)) from error
+
+
+def _tell_subject(wish: Wish) -> None:
     console = make_console(quiet=wish.as_json)
     subject = f"the broken variant {wish.accused.name}" if wish.accused.name else "the protocol"
     paragraph(console, f"Every schedule of {subject} with {wish.model.bounds}.", "bold")
-    with _watched(quiet=wish.as_json) as progress:
-        try:
-            found = explorer.explore(
-                wish.model,
-                wish.accused,
-                engine=wish.engine,
-                until=wish.until,
-                limit=wish.limit,
-                watch=progress,
-            )
-        except (explorer.ModelError, explorer.NotReducible) as error:
-            raise LabError(str(error)) from error
+
+
+def _tell(wish: Wish, found: explorer.Explored, cost: dict[str, float]) -> int:
+    console = make_console(quiet=wish.as_json)
     _show(console, found)
     played = _play_counterexample(console, found, wish)
     if wish.as_json:
-        click.echo(json.dumps(_as_json(found, wish) | played))
+        click.echo(json.dumps(_as_json(found, wish) | cost | played))
     verdicts = set(found.verdicts.values())
     if verdicts & _BAD:
         return 1
@@ -100,17 +116,21 @@ def run_explore(wish: Wish) -> int:
 
 def run_messages(acceptors: int, values: int, ballots: int, *, as_json: bool) -> int:
     """Explore the message-set model, whose counts others published; the exit code."""
-    console = make_console(quiet=as_json)
     with _watched(quiet=as_json) as progress:
-        found = explore_messages(acceptors, values, ballots, watch=progress)
+        found = messages.explore_messages(acceptors, values, ballots, watch=progress)
+    return _tell_messages(found, as_json=as_json)
+
+
+def _tell_messages(found: messages.Explored, *, as_json: bool) -> int:
+    console = make_console(quiet=as_json)
     if as_json:
         click.echo(
             json.dumps(
                 {
                     "model": MESSAGES,
-                    "acceptors": acceptors,
-                    "values": values,
-                    "ballots": ballots,
+                    "acceptors": found.acceptors,
+                    "values": found.values,
+                    "ballots": found.ballots,
                     "distinct": found.distinct,
                     "generated": found.generated,
                     "depth": found.depth,
@@ -185,9 +205,9 @@ def _watched(*, quiet: bool) -> Iterator[_Progress]:
             progress.close()
 
 
-def _cpu_seconds() -> float:
-    used = resource.getrusage(resource.RUSAGE_SELF)
-    return used.ru_utime + used.ru_stime
+def _cost(cpu_before_s: float = 0.0) -> dict[str, float]:
+    """What the process that searched has used."""
+    return {"cpu_seconds": round(time.process_time() - cpu_before_s, 3), "peak_mib": peak_mib()}
 
 
 # What was found.
@@ -254,9 +274,7 @@ def _as_json(found: explorer.Explored, wish: Wish) -> dict[str, Any]:
         "generated": progress.generated,
         "depth": progress.depth,
         "seconds": round(progress.seconds, 3),
-        "cpu_seconds": round(_cpu_seconds(), 3),
         "core_calls": found.call_count,
-        "peak_mib": peak_mib(),
         "verdicts": found.verdicts,
         "steps": {name: len(trace) for name, trace in found.traces.items()},
     }
@@ -348,7 +366,62 @@ def _in_one_line(value: Any) -> Any:
 _UNTIL: Final = {"nothing": (), "broken": explorer.ALWAYS, "agreement": ("agreement",)}
 
 
+@dataclass(frozen=True, slots=True)
+class _Asked:
+    """One model of a command.
+
+    Attributes:
+        run: searches and tells it here, with its progress; the exit code.
+        task: searches it anywhere.
+        tell: tells what the task has returned; the exit code.
+    """
+
+    run: Callable[[], int]
+    task: Callable[[], Any]
+    tell: Callable[[Any], int]
+
+
 def explore_asked(
+    model: str | Sequence[str] | None,
+    *others: Any,
+    jobs: int | None = None,
+    scheduler: str | None = None,
+    **options: Any,
+) -> int:
+    """Explore what the options of the command line say; the worst exit code of its models.
+
+    Raises:
+        LabError: they contradict each other, or name what is not there.
+    """
+    names: Sequence[str | None] = [model] if isinstance(model, str) else model or [None]
+    asked = [_asked(name, *others, **options) for name in names]
+    if len(asked) == 1 and scheduler is None:
+        return asked[0].run()
+    codes = []
+    tasks = [one.task for one in asked]
+    with contextlib.closing(sweep.results(tasks, jobs or 1, scheduler)) as results:
+        for name, one, found in zip(names, asked, results, strict=True):
+            if len(names) > 1:
+                make_console(quiet=options["as_json"]).rule(str(name), align="left")
+            codes.append(one.tell(found))
+    return 1 if 1 in codes else max(codes)
+
+
+def _search_anywhere(
+    wish_for: Callable[..., Wish], variant: str | None
+) -> tuple[explorer.Explored, dict[str, float]]:
+    """Roles cannot be pickled, so a variant travels by its name."""
+    before_s = time.process_time()
+    found = _search(wish_for(accused=accused_by(parts_of(variant))), go_on)
+    return found, _cost(before_s)
+
+
+def _tell_searched(wish: Wish, searched: tuple[explorer.Explored, dict[str, float]]) -> int:
+    _tell_subject(wish)
+    return _tell(wish, *searched)
+
+
+def _asked(
     model: str | None,
     acceptors: int | None,
     variant: str | None,
@@ -360,12 +433,7 @@ def explore_asked(
     reduced: bool,
     as_json: bool,
     **bounds: int | None,
-) -> int:
-    """Explore what the options of the command line say; the exit code.
-
-    Raises:
-        LabError: they contradict each other, or name what is not there.
-    """
+) -> _Asked:
     given = {name: value for name, value in bounds.items() if value is not None}
     if model == MESSAGES:
         others: dict[str, object] = {
@@ -377,7 +445,7 @@ def explore_asked(
             "reduce": reduced or None,
         }
         _refuse_for_messages({**given, **others})
-        return _explore_messages(acceptors, given, as_json=as_json)
+        return _asked_messages(acceptors, given, as_json=as_json)
     if acceptors is not None:
         raise LabError("--acceptors is for the model `messages`; here it is --nodes")
     accused = accused_by(parts_of(variant))
@@ -393,15 +461,16 @@ def explore_asked(
         )
     except explorer.ModelError as error:
         raise LabError(str(error)) from error
-    wish = Wish(
+    wish_for = partial(
+        Wish,
         model=chosen,
-        accused=accused,
         engine=engine or "",
         limit=LIMIT if limit is None else limit,
         until=_UNTIL[until or "broken"],
         as_json=as_json,
     )
-    return run_explore(wish)
+    wish, task = wish_for(accused=accused), partial(_search_anywhere, wish_for, variant)
+    return _Asked(partial(run_explore, wish), task, partial(_tell_searched, wish))
 
 
 def _chosen(model: str | None, variant: str | None) -> explorer.Model:
@@ -435,13 +504,18 @@ def _refuse_for_messages(given: dict[str, object]) -> None:
         )
 
 
-def _explore_messages(acceptors: int | None, given: dict[str, int], *, as_json: bool) -> int:
+def _asked_messages(acceptors: int | None, given: dict[str, int], *, as_json: bool) -> _Asked:
     bounds = {"acceptors": acceptors, **given}
     chosen = {"acceptors": 3, "values": 2, "ballots": 2} | {
         name: value for name, value in bounds.items() if value is not None
     }
-    most = {"acceptors": MOST_ACCEPTORS, "values": len(explorer.VALUES), "ballots": 7}
+    most = {"acceptors": messages.MOST_ACCEPTORS, "values": len(explorer.VALUES), "ballots": 7}
     for name, value in chosen.items():
         if not 1 <= value <= most[name]:
             raise LabError(f"{name} is {value}, and may be 1 to {most[name]}")
-    return run_messages(chosen["acceptors"], chosen["values"], chosen["ballots"], as_json=as_json)
+    size = chosen["acceptors"], chosen["values"], chosen["ballots"]
+    return _Asked(
+        partial(run_messages, *size, as_json=as_json),
+        partial(messages.explore_messages, *size, watch=go_on),
+        partial(_tell_messages, as_json=as_json),
+    )

@@ -6,7 +6,7 @@ from typing import Any
 import click
 
 from orchestrator.loading import Loading
-from orchestrator.options import STATE_LIMIT
+from orchestrator.options import SCHEDULER, STATE_LIMIT, jobs_option
 
 
 def _complete_model(_context: Any, _parameter: Any, incomplete: str) -> list[str]:
@@ -17,7 +17,7 @@ def _complete_model(_context: Any, _parameter: Any, incomplete: str) -> list[str
 
 
 @click.command("explore")
-@click.argument("model", required=False, shell_complete=_complete_model)
+@click.argument("model", nargs=-1, shell_complete=_complete_model)
 @click.option("--nodes", type=int, help="How many nodes; each is acceptor and learner.")
 @click.option("--proposing", type=int, help="How many of them begin ballots.")
 @click.option("--values", type=int, help="How many values clients may wish for.")
@@ -38,13 +38,16 @@ def _complete_model(_context: Any, _parameter: Any, incomplete: str) -> list[str
     type=click.Choice(["nothing", "broken", "agreement"]),
     help="Stop at the first level that shows it. Default: broken.",
 )
-@click.option("--json", "as_json", is_flag=True, help="Print one JSON object in the end.")
+@jobs_option("one without it")
+@SCHEDULER
+@click.option("--json", "as_json", is_flag=True, help="Print one JSON object for each model.")
 def explore_command(**asked: Any) -> None:
     """Visit every schedule of a bounded model; see docs/exploring.md.
 
     MODEL is tiny, crash (the default), pair, disk, again, duel, or messages.
     Bounds that are given change it. With a variant and nothing else it is the
-    smallest one that shows its bug.
+    smallest one that shows its bug. Several models are searched at once with
+    --jobs or --scheduler, each by one process.
     """
     with Loading():
         from orchestrator.explore import explore_asked  # noqa: PLC0415 - fast --help

@@ -6,7 +6,7 @@ import sys
 import click
 
 from orchestrator.cluster import LabError
-from orchestrator.options import JSON
+from orchestrator.options import JSON, SCHEDULER, jobs_option
 
 
 @click.command("fuzz")
@@ -14,7 +14,8 @@ from orchestrator.options import JSON
 @click.option("--nodes", type=click.Choice(["3", "4", "5", "7", "9"]), help="How many nodes.")
 @click.option("--variant", help="UNSAFE: fuzz this broken protocol instead.")
 @click.option("--time", "seconds", type=click.FloatRange(min=0), help="Stop after these seconds.")
-@click.option("--jobs", type=click.IntRange(1, 256), help="How many processes; one a core.")
+@jobs_option("one a core")
+@SCHEDULER
 @click.option("--recover", is_flag=True, help="Nodes lose disks, and come back without a vote.")
 @JSON
 def fuzz_command(
@@ -26,6 +27,7 @@ def fuzz_command(
     *,
     as_json: bool,
     recover: bool = False,
+    scheduler: str | None = None,
 ) -> None:
     """Run random clients and faults in virtual time, seed by seed, and judge each.
 
@@ -48,5 +50,6 @@ def fuzz_command(
         seconds,
         jobs or core_count(),
         recover,
+        scheduler,
     )
     sys.exit(run_fuzz(wish, Places.from_environment(), as_json=as_json))

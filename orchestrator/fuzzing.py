@@ -1,28 +1,30 @@
-"""Seeds in bulk over all cores: blocks of them go to processes, and come back in order.
+"""Seeds in bulk on all cores or a cluster: blocks of them go out, and come back in order.
 
 The order makes the result the same however many processes there are: the
 first finding that is told is that of the lowest seed.
 """
 
-import signal
 import time
-from collections import deque
 from collections.abc import Callable, Iterator, Sequence
-from concurrent.futures import Future, ProcessPoolExecutor
-from contextlib import ExitStack
+from contextlib import closing
 from dataclasses import dataclass, field
-from multiprocessing import get_context
+from functools import cache, partial
 from typing import Final
 
+from orchestrator import sweep
+from orchestrator.lab_error import LabError
 from orchestrator.parts import parts_of
+from orchestrator.sweep.workers import go_on
 from paxos.simulator.fuzz import SOMETIMES, SOMETIMES_RECOVERED, Tally, find
-from paxos.simulator.parts import CORRECT, Parts
 from paxos.simulator.plan import NODE_COUNTS
 
 BLOCK: Final = 10
 """How many seeds a process takes at a time: less than a second's work."""
 
-_parts: Parts = CORRECT
+CLUSTER_BLOCK: Final = 40
+"""The same on a cluster, where handing out a task costs as much as a seed."""
+
+_parts_of: Final = cache(parts_of)
 
 
 @dataclass(slots=True)
@@ -50,6 +52,7 @@ class Wish:
         seconds: after how long no further block is begun; ``None``: never.
         jobs: how many processes; with 1 there is none but this.
         recovers: whether nodes lose their disks and are recovered.
+        scheduler: the address of a Dask cluster that works instead of the processes.
     """
 
     first: int
@@ -59,6 +62,7 @@ class Wish:
     seconds: float | None
     jobs: int
     recovers: bool = False
+    scheduler: str | None = None
 
 
 def fuzz(wish: Wish, progress: Callable[[Found], None]) -> Found:
@@ -68,9 +72,9 @@ def fuzz(wish: Wish, progress: Callable[[Found], None]) -> Found:
     """
     found = Found(wish.first, Tally(facts=SOMETIMES_RECOVERED if wish.recovers else SOMETIMES))
     began = time.monotonic()
-    with ExitStack() as stack:
+    with closing(sweep.results(_blocks(wish), wish.jobs, wish.scheduler, wish.seconds)) as results:
         try:
-            for tally, seed in _results(wish, stack):
+            for tally, seed in results:
                 found.tally.merge(tally)
                 found.seconds = time.monotonic() - began
                 found.seed = seed
@@ -79,57 +83,24 @@ def fuzz(wish: Wish, progress: Callable[[Found], None]) -> Found:
                     break
         except KeyboardInterrupt:
             found.interrupted = True
+        except LabError as error:
+            if not found.tally.seed_count:
+                raise
+            last = wish.first + found.tally.seed_count - 1
+            raise LabError(f"{error}. Nothing was found in seeds {wish.first}..{last}") from error
     found.seconds = time.monotonic() - began
     return found
 
 
-def _results(wish: Wish, stack: ExitStack) -> Iterator[tuple[Tally, int | None]]:
-    """What the blocks of seeds have shown, in their order."""
-    deadline = None if wish.seconds is None else time.monotonic() + wish.seconds
-    last = wish.first + wish.count
-    blocks = (
-        (start, min(start + BLOCK, last), tuple(wish.node_counts) or NODE_COUNTS, wish.recovers)
-        for start in range(wish.first, last, BLOCK)
-    )
-    if wish.jobs == 1:
-        _start(wish.variant)
-        for block in blocks:
-            if deadline is not None and time.monotonic() > deadline:
-                return
-            yield _run_block(*block)
-        return
-    # Spawned, so that it is the same on every platform, and no thread of this
-    # process is copied half-way through something.
-    pool = ProcessPoolExecutor(
-        wish.jobs, get_context("spawn"), initializer=_start_process, initargs=(wish.variant,)
-    )
-    stack.callback(pool.shutdown, cancel_futures=True)
-    waiting: deque[Future[tuple[Tally, int | None]]] = deque()
-    for block in blocks:
-        if deadline is not None and time.monotonic() > deadline:
-            break
-        waiting.append(pool.submit(_run_block, *block))
-        # A few ahead, so that none is idle, and few are run in vain.
-        if len(waiting) > 3 * wish.jobs:
-            yield waiting.popleft().result()
-    while waiting:
-        yield waiting.popleft().result()
+def _blocks(wish: Wish) -> Iterator[Callable[[], tuple[Tally, int | None]]]:
+    size = BLOCK if wish.scheduler is None else CLUSTER_BLOCK
+    end = wish.first + wish.count
+    for start in range(wish.first, end, size):
+        yield partial(_run_block, wish, range(start, min(start + size, end)))
 
 
-def _start_process(variant: str | None) -> None:
-    # Ctrl-C reaches every process of the terminal; this one ends when its lab says so.
-    signal.signal(signal.SIGINT, signal.SIG_IGN)
-    _start(variant)
-
-
-def _start(variant: str | None) -> None:
-    global _parts  # noqa: PLW0603 - what a process is for, said once at its start
-    _parts = parts_of(variant)
-
-
-def _run_block(
-    first: int, last: int, node_counts: Sequence[int], recovers: bool
-) -> tuple[Tally, int | None]:
-    tally = Tally()
-    outcome = find(range(first, last), _parts, node_counts, tally, recovers=recovers)
+def _run_block(wish: Wish, seeds: range) -> tuple[Tally, int | None]:
+    tally, parts = Tally(), _parts_of(wish.variant)
+    node_counts = tuple(wish.node_counts) or NODE_COUNTS
+    outcome = find(filter(go_on, seeds), parts, node_counts, tally, recovers=wish.recovers)
     return tally, None if outcome is None else outcome.plan.seed

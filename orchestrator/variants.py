@@ -2,14 +2,16 @@
 
 import json
 from collections.abc import Sequence
+from contextlib import closing
 from dataclasses import asdict
+from functools import partial
 from typing import Any, Final
 
 import click
 from rich.console import Console
 from rich.text import Text
 
-from orchestrator import variants_trials
+from orchestrator import sweep, variants_trials
 from orchestrator.cluster import LabError
 from orchestrator.explore import Wish, run_explore
 from orchestrator.narrate import make_console
@@ -24,7 +26,9 @@ _NONE: Final = "-"
 _DIFF_STYLES: Final = {"-": "red", "+": "green"}
 
 
-def run_variants(names: Sequence[str], *, as_json: bool) -> int:
+def run_variants(
+    names: Sequence[str], *, as_json: bool, jobs: int = 1, scheduler: str | None = None
+) -> int:
     """Put variants before their judges, and with all of them the correct protocol.
 
     Prints a row for each.
@@ -32,17 +36,16 @@ def run_variants(names: Sequence[str], *, as_json: bool) -> int:
     Returns:
         0 if each was caught, and the correct protocol was not flagged; else 1.
     """
-    wanted = [_loaded(name) for name in names] or VARIANTS.values()
+    wanted = [_loaded(name).name for name in names] if names else (*VARIANTS, None)
+    tasks = [partial(variants_trials.try_named, name) for name in wanted]
     console = make_console(quiet=as_json)
     console.print(Text(f"{'':<23} {'breaks':<9} {'explorer':<15} {'log':<5} simulator", "bold"))
     tried = []
-    for variant in wanted:
-        tried.append(variants_trials.try_variant(variant))
-        _print_row(console, tried[-1])
-    caught = sum(one.caught for one in tried)
-    if not names:
-        tried.append(variants_trials.try_correct())
-        _print_row(console, tried[-1])
+    with closing(sweep.results(tasks, jobs, scheduler)) as results:
+        for one in results:
+            tried.append(one)
+            _print_row(console, one)
+    caught = sum(one.caught for one in tried if one.name)
     paragraph(
         console,
         f"{caught} of {len(names) or len(VARIANTS)} caught. Explorer and log: the rule that "

@@ -6,7 +6,7 @@ from typing import Any
 import click
 
 from orchestrator.loading import Loading
-from orchestrator.options import JSON
+from orchestrator.options import JSON, SCHEDULER, jobs_option
 
 
 def _complete(_context: Any, _parameter: Any, incomplete: str) -> list[str]:
@@ -18,8 +18,17 @@ def _complete(_context: Any, _parameter: Any, incomplete: str) -> list[str]:
 @click.command("variants")
 @click.argument("names", nargs=-1, shell_complete=_complete)
 @click.option("--docs", is_flag=True, help="Print docs/variants.md instead.")
+@jobs_option("one without it")
+@SCHEDULER
 @JSON
-def variants_command(names: tuple[str, ...], *, docs: bool, as_json: bool) -> None:
+def variants_command(
+    names: tuple[str, ...],
+    *,
+    docs: bool,
+    as_json: bool,
+    jobs: int | None = None,
+    scheduler: str | None = None,
+) -> None:
     """Try every broken protocol (or NAMES): is it caught? See docs/variants.md."""
     with Loading():
         from orchestrator.variants import run_variants  # noqa: PLC0415 - fast --help
@@ -28,7 +37,7 @@ def variants_command(names: tuple[str, ...], *, docs: bool, as_json: bool) -> No
     if docs:
         click.echo(markdown(), nl=False)
         return
-    sys.exit(run_variants(names, as_json=as_json))
+    sys.exit(run_variants(names, as_json=as_json, jobs=jobs or 1, scheduler=scheduler))
 
 
 @click.command("variant")

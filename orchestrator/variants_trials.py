@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, fields
 from typing import Final
 
+from orchestrator.sweep.workers import go_on
 from paxos.checker import check_lines
 from paxos.explorer import ALWAYS, Explored, Model, explore
 from paxos.explorer.messages import Trace, explore_messages
@@ -12,7 +13,7 @@ from paxos.parts import accused_of, parts_of
 from paxos.scenario import ScenarioError, parse
 from paxos.simulator.fuzz import Outcome, find
 from paxos.simulator.player import play
-from paxos.variants import Size, Variant
+from paxos.variants import Size, Variant, load
 
 LIMIT: Final = 60_000_000
 """States after which the explorer gives up; the correct protocol needs fewer at every size here."""
@@ -70,6 +71,11 @@ class Tried:
         return self.explored is None and self.fuzzed is None
 
 
+def try_named(name: str | None) -> Tried:
+    """Try a variant, or the correct protocol: a name can be sent to another process."""
+    return try_correct() if name is None else try_variant(load(name))
+
+
 def try_variant(variant: Variant) -> Tried:
     """Put a variant before its judges."""
     explored = steps = logged = None
@@ -123,7 +129,9 @@ def explore_size(
     variant: str | None, size: Size, until: Sequence[str] = ALWAYS, limit: int = LIMIT
 ) -> Explored:
     """Every schedule of a size, until something is found."""
-    return explore(model_of(size), accused_of(parts_of(variant)), until=until, limit=limit)
+    return explore(
+        model_of(size), accused_of(parts_of(variant)), until=until, limit=limit, watch=go_on
+    )
 
 
 def in_messages(variant: Variant) -> Trace | None:
@@ -136,6 +144,7 @@ def in_messages(variant: Variant) -> Trace | None:
         bounds.ballots,
         variant.roles,
         until=frozenset({bounds.rule}),
+        watch=go_on,
     ).first_broken
 
 
@@ -171,4 +180,6 @@ def replayed(variant: str | None, found: Explored) -> str | None:
 
 def fuzz(variant: Variant | None, seeds: int) -> Outcome | None:
     """What the first seed of so many that finds anything found."""
-    return find(range(1, seeds + 1), parts_of(None if variant is None else variant.name))
+    return find(
+        filter(go_on, range(1, seeds + 1)), parts_of(None if variant is None else variant.name)
+    )
