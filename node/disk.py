@@ -4,9 +4,13 @@ import asyncio
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
+from typing import Final
 
 from paxos.protocol import Record
 from paxos.storage import Storage
+
+SEGMENT_ROOM_BYTES: Final = 250 * 1024
+"""Enough for some 500 decisions."""
 
 
 class DiskThread:
@@ -17,6 +21,7 @@ class DiskThread:
 
     def __init__(self, storage: Storage) -> None:
         self._storage = storage
+        storage.segment_room_bytes = SEGMENT_ROOM_BYTES
         self._writer = ThreadPoolExecutor(max_workers=1, thread_name_prefix="disk")
 
     async def append(self, records: Sequence[Record]) -> list[int]:

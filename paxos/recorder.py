@@ -54,7 +54,7 @@ def record(
     old, new = _changed(before, after)
     if new:
         line["before"], line["after"] = old, new
-    return Recorded(line, tuple(_effect_line(effect, given, after) for effect in effects))
+    return Recorded(line, tuple([_effect_line(effect, given, after) for effect in effects]))
 
 
 def recovered_line(number: int, stored: protocol.Stored) -> Line:
@@ -269,7 +269,7 @@ def _changed(before: protocol.Instance, after: protocol.Instance) -> tuple[Line,
         ("learner", before.learner, after.learner, _learner),
     )
     for role, was, now, shown in pairs:
-        if was is now or was == now:
+        if was is now:
             continue
         old_state, new_state = shown(was), shown(now)
         # What only plans a timer has lines of its own.
@@ -337,7 +337,7 @@ def _learned(known: protocol.LearnedRecord) -> Line:
 
 
 def _names(nodes: list[protocol.NodeId] | tuple[protocol.NodeId, ...]) -> list[str]:
-    return [protocol.node_name(node) for node in nodes]
+    return list(map(protocol.node_name, nodes)) if nodes else []
 
 
 _TO_LOG: Final[dict[str, Callable[[Any], Any]]] = {

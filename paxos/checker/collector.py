@@ -2,6 +2,7 @@
 
 from array import array
 from collections.abc import Mapping
+from operator import lt
 from pathlib import Path
 from sys import intern
 from typing import Final
@@ -81,28 +82,34 @@ class Collector:
 
     def take(self, line: Line) -> None:
         """Take a line that is of this format."""
-        node = intern(line["node"])
-        if self._judged is not None:
+        node, event, judged = line["node"], line["event"], self._judged
+        if judged is not None:
             instance = line.get("instance")
-            if type(instance) is int and instance not in self._judged:
+            if type(instance) is int and instance not in judged:
                 self.clues.others.setdefault(node, array("Q")).append(key_of(line))
                 self._other_instances.add(instance)
-        if key_of(line) < self._first.get(node, 0):
+        if node in self._first and key_of(line) < self._first[node]:
             self._leave_out(line)
             return
         log = self._log
         log.line_count += 1
-        spans = log.spans.setdefault(node, {})
-        span = spans.get(line["incarnation"])
-        if span is None:
-            span = spans[line["incarnation"]] = Span()
+        try:
+            span = log.spans[node][line["incarnation"]]
+        except KeyError:
+            span = log.spans.setdefault(node, {})[line["incarnation"]] = Span()
         span.numbers.append(line["seq"])
         if "identity" in line:
             self.clues.identities.setdefault(node, str(line["identity"]))
-        if not self._is_used(line):
+        if (
+            event in self._used
+            and ("record" not in line or line["record"] == "acceptor")
+            and (judged is None or line.get("instance") in judged)
+        ):
+            log.lines.setdefault(node, []).append(line)
+        elif event == CLOSED:
+            self.clues.closing = line
+        elif node == ORCHESTRATOR and event in self._used:
             self._look_for_instance(line)
-            return
-        log.lines.setdefault(node, []).append(line)
 
     def _leave_out(self, line: Line) -> None:
         """A line from before the run; one of its own instances is not from before."""
@@ -116,22 +123,13 @@ class Collector:
 
     def _look_for_instance(self, line: Line) -> None:
         """A client's wish, or its answer, in an instance that the runner does not name."""
-        if line["event"] == CLOSED:
-            self.clues.closing = line
         started = self._manifest.started
         if started is None or self._manifest.closed is None:
-            return
-        if line["node"] != ORCHESTRATOR or line["event"] not in self._used:
             return
         known = self._log.unnamed
         begin = named(started)[1]
         if key_of(line) > begin and (known is None or key_of(line) < key_of(known)):
             self._log.unnamed = line
-
-    def _is_used(self, line: Line) -> bool:
-        if line["event"] not in self._used or line.get("record", "acceptor") != "acceptor":
-            return False
-        return self._judged is None or line.get("instance") in self._judged
 
     def finish(self, files: tuple[Path, ...]) -> Log:
         """The log of all that was taken."""
@@ -146,7 +144,6 @@ class Collector:
                 began.append(line)
         log.runs = tuple(line["run"] for line in began)
         for node, lines in log.lines.items():
-            lines.sort(key=key_of)
             log.lines[node] = self._distinct(node, lines)
         for spans in log.spans.values():
             for span in spans.values():
@@ -186,7 +183,11 @@ class Collector:
                 del spans[incarnation]
 
     def _distinct(self, node: str, lines: list[Line]) -> list[Line]:
-        """Without repeats; two different lines of one name are a clash."""
+        """In order and without repeats; two different lines of one name are a clash."""
+        keys = list(map(key_of, lines))
+        if all(map(lt, keys, keys[1:])):
+            return lines
+        lines.sort(key=key_of)
         kept: list[Line] = []
         for line in lines:
             if not kept or key_of(kept[-1]) != key_of(line):

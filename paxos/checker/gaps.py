@@ -197,9 +197,7 @@ class Gaps:
                 self.nodes[node].gaps.append((START, reason))
         begins = self._manifest.first_lines()
         quoted: set[str] = set()
-        for line in self._order.lines:
-            if "cause" not in line:
-                continue
+        for line in self._order.caused:
             node, key = named(line["cause"])
             if node in self.nodes and node not in quoted and key < begins.get(node, START):
                 quoted.add(node)
@@ -248,10 +246,9 @@ class Gaps:
     def _quoted(self) -> dict[str, set[int]]:
         """The incarnations of each node of which some line quotes a line."""
         found: dict[str, set[int]] = {}
-        for line in self._order.lines:
-            if "cause" in line:
-                node, key = named(line["cause"])
-                found.setdefault(node, set()).add(incarnation_of(key))
+        for line in self._order.caused:
+            node, key = named(line["cause"])
+            found.setdefault(node, set()).add(incarnation_of(key))
         return found
 
     def _measure_piece(self, node: str, own: NodeLog, piece: Piece, span: Span | None) -> None:
@@ -328,16 +325,18 @@ class Gaps:
         The ends that a log names itself go together: no line within them quotes one
         behind them. What stands behind them is hearsay, and may.
         """
+        ends = {
+            (node, incarnation): key_at(incarnation, span.last)
+            for node in self.nodes
+            for incarnation, span in self._log.spans.get(node, {}).items()
+        }
         seen: dict[str, dict[int, Line]] = {}
-        for line in self._order.lines:
-            if "cause" not in line:
-                continue
-            if self._manifest.is_in_log and not self.was_seen_by_runner(line):
-                continue
+        for line in self._order.caused:
             node, key = named(line["cause"])
             incarnation = incarnation_of(key)
-            span = self._log.spans.get(node, {}).get(incarnation)
-            if node in self.nodes and span is not None and key > key_at(incarnation, span.last):
+            if key > ends.get((node, incarnation), key) and (
+                not self._manifest.is_in_log or self.was_seen_by_runner(line)
+            ):
                 seen.setdefault(node, {}).setdefault(incarnation, line)
         for node, quotes in seen.items():
             own = self.nodes[node]
@@ -350,7 +349,7 @@ class Gaps:
                     and incarnation >= incarnation_of(own.last_named)
                 ):
                     continue
-                last = key_at(incarnation, self._log.spans[node][incarnation].last)
+                last = ends[node, incarnation]
                 own.gaps.append((last + 1, quote_behind_end(line, node, last)))
 
 

@@ -194,7 +194,7 @@ class History:
     def held_to_the_paper(self) -> frozenset[str]:
         """The nodes whose acceptors are not the lab's: strangers' programs, and their classes."""
         is_own = (self.run is not None and self.run.variant == OWN_CLASSES) or any(
-            line.get("variant") == OWN_CLASSES for line in self.order.lines
+            line["variant"] == OWN_CLASSES for line in self.order.lines if "variant" in line
         )
         return frozenset(self.nodes if is_own else self.witnessed)
 
@@ -205,7 +205,8 @@ class History:
 
     def is_whole_until(self, line: Line) -> bool:
         """Whether nothing of its writer's log is missing before a line."""
-        return self.nodes[line["node"]].is_whole_until(key_of(line))
+        own = self.nodes[line["node"]]
+        return not own.gaps or own.is_whole_until(key_of(line))
 
     def votes_at(self, node: str, step: Line | Durable) -> bool:
         """Whether a node still has its vote at one of its steps. No later start gives it back."""
@@ -353,7 +354,7 @@ class History:
                 self._take(line)
 
     def _take(self, line: Line) -> None:
-        instance = self._instance(line["instance"])
+        instance = self.instances.get(line["instance"]) or self._instance(line["instance"])
         node, event = line["node"], line["event"]
         instance.line_count += 1
         if event in _ACCEPTOR:

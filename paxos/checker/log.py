@@ -40,7 +40,8 @@ class Span:
         for number in self.numbers:
             if number > expected:
                 yield expected, number - 1
-            expected = max(expected, number + 1)
+            if number >= expected:
+                expected = number + 1
 
     @property
     def last(self) -> int:

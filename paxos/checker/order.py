@@ -15,7 +15,10 @@ behind those, and before all that the lab read later.
 
 import heapq
 from bisect import bisect_right
+from collections import defaultdict
 from collections.abc import Iterable, Iterator
+from functools import lru_cache
+from operator import itemgetter
 from typing import Final
 
 from paxos.events import Line, line_id, node_key
@@ -26,6 +29,7 @@ Key = int
 
 _SEQ_BITS: Final = 40
 _LAB: Final = "orchestrator"
+_TIME: Final = itemgetter("at_ns")
 
 START: Final[Key] = 0
 """Before every line."""
@@ -47,6 +51,7 @@ def incarnation_of(key: Key) -> int:
     return key >> _SEQ_BITS
 
 
+@lru_cache(maxsize=4096)
 def named(name: str) -> tuple[str, Key]:
     """The writer and the key behind the name of a line: ``n1/2/417``."""
     node, incarnation, seq = name.split("/")
@@ -81,7 +86,37 @@ def merge(lines: Iterable[Line]) -> list[Line]:
     wrote before it still come first. Causes that run in a circle, which no
     real log holds, are cut at the earliest line.
     """
-    return _Merge(by_writer(lines)).run()
+    return _merged(by_writer(lines))
+
+
+def _merged(writers: dict[str, list[Line]]) -> list[Line]:
+    return _by_time(writers) or _Merge(writers).run()
+
+
+def _by_time(writers: dict[str, list[Line]]) -> list[Line] | None:
+    """The lines sorted by their time, if that is their merged order, as on one clock.
+
+    It is when no line has to wait for another, which is cheaper to see than to merge.
+    """
+    if any("behind" in line for line in writers.get(_LAB, ())):
+        return None
+    lines: list[Line] = []
+    for node in sorted(writers, key=lambda node: (node_key(node), node)):
+        times = list(map(_TIME, writers[node]))
+        if times != sorted(times):
+            return None
+        lines += writers[node]
+    lines.sort(key=_TIME)
+    to_come = {node: own[::-1] for node, own in writers.items()}
+    for line in lines:
+        node = line["node"]
+        to_come[node].pop()
+        if "cause" in line or "message" in line or "of" in line:
+            for other, key in _dependencies(line):
+                rest = to_come.get(other)
+                if rest and other != node and key_of(rest[-1]) <= key:
+                    return None
+    return lines
 
 
 def _dependencies(line: Line) -> list[tuple[str, Key]]:
@@ -254,10 +289,15 @@ class Order:
 
     Attributes:
         lines: all lines, merged.
+        caused: those of them that name a cause.
     """
 
     def __init__(self, writers: dict[str, list[Line]]) -> None:
-        self.lines: Final = _Merge(writers).run()
+        self.lines: Final = _merged(writers)
+        self.caused: Final = [line for line in self.lines if "cause" in line]
+        self._by_event: defaultdict[str, list[Line]] = defaultdict(list)
+        for line in self.lines:
+            self._by_event[line["event"]].append(line)
         self._place = {id(line): place for place, line in enumerate(self.lines)}
         self._index: dict[str, int] = {node: index for index, node in enumerate(writers)}
         # Per writer: the keys at which its clock changed, and the clocks from there on.
@@ -267,21 +307,20 @@ class Order:
         self._run_clocks()
 
     def _run_clocks(self) -> None:
-        for line in self.lines:
-            if "cause" not in line:
-                continue
+        for line in self.caused:
             sender, sent = named(line["cause"])
             node = line["node"]
             if sender == node:
                 continue
             index = self._index.setdefault(sender, len(self._index))
-            known = list(self._clock(node, key_of(line)))
-            theirs = self._clock(sender, sent)
-            known += [START] * (max(index + 1, len(theirs)) - len(known))
-            for place, key in enumerate(theirs):
-                known[place] = max(known[place], key)
-            known[index] = max(known[index], sent)
             keys, clocks = self._changes[node]
+            known = list(clocks[-1]) if clocks else []
+            if len(known) < len(self._index):
+                known += [START] * (len(self._index) - len(known))
+            for place, key in enumerate(self._clock(sender, sent)):
+                if key > known[place]:  # noqa: PLR1730 - max() takes five times as long
+                    known[place] = key
+            known[index] = max(known[index], sent)
             keys.append(key_of(line))
             clocks.append(tuple(known))
 
@@ -292,6 +331,10 @@ class Order:
         keys, clocks = self._changes[node]
         at = bisect_right(keys, key)
         return clocks[at - 1] if at else ()
+
+    def of_event(self, event: str) -> list[Line]:
+        """The lines of one event, merged."""
+        return self._by_event.get(event, [])
 
     def place(self, line: Line) -> int:
         """Where a line stands in the merged sequence."""
@@ -311,4 +354,4 @@ class Order:
 
     def before(self, earlier: Line, later: Line) -> bool:
         """Whether one line happened before another, or is it."""
-        return self.reach(later, earlier["node"]) >= key_of(earlier)
+        return self.reach_from(later["node"], key_of(later), earlier["node"]) >= key_of(earlier)

@@ -148,7 +148,7 @@ def decoded(given: Iterable[Line | str | bytes] | bytes) -> Iterator[Line]:
     if isinstance(given, str):
         given = given.split("\n")
     for number, line in enumerate(given.split(b"\n") if isinstance(given, bytes) else given, 1):
-        if not isinstance(line, (str, bytes)):
+        if type(line) is dict or not isinstance(line, (str, bytes)):
             yield line
             continue
         raw = line.encode(errors="surrogatepass") if isinstance(line, str) else line

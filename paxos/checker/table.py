@@ -169,12 +169,12 @@ def run_told(lines: Iterable[Any]) -> Run | None:
         LogFormatError: a line says it wrongly.
     """
     found: dict[str, list[Line]] = {STARTED: [], CLOSED: []}
+    events = tuple(found)  # What stands for an event may have no hash.
     for line in lines:
-        if not isinstance(line, dict) or not isinstance(line.get("event"), str):
-            continue
-        known = found.get(line["event"])
-        if known is not None and line not in known and not problems(line):
-            known.append(line)
+        if isinstance(line, dict) and line.get("event") in events:
+            known = found[line["event"]]
+            if line not in known and not problems(line):
+                known.append(line)
     if len(found[STARTED]) != 1 or "begins" not in found[STARTED][0]:
         return None
     return _run_of(found[STARTED][0], found[CLOSED])

@@ -392,8 +392,7 @@ def judge(log: Log) -> Verdict:
         names={number: name for name, number in started["instances"].items()},
         expectations=tuple(
             {name: line[name] for name in ("expectation", "met", "evidence")}
-            for line in history.order.lines
-            if line["event"] == "expectation_checked"
+            for line in history.order.of_event("expectation_checked")
         ),
     )
 
@@ -413,9 +412,8 @@ def _run_started(history: History) -> Mapping[str, Any]:
             "world": run.world,
             "instances": run.instances,
         }
-    for line in history.order.lines:
-        if line["event"] == "run_started":
-            return line
+    for line in history.order.of_event("run_started"):
+        return line
     return {"run": "", "scenario": "", "title": "", "world": "", "instances": {}}
 
 
@@ -435,10 +433,9 @@ def _with_whole_lines(log: Log, violations: Sequence[Violation]) -> list[Violati
 # --- what sometimes happens --------------------------------------------------------------
 
 
-def _count_lines(*events: str) -> Callable[[History], int]:
+def _count_lines(event: str) -> Callable[[History], int]:
     return lambda history: sum(
-        line["event"] in events and line.get("instance", 0) in history.instances
-        for line in history.order.lines
+        line["instance"] in history.instances for line in history.order.of_event(event)
     )
 
 
@@ -464,19 +461,15 @@ def _duel_count(history: History) -> int:
 
 def _report_count(history: History) -> int:
     return sum(
-        line["event"] == "promise_sent"
-        and line["accepted"] is not None
-        and line["instance"] in history.instances
-        for line in history.order.lines
+        line["accepted"] is not None and line["instance"] in history.instances
+        for line in history.order.of_event("promise_sent")
     )
 
 
 def _yield_count(history: History) -> int:
     return sum(
-        line["event"] == "accept_sent"
-        and "wanted" in line
-        and line["instance"] in history.instances
-        for line in history.order.lines
+        "wanted" in line and line["instance"] in history.instances
+        for line in history.order.of_event("accept_sent")
     )
 
 
@@ -489,9 +482,7 @@ def _told_count(history: History) -> int:
 
 
 def _restart_count(history: History) -> int:
-    return sum(
-        line["event"] == "node_started" and line["incarnation"] > 1 for line in history.order.lines
-    )
+    return sum(line["incarnation"] > 1 for line in history.order.of_event("node_started"))
 
 
 SOMETIMES: Final[Mapping[str, Callable[[History], int]]] = {

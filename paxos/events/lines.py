@@ -151,6 +151,8 @@ def line_id(line: Line) -> str:
 
 def logged_value(value: str) -> str | dict[str, Any]:
     """How a value stands in the log: itself, or its length and SHA-256 when it is long."""
+    if len(value) <= LONG_VALUE_BYTES and value.isascii():
+        return value
     data = value.encode("utf-8")
     if len(data) <= LONG_VALUE_BYTES:
         return value

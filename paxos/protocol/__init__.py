@@ -32,7 +32,7 @@ stays the only value that anyone can push.
 ``kinds`` the same as a table: names, fields, what answers what ·
 ``effects`` and inputs · ``acceptor``, ``proposer``, ``learner`` the roles ·
 ``instance`` one node's three roles together · ``config`` settings ·
-``voteless`` what plays them once a disk was lost.
+``voteless`` what plays them once a disk was lost · ``copying`` a cheaper ``replace``.
 """
 
 from paxos.protocol.acceptor import Acceptor

@@ -4,9 +4,10 @@ All of Paxos's safety rests here. An acceptor keeps its promise, tells the
 truth about what it accepted, and does both across crashes.
 """
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
 from paxos.protocol.ballot import Ballot, NodeId, Proposal
+from paxos.protocol.copying import replace
 from paxos.protocol.effects import AcceptorRecord, Effect, Persist, Send
 from paxos.protocol.messages import Accept, Accepted, Nack, Prepare, Promise
 

@@ -19,10 +19,12 @@ RANGE_SIZE: Final = 1000
 MOST_ROUND: Final = 2**53 - 1
 """The highest round: who reads the log may count in doubles."""
 
+_NAMES: Final = {one: f"g{one - 100}" if one in GUESTS else f"n{one}" for one in range(GUESTS.stop)}
+
 
 def node_name(node_id: NodeId) -> str:
     """How a node is shown: 5 is ``n5``, 101 is the guest ``g1``."""
-    return f"g{node_id - 100}" if node_id in GUESTS else f"n{node_id}"
+    return _NAMES.get(node_id) or f"n{node_id}"
 
 
 @dataclass(frozen=True, slots=True, order=True)

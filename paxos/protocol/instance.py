@@ -7,11 +7,12 @@ sets its proposer at rest.
 """
 
 from collections.abc import Callable
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
 from paxos.protocol.acceptor import Acceptor
 from paxos.protocol.ballot import Ballot, NodeId, Proposal
 from paxos.protocol.config import Config, Settings
+from paxos.protocol.copying import replace
 from paxos.protocol.effects import (
     AcceptorRecord,
     Answer,

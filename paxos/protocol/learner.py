@@ -8,10 +8,11 @@ answered. Who missed it asks; and who can find nobody that knows starts a
 ballot ("have a proposer issue a proposal", §2.3).
 """
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
 from paxos.protocol.ballot import NodeId, Proposal
 from paxos.protocol.config import Config
+from paxos.protocol.copying import replace
 from paxos.protocol.effects import (
     CancelTimer,
     Effect,

@@ -7,7 +7,7 @@ when none was reported. When a quorum is out of reach it tries again above
 every number that it has met.
 """
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from enum import StrEnum
 
 from paxos.protocol.ballot import (
@@ -19,6 +19,7 @@ from paxos.protocol.ballot import (
     node_name,
 )
 from paxos.protocol.config import Config
+from paxos.protocol.copying import replace
 from paxos.protocol.effects import (
     Answer,
     CancelTimer,

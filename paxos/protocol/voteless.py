@@ -7,11 +7,12 @@ node is a member that is down for ever, and a client: quorums stay majorities
 of all members, and nothing is added to the proof.
 """
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from typing import Final
 
 from paxos.protocol.acceptor import Acceptor
 from paxos.protocol.ballot import NodeId, Proposal
+from paxos.protocol.copying import replace
 from paxos.protocol.effects import (
     Answer,
     CancelTimer,

@@ -3,6 +3,7 @@
 from collections.abc import Callable, Mapping, Sequence
 from copy import copy
 from functools import lru_cache
+from typing import Final
 
 from paxos.chance import Chance
 from paxos.protocol import Ballot, NodeId, Stored
@@ -30,18 +31,28 @@ def _formatted(
     return tuple((name, files.read(name)) for name in files.names())
 
 
-_encode_once = lru_cache(maxsize=20_000)(encode_line)
-"""A record's bytes are a function of its number and what it says."""
+_ENCODED: Final[dict[tuple[int, Entry, int | None], bytes]] = {}
+"""A record's bytes are a function of its number, what it says and its mark."""
+_ENCODED_LIMIT_COUNT: Final = 20_000
+_ENCODED_LINE_LIMIT_BYTES: Final = 512
 
 
 class _Remembering(Storage):
     """The real storage, which encodes a record that some world has written before only once."""
 
     def _encode(self, entries: Sequence[Entry]) -> list[bytes]:
-        first = self._record_count + 1
-        return [
-            _encode_once(number, entry, self._synced) for number, entry in enumerate(entries, first)
-        ]
+        lines = []
+        for number, entry in enumerate(entries, self._record_count + 1):
+            key = number, entry, self._synced
+            line = _ENCODED.get(key)
+            if line is None:
+                line = encode_line(*key)
+                if len(_ENCODED) >= _ENCODED_LIMIT_COUNT:
+                    _ENCODED.clear()
+                if len(line) <= _ENCODED_LINE_LIMIT_BYTES:
+                    _ENCODED[key] = line
+            lines.append(line)
+        return lines
 
 
 @lru_cache(maxsize=256)

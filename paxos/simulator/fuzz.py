@@ -29,6 +29,7 @@ from paxos.scenario import model as do
 from paxos.simulator.node import EXIT_STATE_REFUSED, Node
 from paxos.simulator.parts import CORRECT, Parts
 from paxos.simulator.plan import NODE_COUNTS, WEATHER, Plan, make_plan, with_recoveries
+from paxos.simulator.steps import TABLE
 from paxos.simulator.virtual import VirtualWorld
 from paxos.simulator.world import World
 
@@ -46,7 +47,11 @@ LIVENESS: Final = "liveness"
 """The name of the finding that a run is safe and does not decide."""
 
 _LAST_TIMEOUT_MS: Final = 60_000
+# By itself the collector looks only at what is young, and only when there is much of it.
+_THRESHOLDS: Final = (30_000, 2, 1_000_000)
+_RUNS_A_YOUNG_COLLECTION: Final = 2
 _RUNS_A_COLLECTION: Final = 50
+_MOST_RUNS_A_COLLECTION: Final = 500
 _S: Final = 1_000_000_000
 
 SOMETIMES: Final = (
@@ -179,24 +184,29 @@ def find(
 def rare_collections() -> Iterator[Callable[[], None]]:
     """Collect the garbage of many runs at once: a world dies whole, and looking costs half the time.
 
+    Only what is new is looked at, not the remembered steps, until those are forgotten.
+
     Yields:
         To be called after each run.
     """
-    was_enabled = gc.isenabled()
-    gc.disable()
-    count = 0
+    thresholds = gc.get_threshold()
+    gc.set_threshold(*_THRESHOLDS)
+    count, cleared_count = 0, TABLE.cleared_count
 
     def run_done() -> None:
-        nonlocal count
+        nonlocal count, cleared_count
         count += 1
-        if count % _RUNS_A_COLLECTION == 0:
+        forgot = cleared_count != TABLE.cleared_count
+        if count >= (_RUNS_A_COLLECTION if forgot else _MOST_RUNS_A_COLLECTION):
+            count, cleared_count = 0, TABLE.cleared_count
             gc.collect()
+        elif count % _RUNS_A_YOUNG_COLLECTION == 0:
+            gc.collect(1)
 
     try:
         yield run_done
     finally:
-        if was_enabled:
-            gc.enable()
+        gc.set_threshold(*thresholds)
 
 
 def run_plan(plan: Plan, parts: Parts = CORRECT) -> Outcome:

@@ -271,12 +271,14 @@ class Network:
         node = self._world.nodes[at]
         question = node.link_found(peer)
         learned = {number for number, state in node.states.items() if state.learned}
-        ask = partial(self._ask, at, peer, self._world.nodes[peer].incarnation, learned, question)
-        go = partial(self._world.after, self._world.conditions.latency_least_us * 1_000, ask)
+        world = self._world
+        after_ns = world.conditions.latency_least_us * 1_000
+        asked = at, peer, world.nodes[peer].incarnation, learned, question
         if self._flat:
+            go = partial(world.after, after_ns, self._ask, *asked)
             node.gate.judge(self._flat, Passage(at, peer, "status", 0, question), go)
         else:
-            go()
+            world.push(world.now_ns + after_ns, self._ask, asked)
 
     def _ask(
         self, at: NodeId, peer: NodeId, incarnation: int, learned: set[int], question: str

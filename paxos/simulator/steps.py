@@ -145,21 +145,42 @@ class State:
 
 
 class StepCache:
-    """Every state and input that was met."""
+    """Every state and input that was met.
+
+    Attributes:
+        cleared_count: how often all were forgotten.
+    """
 
     def __init__(self) -> None:
+        self.cleared_count = 0
+        self._firsts: dict[tuple[object, ...], State] = {}
         self._states: dict[protocol.Instance, State] = {}
         self._givens: dict[protocol.Input, Given] = {}
 
     def state(self, instance: protocol.Instance) -> State:
         """The one object that stands for this state."""
-        found = self._states.get(instance)
+        if len(self._states) >= STATE_LIMIT:
+            # Whoever still holds one keeps its steps: they stay right.
+            self._states.clear()
+            self._givens.clear()
+            self._firsts.clear()
+            self.cleared_count += 1
+        # Hashed once: that costs more than a State that is not needed.
+        return self._states.setdefault(instance, State(instance))
+
+    def first(
+        self,
+        number: int,
+        node: protocol.NodeId,
+        members: tuple[protocol.NodeId, ...],
+        settings: protocol.Settings,
+        roles: protocol.Roles,
+    ) -> State:
+        """The state of an instance that a node has not heard of yet."""
+        key = number, node, members, settings, roles
+        found = self._firsts.get(key)
         if found is None:
-            if len(self._states) >= STATE_LIMIT:
-                # Whoever still holds one keeps its steps: they stay right.
-                self._states.clear()
-                self._givens.clear()
-            found = self._states[instance] = State(instance)
+            found = self._firsts[key] = self.state(protocol.Instance.new(*key))
         return found
 
     def given(self, given: protocol.Input) -> Given:

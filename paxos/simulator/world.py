@@ -83,7 +83,6 @@ class World:
         self._operations = 0
         self._event_count = 0
         self._agenda: list[tuple[int, int, Callable[..., None], tuple[Any, ...]]] = []
-        self._unheard_of: dict[tuple[int, NodeId, bool], State] = {}
         self.nodes: dict[NodeId, Node] = {
             member: Node(self, member, SimulatedDisk(keeping, member, self.members, self.chance))
             for member in self.members
@@ -400,19 +399,12 @@ class World:
 
     def unheard_of(self, number: int, node: NodeId) -> State:
         """The state of an instance that a node has not heard of yet."""
-        votes = self.nodes[node].votes
-        found = self._unheard_of.get((number, node, votes))
-        if found is None:
-            instance = Instance.new(
-                number, node, self.members, self.settings, self.roles.of_node(votes=votes)
-            )
-            found = self._unheard_of[number, node, votes] = TABLE.state(instance)
-        return found
+        roles = self.roles.of_node(votes=self.nodes[node].votes)
+        return TABLE.first(number, node, self.members, self.settings, roles)
 
     def configure(self, settings: Settings) -> None:
         """Change the settings of every instance at every node, of those to come, too."""
         self.settings = settings
-        self._unheard_of.clear()
         for node in self.nodes.values():
             for number, state in node.states.items():
                 node.states[number] = TABLE.state(state.instance.with_settings(settings))

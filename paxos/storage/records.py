@@ -91,7 +91,7 @@ def encode_line(number: int, entry: Entry, synced: int | None = None) -> bytes:
             may have, or a text of it is none (a lone surrogate).
     """
     body = _encode(entry)
-    decoded = _decode(body)
+    decoded = _decode_by_shape(body) or _decode(body)
     assert decoded == entry, f"{entry} would be read back as {decoded}"
     if synced is not None:
         body += b"%b%d" % (_MARK, synced)

@@ -1,11 +1,10 @@
 """Writing: a directory is opened at each start, and only appended to."""
 
-from collections.abc import Collection, Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Collection, Sequence
 from dataclasses import replace
 
 from paxos.protocol import NodeId, Record, node_name
-from paxos.storage.errors import SEE_TO_IT, ForeignDirectory, StorageFailed
+from paxos.storage.errors import SEE_TO_IT, ForeignDirectory, StorageError, StorageFailed
 from paxos.storage.files import Files
 from paxos.storage.formatting import format_directory as format_directory  # noqa: PLC0414 - programs find it here, too
 from paxos.storage.records import (
@@ -28,11 +27,18 @@ class Storage:
     The two are apart so that a driver can stop between them. One caller at a
     time. After any failure every call raises :class:`StorageFailed`: what is
     in the file is then unknown, and only a new start can find out.
+
+    Attributes:
+        segment_room_bytes: the least room in a further segment. To begin one
+            takes three syncs, so who writes much asks for long ones.
     """
+
+    segment_room_bytes = 0
 
     def __init__(self, files: Files, disk: SoundDirectory) -> None:
         self._files = files
         self._index = disk.index
+        self._name = segment_name(disk.index)
         self._end = len(disk.segment.content)
         self._byte_count = disk.segment.byte_count
         self._record_count = disk.recovered.record_count
@@ -58,7 +64,8 @@ class Storage:
         """
         lines = self._encode(records)
         size = sum(map(len, lines))
-        with self._single_try():
+        self._begin()
+        try:
             # A batch is never split: it goes where there is room for all of it.
             if self._end + size + RESERVE_BYTES > self._byte_count:
                 # The seal takes a number, so each of these may grow by a digit,
@@ -68,6 +75,10 @@ class Storage:
                 lines = self._encode(records)
             first = self._record_count + 1
             self._write(lines)
+        except (OSError, StorageError):
+            with located(self._files):
+                raise
+        self._failure = None
         return list(range(first, first + len(lines)))
 
     def sync(self) -> None:
@@ -77,8 +88,13 @@ class Storage:
             StorageFailed: the sync failed, or something did before. The
                 process must end.
         """
-        with self._single_try():
-            self._files.sync(segment_name(self._index))
+        self._begin()
+        try:
+            self._files.sync(self._name)
+        except (OSError, StorageError):
+            with located(self._files):
+                raise
+        self._failure = None
         self._move_mark()
 
     def _move_mark(self) -> None:
@@ -97,7 +113,7 @@ class Storage:
             "a record must not lengthen its segment"
         )
         if data:
-            self._files.write(segment_name(self._index), self._end, data)
+            self._files.write(self._name, self._end, data)
         self._end += len(data)
         self._record_count += len(lines)
 
@@ -110,22 +126,20 @@ class Storage:
         in a power loss is never older than what survives.
         """
         name = segment_name(self._index + 1)
-        byte_count = make_segment(self._files, name, b"", size)
+        byte_count = make_segment(self._files, name, b"", max(size, self.segment_room_bytes))
         self._write(self._encode([SealedRecord(name)]))
-        self._files.sync(segment_name(self._index))
+        self._files.sync(self._name)
         self._move_mark()
-        self._index, self._end, self._byte_count = self._index + 1, 0, byte_count
+        self._index, self._name = self._index + 1, name
+        self._end, self._byte_count = 0, byte_count
 
-    @contextmanager
-    def _single_try(self) -> Iterator[None]:
+    def _begin(self) -> None:
+        """Begin the single try of a write or a sync."""
         if self._failure is not None:
-            raise StorageFailed(self._failure)
-        # Also when it ends in another way than by an error of the disk, an
-        # interrupt say: how much was done is unknown then.
-        self._failure = f"{self._files}: an earlier write or sync did not end well; {SEE_TO_IT}."
-        with located(self._files):
-            yield
-        self._failure = None
+            raise StorageFailed(f"{self._files}: {self._failure}; {SEE_TO_IT}.")
+        # It stays so also when that ends in another way than by an error of the
+        # disk, an interrupt say: how much was done is unknown then.
+        self._failure = "an earlier write or sync did not end well"
 
 
 def open_storage(

@@ -66,7 +66,8 @@ class _File:
 
 def _overwrite(content: bytearray, offset: int, data: bytes) -> None:
     if data:
-        content.extend(bytes(max(0, offset - len(content))))
+        if offset > len(content):
+            content.extend(bytes(offset - len(content)))
         content[offset : offset + len(data)] = data
 
 
@@ -184,7 +185,7 @@ class VirtualFiles:
         self.verb_count += 1
         if self._killed_at is not None and self.verb_count >= self._killed_at[0]:
             return min(self._killed_at[1], byte_count), Killed(f"killed at {verb}")
-        if verb in self._failing:
+        if self._failing and verb in self._failing:
             after, part = self._failing.pop(verb)
             if after == 0:
                 return min(part, byte_count), OSError(errno.EIO, os.strerror(errno.EIO))

@@ -208,8 +208,6 @@ def _judge_report(
     """Whether a Promise's report is not what its acceptor had accepted (R2)."""
     report = promise["accepted"]
     ballot = order_of(report["ballot"]) if report is not None else NO_BALLOT
-    said = proposal_text(report) if report is not None else "nothing"
-    subject = f"{node}'s Promise of {promise['ballot']} ({line_id(promise)}) reports {said}"
     if report is None:
         is_honest = not accepted
     else:
@@ -219,6 +217,8 @@ def _judge_report(
             line = accepted[value_key(report["value"])] if report is not None else None
             found.told(instance, promise, Reported(line))
         return False
+    said = proposal_text(report) if report is not None else "nothing"
+    subject = f"{node}'s Promise of {promise['ballot']} ({line_id(promise)}) reports {said}"
     evidence = list(accepted.values())
     if ballot < highest:
         value, proof = next(iter(accepted.items()))

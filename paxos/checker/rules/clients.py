@@ -161,15 +161,18 @@ def _judge_chosen(found: Findings, instance: InstanceHistory, line: Line) -> _Wr
     for pair in pairs or [_named_pair(line)]:
         by_node = instance.acceptances.get(pair, {})
         trial = Findings(found.rule, history)
-        before = {
-            node: by_node.get(node)
-            for node in history.members
-            if not_accepted_before(trial, instance, line, node, by_node.get(node)) is None
-        }
+        before: list[str] = []
+        seen: dict[str, Line] = {}
+        for node in history.members:
+            if not_accepted_before(trial, instance, line, node, by_node.get(node)) is None:
+                before.append(node)
+                if node in by_node:
+                    seen[node] = by_node[node]
+                if len(seen) >= history.quorum and found.tell is None:
+                    return None
         if len(before) < history.quorum:
             known = max(known, by_node, key=len)
             continue
-        seen = {node: accepted for node, accepted in before.items() if accepted is not None}
         if len(seen) >= history.quorum or not trial.doubts:
             if found.tell is not None:
                 found.told(instance, line, Answered(seen, None))

@@ -36,24 +36,29 @@ def justified_learning(history: History, tell: Tell | None = None) -> Findings:
 def _judge_learning(found: Findings, instance: InstanceHistory, line: Line, known: Line) -> None:
     history = found.history
     named_acceptors = known["acceptors"]
-    what = (
-        f"{line['node']} takes {proposal_text(known)} as chosen ({line_id(line)}), "
-        f"accepted by {show('acceptors', named_acceptors)}"
-    )
+
+    def what() -> str:
+        return (
+            f"{line['node']} takes {proposal_text(known)} as chosen ({line_id(line)}), "
+            f"accepted by {show('acceptors', named_acceptors)}"
+        )
+
     strangers = [node for node in named_acceptors if node not in history.members]
     if strangers:
-        found.broken(instance, line, f"{what}; {show('acceptors', strangers)} is no acceptor here")
+        found.broken(
+            instance, line, f"{what()}; {show('acceptors', strangers)} is no acceptor here"
+        )
         return
     by_node = instance.acceptances.get(pair_of(known), {})
     acceptances = [by_node[node] for node in named_acceptors if node in by_node]
     if len(named_acceptors) < history.quorum:
-        found.broken(instance, line, f"{what}; a quorum is {history.quorum}", acceptances)
+        found.broken(instance, line, f"{what()}; a quorum is {history.quorum}", acceptances)
         return
     for node in named_acceptors:
         wrong = not_accepted_before(found, instance, line, node, by_node.get(node))
         if wrong is not None:
             late = [by_node[node]] if node in by_node else []
-            found.broken(instance, line, f"{what}; {wrong}", [*late, *acceptances])
+            found.broken(instance, line, f"{what()}; {wrong}", [*late, *acceptances])
             return
     if found.tell is not None:
         seen = {node: by_node[node] for node in named_acceptors if node in by_node}

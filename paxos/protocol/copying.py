@@ -1,0 +1,36 @@
+"""``dataclasses.replace`` at half its price: every step calls it a few times.
+
+Nothing here is about Paxos. The classes of this package are copied slot by slot;
+one that checks its fields, and anybody's subclass, goes the library's way.
+"""
+
+import dataclasses
+from collections.abc import Callable
+from functools import lru_cache
+from typing import TYPE_CHECKING, Any
+
+
+@lru_cache(maxsize=256)
+def _setters(kind: Any) -> dict[str, Callable[[Any, Any], None]]:
+    """What sets each slot of a class; nothing if its constructor may do more than that."""
+    if not kind.__module__.startswith(f"{__package__}.") or hasattr(kind, "__post_init__"):
+        return {}
+    return {field.name: getattr(kind, field.name).__set__ for field in dataclasses.fields(kind)}
+
+
+def _replace(old: Any, /, **changes: Any) -> Any:
+    kind: Any = type(old)
+    setters = _setters(kind)
+    if not setters or not changes.keys() <= setters.keys():
+        return dataclasses.replace(old, **changes)
+    new = object.__new__(kind)
+    for name, set_slot in setters.items():
+        set_slot(new, changes[name] if name in changes else getattr(old, name))
+    return new
+
+
+if TYPE_CHECKING:
+    # Under this name mypy checks the changes against the fields.
+    from dataclasses import replace as replace  # noqa: PLC0414 - exported
+else:
+    replace = _replace

@@ -1,0 +1,92 @@
+"""Each short cut gives what the long way gives."""
+
+import dataclasses
+import gc
+import weakref
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from paxos import protocol
+from paxos.checker import order
+from paxos.protocol.copying import replace
+from paxos.simulator import World
+from paxos.simulator.fuzz import rare_collections
+from paxos.storage import KEEPING, read_storage
+from paxos.storage.virtual import VirtualFiles
+
+NEW = protocol.Instance.new(1, 1, (1, 2, 3), protocol.Settings())
+WRITERS = st.sampled_from(["n1", "n2", "n10", "orchestrator"])
+
+
+@pytest.mark.parametrize("old", [NEW, NEW.acceptor, NEW.proposer, NEW.learner])
+def test_replace_is_that_of_the_library(old):
+    """For every field, and for one that there is not."""
+    for field in dataclasses.fields(old):
+        assert replace(old, **{field.name: 7}) == dataclasses.replace(old, **{field.name: 7}) != old
+    with pytest.raises(TypeError, match="colour"):
+        replace(old, colour=7)
+
+
+def test_replace_runs_the_constructors_that_do_something():
+    """A check of ours, and whatever a subclass with fields of its own does."""
+
+    @dataclasses.dataclass(frozen=True)
+    class Own(protocol.Acceptor):
+        colour: str = ""
+        notes: list = dataclasses.field(init=False, default_factory=list)
+
+    old = Own(1, colour="red")
+    new = replace(old, instance=2)
+    assert new == Own(2, colour="red")
+    assert new.notes is not old.notes
+    with pytest.raises(AssertionError, match="no member"):
+        replace(NEW.config, node_id=9)
+
+
+@given(st.lists(st.tuples(WRITERS, st.integers(-1, 2), WRITERS, st.integers(0, 8)), max_size=8))
+def test_sorting_by_time_never_changes_the_merged_order(drawn):
+    """Also with equal times, clocks that go back, and causes that come later or never."""
+    lines, at_ns = [], 0
+    for seq, (node, step_ns, other, quoted) in enumerate(drawn, 1):
+        at_ns += step_ns
+        line = {"event": "any", "node": node, "incarnation": 1, "seq": seq, "at_ns": at_ns}
+        if quoted == 8:
+            line |= {"event": "disk_read", "of": other, "incarnation_read": 1}
+        elif quoted:
+            line["cause" if quoted % 2 else "message"] = f"{other}/1/{quoted}"
+        lines.append(line)
+    assert order.merge(lines) == order._Merge(order.by_writer(lines)).run()
+
+
+def test_a_simulated_log_needs_no_merging():
+    """Its lines are of one clock."""
+    world = World(1)
+    world.propose(1, 1, "apple")
+    world.run()
+    writers = order.by_writer(world.lines)
+    assert order._by_time(writers) == order._Merge(writers).run()
+
+
+def test_dead_worlds_are_collected_soon():
+    """And the collector is left as it was found."""
+    before = gc.get_threshold()
+    with rare_collections() as run_done:
+        world = weakref.ref(World(1))
+        run_done()
+        run_done()
+        assert world() is None
+    assert gc.get_threshold() == before
+
+
+def test_longer_segments_are_fewer_and_read_alike():
+    """Only the first has the least length."""
+    files = VirtualFiles()
+    KEEPING.format(files, "c", 1, (1,))
+    storage, _ = KEEPING.open(files, "c", 1, (1,))
+    storage.segment_room_bytes = 100_000
+    for number in range(1, 801):
+        storage.append([protocol.RoundRecord(number, 1)])
+    assert sum(name.startswith("segment") for name in files.names()) == 2
+    assert len(read_storage(files).instances) == 800
