@@ -2,6 +2,7 @@
 
 # ruff: noqa: T201 - a command line speaks by print.
 import asyncio
+import gc
 import json
 import logging
 import os
@@ -47,6 +48,8 @@ COMMAND --help says more; docs/settings.md lists the settings and the exit codes
 
 SWITCH_INTERVAL_S: Final = 0.0005
 """How long the loop's thread keeps the interpreter's lock while another waits for it."""
+COLLECTION_THRESHOLD_COUNT: Final = 20_000
+"""After how many new objects cycles are looked for. Steps make many objects, and no cycles."""
 
 
 def main(arguments: list[str]) -> int:
@@ -98,6 +101,8 @@ def _serve(arguments: list[str]) -> int:
     # gRPC wakes the loop from a thread of its own, which must get the
     # interpreter's lock first: 5 ms, the default, is as long as a decision.
     sys.setswitchinterval(SWITCH_INTERVAL_S)
+    gc.freeze()
+    gc.set_threshold(COLLECTION_THRESHOLD_COUNT)
     return asyncio.run(serve(config, played))
 
 

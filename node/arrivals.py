@@ -8,6 +8,12 @@ from paxos import protocol
 from paxos.protocol.kinds import message_kind
 
 
+def mark_done(end: asyncio.Future[None]) -> None:
+    """Say that a message has left or its call is over, unless that was said."""
+    if not end.done():
+        end.set_result(None)
+
+
 @dataclass(frozen=True, slots=True)
 class Reply:
     """How the core answered a request.

@@ -20,9 +20,10 @@ from node.files import RealFiles
 from node.gate import Gate, wire_rule
 from node.hand import Hand
 from node.log import Log
-from node.peers import CallFailed, Links, Peer
+from node.peers import Links, Peer
 from node.refusals import Refused
 from node.services import Behaviour, Context
+from node.stream import CallFailed
 from node.wire import control_pb2 as wire
 from node.wire import paxos_pb2
 from paxos.faults.failpoints import Armed, Failpoint

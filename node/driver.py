@@ -105,6 +105,7 @@ class Driver:
         self._queues: dict[int, deque[Arrival]] = {}
         self._queued_count = 0
         self._wake = asyncio.Event()
+        self._shrunk = asyncio.Event()
         self._resting = asyncio.Event()
         self._stopping = False
         self._request_count = 0
@@ -220,6 +221,12 @@ class Driver:
         """Whether so many inputs wait that no request should be taken."""
         return self._queued_count >= self._queue_limit_count
 
+    async def room_in_queue(self) -> None:
+        """Wait until it is not :attr:`full`."""
+        while self.full:
+            self._shrunk.clear()
+            await self._shrunk.wait()
+
     @property
     def waiting_client_count(self) -> int:
         """How many clients have no answer yet."""
@@ -319,6 +326,7 @@ class Driver:
             if queue:
                 # An instance that has more goes to the end of the line.
                 self._queues[number] = queue
+        self._shrunk.set()
         return batch
 
     def _written_at_most(self, arrival: Arrival) -> int:
@@ -348,7 +356,7 @@ class Driver:
             self._adopt(number, after)
         cause = None if arrival.cause is None else str(arrival.cause)
         recorded = record(given, before, effects, after, cause)
-        self._log.write(recorded.given)
+        self._log.gather(recorded.given)
         return Step(arrival, effects, recorded.effects)
 
     def _turn_away(self, arrival: Arrival, refusal: Reply) -> None:

@@ -2,6 +2,10 @@
 
 This is all that a correct node does. What failpoints and broken variants
 change of it stands in ``node/failing.py``.
+
+Lines are gathered, and *flushed before anything is waited for*. That puts each
+ahead of its effect: a message, a reply or an answer is only handed over here,
+and leaves in a later turn of the loop.
 """
 
 import asyncio
@@ -26,6 +30,8 @@ class Transport(Protocol):
         self, to: protocol.NodeId, message: protocol.Message, line: LineName
     ) -> asyncio.Future[None]:
         """Take a message for its addressee; nothing is promised.
+
+        It must not leave in this turn of the loop: its line is not written yet.
 
         Returns:
             Done when its call has ended, or the message was lost.
@@ -117,6 +123,7 @@ class Effects:
                 # Others must have their turn, whatever comes in.
                 await asyncio.sleep(0)
             steps = [step for step in steps if not self._up_to_record(step)]
+            self.log.flush()
 
     async def _up_to_sync(self, steps: list[Step]) -> list[Write]:
         """Carry out what comes before the sync; collect the records."""
@@ -132,6 +139,7 @@ class Effects:
                     break
                 else:
                     self._perform(step)
+        self.log.flush()
         return written
 
     def _waits_for_sync(self, step: Step) -> bool:
@@ -142,7 +150,7 @@ class Effects:
         line = step.lines[step.done]
         assert line is not None, f"a record without a line: {persist}"
         if not persist.sync:
-            self.log.write(line)
+            self.log.gather(line)
         step.done += 1
         return Write(step, persist, line)
 
@@ -154,7 +162,7 @@ class Effects:
         numbers = await self.disk.append_durably(records)
         for one, number in zip(written, numbers, strict=True):
             if one.persist.sync:
-                self.log.write({**one.line, "number": number})
+                self.log.gather({**one.line, "number": number})
 
     def _up_to_record(self, step: Step) -> bool:
         """Carry out what comes after the sync, up to a further record; whether that was all."""
@@ -179,26 +187,26 @@ class Effects:
         match effect:
             case protocol.Send(to, message):
                 assert line is not None, f"a message without a line: {message}"
-                ended = self._send(step.arrival, to, message, self.log.write(line))
+                ended = self._send(step.arrival, to, message, self.log.gather(line))
                 if ended is not None:
                     step.leaving.append((to, ended))
             case protocol.SetTimer():
                 assert line is not None, f"a timer without a line: {effect}"
                 after_ms = self.chance.between(effect.least_ms, effect.most_ms)
-                self.log.write({**line, "after_ms": after_ms})
+                self.log.gather({**line, "after_ms": after_ms})
                 self.timers.set((effect.instance, effect.timer, effect.token), after_ms)
             case protocol.CancelTimer(instance, timer, token):
                 assert line is not None, f"a timer without a line: {effect}"
-                self.log.write(line)
+                self.log.gather(line)
                 self.timers.cancel((instance, timer, token))
             case protocol.Answer():
                 assert line is not None, f"an answer without a line: {effect}"
-                self.log.write(line)
+                self.log.gather(line)
                 self.answer(effect)
             case protocol.Pass():
                 assert line is not None, f"a wish without a line: {effect}"
                 assert self.voters is not None, "it goes to a voter that could be reached"
-                self.voters.pass_on(effect, self.log.write(line))
+                self.voters.pass_on(effect, self.log.gather(line))
             case protocol.Persist() | protocol.Ignore():
                 assert not isinstance(effect, protocol.Persist), "records go by way of the disk"
 

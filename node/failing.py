@@ -102,6 +102,7 @@ class FailingEffects(Effects):
     async def _strike_if_due(self, failpoint: Failpoint, arrivals: list[Arrival]) -> None:
         due = self._due(failpoint, arrivals)
         if due is not None:
+            self.log.flush()
             await self.transport.settled()
             self.failpoints.strike(*due)
 

@@ -1,25 +1,28 @@
 """The way to the other nodes: one channel each, watched, and the calls over it.
 
-A message of the core becomes a call; what the call returns becomes inputs of
-the core. Both ends of that pass the gate (``node/gate.py``). A message to the
-node itself takes the same way without a call. Nothing is sent twice here: the
-core is what tries again.
+A message of the core becomes a parcel of the stream (``node/stream.py``) or,
+where none is open, a call; what comes back becomes inputs of the core. Both
+ends of that pass the gate (``node/gate.py``), which takes a task only while it
+has rules. A message to the node itself takes the same way without the wire.
+Nothing is sent twice here: the core is what tries again.
 """
 
 import asyncio
 from collections.abc import Callable, Iterable, Mapping
+from functools import partial
 from typing import Any, Final
 
 import grpc
 from google.protobuf.message import Message as Protobuf
 
-from node.arrivals import Arrival
+from node.arrivals import Arrival, Reply, mark_done
 from node.codec import IDENTITY_KEY, NUMBER_LIMIT, Answered, Codec, WireError, may_be_one_cluster
 from node.config import Address, Config
 from node.driver import Driver
 from node.ending import Tasks
 from node.gate import Gate
 from node.log import LineName, Log
+from node.stream import CallFailed, End, Stream
 from node.wire import paxos_pb2 as wire
 from node.wire import paxos_pb2_grpc
 from paxos.events import Line
@@ -31,10 +34,6 @@ UNREACHABLE: Final = "UNAVAILABLE"
 READY: Final = grpc.ChannelConnectivity.READY
 NEVER_MS: Final = 2**31 - 1
 """What gRPC takes for no limit."""
-
-
-class CallFailed(Exception):
-    """A call without a reply. The text is its gRPC status, or what was wrong with the reply."""
 
 
 def channel_options(config: Config) -> list[tuple[str, int]]:
@@ -88,6 +87,7 @@ class Peer:
         self._config = config
         self._channel = grpc.aio.insecure_channel(str(address), options=channel_options(config))
         self._stub = paxos_pb2_grpc.PaxosStub(self._channel)
+        self.stream = Stream(self._channel, config, identity)
 
     @property
     def state(self) -> grpc.ChannelConnectivity:
@@ -115,6 +115,8 @@ class Peer:
             self.other_identity = "" if self.is_ours else reply.identity
             self.votes = not reply.never_votes
             self.incarnation = max(self.incarnation, reply.incarnation)
+            if self.is_ours:
+                self.stream.on_greeted()
             return
 
     async def call(self, request: Protobuf, timeout_ms: int | None = None) -> Protobuf:
@@ -282,7 +284,10 @@ class Carrier:
             Done when its call has ended, or the message was lost.
         """
         ended: asyncio.Future[None] = asyncio.get_running_loop().create_future()
-        self._tasks.spawn(self._carry(to, message, line, ended))
+        if self._gate.rules:
+            self._tasks.spawn(self._carry_through_gate(to, message, line, ended))
+        else:
+            self._carry(to, message, line, ended)
         return ended
 
     def voters(self) -> tuple[NodeId, ...]:
@@ -330,42 +335,55 @@ class Carrier:
             self._failed(passage, error)
             return None
         for answered in answers:
-            self._tasks.spawn(self._bring(to, answered, answers_status=True))
+            self._bring(to, answered, answers_status=True)
         return reply
 
-    async def _carry(
+    async def _carry_through_gate(
         self, to: NodeId, message: Message, line: LineName, ended: asyncio.Future[None]
     ) -> None:
-        passage = Passage(self._node_id, to, message_kind(message), message.instance, str(line))
-        times = await self._gate.admits(passage)
+        times = await self._gate.admits(_passage(self._node_id, to, message, line))
+        for _ in range(times):
+            self._carry(to, message, line, ended)
+        if not times:
+            mark_done(ended)
+
+    def _carry(
+        self, to: NodeId, message: Message, line: LineName, ended: asyncio.Future[None]
+    ) -> None:
         if to == self._node_id:
-            calls = [self._to_self(message, line) for _ in range(times)]
+            reply: asyncio.Future[Reply] = ended.get_loop().create_future()
+            reply.add_done_callback(partial(self._on_own_reply, message, ended))
+            self._put(Arrival(Received(to, message), line, reply))
+            return
+        peer, kind = self._peers[to], message_kind(message)
+        request = self._codec.request(message, line)
+        on_end = partial(self._on_end, to, message, line, ended)
+        if peer.stream.carries(kind):
+            peer.stream.ask(kind, request, on_end)
         else:
-            calls = [self._call(to, message, line, passage) for _ in range(times)]
-        answers = [answered for found in await asyncio.gather(*calls) for answered in found]
-        ended.set_result(None)
-        for answered in answers:
-            # A peer may tell several; none waits for another at the gate.
-            bring = self._bring(to, answered, answers_status=isinstance(message, Status))
-            if len(answers) == 1:
-                await bring
-            else:
-                self._tasks.spawn(bring)
+            self._tasks.spawn(_call(peer, request, on_end))
 
-    async def _to_self(self, message: Message, line: LineName) -> list[Answered]:
-        assert self._driver is not None, "the driver is there before any message"
-        reply = await self._driver.ask(self._node_id, message, line)
-        return [] if reply.message is None else [Answered(reply.message, reply.line)]
+    def _on_own_reply(
+        self, message: Message, ended: asyncio.Future[None], replied: asyncio.Future[Reply]
+    ) -> None:
+        mark_done(ended)
+        reply = replied.result()
+        if reply.message is not None:
+            answered = Answered(reply.message, reply.line)
+            self._bring(self._node_id, answered, answers_status=isinstance(message, Status))
 
-    async def _call(
-        self, to: NodeId, message: Message, line: LineName, passage: Passage
-    ) -> list[Answered]:
-        try:
-            reply = await self._peers[to].call(self._codec.request(message, line))
-            return self._codec.answers(message, to, reply)
-        except (CallFailed, WireError) as error:
-            self._failed(passage, error)
-            return []
+    def _on_end(
+        self, to: NodeId, message: Message, line: LineName, ended: asyncio.Future[None], end: End
+    ) -> None:
+        mark_done(ended)
+        if isinstance(end, Protobuf):
+            try:
+                for answered in self._codec.answers(message, to, end):
+                    self._bring(to, answered, answers_status=isinstance(message, Status))
+            except WireError as error:
+                end = error
+        if isinstance(end, Exception):
+            self._failed(_passage(self._node_id, to, message, line), end)
 
     def _failed(self, passage: Passage, error: Exception) -> None:
         status = str(error)
@@ -382,16 +400,30 @@ class Carrier:
             line["instance"] = passage.instance
         self._log.write(line)
 
-    async def _bring(self, source: NodeId, answered: Answered, *, answers_status: bool) -> None:
-        assert self._driver is not None, "the driver is there before any message"
-        message = answered.message
-        passage = Passage(
-            source,
-            self._node_id,
-            message_kind(message),
-            message.instance,
-            None if answered.cause is None else str(answered.cause),
-        )
-        given = Received(source, message, answer=answers_status)
+    def _bring(self, source: NodeId, answered: Answered, *, answers_status: bool) -> None:
+        given = Received(source, answered.message, answer=answers_status)
+        if self._gate.rules:
+            self._tasks.spawn(self._bring_through_gate(given, answered.cause))
+        else:
+            self._put(Arrival(given, answered.cause))
+
+    async def _bring_through_gate(self, given: Received, cause: LineName | None) -> None:
+        passage = _passage(given.source, self._node_id, given.message, cause)
         for _ in range(await self._gate.admits(passage)):
-            self._driver.put(Arrival(given, answered.cause))
+            self._put(Arrival(given, cause))
+
+    def _put(self, arrival: Arrival) -> None:
+        assert self._driver is not None, "the driver is there before any message"
+        self._driver.put(arrival)
+
+
+def _passage(source: NodeId, to: NodeId, message: Message, line: LineName | None) -> Passage:
+    name = None if line is None else str(line)
+    return Passage(source, to, message_kind(message), message.instance, name)
+
+
+async def _call(peer: Peer, request: Protobuf, on_end: Callable[[End], None]) -> None:
+    try:
+        on_end(await peer.call(request))
+    except CallFailed as error:
+        on_end(error)

@@ -1,8 +1,8 @@
 """One node from its start to its end: how the parts are put together.
 
-In the order in which a message travels: ``services`` (or ``peers``, for a
-reply) → ``codec`` → ``gate`` → ``driver`` → the core → ``disk`` → ``log`` →
-``gate`` → ``peers``.
+In the order in which a message travels: ``services`` or ``exchange`` (or
+``peers``, for a reply) → ``codec`` → ``gate`` → ``driver`` → the core →
+``disk`` → ``log`` → ``gate`` → ``peers`` → ``stream``.
 """
 
 import asyncio
@@ -26,6 +26,7 @@ from node.directories import names_of
 from node.disk import DiskThread
 from node.driver import Driver
 from node.ending import EXIT_STOPPED, Tasks
+from node.exchange import PeersService
 from node.failpoints import Failpoints
 from node.files import RealFiles
 from node.gate import Gate
@@ -38,7 +39,7 @@ from node.services import PAXOS, PaxosService, handlers
 from node.unsafe import CORRECT, NodeParts
 from paxos.chance import Chance
 from paxos.events import Line
-from paxos.protocol import Roles, majority, node_name
+from paxos.protocol import ROLES, Roles, majority, node_name
 from paxos.recorder import recovered_line
 from paxos.storage import (
     KEEPING,
@@ -84,7 +85,7 @@ async def serve(config: Config, played: NodeParts = CORRECT) -> int:
             f"PAXOS_HEALTH_FILE must be in a directory that exists, and is {config.health_file!r}"
         )
     # Bound before the disk is touched: an address in use costs no incarnation.
-    public = _server(config, config.listen, "PAXOS_LISTEN")
+    public = _server(config, config.listen, "PAXOS_LISTEN", stream_count=len(config.peers))
     control = _server(config, (config.control_listen,), "PAXOS_CONTROL_LISTEN")
     files = RealFiles(Path(config.state_dir))
     storage, recovered = _open(files, config, played.keeping)
@@ -180,6 +181,22 @@ class Node:
         if self._hand is None:
             self._links.on_up = self._on_link_up
         self._links.on_foreign = self._on_foreign
+        self._paxos = PaxosService(
+            config,
+            self._codec,
+            self._driver,
+            self._log,
+            identity=recovered.identity,
+            votes=recovered.votes,
+        )
+        self._streams = PeersService(
+            config,
+            self._paxos,
+            self._driver,
+            self._refusals,
+            self._tasks,
+            needs_receipts=lambda: roles is not ROLES or bool(self._failpoints.armed),
+        )
         self._health = health.aio.HealthServicer()
         self._driving: asyncio.Task[None] | None = None
 
@@ -231,6 +248,7 @@ class Node:
             await self._health.set(service, health_pb2.HealthCheckResponse.SERVING)
         for peer in self._peers.values():
             self._tasks.spawn(self._links.watch(peer))
+            self._tasks.spawn(peer.stream.keep(self._tasks))
         if config.health_file:
             self._tasks.spawn(self._touch(Path(config.health_file)))
 
@@ -240,6 +258,9 @@ class Node:
         self._driver.stop()
         assert self._driving is not None, "what stops has started"
         await self._driving
+        for peer in self._peers.values():
+            peer.stream.hurry()
+        self._streams.close()
         grace_s = self._config.stop_grace_ms / 1000
         await asyncio.gather(*(server.stop(grace_s) for server in servers))
         await self._tasks.cancel_all()
@@ -276,15 +297,7 @@ class Node:
             self._ask_to_stop(str(self.refusal))
 
     def _add_services(self, server: grpc.aio.Server, *, with_control: bool) -> None:
-        paxos = PaxosService(
-            self._config,
-            self._codec,
-            self._driver,
-            self._log,
-            identity=self._recovered.identity,
-            votes=self._recovered.votes,
-        )
-        served = [handlers(PAXOS, paxos.behaviours(), self._refusals, self._tasks)]
+        served = [handlers(PAXOS, self._paxos.behaviours(), self._refusals, self._tasks)]
         names = [PAXOS.full_name, health.SERVICE_NAME, reflection.SERVICE_NAME]
         if with_control:
             control = ControlService(
@@ -301,6 +314,8 @@ class Node:
             )
             served.append(handlers(CONTROL, control.behaviours(), self._refusals, self._tasks))
             names.append(CONTROL.full_name)
+        else:
+            served.append(self._streams.handler())
         server.add_generic_rpc_handlers(served)
         add_HealthServicer_to_server(self._health, server)
         reflection.enable_server_reflection(names, server)
@@ -312,10 +327,12 @@ class Node:
             await asyncio.sleep(self._config.health_interval_ms / 1000)
 
 
-def _server(config: Config, addresses: tuple[Address, ...], setting: str) -> grpc.aio.Server:
+def _server(
+    config: Config, addresses: tuple[Address, ...], setting: str, stream_count: int = 0
+) -> grpc.aio.Server:
     server = grpc.aio.server(
         options=server_options(config),
-        maximum_concurrent_rpcs=config.call_limit_count,
+        maximum_concurrent_rpcs=config.call_limit_count + stream_count,
     )
     for address in addresses:
         try:

@@ -6,7 +6,7 @@ drives: see ``node/driver.py``.
 
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping
-from typing import Any, Final
+from typing import Any, Final, TypeVar
 
 import grpc
 from google.protobuf.descriptor import ServiceDescriptor
@@ -14,7 +14,7 @@ from google.protobuf.message import DecodeError
 from google.protobuf.message import Message as Protobuf
 from google.protobuf.message_factory import GetMessageClass
 
-from node.arrivals import Reply
+from node.arrivals import Reply, mark_done
 from node.codec import IDENTITY_KEY, Asked, Codec, Question, WireError, may_be_one_cluster
 from node.config import Config
 from node.driver import Driver
@@ -27,6 +27,7 @@ from paxos.protocol import Message, Status, node_name
 
 Context = grpc.aio.ServicerContext[Any, Any]
 Behaviour = Callable[[Any, Context], Awaitable[Protobuf]]
+Parsed = TypeVar("Parsed", bound=Protobuf)
 
 PAXOS: Final = wire.DESCRIPTOR.services_by_name["Paxos"]
 
@@ -66,9 +67,11 @@ def handlers(
     )
 
 
-def _done(left: asyncio.Future[None]) -> None:
-    if not left.done():
-        left.set_result(None)
+def refusal_of(error: Refused | WireError) -> Refused:
+    """How a request is refused that has raised this."""
+    if isinstance(error, WireError):
+        return Refused(grpc.StatusCode.INVALID_ARGUMENT, error.rule, str(error))
+    return error
 
 
 def _bytes_of(message: Protobuf) -> bytes:
@@ -84,11 +87,9 @@ def _handler(
 ) -> Callable[[bytes, Context], Awaitable[Protobuf]]:
     async def handle(data: bytes, context: Context) -> Protobuf:
         try:
-            return await behaviour(_parsed(request_class, data), context)
-        except Refused as error:
-            refused = error
-        except WireError as error:
-            refused = Refused(grpc.StatusCode.INVALID_ARGUMENT, error.rule, str(error))
+            return await behaviour(parsed(request_class, data), context)
+        except (Refused, WireError) as error:
+            refused = refusal_of(error)
         except Exception as error:  # A task root: gRPC would only log it and go on.
             tasks.end_for(error)
         refusals.note(method, refused)
@@ -98,7 +99,8 @@ def _handler(
     return handle
 
 
-def _parsed(request_class: type[Protobuf], data: bytes) -> Protobuf:
+def parsed(request_class: type[Parsed], data: bytes) -> Parsed:
+    """Read the bytes of a request, or raise ``WireError``."""
     try:
         return request_class.FromString(data)
     except DecodeError as error:
@@ -158,7 +160,7 @@ class PaxosService:
 
     async def propose(self, request: wire.ProposeRequest, context: Context) -> wire.ProposeReply:
         """A client's wish."""
-        self._check_cluster(context)
+        self.check_cluster(context)
         wish = self._codec.wish(
             request,
             self._config.propose_timeout_ms,
@@ -180,12 +182,12 @@ class PaxosService:
         if answer is None:
             raise self._stops("whether the value will be chosen is unknown")
         if isinstance(answer, Reply):
-            raise self._unanswered(answer)
+            raise self.unanswered(answer)
         return self._codec.propose_reply(answer)
 
     async def status(self, request: wire.StatusRequest, context: Context) -> wire.StatusReply:
         """What this node knows."""
-        self._check_cluster(context)
+        self.check_cluster(context)
         question = self._codec.question(request)
         reply = wire.StatusReply(
             node_id=self._config.node,
@@ -207,20 +209,28 @@ class PaxosService:
         request: wire.PrepareRequest | wire.AcceptRequest | wire.LearnRequest,
         context: Context,
     ) -> tuple[Message, LineName]:
-        self._check_cluster(context)
-        asked: Asked = self._codec.asked(request)
-        self._check_not_manual()
-        self._check_room(asked.message.instance)
+        self.check_cluster(context)
+        asked = self.admitted(request)
         left: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         context.add_done_callback(
-            lambda _context: _done(left)  # type: ignore[arg-type] # The stub names a class that no function is.
+            lambda _context: mark_done(left)  # type: ignore[arg-type] # The stub names a class that no function is.
         )
         reply = await self._driver.ask(asked.source, asked.message, asked.cause, left)
         if reply.message is None or reply.line is None:
-            raise self._unanswered(reply)
+            raise self.unanswered(reply)
         return reply.message, reply.line
 
-    def _check_cluster(self, context: Context) -> None:
+    def admitted(
+        self, request: wire.PrepareRequest | wire.AcceptRequest | wire.LearnRequest
+    ) -> Asked:
+        """Read a request that the core may be given, or raise ``Refused`` or ``WireError``."""
+        asked = self._codec.asked(request)
+        self._check_not_manual()
+        self._check_room(asked.message.instance)
+        return asked
+
+    def check_cluster(self, context: Context) -> None:
+        """Raise ``Refused`` for a caller that names another cluster."""
         for key, theirs in context.invocation_metadata() or ():
             if key == IDENTITY_KEY and not may_be_one_cluster(str(theirs), self._identity):
                 raise Refused(
@@ -276,7 +286,7 @@ class PaxosService:
         )
         for answer in answers:
             if answer.stopping:
-                raise self._unanswered(answer)
+                raise self.unanswered(answer)
             if answer.message is not None and answer.line is not None:
                 reply.instances.append(self._codec.learned_status(answer.message, answer.line))
 
@@ -308,7 +318,8 @@ class PaxosService:
                 size_bytes += 0 if held is None else len(held.value.encode())
         return page, False
 
-    def _unanswered(self, reply: Reply) -> Refused:
+    def unanswered(self, reply: Reply) -> Refused:
+        """How a request is refused that the core did not answer."""
         if reply.stopping:
             return self._stops("ask again when it is back")
         if reply.no_room:

@@ -1,0 +1,103 @@
+"""Parcels on their way into a stream: what gets ready during one write leaves with the next."""
+
+import asyncio
+import contextlib
+import math
+from collections import deque
+from collections.abc import Awaitable, Callable, Container
+from typing import Final
+
+import grpc
+
+from node.wire.peers_pb2 import Batch, Parcel
+
+BATCH_LIMIT_BYTES: Final = 512 * 1024
+"""A batch ends once it is so long: with its last parcel it fits the least message limit."""
+OUTBOX_LIMIT_BYTES: Final = 32 * 1024 * 1024
+"""How much waits for a slow reader before the outbox is full."""
+COMPANY_S: Final = 0.005
+"""How long a parcel that is in no hurry waits for one that is."""
+BUSY_S: Final = 0.025
+"""It waits only if it follows the last such parcel so closely: else no company is likely."""
+
+STREAM_ENDED: Final = (grpc.RpcError, grpc.aio.BaseError, asyncio.InvalidStateError)
+"""What gRPC raises for a read or a write when the stream is over."""
+
+
+class Outbox:
+    """One direction of one stream."""
+
+    def __init__(self) -> None:
+        self._loop = asyncio.get_running_loop()
+        self._parcels: deque[tuple[Parcel, int]] = deque()
+        self._size_bytes = 0
+        self._closed = False
+        self._due = asyncio.Event()
+        self._shrunk = asyncio.Event()
+        self._alarm: asyncio.TimerHandle | None = None
+        self._busy_until_s = -math.inf
+
+    @property
+    def full(self) -> bool:
+        """Whether no further request should be made or read."""
+        return self._size_bytes >= OUTBOX_LIMIT_BYTES
+
+    async def room(self) -> None:
+        """Wait until it is not full."""
+        while self.full:
+            self._shrunk.clear()
+            await self._shrunk.wait()
+
+    def put(self, parcel: Parcel, *, may_wait: bool = False) -> None:
+        """Take a parcel. It leaves in a later turn of the loop, behind all earlier ones."""
+        size_bytes = parcel.ByteSize()
+        self._parcels.append((parcel, size_bytes))
+        self._size_bytes += size_bytes
+        if not (may_wait and self._expects_company()):
+            self._due.set()
+        elif self._alarm is None:
+            self._alarm = self._loop.call_later(COMPANY_S, self._due.set)
+
+    def hurry(self) -> None:
+        """Let go what waits for company."""
+        self._due.set()
+
+    def withdraw(self, numbers: Container[int]) -> None:
+        """Take back those of these parcels that have not left."""
+        self._parcels = deque(one for one in self._parcels if one[0].number not in numbers)
+        self._size_bytes = sum(size_bytes for _, size_bytes in self._parcels)
+
+    def close(self) -> None:
+        """Let :meth:`write_all` return once all has left."""
+        self._closed = True
+        self._due.set()
+
+    async def write_all(self, write: Callable[[Batch], Awaitable[None]]) -> None:
+        """Write one batch at a time, until the outbox is closed or the stream is over."""
+        with contextlib.suppress(*STREAM_ENDED):
+            while self._parcels or not self._closed:
+                await self._due.wait()
+                batch = self._take_batch()
+                if batch.parcels:
+                    await write(batch)
+
+    def _expects_company(self) -> bool:
+        now_s = self._loop.time()
+        is_busy = now_s < self._busy_until_s
+        self._busy_until_s = now_s + BUSY_S
+        return is_busy
+
+    def _take_batch(self) -> Batch:
+        parcels, batch_bytes = [], 0
+        while self._parcels and batch_bytes < BATCH_LIMIT_BYTES:
+            parcel, size_bytes = self._parcels.popleft()
+            parcels.append(parcel)
+            batch_bytes += size_bytes
+        self._size_bytes -= batch_bytes
+        self._shrunk.set()
+        if not self._parcels and not self._closed:
+            self._due.clear()
+        if self._alarm is not None:
+            self._alarm.cancel()
+            self._alarm = None
+        return Batch(parcels=parcels)
