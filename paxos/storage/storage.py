@@ -1,10 +1,10 @@
 """Writing: a directory is opened at each start, and only appended to."""
 
 from collections.abc import Collection, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 
 from paxos.protocol import NodeId, Record, node_name
-from paxos.storage.errors import SEE_TO_IT, ForeignDirectory, StorageError, StorageFailed
+from paxos.storage.errors import SEE_TO_IT, ForeignDirectory, StorageFailed
 from paxos.storage.files import Files
 from paxos.storage.formatting import format_directory as format_directory  # noqa: PLC0414 - programs find it here, too
 from paxos.storage.records import (
@@ -64,8 +64,7 @@ class Storage:
         """
         lines = self._encode(records)
         size = sum(map(len, lines))
-        self._begin()
-        try:
+        with self._single_try():
             # A batch is never split: it goes where there is room for all of it.
             if self._end + size + RESERVE_BYTES > self._byte_count:
                 # The seal takes a number, so each of these may grow by a digit,
@@ -75,10 +74,6 @@ class Storage:
                 lines = self._encode(records)
             first = self._record_count + 1
             self._write(lines)
-        except (OSError, StorageError):
-            with located(self._files):
-                raise
-        self._failure = None
         return list(range(first, first + len(lines)))
 
     def sync(self) -> None:
@@ -88,13 +83,8 @@ class Storage:
             StorageFailed: the sync failed, or something did before. The
                 process must end.
         """
-        self._begin()
-        try:
+        with self._single_try():
             self._files.sync(self._name)
-        except (OSError, StorageError):
-            with located(self._files):
-                raise
-        self._failure = None
         self._move_mark()
 
     def _move_mark(self) -> None:
@@ -133,13 +123,29 @@ class Storage:
         self._index, self._name = self._index + 1, name
         self._end, self._byte_count = 0, byte_count
 
-    def _begin(self) -> None:
-        """Begin the single try of a write or a sync."""
-        if self._failure is not None:
-            raise StorageFailed(f"{self._files}: {self._failure}; {SEE_TO_IT}.")
-        # It stays so also when that ends in another way than by an error of the
-        # disk, an interrupt say: how much was done is unknown then.
-        self._failure = "an earlier write or sync did not end well"
+    def _single_try(self) -> "_SingleTry":
+        return _SingleTry(self)
+
+
+@dataclass(slots=True)
+class _SingleTry:
+    """Around a write or a sync. A class, because a generator costs more than a simulated write."""
+
+    storage: Storage
+
+    def __enter__(self) -> None:
+        storage = self.storage
+        if storage._failure is not None:
+            raise StorageFailed(f"{storage._files}: {storage._failure}; {SEE_TO_IT}.")
+        # Also when it ends in another way than by an error of the disk, an
+        # interrupt say: how much was done is unknown then.
+        storage._failure = "an earlier write or sync did not end well"
+
+    def __exit__(self, _kind: object, error: BaseException | None, _trace: object) -> None:
+        if error is not None:
+            with located(self.storage._files):
+                raise error
+        self.storage._failure = None
 
 
 def open_storage(
