@@ -90,3 +90,15 @@ def test_longer_segments_are_fewer_and_read_alike():
         storage.append([protocol.RoundRecord(number, 1)])
     assert sum(name.startswith("segment") for name in files.names()) == 2
     assert len(read_storage(files).instances) == 800
+
+
+def test_old_garbage_goes_also_where_runs_come_in_short_blocks(monkeypatch):
+    """As in a sweep, whose memory would else grow with every seed."""
+    monkeypatch.setattr("paxos.simulator.fuzz._MOST_RUNS_A_COLLECTION", 6)
+    world = World(1)
+    gc.collect()
+    world = weakref.ref(world)
+    for _ in range(6):
+        with rare_collections() as run_done:
+            run_done()
+    assert world() is None

@@ -180,6 +180,25 @@ def find(
     return None
 
 
+class _Garbage:
+    """Counts runs for the whole process: a sweep comes in blocks, each too short to collect."""
+
+    def __init__(self) -> None:
+        self._run_count = self._cleared_count = 0
+
+    def run_done(self) -> None:
+        self._run_count += 1
+        forgot = self._cleared_count != TABLE.cleared_count
+        if self._run_count >= (_RUNS_A_COLLECTION if forgot else _MOST_RUNS_A_COLLECTION):
+            self._run_count, self._cleared_count = 0, TABLE.cleared_count
+            gc.collect()
+        elif self._run_count % _RUNS_A_YOUNG_COLLECTION == 0:
+            gc.collect(1)
+
+
+_GARBAGE: Final = _Garbage()
+
+
 @contextmanager
 def rare_collections() -> Iterator[Callable[[], None]]:
     """Collect the garbage of many runs at once: a world dies whole, and looking costs half the time.
@@ -191,20 +210,8 @@ def rare_collections() -> Iterator[Callable[[], None]]:
     """
     thresholds = gc.get_threshold()
     gc.set_threshold(*_THRESHOLDS)
-    count, cleared_count = 0, TABLE.cleared_count
-
-    def run_done() -> None:
-        nonlocal count, cleared_count
-        count += 1
-        forgot = cleared_count != TABLE.cleared_count
-        if count >= (_RUNS_A_COLLECTION if forgot else _MOST_RUNS_A_COLLECTION):
-            count, cleared_count = 0, TABLE.cleared_count
-            gc.collect()
-        elif count % _RUNS_A_YOUNG_COLLECTION == 0:
-            gc.collect(1)
-
     try:
-        yield run_done
+        yield _GARBAGE.run_done
     finally:
         gc.set_threshold(*thresholds)
 
