@@ -33,8 +33,8 @@ _FRESH = itertools.count(1)
 
 @pytest.fixture
 def one(tmp_path: Path) -> Iterator[Node]:
-    """n1 of a cluster of three; the others are down."""
-    with cluster(tmp_path) as made:
+    """n1 of a cluster of three; the others are down, and it begins no ballot by itself."""
+    with cluster(tmp_path, PAXOS_OWN_BALLOTS="no") as made:
         yield made["n1"].start()
 
 

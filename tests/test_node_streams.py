@@ -269,3 +269,18 @@ def test_a_parcel_waits_for_company_only_on_a_busy_stream(monkeypatch):
         await writing
 
     asyncio.run(asyncio.wait_for(play(), PATIENCE_S))
+
+
+def test_a_full_queue_holds_a_stream_back_and_lets_it_go_on(tmp_path):
+    """Requests that come batch by batch, faster than the disk, are all answered."""
+    with (
+        cluster(tmp_path, PAXOS_QUEUE_LIMIT_COUNT="1") as made,
+        stream_to(made["n1"].start()) as (send, call),
+    ):
+        next(call)
+        for instance in range(1, 41):
+            send(prepare(instance))
+        answers = []
+        while len(answers) < 40:
+            answers += next(call).parcels
+        assert {one.WhichOneof("what") for one in answers} == {"prepare_reply"}

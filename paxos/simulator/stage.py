@@ -2,11 +2,13 @@
 
 from collections.abc import Mapping
 
+from paxos import recorder
 from paxos.lab import errors, stage
 from paxos.simulator.virtual import VirtualWorld
 from paxos.simulator.world import World
 
 StepFailed = errors.StepFailed
+carried_by = recorder.carried_by
 
 
 class Stage(stage.Stage):

@@ -23,6 +23,8 @@ import tempfile
 from pathlib import Path
 from typing import Final
 
+from node.durable import sync_content
+
 _SYS_CACHESTAT: Final = 451
 _MADV_POPULATE_WRITE: Final = 23
 _RUSAGE_THREAD: Final = 1
@@ -43,7 +45,7 @@ class Power(contextlib.ExitStack):
         self._before: dict[int, tuple[mmap.mmap, bytes]] = {}
         for path in files(folder):
             with contextlib.suppress(OSError, ValueError), path.open("r+b") as file:
-                os.fsync(file)
+                sync_content(file.fileno())
                 about = os.fstat(file.fileno())
                 if 0 < about.st_size <= _FILE_LIMIT_BYTES:
                     pages = self.enter_context(mmap.mmap(file.fileno(), about.st_size))
@@ -90,7 +92,7 @@ def _passes(folder: Path) -> bool:
                 with Path(place, name).open("ab", buffering=0) as file:
                     file.write(b"record")
                     if name.endswith("synced"):
-                        os.fsync(file)
+                        sync_content(file.fileno())
                     file.write(b"note")
             return power.lose() == ["new", "old"]
 
