@@ -94,7 +94,8 @@ def test_longer_segments_are_fewer_and_read_alike():
 
 def test_old_garbage_goes_also_where_runs_come_in_short_blocks(monkeypatch):
     """As in a sweep, whose memory would else grow with every seed."""
-    monkeypatch.setattr("paxos.simulator.fuzz._MOST_RUNS_A_COLLECTION", 6)
+    for limit in ("_RUNS_A_COLLECTION", "_MOST_RUNS_A_COLLECTION"):
+        monkeypatch.setattr(f"paxos.simulator.fuzz.{limit}", 6)
     world = World(1)
     gc.collect()
     world = weakref.ref(world)

@@ -23,6 +23,8 @@ from orchestrator.web.world import LabWorld
 
 def main(plan: Plan) -> None:
     """Hold a live run until it is ended, or SIGTERM; standard output says how it began."""
+    # It was for this Python alone: Compose 1 is another, and breaks on the lab's libraries.
+    os.environ.pop("PYTHONPATH", None)
     places = Places.from_environment()
     # Who started it reads until the pipe is closed, so no child may have it.
     starter = os.dup(1)
