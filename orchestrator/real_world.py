@@ -186,6 +186,10 @@ class RealWorld(WatchedWorld):
         exit_ = self._cluster.wait_exit(node, limit_s)
         return exit_ and replace(exit_, lost_power=self._armed_power.pop(node, False))
 
+    def evidence(self, verb: str, exit_: Exit) -> str:
+        undone = ", what was not synced is undone" if verb == "power_loss" else ""
+        return f"exit code {exit_.code} ({exit_.reason}){undone}"
+
     def complaint(self, node: str) -> str:
         return self._cluster.complaint(node)
 
@@ -244,7 +248,8 @@ class RealWorld(WatchedWorld):
         node = fault.node
         if fault.fault in _BY_CONTROL:
             self._clients.fail_disk(node, fault.fault)
-            return "the first byte stays" if fault.fault == "tear" else ""
+            torn = "of what its next power loss takes, the first byte stays"
+            return torn if fault.fault == "tear" else ""
         if self._cluster.condition(node) is not Condition.EXITED:
             raise LabError(f"{node} runs: what is done to its disk is for a node that is down")
         # How the incarnation ended that was killed can't be read afterwards.

@@ -36,7 +36,7 @@ def corrupt_directory(folder: Path) -> str:
         raise LabError(f"the disk of {folder.name} cannot be corrupted: {error}") from error
     finally:
         files.close()
-    return place
+    return f"one byte of its last record is another: {place}"
 
 
 def empty_directory(folder: Path) -> str:
@@ -54,4 +54,4 @@ def empty_directory(folder: Path) -> str:
             (folder / name).write_bytes(content)
     except (OSError, StorageError) as error:
         raise LabError(f"the disk of {folder.name} cannot be emptied: {error}") from error
-    return f"gone are {', '.join(path.name for path in lost)}"
+    return f"its directory is empty; gone are {', '.join(path.name for path in lost)}"

@@ -77,23 +77,37 @@ def runs(tmp_path_factory):
 
 
 def faults_of(run):
-    """Each fault's sentence and detail. Where on a disk a record lies is the world's own."""
+    """Each fault's sentence and detail, without the evidence that is a world's own."""
+    own = {"pause", "stop", "power_loss", "disk_fault", "kill"}
     return [
-        (re.sub(r": .* is another byte", ": a byte", narrate(line))[:-1], line["detail"])
+        (narrate(line | {"evidence": "so"} if line["fault"] in own else line), line["detail"])
         for line in run.world.logs()["orchestrator"]
         if line["event"] in {"fault_applied", "fault_undone"}
     ]
 
 
 def test_every_fault_is_told_in_the_same_words_in_every_world(runs):
-    """A real world may only add its proof."""
+    """Those of the network with their evidence."""
     faults = {name for name, verb in verbs.allowed(Place.FILE).items() if verb.role is Role.FAULT}
     assert faults <= {name for step in STEPS for name in step}
     virtual, real = map(faults_of, runs)
     assert len(virtual) > len(STEPS)
-    for (words, detail), (real_words, real_detail) in zip(virtual, real, strict=True):
-        assert f"{real_words};".startswith(f"{words};")
-        assert real_detail == detail
+    assert virtual == real
+
+
+def test_real_processes_keep_the_evidence_of_the_release(runs):
+    """A stored scenario may wait for it, as `partition` does."""
+    lines = runs[1].world.logs()["orchestrator"]
+    told = {re.split("[:;]", one.get("evidence", ""))[0] for one in lines}
+    assert told >= {
+        "SIGSTOP, the kernel shows it stopped (state T)",
+        "SIGCONT, the kernel shows it running",
+        "exit code 0 (it ended by itself)",
+        "exit code 137 (SIGKILL), what was not synced is undone",
+        "of what its next power loss takes, the first byte stays",
+        "one byte of its last record is another",
+        "its directory is empty",
+    }
 
 
 def test_a_step_fails_in_the_same_words(runs):

@@ -474,7 +474,7 @@ def test_an_interrupt_undoes_the_faults_and_ends_the_nodes(
     lab.send_signal(number)
     out, complaint = lab.communicate(timeout=LIMIT_S)
     assert lab.returncode == 130
-    assert re.search(r"n2 resumed: it goes on; SIGCONT", out)
+    assert re.search(r"n2 resumed: SIGCONT", out)
     assert "every fault was undone" in complaint
     assert all_end(nodes, LIMIT_S)
     # What had happened is a run like any other, and says why it is short.

@@ -109,7 +109,7 @@ class Faults:
                 self._paused.add(node)
                 self._ledger.enter(f"the pause of {node}", partial(self._end_pause, node))
             for node, proof in zip(group, self._world.pause(group), strict=True):
-                self._tell(_APPLIED, "pause", [node], _with("it stands still", proof), began)
+                self._tell(_APPLIED, "pause", [node], proof or "it stands still", began)
 
     def resume(self, nodes: Sequence[str]) -> None:
         """End a pause."""
@@ -118,7 +118,7 @@ class Faults:
         def tell(node: str, proof: str) -> None:
             self._ledger.strike(f"the pause of {node}")
             self._paused.discard(node)
-            self._tell(_UNDONE, "pause", [node], _with("it goes on", proof), began)
+            self._tell(_UNDONE, "pause", [node], proof or "it goes on", began)
 
         for group in self._world.together(nodes):
             self._world.resume(group, tell)
@@ -193,8 +193,7 @@ class Faults:
     def disk_fault(self, fault: do.DiskFault) -> None:
         """Let the disk of a node fail, or change it while the node is down."""
         began, what = self._world.now_ns(), fault.fault
-        found = self._world.disks.hurt(fault)
-        words = f"{found} is another byte" if what == "corrupt" else _with(_OF_DISK[what], found)
+        words = self._world.disks.hurt(fault) or _OF_DISK[what]
         by = self._world.mechanism(what)
         self._tell(_APPLIED, "disk_fault", [fault.node], words, began, by, {"fault": what})
 
@@ -270,16 +269,13 @@ class Faults:
         if expected not in {None, exit_.code}:
             raise self._error(
                 f"{node} was to end with exit code {expected} and ended with {exit_.code}: "
-                + _with(exit_.reason, self._world.complaint(node))
+                + "; ".join(filter(None, (exit_.reason, self._world.complaint(node))))
             )
 
     def _tell_end(self, node: str, verb: str, exit_: Exit, began: int, by: str = "") -> None:
         self._down[node] = verb
         self._tell_exit(node, exit_)
-        reason = "power loss" if exit_.lost_power else exit_.reason
-        if verb == "stop" and exit_.code == 0:
-            reason = "it was asked to stop"
-        self._tell(_APPLIED, verb, [node], f"exit code {exit_.code} ({reason})", began, by)
+        self._tell(_APPLIED, verb, [node], self._world.evidence(verb, exit_), began, by)
 
     def _tell_cut(
         self, event: str, cut: do.Cut, pairs: Sequence[Way], words: str, began: int
@@ -325,10 +321,6 @@ class Faults:
             evidence=words,
             elapsed_ms=self._world.took_ms(began),
         )
-
-
-def _with(words: str, proof: str) -> str:
-    return f"{words}; {proof}" if proof else words
 
 
 def _key(name: str) -> str:

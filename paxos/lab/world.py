@@ -91,7 +91,7 @@ class Disks(Protocol):
     """Disks whose format the lab knows."""
 
     def hurt(self, fault: do.DiskFault) -> str:
-        """Let a disk do what disks do; the place that is corrupt, or what else there is to add."""
+        """Let a disk do what disks do; what shows it, unless the fault says it all."""
 
     def refusal(self, node: str, limit_s: float) -> Exit | None:
         """Start a node that is to refuse its disk; how it ended, if it did."""
@@ -221,6 +221,13 @@ class World(ABC):
     @abstractmethod
     def wait_exit(self, node: str, limit_s: float) -> Exit | None:
         """Wait until a process has ended by itself; ``None`` when it did not."""
+
+    def evidence(self, verb: str, exit_: Exit) -> str:
+        """What shows that a process was ended. Stored scenarios may wait for these words."""
+        reason = "power loss" if exit_.lost_power else exit_.reason
+        if verb == "stop" and exit_.code == 0:
+            reason = "it was asked to stop"
+        return f"exit code {exit_.code} ({reason})"
 
     def complaint(self, node: str) -> str:  # noqa: ARG002
         """The last words of a node that has ended."""

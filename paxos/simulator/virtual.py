@@ -299,7 +299,7 @@ class VirtualWorld(lab.World):
             case "corrupt":
                 self._world.read_disk(node)
                 try:
-                    return node.disk.corrupt()
+                    return f"{node.disk.corrupt()} is another byte"
                 except LookupError as error:
                     raise NotPossible(str(error)) from error
             case "lose":
