@@ -15,7 +15,7 @@ import grpc
 
 pb, rpc = grpc.protos_and_services("paxos.proto")
 ME = int(os.environ["PAXOS_NODE"].removeprefix("n"))
-# This node is among them, and calls itself like any other: so the lab sees every vote.
+# This node is among them, and calls itself like any other: so the lab sees every reply.
 ACCEPTORS = dict(entry.split("=") for entry in os.environ["PAXOS_ACCEPTORS"].split(","))
 QUORUM = len(ACCEPTORS) // 2 + 1
 PATIENCE_S = 1.0
@@ -113,10 +113,10 @@ class Node(rpc.PaxosServicer):
         reports = [r.promise.accepted for r in promises.values() if r.promise.HasField("accepted")]
         if reports:
             value = max(reports, key=lambda report: from_wire(report.ballot)).value
-        votes = await self.quorum("Accept", pb.AcceptRequest(**head, value=value))
-        if not votes:
+        acceptances = await self.quorum("Accept", pb.AcceptRequest(**head, value=value))
+        if not acceptances:
             return False
-        self.learned[instance] = pb.LearnRequest(**head, value=value, acceptors=sorted(votes))
+        self.learned[instance] = pb.LearnRequest(**head, value=value, acceptors=sorted(acceptances))
         self.call_all("Learn", self.learned[instance])
         return True
 

@@ -4,6 +4,7 @@ To load a file is to run it. So its path comes from a command line or a node's s
 never from a scenario, a log, a recipe or a link: those know names only.
 """
 
+import difflib
 import inspect
 import os
 import re
@@ -51,6 +52,7 @@ def load(path: Path) -> dict[str, Any]:
             case []:
                 continue
             case [one]:
+                _need_own_code(path, one, base)
                 found[role] = one
             case several:
                 names = " and ".join(f"{one.__name__} ({place_of(path, one)})" for one in several)
@@ -58,6 +60,26 @@ def load(path: Path) -> dict[str, Any]:
     if not found:
         raise _no_class(path)
     return found
+
+
+def _need_own_code(path: Path, own: type, base: type) -> None:
+    """Refuse a class in whose place the lab's code would run, and earn its marks."""
+    parents = [one for one in own.__mro__ if one not in base.__mro__]
+    names = {name: thing for one in parents for name, thing in vars(one).items()}
+    known = [name for name in dir(base) if not name.startswith("__")]
+    inherited = [name for name in known if name.startswith("on_") and name not in names]
+    for name in sorted(names.keys() - set(known)):
+        meant = difflib.get_close_matches(name.lower(), inherited, n=1, cutoff=0.85)
+        if meant and callable(names[name]) and not name.startswith("_"):
+            where = place_of(path, names[name])
+            raise BadClass(
+                f"{where}: {name} is no handler of {base.__name__}; did you mean {meant[0]}?"
+            )
+    if names.keys().isdisjoint(known):
+        raise BadClass(
+            f"{place_of(path, own)}: {own.__name__} replaces nothing of {base.__name__}, "
+            "so only the lab's code would be judged. docs/library.md shows a class that does."
+        )
 
 
 def place(path: Path, frames: Iterable[tuple[str, int | None]]) -> str:

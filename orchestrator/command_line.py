@@ -239,7 +239,7 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool) -> None:
         from orchestrator.pipes import kept
         from orchestrator.places import Places
         from orchestrator.waiting import waiting
-        from orchestrator.wrapping import text_width
+        from orchestrator.wrapping import text_width, wrapped
         from paxos.checker import OK, VIOLATED, LogFormatError
         from paxos.judging import judge_path
 
@@ -261,7 +261,11 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool) -> None:
 
                 print(why_text(paths, why, text_width()), end="\n\n")
             print(verdict.as_text("(--json shows all)", text_width()))
-    unmet = any(not one["met"] for one in verdict.expectations)
+    unmet = [one for one in verdict.expectations if not one["met"]]
+    for one in () if as_json else unmet:
+        print(
+            *wrapped(f"Not met: {one['expectation']}: {one['evidence']}.", text_width()), sep="\n"
+        )
     if verdict.verdict == VIOLATED or verdict.departed or unmet:
         sys.exit(1)
     sys.exit(0 if verdict.verdict == OK else 3)
@@ -457,7 +461,9 @@ def run(arguments: Sequence[str] | None = None) -> None:
         sys.exit(2)
     except OSError as error:
         where = "" if error.filename is None else f"{error.filename}: "
-        click.echo(f"error: {where}{error.strerror or error}; make it writable, or free", err=True)
+        is_missing = isinstance(error, FileNotFoundError)
+        advice = "check the path, or make its folder" if is_missing else "make it writable, or free"
+        click.echo(f"error: {where}{error.strerror or error}; {advice}", err=True)
         sys.exit(2)
     except Exception:  # The root of the process: without this it would end with 1, a verdict.
         import traceback

@@ -90,4 +90,5 @@ def play_by_hand(terminal: Terminal) -> None:
     terminal.done("disk-fault n3 lose")
     assert "n3 refuses its disk" in terminal.done("refuses n3")
     assert "safety is ok. n3 stays down" in terminal.done("down", 1)
+    assert "Not met: every fault was undone" in terminal.done("check", 1)
     terminal.done(f"scenario '{terminal.home}/logs/latest/scenario.yaml' --world sim --seed 1")

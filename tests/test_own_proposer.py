@@ -30,7 +30,7 @@ def tried(tmp_path, monkeypatch):
 
 def two_answer(case):
     """Cases in which a node has no choice of whom to hear."""
-    return case.must_decide and case.reached[0][0] == "n1 n3"
+    return case.must_choose and case.reached[0][0] == "n1 n3"
 
 
 @pytest.mark.parametrize("name", ["", "asks one by one"])

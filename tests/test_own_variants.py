@@ -31,15 +31,15 @@ BY_CRASHES = {
 }
 BY_CASES = {"ignore-accepted": "R4", "lowest-report": "R4"}
 BY_TRAPS = {
-    "across-ballots": ("one vote at each ballot", "R5 R7"),
-    "answer-when-promised": ("too few votes", "R7"),
+    "across-ballots": ("one acceptance at each ballot", "R5 R7"),
+    "answer-when-promised": ("too few acceptances", "R7"),
     "half-quorum": ("two halves", "R4"),
     "late-promise": ("a late report", "R3"),
     "number-reused": ("a proposer comes back", "R3"),
     "number-shared": ("two halves", "R3"),
     "one-promise": ("two halves", "R4"),
-    "skips-phase-1": ("too few votes", "R4"),
-    "small-quorum": ("too few votes", "R5 R7"),
+    "skips-phase-1": ("too few acceptances", "R4"),
+    "small-quorum": ("too few acceptances", "R5 R7"),
     "stale-promises": ("promises of an old ballot", "R4"),
     "unknown-as-failed": ("chosen, and nobody knows", "R7"),
 }
@@ -112,7 +112,7 @@ def test_crashes_catch(variant):
 @pytest.mark.parametrize("variant", BY_CASES)
 def test_cases_catch(variant):
     """``proposer.cases``: those with two reports."""
-    cases = [case for case in CASES if case.must_decide and case.low and case.high]
+    cases = [case for case in CASES if case.must_choose and case.low and case.high]
     assert_broken(proposer.play(trial(lab_node(variant), SERVES), cases), BY_CASES[variant])
 
 

@@ -272,3 +272,9 @@ def test_recover_brings_a_node_back_and_clean_ends_all(terminal):
     assert "is chosen" in terminal.done("propose n3 apple")
     assert "is ended first" in terminal.done("clean --force")
     assert (holders(Places(terminal.home)), disks.exists()) == ([], False)
+
+
+def test_a_wrong_path_is_told_as_what_it_is(terminal):
+    """A skeleton's folder for its command, and a file in a folder that is not there."""
+    assert "is a folder" in terminal.done(f"try '{terminal.home}'", 2)
+    assert "make its folder" in terminal.done(f"try a.py --junit '{terminal.home}/no/a.xml'", 2)

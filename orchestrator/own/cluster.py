@@ -37,7 +37,7 @@ _LONG_ROUND_S: Final = 15.0
 _READ_LIMIT_MS: Final = 5_000
 _READ_PAUSE_S: Final = 0.2
 _STORY_LIMIT_COUNT: Final = 6
-_ABOUT_VOTES: Final = ("R5", "R7", "agreement")
+_ABOUT_ACCEPTANCES: Final = ("R5", "R7", "agreement")
 
 
 def _patience_s(trial: Trial) -> float:
@@ -239,7 +239,7 @@ def _story(violation: Violation, logs: Mapping[str, list[Line]]) -> list[str]:
         for line in violation.lines
         if line["at_ns"] < at["at_ns"] and line_id(line) not in causes and "guessed" not in line
     ]
-    if violation.rule in _ABOUT_VOTES:
+    if violation.rule in _ABOUT_ACCEPTANCES:
         proof += reversed(of("accepted_sent"))
     proof = [at, *proof[:_STORY_LIMIT_COUNT]]
     wishes = of("propose_received")

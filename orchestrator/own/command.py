@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import shutil
 import sys
 import time
 from collections.abc import Callable, Iterable, Sequence
@@ -115,6 +116,8 @@ def try_command(
         raise click.UsageError("--image is empty: give it the name of an image.")
     if not words and not image:
         raise click.UsageError("Say what to run: paxos-lab try -- node my-acceptor.js")
+    if not image and Path(words[0]).is_dir() and not shutil.which(words[0]):
+        raise click.UsageError(f"{words[0]} is a folder: give the command that runs your program.")
     if junit:
         # A wrong place is told at once, and no earlier grade outlives an interrupt.
         junit.write_bytes(b"")

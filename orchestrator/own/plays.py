@@ -112,7 +112,7 @@ def traps(patience_s: float) -> list[Play]:
             _sight("promise_received", node="n1", source="n2"),
             _sight("promise_received", node="n4", source="n3"),
         ],
-        "too few votes": [
+        "too few acceptances": [
             _hold("accept", to=("n3", "n4")),
             apple,
             _sight("accepted_received", source="n2"),
@@ -136,7 +136,7 @@ def traps(patience_s: float) -> list[Play]:
             _sight("promise_sent", 2, "ballot", node="n2"),
             *(do.Release("promise", first=1, sources=(node,)) for node in others),
         ],
-        "one vote at each ballot": [
+        "one acceptance at each ballot": [
             only_to("n2"),
             apple,
             _sight("accepted_received", source="n2"),

@@ -96,6 +96,8 @@ class World:
         self, at_ms: int, node: NodeId, value: str, *, instance: int = 1, timeout_ms: int = 5_000
     ) -> None:
         """A client asks ``node`` to have ``value`` chosen."""
+        if not isinstance(value, str):
+            raise TypeError(f"a value is a text, not {value!r}")
         self._at(at_ms, self._propose, *self._known(node), value, instance, timeout_ms)
 
     def kill(self, at_ms: int, *nodes: NodeId) -> None:
@@ -210,7 +212,7 @@ class World:
         self.push(self.now_ns + after_ns, action, args)
 
     def _at(self, at_ms: int, action: Callable[..., object], *args: object) -> None:
-        self.push(max(at_ms * _MS, self.now_ns), action, args)  # type: ignore[arg-type]
+        self.push(max(round(at_ms * _MS), self.now_ns), action, args)  # type: ignore[arg-type]
 
     def sync_ns(self) -> int:
         """How long the next sync takes."""
@@ -257,6 +259,7 @@ class World:
 
     def instance(self, node: NodeId, number: int = 1) -> Instance | None:
         """A node's memory of an instance; ``None`` if it is down or never heard of it."""
+        self._known(node)
         state = self.nodes[node].states.get(number)
         return None if state is None else state.instance
 

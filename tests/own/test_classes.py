@@ -258,7 +258,12 @@ def test_no_scenario_loads_a_file(lab, tmp_path, monkeypatch, world, variant):
 
 OUTSIDE = "KEPT[0] = max(KEPT.get(0, Ballot.ZERO), message.ballot); self = replace(self, promised=KEPT[0]) if KEPT[0] > message.ballot else self"
 WITH_FIELD = HEAD + "@dataclass(frozen=True)\nclass Mine(Acceptor):\n    seen: list = field({})"
+WITH_FIELD += "\n    def on_accept(self, *given): return super().on_accept(*given)"
 UNUSABLE = {
+    "line 6: on_prepar is no .* mean on_prepare": preparing("").replace(
+        "def on_prepare", "def on_prepar"
+    ),
+    "line 5: Mine replaces nothing": HEAD + "class Mine(Acceptor): ...",
     "line 7: the file has a syntax error": preparing("if"),
     "has no subclass .* docs/library.md": "import paxos",
     "paxos-lab try -- python .*mine.py": "import os\nos.environ['PAXOS_LISTEN']",

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
-from orchestrator.own.acceptor.hearing import Exchange, Played
+from orchestrator.own.acceptor.hearing import Exchange, Transcript
 from orchestrator.own.acceptor.sequences import Fault, Step, Steps, fault_count
 from paxos.events import line_id
 from paxos.protocol import GUESTS, Accept, Accepted, Nack, Prepare, Promise
@@ -38,7 +38,7 @@ class Failure:
 
     rule: str
     exchanges: Sequence[Exchange]
-    played: Played
+    played: Transcript
 
     @property
     def steps(self) -> Steps:
@@ -70,7 +70,7 @@ class Failure:
         return [*rows, str(self.played.trouble)] if self.rule == RESTART else rows
 
 
-def shortest(played: Played, *, proposes: bool) -> Failure | None:
+def shortest(played: Transcript, *, proposes: bool) -> Failure | None:
     """The failure that is easiest to follow.
 
     Args:
@@ -85,7 +85,7 @@ def shortest(played: Played, *, proposes: bool) -> Failure | None:
     return min(_failures(played, proposes), key=effort, default=None)
 
 
-def _failures(played: Played, proposes: bool) -> Iterator[Failure]:
+def _failures(played: Transcript, proposes: bool) -> Iterator[Failure]:
     rules = {line_id(found.at): found.rule for found in played.recording.verdict().violations}
     for instance, exchanges in played.exchanges.items():
         for count, exchange in enumerate(exchanges, 1):

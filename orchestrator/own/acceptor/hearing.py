@@ -48,7 +48,7 @@ class Exchange:
 
 
 @dataclass
-class Played:
+class Transcript:
     """What was seen of some sequences.
 
     Attributes:
@@ -83,7 +83,7 @@ class Hearing:
     _instance_count: int = field(default=0, init=False)
     _is_new: bool = field(default=True, init=False)
 
-    def play(self, sequences: Sequence[Steps]) -> Played:
+    def play(self, sequences: Sequence[Steps]) -> Transcript:
         """Play them side by side; one with more than plain kills must be alone."""
         plans = dict(enumerate(sequences, self._instance_count + 1))
         names = {f"sequence-{instance}": instance for instance in plans}
@@ -94,7 +94,7 @@ class Hearing:
             acceptors_only=True,
             world=self.trial.program.world,
         )
-        played = Played(recording, {instance: [] for instance in plans})
+        played = Transcript(recording, {instance: [] for instance in plans})
         try:
             if self._is_new:
                 self._is_new = False
@@ -119,7 +119,7 @@ class Hearing:
         self.node.start()
         program.ready(self.node, self.trial.deadline)
 
-    def _start_again(self, played: Played) -> None:
+    def _start_again(self, played: Transcript) -> None:
         try:
             self._start()
         except program.TimeIsUp:
@@ -148,7 +148,7 @@ class Hearing:
         with contextlib.suppress(program.Trouble):
             program.ready(node, self.trial.deadline)
 
-    def _until_faults(self, played: Played, plans: dict[int, Steps]) -> dict[int, Steps]:
+    def _until_faults(self, played: Transcript, plans: dict[int, Steps]) -> dict[int, Steps]:
         """Play each up to its next fault; those that go on behind it."""
 
         def go_on(instance: int) -> None:
@@ -180,7 +180,7 @@ class Hearing:
             return {}
         return {n: steps for n, steps in plans.items() if len(played.exchanges[n]) < len(steps)}
 
-    def _look_after(self, played: Played) -> None:
+    def _look_after(self, played: Transcript) -> None:
         """Say so, if it has ended: its connections close a moment before that can be seen."""
         is_cut = any("UNAVAILABLE" in played.exchanges[n][-1].instead for n in played.unanswered)
         until = time.monotonic() + is_cut * _END_WAIT_S

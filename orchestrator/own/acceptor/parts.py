@@ -8,7 +8,7 @@ from typing import Final
 
 from orchestrator.own.acceptor import failures, power, sequences, tracing
 from orchestrator.own.acceptor.failures import Failure
-from orchestrator.own.acceptor.hearing import Hearing, Played, Silence
+from orchestrator.own.acceptor.hearing import Hearing, Silence, Transcript
 from orchestrator.own.acceptor.sequences import PLAIN, TRICKY, Fault, Steps
 from orchestrator.own.processes import Command
 from orchestrator.own.program import TimeIsUp, Trouble
@@ -112,12 +112,14 @@ PARTS: Final = (
 )
 
 
-def _played(trial: Trial, batch: Sequence[Steps], ballots: Sequence[Ballot], **how: int) -> Played:
+def _played(
+    trial: Trial, batch: Sequence[Steps], ballots: Sequence[Ballot], **how: int
+) -> Transcript:
     with trial.program.node() as node:
         return Hearing(trial, node, ballots, **how).play(batch)
 
 
-def _failure(trial: Trial, played: Played) -> Failure | None:
+def _failure(trial: Trial, played: Transcript) -> Failure | None:
     """None only if all was played, and all was right."""
     failure = failures.shortest(played, proposes="Propose" in trial.serves)
     if failure is None and played.trouble:

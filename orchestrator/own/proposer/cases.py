@@ -24,7 +24,7 @@ class Case:
         is_overtaken: a rival has another value chosen just before its first Accept arrives.
         loses_votes: no Accepted comes back.
         is_killed: afterwards it is killed, started, and asked for another value.
-        must_decide: without a choice the case has not shown what it is for.
+        must_choose: without a choice the case has not shown what it is for.
     """
 
     low: tuple[str, ...] = ()
@@ -35,7 +35,7 @@ class Case:
     is_overtaken: bool = False
     loses_votes: bool = False
     is_killed: bool = False
-    must_decide: bool = False
+    must_choose: bool = False
 
 
 def _reports_and_silence() -> list[Case]:
@@ -50,7 +50,7 @@ def _reports_and_silence() -> list[Case]:
                 high=tuple(node for node in MEMBERS if of[node] == "high"),
                 reached=((" ".join(heard), " ".join(heard)),),
                 # A node may insist on its own acceptor.
-                must_decide=len(heard) > 1 and STRANGER in heard,
+                must_choose=len(heard) > 1 and STRANGER in heard,
             )
         )
     return sorted(cases, key=lambda case: (len(case.low + case.high), len(case.reached[0][0])))
@@ -63,13 +63,13 @@ _FAR: Final = (Ballot(9, 2), Ballot(10, 1))
 
 CASES: Final = (
     *_reports_and_silence(),
-    # Too few votes, or none that it hears of.
+    # Too few acceptances, or none that it hears of.
     *(Case(reached=((_ALL, voter),)) for voter in ("", "n1", "n3")),
     Case(loses_votes=True),
     # Refusals.
-    Case(low=("n1",), high=("n3",), earlier=_FAR, reached=((_TWO, _TWO),), must_decide=True),
-    Case(low=("n3",), high=("n1",), earlier=_FAR, reached=((_TWO, _TWO),), must_decide=True),
-    Case(is_overtaken=True, must_decide=True),
+    Case(low=("n1",), high=("n3",), earlier=_FAR, reached=((_TWO, _TWO),), must_choose=True),
+    Case(low=("n3",), high=("n1",), earlier=_FAR, reached=((_TWO, _TWO),), must_choose=True),
+    Case(is_overtaken=True, must_choose=True),
     # Replies that would be a quorum with those of an earlier ballot.
     Case(reached=(("n1", ""), ("n3", _ALL))),
     Case(reached=((_TWO, ""), ("n3", _ALL))),

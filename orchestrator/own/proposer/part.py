@@ -145,7 +145,7 @@ class _Session:
         """Be its client until it has shown what it does in a case: it need not retry by itself."""
         case = acceptors.case
         ends = max(time.monotonic() + PATIENCE_S, self._trial.share_ends)
-        timeout_ms = _LONG_WISH_MS if case.must_decide else _SHORT_WISH_MS
+        timeout_ms = _LONG_WISH_MS if case.must_choose else _SHORT_WISH_MS
         wish_count = 0
         while (answer := self._propose(acceptors.instance, value, timeout_ms)).outcome != "ok":
             if self._nonsense:
@@ -154,7 +154,7 @@ class _Session:
                 raise Trouble(f"{STRANGER} {why} while it proposed.", node.output())
             wish_count += bool(acceptors.ballots)
             is_through = len(acceptors.ballots) > len(case.reached) or wish_count >= _WISH_COUNT
-            if is_through and not case.must_decide:
+            if is_through and not case.must_choose:
                 return
             if time.monotonic() > ends:
                 lack = (
