@@ -25,6 +25,8 @@ from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
+from orchestrator.lab_error import LabError
+
 OFFICIAL_IMAGE: Final = "python:3.11-slim-bookworm"
 BASE_IMAGE: Final = "paxos-lab/base:bookworm"
 NODE_IMAGE: Final = "paxos-lab/node:latest"
@@ -111,18 +113,19 @@ _PULL_HINTS: Final = {
 _STAMP: Final = ".filled-from"
 
 
-class ImageError(Exception):
+Say = Callable[[str], None]
+"""Takes a sentence for the person who waits, as a step begins that takes more than a moment."""
+
+
+class ImageError(LabError):
     """An image cannot be had; the text says why and what to do next."""
 
 
-def base_image(say: Callable[[str], None]) -> str:
+def base_image(say: Say) -> str:
     """Choose the image to build on, and make or pull it where it is missing.
 
     An image that is here already is taken as it is, because asking a registry
     that cannot be reached costs its time limit again at each start.
-
-    Args:
-        say: Told one sentence about each step that takes more than a moment.
 
     Returns:
         The name to give to the Dockerfile's ``BASE_IMAGE``.
@@ -165,7 +168,7 @@ def has_image(image: str) -> bool:
 def image_id(image: str) -> str | None:
     """The id of ``image``, or ``None`` where the engine doesn't hold it."""
     command = ["docker", "image", "inspect", "--format={{.Id}}", image]
-    done = _run(command, limit_s=QUERY_LIMIT_S, check=False)
+    done = _run(command, check=False)
     return done.stdout.strip() if done.returncode == 0 else None
 
 
@@ -202,7 +205,7 @@ def pull(image: str) -> str | None:
     return said.splitlines()[-1] if said else f"'docker pull' ended with code {process.returncode}"
 
 
-def make_base_image(say: Callable[[str], None]) -> None:
+def make_base_image(say: Say) -> None:
     """Make the base image from Debian packages and import it into the engine.
 
     mmdebstrap unpacks the packages without running their scripts, which needs
@@ -252,8 +255,7 @@ def make_base_image(say: Callable[[str], None]) -> None:
             limit_s=MAKE_LIMIT_S,
         )
     _run(
-        ["docker", "run", "--rm", "--network=none", BASE_IMAGE, "python", "-m", "pip", "--version"],
-        limit_s=QUERY_LIMIT_S,
+        ["docker", "run", "--rm", "--network=none", BASE_IMAGE, "python", "-m", "pip", "--version"]
     )
     say(f"{BASE_IMAGE} is ready")
 
@@ -286,7 +288,7 @@ def own_apt_sources(folder: Path) -> dict[str, str]:
     return {name: text + "\n" for name, text in texts.items() if text}
 
 
-def fill_wheelhouse(root: Path, say: Callable[[str], None]) -> None:
+def fill_wheelhouse(root: Path, say: Say) -> None:
     """Fetch the wheels that an image build installs, checked by their hashes.
 
     A wheelhouse that was filled from the same lock is left alone, so that a
@@ -294,7 +296,6 @@ def fill_wheelhouse(root: Path, say: Callable[[str], None]) -> None:
 
     Args:
         root: The project's folder, with ``node/requirements.txt``.
-        say: Told one sentence where wheels are fetched.
 
     Raises:
         ImageError: pip could not fetch a wheel.
@@ -371,9 +372,7 @@ def empty_wheelhouse(root: Path) -> None:
         wheel.unlink()
 
 
-def build_images(
-    root: Path, say: Callable[[str], None], targets: Sequence[str] = ("node",)
-) -> None:
+def build_images(root: Path, say: Say, targets: Sequence[str] = ("node",)) -> None:
     """Build the images of the nodes, on whichever base can be had.
 
     The engine's cache makes this a matter of a second when nothing changed, so
@@ -381,7 +380,6 @@ def build_images(
 
     Args:
         root: The project's folder, with the Dockerfile.
-        say: Told one sentence about each step that takes more than a moment.
         targets: Names of `IMAGE_OF_TARGET`.
 
     Raises:
@@ -402,10 +400,10 @@ def build_images(
         _build(root, command, say)
         if before is not None and before != image_id(image):
             # One that a container still uses is refused, and goes another time.
-            _run(["docker", "image", "rm", before], limit_s=QUERY_LIMIT_S, check=False)
+            _run(["docker", "image", "rm", before], check=False)
 
 
-def _build(root: Path, command: Sequence[str], say: Callable[[str], None]) -> None:
+def _build(root: Path, command: Sequence[str], say: Say) -> None:
     """Build, and once more with wheels from here where the build could not fetch its own."""
     try:
         _run(command, limit_s=BUILD_LIMIT_S)
@@ -427,7 +425,7 @@ def remove_images() -> None:
     """
     for image in IMAGE_OF_TARGET.values():
         if has_image(image):
-            _run(["docker", "image", "rm", image], limit_s=QUERY_LIMIT_S, check=False)
+            _run(["docker", "image", "rm", image], check=False)
     prune = ["docker", "image", "prune", "--force", "--filter=label=lab.paxos=1"]
     _run(prune, limit_s=MAKE_LIMIT_S, check=False)
 
@@ -455,13 +453,13 @@ def _is_suite(word: str) -> bool:
 def _engine_machine() -> str:
     """The processor of the engine's machine, as a wheel's name spells it."""
     command = ["docker", "version", "--format", "{{.Server.Arch}}"]
-    answer = _run(command, limit_s=QUERY_LIMIT_S, check=False).stdout.strip()
+    answer = _run(command, check=False).stdout.strip()
     machine = answer or platform.machine().lower()
     return {"amd64": "x86_64", "arm64": "aarch64"}.get(machine, machine)
 
 
 def _run(
-    command: Sequence[str], *, limit_s: float, check: bool = True
+    command: Sequence[str], *, limit_s: float = QUERY_LIMIT_S, check: bool = True
 ) -> subprocess.CompletedProcess[str]:
     """Run a command without input and keep what it prints.
 

@@ -8,7 +8,7 @@ import docker
 
 from orchestrator.clients import at_once
 from orchestrator.cluster import LabError, Pair
-from orchestrator.engine import doing
+from orchestrator.engine import doing, inspect
 from orchestrator.layout import Cable, Layout
 from paxos.events import node_key
 
@@ -68,9 +68,7 @@ class DockerCables:
 
     def _loose_ends(self) -> list[tuple[Pair, str]]:
         """Every end of a cable at which its node is not plugged in, whether it runs or not."""
-        nodes = [
-            f"n{number}" for number in self._layout.node_ids if f"n{number}" not in self._removed
-        ]
+        nodes = [node for node in self._layout.members if node not in self._removed]
         plugged = dict(zip(nodes, at_once(self._networks_of, nodes), strict=True))
         return [
             (pair, end)
@@ -81,9 +79,7 @@ class DockerCables:
 
     def _networks_of(self, node: str) -> set[str]:
         container = self._layout.container_name(node_key(node))
-        with doing(f"looking at {container}"):
-            found = self._api.inspect_container(container)
-        return set(found["NetworkSettings"]["Networks"])
+        return set(inspect(self._api, container)["NetworkSettings"]["Networks"])
 
     def _disconnect(self, pair: Pair) -> None:
         cable, end = self._cables[pair], pair[1]

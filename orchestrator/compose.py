@@ -142,7 +142,7 @@ def _node_service(layout: Layout, node_id: int) -> dict[str, Any]:
         "labels": _labels(layout, node=node),
         "environment": {
             "PAXOS_NODE": node,
-            "PAXOS_MEMBERS": ",".join(f"n{member}" for member in layout.node_ids),
+            "PAXOS_MEMBERS": ",".join(layout.members),
             "PAXOS_CLUSTER": layout.project,
             "PAXOS_IDENTITY": f"${{{names.IDENTITY_VARIABLE}:-}}",
             "PAXOS_STATE_DIR": "/state",

@@ -8,14 +8,13 @@ from typing import TYPE_CHECKING, Any, Final, Self
 
 import click
 
-from orchestrator.compose import compose_document, compose_path
+from orchestrator.compose import document_of, path_of
 from orchestrator.engine_place import engine_address
 from orchestrator.lab_error import LabError
 from orchestrator.layout import (
     DEFAULT_NODE_COUNT,
     NODE_COUNTS,
     TAKE_OVER_VARIABLE,
-    ComposeError,
     ComposeSettings,
     Layout,
 )
@@ -85,7 +84,7 @@ def up(
     manual: bool = False,
 ) -> None:
     """Start a cluster that stays; returns when every node and link is ready."""
-    from orchestrator import clusters
+    from orchestrator import clusters, removal
     from orchestrator.engine import layout_of
 
     count = int(nodes or DEFAULT_NODE_COUNT)
@@ -98,7 +97,7 @@ def up(
         return
     with standing.borrowed(places, [("docker", count)]), _Progress() as progress:
         if take_over:
-            clusters.take_over([count])
+            removal.take_over([count])
         roster = clusters.start_majority(places, count, progress.say)
         elapsed_s = progress.elapsed_s
     _tell_what_next(layout_of(count), roster, elapsed_s)
@@ -243,12 +242,12 @@ def down(nodes: str | None, *, take_over: bool, world: str | None = None) -> Non
 
 
 def _down_docker(nodes: str | None, *, take_over: bool, is_all: bool) -> None:
-    from orchestrator import clusters
+    from orchestrator import removal
 
     with _Progress() as progress:
         if take_over:
-            clusters.take_over(_counts(nodes))
-        removed = clusters.take_down(Places.from_environment(), _counts(nodes), progress.say)
+            removal.take_over(_counts(nodes))
+        removed = removal.take_down(Places.from_environment(), _counts(nodes), progress.say)
     _tell_others(removed.others, is_all=is_all and not removed)
     if removed.containers or removed.networks:
         print(f"Removed {len(removed.containers)} containers, {len(removed.networks)} networks.")
@@ -267,7 +266,7 @@ def clean(nodes: str | None, *, take_over: bool, force: bool) -> None:
 
     With --nodes those of that size alone, and no images.
     """
-    from orchestrator import clusters
+    from orchestrator import removal
     from orchestrator.worlds import engine_answers
 
     places = Places.from_environment()
@@ -275,8 +274,8 @@ def clean(nodes: str | None, *, take_over: bool, force: bool) -> None:
     if not engine:
         print("No Docker engine answers: only what is on this disk can be removed.")
     elif take_over:
-        clusters.take_over(_counts(nodes))
-    found = clusters.everything(places, _counts(nodes), engine=engine, images=nodes is None)
+        removal.take_over(_counts(nodes))
+    found = removal.everything(places, _counts(nodes), engine=engine, images=nodes is None)
     _tell_others(found.others, is_all=not found)
     if not found:
         print("There is nothing to remove.")
@@ -295,7 +294,7 @@ def clean(nodes: str | None, *, take_over: bool, force: bool) -> None:
     for keeper in keepers:
         standing.end(places, keeper)
     with _Progress() as progress:
-        clusters.remove(places, _counts(nodes), found, progress.say)
+        removal.remove(places, _counts(nodes), found, progress.say)
     print("Removed. Runs in logs/ are kept.")
 
 
@@ -393,27 +392,19 @@ def logs(
 @click.command("base-image")
 def base_image() -> None:
     """Make the base image from Debian packages, without a registry."""
-    from orchestrator.base_image import ImageError, make_base_image
+    from orchestrator.base_image import make_base_image
 
     with _Progress() as progress:
-        try:
-            make_base_image(progress.say)
-        except ImageError as error:
-            raise LabError(str(error)) from error
+        make_base_image(progress.say)
 
 
 @click.command()
 @NODES
 def compose(nodes: str | None) -> None:
     """Write docker-compose.yml anew, or the file for another number of nodes."""
-    count = int(nodes or DEFAULT_NODE_COUNT)
-    try:
-        settings = ComposeSettings.from_environment()
-        path = compose_path(PROJECT, count, settings)
-        context = "." if path.parent == PROJECT else "../.."
-        text = compose_document(count, settings, context=context)
-    except ComposeError as error:
-        raise LabError(str(error)) from error
+    layout = Layout(int(nodes or DEFAULT_NODE_COUNT), ComposeSettings.from_environment())
+    path = path_of(PROJECT, layout)
+    text = document_of(layout, "." if path.parent == PROJECT else "../..")
     path.parent.mkdir(parents=True, exist_ok=True)
     path.write_text(text, encoding="utf-8")
     print(f"wrote {Places.shown(path)}")

@@ -7,7 +7,6 @@ import signal
 import socket
 import tarfile
 import tempfile
-import time
 from collections.abc import Callable, Sequence
 from datetime import datetime
 from pathlib import Path
@@ -18,18 +17,11 @@ import requests
 from docker.errors import APIError
 
 from node.files import LOCK
+from orchestrator import engine
 from orchestrator.cables import DockerCables
 from orchestrator.clients import Clients, NodeSilent, at_once
 from orchestrator.cluster import Cables, Condition, Endpoints, Exit, LabError, Sink
 from orchestrator.container_logs import ContainerFollower
-from orchestrator.engine import (
-    all_layouts,
-    connect,
-    containers_of,
-    doing,
-    layout_of,
-    need_near_engine,
-)
 from orchestrator.engine_place import engine_address, other_machine
 from orchestrator.layout import CONTROL_PORT, DEFAULT_PROJECT, PAXOS_PORT, Layout
 from orchestrator.locks import own_folder
@@ -46,8 +38,7 @@ STATE_FOLDER: Final = "/state"
 NODE_USER: Final = 10_001
 """Whom the files of a node belong to, in its container."""
 
-_STOP_LIMIT_S: Final = 10.0
-_KILL_LIMIT_S: Final = 10.0
+_END_LIMIT_S: Final = 10.0
 _REACH_LIMIT_S: Final = 5.0
 _COPY_COUNT: Final = 3
 _CONFLICT: Final = 409
@@ -58,14 +49,14 @@ def clusters_up() -> list[int]:
     if other_machine(engine_address()) is not None:
         # None that one could play on from here.
         return []
-    with contextlib.closing(connect()) as api:
-        return [layout.node_count for layout in all_layouts() if _is_up(api, layout)]
+    with engine.connect() as api:
+        return [layout.node_count for layout in engine.all_layouts() if _is_up(api, layout)]
 
 
 def clusters_there() -> list[int]:
     """The sizes of the clusters that can be played on: a node that has ended is started."""
-    with contextlib.closing(connect()) as api:
-        return [layout.node_count for layout in all_layouts() if _states(api, layout)]
+    with engine.connect() as api:
+        return [layout.node_count for layout in engine.all_layouts() if _states(api, layout)]
 
 
 def _is_up(api: docker.APIClient, layout: Layout) -> bool:
@@ -74,7 +65,7 @@ def _is_up(api: docker.APIClient, layout: Layout) -> bool:
 
 def _states(api: docker.APIClient, layout: Layout) -> set[str]:
     """How the nodes' containers are."""
-    found = containers_of(api, layout)
+    found = engine.containers_of(api, layout)
     names = [layout.container_name(number) for number in layout.node_ids]
     return {found[name]["State"] for name in names if name in found}
 
@@ -104,15 +95,15 @@ class DockerCluster:
         only_look: bool = False,
         layout: Layout | None = None,
     ) -> None:
-        self._layout = layout or layout_of(node_count)
-        self.members = tuple(f"n{number}" for number in self._layout.node_ids)
+        self._layout = layout or engine.layout_of(node_count)
+        self.members = self._layout.members
         self.roster = Roster(self.world, self.members)
         self.state_place = (
             f"the volumes {self._layout.volume_name(1)} to {self._layout.volume_name(node_count)}"
         )
         self._lock = None if only_look else own(places, self._layout)
         try:
-            self._api = connect()
+            self._api = engine.connect()
             self._removed = self._find_removed()
             self._endpoints = {node: self._endpoints_of(node) for node in self.members}
             if not only_look:
@@ -145,8 +136,7 @@ class DockerCluster:
     def _by_volumes(self) -> Roster:
         # The nodes' own image: its name may have passed to another checkout's.
         node = next(node for node in self.members if node not in self._removed)
-        with doing(f"looking at {node}"):
-            image = self._api.inspect_container(self._container(node))["Image"]
+        image = engine.inspect(self._api, self._container(node), node)["Image"]
         return Roster.of(self.world, survey_volumes(self._api, self._layout, image), self._removed)
 
     def endpoints(self, node: str) -> Endpoints:
@@ -155,61 +145,53 @@ class DockerCluster:
 
     def condition(self, node: str) -> Condition:
         """How a node's container is now."""
-        state = self._state(node)
-        if state["Paused"]:
-            return Condition.PAUSED
-        return Condition.RUNNING if state["Running"] else Condition.EXITED
+        return engine.condition_of(self._state(node))
 
     def kill(self, node: str) -> Exit:
         """SIGKILL, and wait for the end."""
-        self._signal(node, "SIGKILL")
-        exit_ = self.wait_exit(node, _KILL_LIMIT_S)
-        if exit_ is None:
-            raise LabError(f"{node} did not end within {_KILL_LIMIT_S:g} s after SIGKILL")
-        return exit_
+        return self._end(node, "SIGKILL", "end")
 
     def stop(self, node: str) -> Exit:
         """SIGTERM, and wait for the end."""
-        self._signal(node, "SIGTERM")
-        exit_ = self.wait_exit(node, _STOP_LIMIT_S)
-        if exit_ is None:
-            raise LabError(f"{node} did not stop within {_STOP_LIMIT_S:g} s after SIGTERM")
-        return exit_
+        return self._end(node, "SIGTERM", "stop")
 
     def start(self, nodes: Sequence[str]) -> None:
         """Start containers that have ended."""
         at_once(self._start, nodes)
 
     def _start(self, node: str) -> None:
-        with doing(f"starting {node}"):
+        with engine.doing(f"starting {node}"):
             self._api.start(self._container(node))
 
     def pause(self, node: str) -> str:
         """Freeze a container, and ask the engine whether it is frozen."""
-        with doing(f"pausing {node}"):
+        with engine.doing(f"pausing {node}"):
             self._api.pause(self._container(node))
         return self._confirm(node, Condition.PAUSED, "docker pause, Docker shows it paused")
 
     def resume(self, node: str) -> str:
         """Let a container go on, and ask the engine whether it does."""
-        with doing(f"resuming {node}"):
+        with engine.doing(f"resuming {node}"):
             self._api.unpause(self._container(node))
         return self._confirm(node, Condition.RUNNING, "docker unpause, Docker shows it running")
 
     def wait_exit(self, node: str, limit_s: float) -> Exit | None:
         """Wait until the container has ended."""
-        deadline = time.monotonic() + limit_s
-        try:
-            with doing(f"waiting for the end of {node}"):
+        with engine.doing(f"waiting for the end of {node}"):
+            try:
                 # Whole seconds would be rounded by the SDK; requests takes parts of one.
-                code = self._wait(node, max(0.05, deadline - time.monotonic()))
-        except _NotYet:
-            return None
+                answer = self._api.wait(self._container(node), timeout=max(0.05, limit_s))  # type: ignore[arg-type]
+            except (requests.ReadTimeout, requests.ConnectionError) as error:
+                # requests calls a read that timed out now the one and now the other.
+                if "timed out" in str(error):
+                    return None
+                raise
+        code = int(answer["StatusCode"])
         return Exit(code, self._reason(node, code))
 
     def complaint(self, node: str) -> str:
         """The end of its standard error since its last start."""
-        with contextlib.suppress(LabError), doing(f"reading what {node} has said"):
+        with contextlib.suppress(LabError), engine.doing(f"reading what {node} has said"):
             since = datetime.fromisoformat(self._state(node)["StartedAt"][:19] + "+00:00")
             data = self._api.logs(
                 self._container(node), stdout=False, stderr=True, since=since.timestamp()
@@ -246,7 +228,7 @@ class DockerCluster:
 
     def _remove_from_volume(self, node: str, names: Sequence[str]) -> None:
         """Remove files by a process of the node's image; the engine itself never removes any."""
-        with doing(f"removing {', '.join(names)} from the volume of {node}"):
+        with engine.doing(f"removing {', '.join(names)} from the volume of {node}"):
             image = self._api.inspect_container(self._container(node))["Image"]
             volume = self._layout.volume_name(node_key(node))
             made = self._api.create_container(
@@ -277,13 +259,11 @@ class DockerCluster:
     def _state(self, node: str) -> dict[str, Any]:
         if node in self._removed:
             return {"Running": False, "Paused": False}
-        with doing(f"looking at {node}"):
-            state: dict[str, Any] = self._api.inspect_container(self._container(node))["State"]
-        return state
+        return dict(engine.inspect(self._api, self._container(node), node)["State"])
 
-    def _signal(self, node: str, name: str) -> None:
+    def _end(self, node: str, name: str, verb: str) -> Exit:
         try:
-            with doing(f"sending {name} to {node}"):
+            with engine.doing(f"sending {name} to {node}"):
                 self._api.kill(self._container(node), name)
         except LabError as error:
             # One that has just ended by itself is what was wanted.
@@ -291,16 +271,10 @@ class DockerCluster:
             conflict = isinstance(cause, APIError) and cause.status_code == _CONFLICT
             if not conflict or self.condition(node) is not Condition.EXITED:
                 raise
-
-    def _wait(self, node: str, limit_s: float) -> int:
-        try:
-            answer = self._api.wait(self._container(node), timeout=limit_s)  # type: ignore[arg-type]
-        except (requests.exceptions.ReadTimeout, requests.exceptions.ConnectionError) as error:
-            # requests calls a read that timed out now the one and now the other.
-            if "timed out" in str(error):
-                raise _NotYet from error
-            raise
-        return int(answer["StatusCode"])
+        exit_ = self.wait_exit(node, _END_LIMIT_S)
+        if exit_ is None:
+            raise LabError(f"{node} did not {verb} within {_END_LIMIT_S:g} s after {name}")
+        return exit_
 
     def _reason(self, node: str, code: int) -> str:
         if self._state(node)["OOMKilled"]:
@@ -316,7 +290,7 @@ class DockerCluster:
         return evidence
 
     def _find_removed(self) -> list[str]:
-        there = containers_of(self._api, self._layout)
+        there = engine.containers_of(self._api, self._layout)
         missing = [node for node in self.members if self._container(node) not in there]
         if len(missing) == len(self.members):
             raise LabError(
@@ -329,7 +303,7 @@ class DockerCluster:
         for node in self.members:
             state = self._state(node)
             serves = state.get("Health", {}).get("Status") == "healthy"
-            if serves and state["Running"] and not state["Paused"]:
+            if serves and engine.condition_of(state) is Condition.RUNNING:
                 need_answer(node, self._endpoints[node].control)
                 return
 
@@ -337,9 +311,7 @@ class DockerCluster:
         if node in self._removed:
             ports = self._layout.paxos_port, self._layout.control_port
             return Endpoints(*(f"127.0.0.1:{port(node_key(node))}" for port in ports))
-        container = self._container(node)
-        with doing(f"looking at {container}"):
-            bindings = self._api.inspect_container(container)["HostConfig"]["PortBindings"]
+        bindings = engine.inspect(self._api, self._container(node))["HostConfig"]["PortBindings"]
 
         def published(port: int) -> str:
             place = bindings[f"{port}/tcp"][0]
@@ -350,11 +322,6 @@ class DockerCluster:
     def _give_up_lock(self) -> None:
         if self._lock is not None:
             self._lock.close()
-            self._lock = None
-
-
-class _NotYet(Exception):
-    """The container has not ended within the time."""
 
 
 def need_answer(node: str, address: str) -> None:
@@ -392,15 +359,10 @@ def own(places: Places, layout: Layout) -> IO[bytes]:
         LabError: another run uses it, it is another home's, or its nodes can't be
             asked from here.
     """
-    need_near_engine()
-    with contextlib.closing(connect()) as api:
+    engine.need_near_engine()
+    with engine.connect() as api:
         need_own(api, places, layout)
-    return own_folder(
-        places,
-        disk_folder(places, layout),
-        f"another run uses the cluster {layout.project}: wait until it is done, "
-        "or end it with Ctrl-C in its terminal",
-    )
+    return own_folder(places, disk_folder(places, layout), f"the cluster {layout.project}")
 
 
 def copy_state(api: docker.APIClient, container: str, folder: str, target: Path) -> None:
@@ -413,7 +375,7 @@ def copy_state(api: docker.APIClient, container: str, folder: str, target: Path)
     Raises:
         LabError: the engine refused, or the copy cannot be written.
     """
-    with doing(f"copying {folder} of {container}"):
+    with engine.doing(f"copying {folder} of {container}"):
         stream, _ = api.get_archive(container, folder)
         data = io.BytesIO(b"".join(stream))
     fresh = target.with_name(f".{target.name}.new")
@@ -451,7 +413,7 @@ def write_state(api: docker.APIClient, container: str, folder: str, source: Path
             member.mode = 0o644
             with path.open("rb") as content:
                 archive.addfile(member, content)
-    with doing(f"writing {folder} of {container}"):
+    with engine.doing(f"writing {folder} of {container}"):
         api.put_archive(container, folder, data.getvalue())
 
 

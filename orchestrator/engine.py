@@ -15,9 +15,9 @@ from docker.context import Context
 from docker.errors import APIError, DockerException, NotFound
 from docker.utils import kwargs_from_env
 
-from orchestrator.cluster import LabError, Unsafe
+from orchestrator.cluster import Condition, LabError, Unsafe
 from orchestrator.engine_place import DEFAULT, context_name, engine_address, other_machine
-from orchestrator.layout import NODE_COUNTS, ComposeError, ComposeSettings, Layout
+from orchestrator.layout import NODE_COUNTS, ComposeSettings, Layout
 
 LABEL: Final = "lab.paxos"
 COUNT_LABEL: Final = "lab.paxos.nodes"
@@ -129,10 +129,7 @@ def layout_of(node_count: int) -> Layout:
     Raises:
         LabError: a setting cannot be used.
     """
-    try:
-        return Layout(node_count, ComposeSettings.from_environment())
-    except ComposeError as error:
-        raise LabError(str(error)) from error
+    return Layout(node_count, ComposeSettings.from_environment())
 
 
 def unsafe_layout_of(node_count: int, unsafe: Unsafe) -> Layout:
@@ -164,6 +161,19 @@ def containers_of(api: docker.APIClient, layout: Layout) -> dict[str, dict[str, 
         found = api.containers(all=True, filters={"label": f"{LABEL}=1"})
     named = {name.removeprefix("/"): entry for entry in found for name in entry["Names"]}
     return {name: entry for name, entry in named.items() if _is_of(layout, name, entry)}
+
+
+def inspect(api: docker.APIClient, container: str, called: str = "") -> dict[str, Any]:
+    """All that the engine says of a container; ``called`` is another name for it in an error."""
+    with doing(f"looking at {called or container}"):
+        return dict(api.inspect_container(container))
+
+
+def condition_of(state: Mapping[str, Any]) -> Condition:
+    """How a container is, by its ``State``."""
+    if state["Paused"]:
+        return Condition.PAUSED
+    return Condition.RUNNING if state["Running"] else Condition.EXITED
 
 
 def missing_limits(api: docker.APIClient) -> list[str]:

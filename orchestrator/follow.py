@@ -100,7 +100,7 @@ def _of_docker(_places: Places, found: Found, sink: Sink, last_count: int) -> It
     if not containers:
         raise LabError("no node has a container: `make up` makes them")
     with (
-        contextlib.closing(connect()) as api,
+        connect() as api,
         contextlib.closing(ContainerFollower(api, containers, sink, last_count)) as follower,
     ):
         # What is there already must be here before it is put in order, however late

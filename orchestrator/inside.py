@@ -12,7 +12,7 @@ from docker.errors import APIError
 
 from orchestrator import engine
 from orchestrator.base_image import NODE_IMAGE
-from orchestrator.cluster import SAFE, Condition, LabError, Unsafe
+from orchestrator.cluster import SAFE, LabError, Unsafe
 from orchestrator.layout import DEFAULT_NODE_COUNT, NODE_COUNTS, Layout
 from orchestrator.local import LocalCluster
 from orchestrator.locks import LAB_LOCK, lock
@@ -82,7 +82,7 @@ def find(places: Places, world: str | None, node_count: int | None) -> Found:
 
 def _in_docker(counts: Sequence[int]) -> list[int]:
     """The sizes of which there is something, those that run first."""
-    with contextlib.closing(engine.connect()) as api:
+    with engine.connect() as api:
         running, left = [], []
         for layout in map(engine.layout_of, counts):
             there = engine.containers_of(api, layout).values()
@@ -123,10 +123,7 @@ class Inside:
         """How a node is: as :class:`Condition` says, or that it has no container."""
         if node not in self.containers:
             return NO_CONTAINER
-        state = self.containers[node]["State"]
-        if state["Paused"]:
-            return Condition.PAUSED
-        return Condition.RUNNING if state["Running"] else Condition.EXITED
+        return engine.condition_of(self.containers[node]["State"])
 
     @property
     def removed(self) -> list[str]:
@@ -182,13 +179,11 @@ def inside(node_count: int, unsafe: Unsafe = SAFE) -> Iterator[Inside]:
         LabError: the engine does not answer.
     """
     layout = engine.unsafe_layout_of(node_count, unsafe) if unsafe else engine.layout_of(node_count)
-    with contextlib.closing(engine.connect()) as api:
+    with engine.connect() as api:
         there = engine.containers_of(api, layout)
-        members = tuple(f"n{number}" for number in layout.node_ids)
-        found = Inside(api, layout, members)
-        for node in members:
+        found = Inside(api, layout, layout.members)
+        for node in layout.members:
             name = layout.container_name(node_key(node))
             if name in there:
-                with engine.doing(f"looking at {name}"):
-                    found.containers[node] = api.inspect_container(name)
+                found.containers[node] = engine.inspect(api, name)
         yield found

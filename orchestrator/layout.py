@@ -15,6 +15,8 @@ from ipaddress import IPv4Address, IPv4Network
 from itertools import combinations
 from typing import Final, Self
 
+from orchestrator.lab_error import LabError
+
 NODE_COUNTS: Final = (3, 5, 7, 9)
 DEFAULT_NODE_COUNT: Final = 5
 
@@ -55,7 +57,7 @@ _UNSAFE_THIRD_OCTET: Final = 100
 _FIRST_HOST: Final = 2
 
 
-class ComposeError(Exception):
+class ComposeError(LabError):
     """A setting of the cluster cannot be used; the text names it."""
 
 
@@ -116,10 +118,8 @@ class ComposeSettings:
         prefix = environment.get(SUBNET_PREFIX_VARIABLE) or DEFAULT_SUBNET_PREFIX
         project = environment.get(PROJECT_VARIABLE) or DEFAULT_PROJECT
         text = environment.get(PORT_BASE_VARIABLE)
-        if not text:
-            return cls(prefix, project=project)
         try:
-            return cls(prefix, int(text), project)
+            return cls(prefix, int(text) if text else None, project)
         except ValueError as exc:
             raise ComposeError(
                 f"{PORT_BASE_VARIABLE} is {text!r}: it must be a whole number"
@@ -131,13 +131,7 @@ DEFAULT_SETTINGS: Final = ComposeSettings()
 
 @dataclass(frozen=True, slots=True)
 class Cable:
-    """The network of one pair of nodes.
-
-    Attributes:
-        low: The lower node id.
-        high: The higher node id.
-        subnet: Its addresses; the lower node has the lower one.
-    """
+    """The network of one pair of nodes; the one with the lower id has the lower address."""
 
     low: int
     high: int
@@ -164,8 +158,6 @@ class Layout:
     """Names, addresses and ports of one cluster of containers.
 
     Attributes:
-        node_count: 3, 5, 7 or 9.
-        settings: What may differ from one machine to another.
         unsafe: What tells its nodes to be unfit for data, by variable. Such a
             cluster has names, addresses and ports of its own: it may be up
             beside the one that `make up` starts.
@@ -202,9 +194,14 @@ class Layout:
         return range(1, self.node_count + 1)
 
     @property
+    def members(self) -> tuple[str, ...]:
+        """Their names."""
+        return tuple(f"n{node_id}" for node_id in self.node_ids)
+
+    @property
     def disk_flags(self) -> tuple[str, ...]:
         """What tells a command of the node which disks there are."""
-        members = ",".join(f"n{node_id}" for node_id in self.node_ids)
+        members = ",".join(self.members)
         return "--cluster", self.project, "--members", members, "--root", STATES_FOLDER
 
     @property

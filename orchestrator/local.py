@@ -15,6 +15,7 @@ from typing import IO, Any, Final
 from node.directories import DiskLost, make_ready
 from node.files import OTHER_DISK, NoLock
 from orchestrator import cluster
+from orchestrator.lab_error import LabError
 from orchestrator.layout import PORT_BASE_VARIABLE
 from orchestrator.locks import own_folder
 from orchestrator.places import HOME_VARIABLE, Places
@@ -150,7 +151,7 @@ class LocalCluster:
         try:
             return _exit_of(process.wait(_STOP_LIMIT_S))
         except subprocess.TimeoutExpired:
-            raise cluster.LabError(
+            raise LabError(
                 f"{node} did not stop within {_STOP_LIMIT_S:g} s after SIGTERM"
             ) from None
 
@@ -203,9 +204,7 @@ class LocalCluster:
     def hurt_disk(self, node: str, hurt: Callable[[Path], str]) -> str:
         """Do something to the state directory of a node that is down."""
         if self.condition(node) is not cluster.Condition.EXITED:
-            raise cluster.LabError(
-                f"{node} runs: what is done to its disk is for a node that is down"
-            )
+            raise LabError(f"{node} runs: what is done to its disk is for a node that is down")
         return hurt(self._folder / node)
 
     def close(self) -> None:
@@ -235,22 +234,17 @@ class LocalCluster:
             LabError: another one uses them.
         """
         # Held as long as the file is open, so by a lab that lives.
-        self._lock = own_folder(
-            self._places,
-            self._folder,
-            f"another run uses {self.state_place}: wait until it is done, "
-            "or end it with Ctrl-C in its terminal",
-        )
+        self._lock = own_folder(self._places, self._folder, self.state_place)
 
     def _format(self) -> None:
         try:
             found = make_ready(*self.disks)
         except NoLock as error:
-            raise cluster.LabError(f"{error}, {_NAMED}") from error
+            raise LabError(f"{error}, {_NAMED}") from error
         except DiskLost as error:
-            raise cluster.LabError(f"{error}. `make clean` removes all of them") from error
+            raise LabError(f"{error}. `make clean` removes all of them") from error
         except StorageError as error:
-            raise cluster.LabError(str(error)) from error
+            raise LabError(str(error)) from error
         self.roster, self._identity = Roster.of(self.world, found), found.identity
 
     def _choose_ports(self) -> None:
@@ -258,7 +252,7 @@ class LocalCluster:
             for own in self._endpoints.values():
                 for address in (own.paxos, own.control):
                     if not _claim(int(address.partition(":")[2]), self._ports, is_reused=True):
-                        raise cluster.LabError(
+                        raise LabError(
                             f"{address} is taken: `make down` if it is a cluster of yours, or set "
                             f"{PORT_BASE_VARIABLE}=9000 for other ports"
                         )
@@ -300,7 +294,7 @@ class LocalCluster:
         wanted = cluster.Condition.PAUSED if paused else cluster.Condition.RUNNING
         while self.condition(node) is not wanted:
             if time.monotonic() > deadline:
-                raise cluster.LabError(f"{node} is {self.condition(node)} and not {wanted}")
+                raise LabError(f"{node} is {self.condition(node)} and not {wanted}")
             time.sleep(0.002)
 
 
@@ -313,7 +307,7 @@ def free_ports(claims: contextlib.ExitStack) -> Iterator[int]:
     for port in (*_PORTS[begin:], *_PORTS[:begin]):
         if _claim(port, claims):
             yield port
-    raise cluster.LabError(f"no port from {_PORTS.start} to {_PORTS.stop - 1} is free on 127.0.0.1")
+    raise LabError(f"no port from {_PORTS.start} to {_PORTS.stop - 1} is free on 127.0.0.1")
 
 
 def _claim(port: int, claims: contextlib.ExitStack, *, is_reused: bool = False) -> bool:

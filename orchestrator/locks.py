@@ -17,6 +17,8 @@ from orchestrator.places import HOME_VARIABLE, Places
 
 LAB_LOCK: Final = "lab.lock"
 """Its name in the folder of a cluster."""
+WAIT_FOR_IT: Final = "wait until it is done, or end it with Ctrl-C in its terminal"
+
 _NO_LOCKS: Final = frozenset({errno.ENOLCK, errno.ENOSYS, errno.ENOTSUP, errno.EOPNOTSUPP})
 _NO_RIGHT: Final = frozenset({errno.EACCES, errno.EPERM, errno.EROFS})
 
@@ -44,12 +46,12 @@ def _say_without() -> None:
     )
 
 
-def own_folder(places: Places, folder: Path, taken: str) -> IO[bytes]:
+def own_folder(places: Places, folder: Path, what: str) -> IO[bytes]:
     """Keep other runs off a folder below ``state/``, as long as what is returned is open.
 
     Args:
         folder: is made where it is missing.
-        taken: what to say when another run has it.
+        what: is said to be in use when another run has it.
 
     Raises:
         LabError: another run has it, or it cannot be written.
@@ -63,7 +65,7 @@ def own_folder(places: Places, folder: Path, taken: str) -> IO[bytes]:
         lock(held, fcntl.LOCK_EX | fcntl.LOCK_NB)
     except BlockingIOError:
         held.close()
-        raise LabError(taken) from None
+        raise LabError(f"another run uses {what}: {WAIT_FOR_IT}") from None
     return held
 
 

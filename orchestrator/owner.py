@@ -15,15 +15,10 @@ from typing import Any, Final
 import docker
 from docker.errors import NotFound
 
+from orchestrator import layout as names
 from orchestrator.cluster import LabError
 from orchestrator.engine import COUNT_LABEL, HOME_LABEL, LABEL, doing
-from orchestrator.layout import (
-    PORT_BASE_VARIABLE,
-    PROJECT_VARIABLE,
-    SUBNET_PREFIX_VARIABLE,
-    TAKE_OVER_VARIABLE,
-    Layout,
-)
+from orchestrator.layout import Layout
 from orchestrator.places import HOME_VARIABLE, Places
 
 _FOLDER_LABEL: Final = f"{HOME_LABEL}.folder"
@@ -108,9 +103,9 @@ def _told(places: Places, layout: Layout, labels: dict[str, Any]) -> str | None:
     return (
         f"the cluster {layout.project} belongs to the lab in {folder} on {machine}, and is left "
         "alone: play on local processes (WORLD=local), "
-        f"work there ({HOME_VARIABLE}={folder}), choose {PROJECT_VARIABLE}, "
-        f"{SUBNET_PREFIX_VARIABLE} and {PORT_BASE_VARIABLE} for one of your own, or take it over "
-        f"by setting {TAKE_OVER_VARIABLE}=1 for one `make up`, `make down` or `make clean`"
+        f"work there ({HOME_VARIABLE}={folder}), choose {names.PROJECT_VARIABLE}, "
+        f"{names.SUBNET_PREFIX_VARIABLE} and {names.PORT_BASE_VARIABLE} for one of your own, or take it over "
+        f"by setting {names.TAKE_OVER_VARIABLE}=1 for one `make up`, `make down` or `make clean`"
     )
 
 

@@ -9,8 +9,9 @@ import docker
 from node.files import RealFiles
 from node.replacement import need_replacement, replace_disk
 from node.survey import survey
+from orchestrator.base_image import Say, build_images
 from orchestrator.clients import Clients, NodeSilent
-from orchestrator.clusters import Say, build, make_disks_ready, start_cluster, stop_nodes
+from orchestrator.clusters import make_disks_ready, start_cluster
 from orchestrator.docker_world import DockerCluster, disk_folder, own
 from orchestrator.engine import connect, containers_of, doing, layout_of
 from orchestrator.incarnations import highest_in, highest_in_files, logs_of_runs
@@ -18,8 +19,9 @@ from orchestrator.inside import Found
 from orchestrator.lab_error import LabError
 from orchestrator.layout import Layout
 from orchestrator.local import LocalCluster
-from orchestrator.places import Places
+from orchestrator.places import PROJECT, Places
 from orchestrator.ready import running
+from orchestrator.removal import stop_nodes
 from orchestrator.roster import Roster
 from orchestrator.volumes import replace_volume, survey_volumes
 from paxos.events import node_key
@@ -60,7 +62,7 @@ def need_cause(places: Places, found: Found, node: str) -> None:
             disks = survey(*LocalCluster(places, found.node_count).disks)
         else:
             layout = layout_of(found.node_count)
-            with contextlib.closing(connect()) as api:
+            with connect() as api:
                 disks = survey_volumes(api, layout, layout.image)
         need_replacement(disks, node_key(node))
 
@@ -92,8 +94,8 @@ def _of_local(places: Places, count: int, node: str, say: Say) -> Recovery:
 
 def _of_docker(places: Places, count: int, node: str, say: Say) -> Recovery:
     layout, number = layout_of(count), node_key(node)
-    with contextlib.closing(own(places, layout)), contextlib.closing(connect()) as api:
-        build(layout, say)
+    with own(places, layout), connect() as api:
+        build_images(PROJECT, say, [layout.target])
         need_replacement(survey_volumes(api, layout, layout.image), number)
         # It may still run, on what it had read before the damage.
         stop_nodes(api, layout, [number])

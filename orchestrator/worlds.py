@@ -1,6 +1,5 @@
 """Which world a scenario is played in, and whether there are containers at all."""
 
-import contextlib
 import socket
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -91,7 +90,7 @@ def _ping() -> bool:
     from orchestrator.engine import connect  # noqa: PLC0415
 
     try:
-        with contextlib.closing(connect(_ANSWER_LIMIT_S)) as api:
+        with connect(_ANSWER_LIMIT_S) as api:
             return bool(api.ping())
     except (DockerException, LabError):
         return False

@@ -19,10 +19,11 @@ from typing import Any, Final
 import docker
 import pytest
 
-from orchestrator.clusters import bring_up, everything, remove, take_over
+from orchestrator.clusters import bring_up
 from orchestrator.engine import connect, layout_of
 from orchestrator.layout import Layout
 from orchestrator.places import HOME_VARIABLE, Places
+from orchestrator.removal import everything, remove, take_over
 
 PROJECT: Final = "paxos-test"
 COMMAND_LIMIT_S: Final = 400

@@ -11,10 +11,10 @@ from typing import Any, Final
 import pytest
 
 from node.survey import Finding, Health, Survey
-from orchestrator import clusters
+from orchestrator import clusters, compose_program, removal
 from orchestrator.__main__ import app
 from orchestrator.cluster import LabError
-from orchestrator.clusters import bring_up, everything, remove, take_down
+from orchestrator.clusters import bring_up
 from orchestrator.commands import run_scenarios
 from orchestrator.containers import _Progress
 from orchestrator.docker_world import DockerCluster
@@ -23,6 +23,7 @@ from orchestrator.layout import TAKE_OVER_VARIABLE
 from orchestrator.owner import claim
 from orchestrator.places import HOME_VARIABLE, Places
 from orchestrator.play import Session
+from orchestrator.removal import everything, remove, take_down
 from orchestrator.worlds import choose_world
 from orchestrator.yaml_file import find_scenario, read_scenario
 from tests.pretended import Engine, Programs, pretended_engine
@@ -36,7 +37,8 @@ def engine(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Engine]:
     """An engine for a cluster of three nodes, whose images are there."""
     monkeypatch.setenv("PAXOS_LAB_PROJECT", "pretended")
     monkeypatch.setenv("PAXOS_LAB_PORT_BASE", "18900")
-    monkeypatch.setattr(clusters, "PROJECT", tmp_path)
+    for module in (clusters, compose_program, removal):
+        monkeypatch.setattr(module, "PROJECT", tmp_path)
     monkeypatch.setattr(clusters, "build_images", lambda *_: None)
     with pretended_engine() as engine:
         monkeypatch.setenv("DOCKER_HOST", engine.address)
@@ -227,7 +229,7 @@ def test_clean_is_advised_for_a_lost_disk_only(
         engine.add("containers", f"{NAME}_format", labels(), "exited")
         engine.things["containers"][f"{NAME}_format"] |= {"said": said, "ended": {"StatusCode": 3}}
 
-    monkeypatch.setattr(clusters, "_compose_up", refuse)
+    monkeypatch.setattr(clusters, "compose_up", refuse)
     told = refusal(tmp_path)
     assert said.removeprefix("error: ") in told
     assert ("make clean" in told) == advised
@@ -296,7 +298,7 @@ def test_a_cluster_that_compose_refuses_to_make_leaves_nothing(
         raise LabError("Compose refused")
 
     add_compose(programs, "exit 1")
-    monkeypatch.setattr(clusters, "_compose_up", half)
+    monkeypatch.setattr(clusters, "compose_up", half)
     assert refusal(tmp_path / "theirs") == "Compose refused"
     assert set(engine.things["volumes"]) >= before
     if not disks:

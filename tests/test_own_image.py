@@ -15,7 +15,8 @@ from pathlib import Path
 
 import pytest
 
-from orchestrator.clusters import build
+from orchestrator import places
+from orchestrator.base_image import build_images
 from orchestrator.own import cluster, image, plays, rack
 from orchestrator.own.command import PARTS
 from orchestrator.own.door import Door
@@ -64,7 +65,7 @@ def built(tmp_path_factory):
         (folder / f"{name}.py").write_text(text.replace(*STUBS))
         (folder / f"{name}.py").chmod(0o644)
     with lab_of(3, tmp_path_factory.mktemp("home")) as lab, contextlib.ExitStack() as held:
-        build(lab.layout, print)
+        build_images(places.PROJECT, print)
         first = f'FROM {lab.layout.image}\nCOPY *.py ./\nENTRYPOINT ["python", "acceptor.py"]\n'
         for tag, text in {AS_USER: first, AS_ROOT: f"{first}USER 0\nVOLUME /more\n"}.items():
             (folder / "Dockerfile").write_text(text)
