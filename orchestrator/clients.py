@@ -90,9 +90,8 @@ class Clients:
         # The health service, and not gRPC's own watch of a channel: its thread may
         # ask a channel for its state after it was closed.
         stub: Any = health_pb2_grpc.HealthStub(self._channel(self._cluster.endpoints(node).paxos))
-        check = self._call(stub.Check)
         try:
-            check(health_pb2.HealthCheckRequest(), timeout=timeout_s, wait_for_ready=True)
+            stub.Check(health_pb2.HealthCheckRequest(), timeout=timeout_s, wait_for_ready=True)
         except grpc.RpcError as error:
             raise NodeSilent(
                 f"{node}'s public service cannot be reached: {_code(error)}, {_details(error)}"
@@ -191,7 +190,6 @@ class Clients:
         """Ask a node to have a value chosen, and wait for the answer.
 
         Args:
-            timeout_ms: how long it waits for an answer.
             line: incarnation and seq of the log line that announced it, if one did.
         """
         request = paxos_pb2.ProposeRequest(
@@ -200,7 +198,7 @@ class Clients:
             timeout_ms=timeout_ms,
             line=None if line is None else paxos_pb2.LogLine(incarnation=line[0], seq=line[1]),
         )
-        call = self._call(self._paxos_stub(node).Propose)
+        call = self._paxos_stub(node).Propose
         try:
             reply: paxos_pb2.ProposeReply = call(request, timeout=timeout_ms / 1000 + _WIRE_GRACE_S)
         except grpc.RpcError as error:
@@ -235,7 +233,7 @@ class Clients:
         return self._status(node, paxos_pb2.StatusRequest(instance=NUMBER_LIMIT))
 
     def _status(self, node: str, request: paxos_pb2.StatusRequest) -> paxos_pb2.StatusReply:
-        call = self._call(self._paxos_stub(node).Status)
+        call = self._paxos_stub(node).Status
         try:
             reply: paxos_pb2.StatusReply = call(request, timeout=CALL_TIMEOUT_S)
         except grpc.RpcError as error:
@@ -252,7 +250,7 @@ class Clients:
         wait: bool = False,
     ) -> Any:
         stub = control_pb2_grpc.ControlStub(self._channel(self._cluster.endpoints(node).control))
-        call = self._call(getattr(stub, method))
+        call = getattr(stub, method)
         try:
             return call(request, timeout=timeout_s, wait_for_ready=wait)
         except grpc.RpcError as error:
@@ -260,13 +258,8 @@ class Clients:
                 f"{node} did not answer {method}: {_code(error)}, {_details(error)}"
             ) from error
 
-    @staticmethod
-    def _call(method: Any) -> Callable[..., Any]:
-        # The generated stubs serve both kinds of channel, and their types the other kind.
-        call: Callable[..., Any] = method
-        return call
-
     def _paxos_stub(self, node: str) -> Any:
+        # The generated stubs serve both kinds of channel, and their types the other kind.
         return paxos_pb2_grpc.PaxosStub(self._channel(self._cluster.endpoints(node).paxos))
 
     def _channel(self, address: str) -> grpc.Channel:

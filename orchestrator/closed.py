@@ -7,6 +7,7 @@ the cluster could have stood still, so no rule is called broken because a line
 is late.
 """
 
+from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final
 
@@ -110,10 +111,7 @@ def pieces_of(lines: Sequence[Line]) -> dict[str, list[dict[str, int | None]]]:
             first = 1 if found else line["seq"]
             found.append({"incarnation": line["incarnation"], "first": first, "last": None})
         found[-1]["last"] = line["seq"]
-    exits: dict[str, int] = {}
-    for line in lines:
-        if line["event"] == "node_exited":
-            exits[line["of"]] = exits.get(line["of"], 0) + 1
+    exits = Counter(line["of"] for line in lines if line["event"] == "node_exited")
     for node, count in exits.items():
         if node in pieces and count >= len(pieces[node]):
             pieces[node][-1]["last"] = None

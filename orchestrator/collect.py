@@ -2,7 +2,6 @@
 
 import contextlib
 import gc
-import json
 import os
 import shutil
 import time
@@ -12,6 +11,7 @@ from pathlib import Path
 from typing import Any, Final, Protocol
 
 from orchestrator.journal import NODE as LAB
+from orchestrator.json_text import compact, indented
 from orchestrator.judging import begun, judge_and_explain
 from orchestrator.leftovers import clear_leftovers, made, part_of, rename_held
 from orchestrator.locks import writing
@@ -47,7 +47,6 @@ class Result:
     """A run and what became of it.
 
     Attributes:
-        node_count: how many nodes it ran on.
         findings: what became of the scenario's expectations.
         figures: the measured rows, by name.
         breaks: the rule that a broken variant was to break first, if any.
@@ -155,7 +154,7 @@ def keep_log(places: Places, logs: dict[str, list[Line]]) -> Path:
         _write_json(
             part / "run.json", table | {"guests": [], "pieces": last["pieces"], "variant": None}
         )
-        _write_json_lines(part / "history.jsonl", [])
+        (part / "history.jsonl").touch()
         _write_verdict(part, *judge_and_explain(part, is_long=False))
     return places.logs / str(first["run"])
 
@@ -201,7 +200,8 @@ def _write_folder(
     is_long: bool,
 ) -> Verdict:
     _write_json(folder / "run.json", _table(place, played))
-    _write_json_lines(folder / "history.jsonl", played.operations.history())
+    history = played.operations.history()
+    _write_bytes(folder / "history.jsonl", (compact(entry) + b"\n" for entry in history))
     if rows:
         _write_json(folder / "figures.json", rows)
     # So that the page's first visitor does not wait for the index.
@@ -225,9 +225,7 @@ def _write_folder(
 
 def _write_verdict(folder: Path, verdict: Verdict, whys: dict[str, Any]) -> None:
     verdict.write(folder / "verdict.json")
-    # In one row: with an indentation the encoder is slower by far.
-    row = json.dumps(whys, ensure_ascii=False, separators=(",", ":"))
-    (folder / "why.json").write_text(row + "\n", encoding="utf-8")
+    (folder / "why.json").write_bytes(compact(whys) + b"\n")
 
 
 def _judge(
@@ -281,19 +279,12 @@ def _write_bytes(path: Path, pieces: Iterable[bytes]) -> None:
 
 
 def _write_json(path: Path, data: Any) -> None:
-    path.write_text(json.dumps(data, ensure_ascii=False, indent=1) + "\n", encoding="utf-8")
-
-
-def _write_json_lines(path: Path, entries: list[dict[str, Any]]) -> None:
-    with path.open("w", encoding="utf-8") as file:
-        for entry in entries:
-            file.write(json.dumps(entry, ensure_ascii=False, separators=(",", ":")) + "\n")
+    path.write_text(indented(data) + "\n", encoding="utf-8")
 
 
 def _point_latest(logs: Path, run: str) -> None:
     """Let ``logs/latest`` point at a run, in one step, so that a reader always finds one."""
     temporary = logs / f".latest-{os.getpid()}"
-    with contextlib.suppress(FileNotFoundError):
-        temporary.unlink()
+    temporary.unlink(missing_ok=True)
     temporary.symlink_to(run, target_is_directory=True)
     temporary.replace(logs / "latest")

@@ -35,7 +35,6 @@ class Clocks:
     """
 
     def __init__(self, lines: "dict[str, array[Any]]") -> None:
-        """Before the first line."""
         self._ms = lines["ms"]
         self._node = lines["node"]
         # Per node: from which line on it had which clock, and its last line.
@@ -60,11 +59,9 @@ class Clocks:
             self._set(node, last, at)
 
     def tie(self, one: int, other: int, *, is_read: bool = False) -> None:
-        """A line came before another, which was just taken.
+        """The line ``one`` came before ``other``, which was just taken.
 
         Args:
-            one: the earlier line.
-            other: the newest line.
             is_read: whether all that is known is that the lab had read it by then.
         """
         apart = self._apart(one, other)
@@ -80,13 +77,9 @@ class Clocks:
         self._narrow(self._clock_of(one), self._clock_of(other), apart)
 
     def begin(self, one: int, begin: int) -> None:
-        """A run began just after a line that the lab had asked for.
+        """A run began, in the newest line, just after ``one``, which the lab had asked for.
 
         No message has told of the node's clock by then, which may be far behind.
-
-        Args:
-            one: the earlier line.
-            begin: the newest line.
         """
         apart = self._apart(begin, one)
         lab, node = self._clock_of(begin), self._clock_of(one)

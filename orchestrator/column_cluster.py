@@ -25,7 +25,6 @@ class Cluster:
     """
 
     def __init__(self, draft: Draft, flights: Flights, notes: Notes) -> None:
-        """Before the first line."""
         self._draft = draft
         self._flights = flights
         self._notes = notes

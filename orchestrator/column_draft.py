@@ -26,7 +26,6 @@ class Draft(Codes):
     """
 
     def __init__(self, members: list[str]) -> None:
-        """Before the first line."""
         super().__init__()
         self.tables = {name: ColumnTable(types) for name, types in TABLES.items()}
         self.lines = self.tables["lines"].columns

@@ -16,7 +16,6 @@ class Flights:
     """
 
     def __init__(self, draft: Draft) -> None:
-        """Before the first line."""
         self._draft = draft
         self.flying: dict[int, str] = {}
         self._replies: dict[str, list[int]] = {}
@@ -32,17 +31,12 @@ class Flights:
         row["sent"].append(at)
         row["ended"].append(at)
         row["instance"].append(instance)
-        row["ballot"].append(self._draft.ballot_of(line["ballot"]) if "ballot" in line else -1)
-        row["value"].append(self._draft.value_of(line["value"]) if "value" in line else -1)
-        row["acceptedBallot"].append(
-            -1 if accepted is None else self._draft.ballot_of(accepted["ballot"])
-        )
-        row["acceptedValue"].append(
-            -1 if accepted is None else self._draft.value_of(accepted["value"])
-        )
-        row["promised"].append(
-            self._draft.ballot_of(line["promised"]) if "promised" in line else -1
-        )
+        ballot_of, value_of = self._draft.ballot_of, self._draft.value_of
+        row["ballot"].append(ballot_of(line["ballot"]) if "ballot" in line else -1)
+        row["value"].append(value_of(line["value"]) if "value" in line else -1)
+        row["acceptedBallot"].append(-1 if accepted is None else ballot_of(accepted["ballot"]))
+        row["acceptedValue"].append(-1 if accepted is None else value_of(accepted["value"]))
+        row["promised"].append(ballot_of(line["promised"]) if "promised" in line else -1)
         row["hold"].append(-1)
         row["kind"].append(KIND[kind])
         row["source"].append(node)
@@ -75,12 +69,8 @@ class Flights:
         """A message is lost, as a line tells."""
         self._leave(place, at)
         self._draft.flights["ended"][place] = at
-        if self._draft.is_cut(place):
-            fate = "walled"
-        else:
-            fate = {"message_dropped": "dropped", "call_failed": "failed"}.get(
-                line["event"], "died"
-            )
+        fates = {"message_dropped": "dropped", "call_failed": "failed"}
+        fate = "walled" if self._draft.is_cut(place) else fates.get(line["event"], "died")
         self._draft.flights["fate"][place] = FATE[fate]
         self._draft.tables["lost"].columns["at"].append(at)
 

@@ -42,7 +42,6 @@ class Indexer(Draft):
     """
 
     def __init__(self, members: list[str]) -> None:
-        """Before the first line."""
         super().__init__(members)
         self.steps: list[dict[str, Any]] = []
         self.count = 0

@@ -3,6 +3,7 @@
 A part of the indexer; the twin of ``web/log/notes.js``.
 """
 
+from dataclasses import dataclass, field
 from typing import Any
 
 from orchestrator.column_draft import Draft
@@ -14,49 +15,35 @@ _State = list[Any]
 """An acceptor: has it its memory; promised, accepted ballot and value there; the same on disk."""
 
 
+@dataclass(slots=True)
 class _Ballot:
     """What the columns need to know of a ballot of one instance."""
 
-    __slots__ = ("heard", "pushed", "refused", "span", "tallies")
-
-    def __init__(self, span: int) -> None:
-        self.span = span
-        self.pushed = False
-        self.heard: list[str] = []
-        self.refused: list[int] = []
-        self.tallies: dict[int, list[int]] = {}
+    span: int
+    pushed: bool = False
+    heard: list[str] = field(default_factory=list)
+    refused: list[int] = field(default_factory=list)
+    tallies: dict[int, list[int]] = field(default_factory=dict)
 
 
+@dataclass(slots=True)
 class _Instance:
     """What is so in one instance."""
 
-    __slots__ = (
-        "acceptors",
-        "answering",
-        "ballots",
-        "chosen",
-        "instance",
-        "learned",
-        "learned_by",
-        "learned_values",
-    )
-
-    def __init__(self, instance: int) -> None:
-        self.instance = instance
-        self.acceptors: dict[int, _State] = {}
-        self.ballots: dict[int, _Ballot] = {}
-        self.learned: dict[int, int] = {}
-        self.learned_by: list[int] = []
-        self.learned_values: list[int] = []
-        self.chosen: list[int] = []
-        self.answering: dict[int, str] = {}
+    instance: int
+    acceptors: dict[int, _State] = field(default_factory=dict)
+    ballots: dict[int, _Ballot] = field(default_factory=dict)
+    learned: dict[int, int] = field(default_factory=dict)
+    learned_by: list[int] = field(default_factory=list)
+    learned_values: list[int] = field(default_factory=list)
+    chosen: list[int] = field(default_factory=list)
+    answering: dict[int, str] = field(default_factory=dict)
 
 
 class Notes:
     """The instances of a log."""
 
     def __init__(self, draft: Draft) -> None:
-        """Before the first line."""
         self._draft = draft
         self._all: dict[int, _Instance] = {}
         self._touched: dict[int, _Ballot] = {}

@@ -90,7 +90,6 @@ class ColumnTable:
     """Columns that grow at their end."""
 
     def __init__(self, types: dict[str, str]) -> None:
-        """Before the first row."""
         # Columns of whole numbers and of times alike.
         self.columns: dict[str, array[Any]] = {
             name: array(TYPES[kind]) for name, kind in types.items()

@@ -6,16 +6,18 @@ documents the format and writes the same bytes for a log that is dropped on the
 page.
 """
 
+import io
 import json
 import os
 import tempfile
 import zlib
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any, Final
+from typing import Any, BinaryIO, Final
 
 from orchestrator.column_index import Indexer
 from orchestrator.column_tables import EVENTS, TABLES, TooLarge
+from orchestrator.json_text import object_in
 from paxos.events import Line, problems
 from paxos.events.lines import CATALOGUE, INT_LIMIT, KINDS, SCHEMA_VERSION
 
@@ -75,7 +77,7 @@ def is_current(folder: Path) -> bool:
         if small["size"] != size:
             return False
         with log.open("rb") as lines:
-            return bool(small["digest"] == _digest(size, lambda at: _read(lines, at)))
+            return bool(small["digest"] == _digest(size, lines))
     except (OSError, ValueError, KeyError, TypeError, RecursionError):
         return False
 
@@ -92,54 +94,36 @@ def encode_columns(data: bytes, members: list[str], name: str) -> bytes:
     """
     indexer = Indexer(members)
     passes = _checker()
-    shared: list[bytes] = []
     # A blank line counts to the size of the one that follows it.
-    begin, number, blank = 0, 0, 0
-    end = data.rfind(b"\n") + 1
-    while begin < end:
-        stop = data.index(b"\n", begin) + 1
-        number += 1
-        row = data[begin:stop]
-        begin = stop
+    blank, torn = 0, False
+    for number, row in enumerate(io.BytesIO(data), start=1):
         if not row.strip():
             blank += len(row)
             continue
         line, wrong = _parsed(row, passes)
-        if wrong is not None:
-            raise ColumnsError(f"{name}, line {number}: {wrong}")
-        _add(indexer, line, row, shared, f"{name}, line {number}", blank)
-        blank = 0
-    torn = False
-    if data[end:].strip():
-        # A line ends in a newline: what follows the last one was never finished.
-        rest = data[end:]
-        line, wrong = _parsed(rest, passes)
-        if wrong is None:
-            _add(indexer, line, rest, shared, f"{name}, line {number + 1}", blank)
-        elif number == 0:
-            raise ColumnsError(f"{name}, line 1: {wrong}")
-        else:
+        if wrong is not None and number > 1 and not row.endswith(b"\n"):
+            # A line ends in a newline: what follows the last one was never finished.
             torn = True
+        elif wrong := wrong or _add(indexer, line, row, blank):
+            raise ColumnsError(f"{name}, line {number}: {wrong}")
+        blank = 0
     if indexer.count == 0:
         raise ColumnsError(f"{name} holds no line")
     indexer.clocks.settle()
-    indexer.tables["sharedText"].columns["byte"].frombytes(b"".join(shared))
-    return _file(indexer, len(data), _digest(len(data), lambda at: data[at[0] : at[1]]), torn=torn)
+    return _file(indexer, len(data), _digest(len(data), io.BytesIO(data)), torn=torn)
 
 
-def _add(
-    indexer: Indexer, line: Line, row: bytes, shared: list[bytes], where: str, blank: int
-) -> None:
+def _add(indexer: Indexer, line: Line, row: bytes, blank: int) -> str | None:
+    """Index a line; what is wrong with it, if anything is."""
     try:
         if indexer.add(line, len(row) + blank):
-            shared.append(row if row.endswith(b"\n") else row + b"\n")
+            indexer.tables["sharedText"].columns["byte"].frombytes(row.removesuffix(b"\n") + b"\n")
             indexer.tables["shared"].add(indexer.count - 1)
     except TooLarge as error:
-        raise ColumnsError(f"{where}: {error}") from error
-    except (TypeError, ValueError, KeyError, AttributeError, IndexError) as error:
-        raise ColumnsError(
-            f"{where}: this line contradicts the ones before it, so the log cannot be shown."
-        ) from error
+        return str(error)
+    except (TypeError, ValueError, KeyError, AttributeError, IndexError):
+        return "this line contradicts the ones before it, so the log cannot be shown."
+    return None
 
 
 def _file(indexer: Indexer, size: int, digest: str, *, torn: bool) -> bytes:
@@ -177,36 +161,23 @@ def _padded(data: bytes, filler: bytes) -> bytes:
     return data + filler * (-len(data) % 8)
 
 
-def _read(lines: Any, at: tuple[int, int]) -> bytes:
-    lines.seek(at[0])
-    read: bytes = lines.read(at[1] - at[0])
-    return read
-
-
-def _digest(size: int, read: Callable[[tuple[int, int]], bytes]) -> str:
+def _digest(size: int, log: BinaryIO) -> str:
     """CRC-32 of some places of a log, the first and the last among them."""
-    places = [(0, size)]
-    if size > _SAMPLE_BYTES * _SAMPLE_COUNT:
-        begins = [
-            (size - _SAMPLE_BYTES) * index // (_SAMPLE_COUNT - 1) for index in range(_SAMPLE_COUNT)
-        ]
-        places = [(begin, begin + _SAMPLE_BYTES) for begin in begins]
+    if size <= _SAMPLE_BYTES * _SAMPLE_COUNT:
+        return f"{zlib.crc32(log.read(size)):08x}"
     rest = 0
-    for place in places:
-        rest = zlib.crc32(read(place), rest)
+    for index in range(_SAMPLE_COUNT):
+        log.seek((size - _SAMPLE_BYTES) * index // (_SAMPLE_COUNT - 1))
+        rest = zlib.crc32(log.read(_SAMPLE_BYTES), rest)
     return f"{rest:08x}"
 
 
 def _members(folder: Path) -> list[str]:
     """The acceptors, as far as ``run.json`` names them."""
     path = folder / "run.json"
-    try:
-        if path.stat().st_size > _SUMMARY_LIMIT_BYTES:
-            return []
-        run = json.loads(path.read_bytes())
-    except (OSError, ValueError, RecursionError):
+    if not path.is_file() or path.stat().st_size > _SUMMARY_LIMIT_BYTES:
         return []
-    members = run.get("members") if isinstance(run, dict) else None
+    members = object_in(path).get("members")
     # Somebody else's table may name anything: then the log is shown by its own lines.
     if not isinstance(members, list) or not all(map(KINDS["node"], members)):
         return []
@@ -226,11 +197,10 @@ def _parsed(row: bytes, passes: Callable[[Any], bool]) -> tuple[Line, str | None
 
 def _checker() -> Callable[[Any], bool]:
     """A quick check that a line is of this format; what fails it is looked at closely."""
-    nodes: set[Any] = set()
-    ballots: set[Any] = set()
 
-    def remembering(known: set[Any], kind: str) -> Callable[[Any], bool]:
+    def remembering(kind: str) -> Callable[[Any], bool]:
         check = KINDS[kind]
+        known: set[Any] = set()
 
         def fits(field: Any) -> bool:
             if isinstance(field, str) and field in known:
@@ -245,8 +215,8 @@ def _checker() -> Callable[[Any], bool]:
 
     quick: dict[str, Callable[[Any], bool]] = {
         **KINDS,
-        "node": remembering(nodes, "node"),
-        "ballot": remembering(ballots, "ballot"),
+        "node": remembering("node"),
+        "ballot": remembering("ballot"),
         "int": lambda field: type(field) is int and -INT_LIMIT < field < INT_LIMIT,
         "instance": lambda field: type(field) is int and 1 <= field < INT_LIMIT,
         "text": lambda field: type(field) is str,

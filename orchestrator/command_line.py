@@ -13,12 +13,16 @@ from typing import Any, Final, NoReturn
 
 import click
 
+from orchestrator.explore_command import explore_command
+from orchestrator.fuzz_command import fuzz_command
 from orchestrator.lab_error import LabError
 from orchestrator.lazy_command import LazyCommand
 from orchestrator.loading import Loading
 from orchestrator.options import JSON, NODES
+from orchestrator.site_command import site_command
+from orchestrator.variants_command import variant_command, variants_command
 
-# Nothing else is imported here: --help, --version and a shell's TAB are waited for.
+# Nothing slow is imported here: --help, --version and a shell's TAB are waited for.
 # ruff: noqa: PLC0415
 
 DEMO: Final = (
@@ -87,10 +91,8 @@ def _verbs() -> dict[str, click.Command]:
     schema = json.loads((project() / "scenarios" / "schema.json").read_bytes())
     found: dict[str, click.Command] = {}
     for verb in schema["definitions"]["command"]["oneOf"]:
-        name, place = (
-            verb["const"].replace("_", "-"),
-            f"orchestrator.terminal.commands:{verb['const']}",
-        )
+        name = verb["const"].replace("_", "-")
+        place = f"orchestrator.terminal.commands:{verb['const']}"
         found[name] = LazyCommand(name, place, verb["description"])
     return found
 
@@ -234,8 +236,7 @@ def broken(detail: int, *, as_json: bool) -> None:
 def check(path: tuple[Path, ...], why: str | None, *, as_json: bool) -> None:
     """Judge a run's folder or log files, whoever wrote them; - is what is piped in."""
     with Loading():
-        import json
-
+        from orchestrator.json_text import indented
         from orchestrator.pipes import kept
         from orchestrator.places import Places
         from orchestrator.waiting import waiting
@@ -254,7 +255,7 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool) -> None:
         except LogFormatError as error:
             raise LabError(str(error)) from error
         if as_json:
-            print(json.dumps(verdict.as_json(), ensure_ascii=False, indent=1))
+            print(indented(verdict.as_json()))
         else:
             if why is not None:
                 from orchestrator.why_told import why_text
@@ -310,15 +311,9 @@ def web(
         from orchestrator.web.command import run_web
 
     count = None if nodes is None else int(nodes)
+    places = Places.from_environment()
     try:
-        run_web(
-            Places.from_environment(),
-            port,
-            world,
-            count,
-            disk_faults=disk_faults,
-            host_names=host_names,
-        )
+        run_web(places, port, world, count, disk_faults=disk_faults, host_names=host_names)
     except PageError as error:
         raise LabError(str(error)) from error
 
@@ -337,105 +332,42 @@ def completion(shell: str) -> None:
     print(found(app, {}, "paxos-lab", "_PAXOS_LAB_COMPLETE").source())
 
 
-_LATER: Final = (
-    (
-        "up",
-        "orchestrator.containers:up",
-        "Start a cluster that stays; returns when every node and link is ready.",
-    ),
-    (
-        "down",
-        "orchestrator.containers:down",
-        "End the cluster, and judge what was done by hand; its disks stay.",
-    ),
-    (
-        "clean",
-        "orchestrator.containers:clean",
-        "Remove containers, networks, volumes, images and local state, after asking.",
-    ),
-    (
-        "recover",
-        "orchestrator.containers:recover",
-        "Bring back a node that lost or damaged its disk; it never votes again.",
-    ),
-    ("status", "orchestrator.containers:status", "Show nodes, links and the faults in force."),
-    (
-        "state",
-        "orchestrator.containers:state",
-        "Show what each acceptor has on disk, beside its memory.",
-    ),
-    ("logs", "orchestrator.containers:logs", "Follow the nodes' lines, merged and in plain words."),
-    (
-        "runs",
-        "orchestrator.runs:runs_command",
-        "List runs, the newest first, or remove those that nobody needs.",
-    ),
-    (
-        "try",
-        "orchestrator.own.command:try_command",
-        "Judge an acceptor or a node of your own, in any language.",
-    ),
-    ("new", "orchestrator.new_command:new_command", "Write a scenario of your own to begin with."),
-    (
-        "base-image",
-        "orchestrator.containers:base_image",
-        "Make the base image from Debian packages, without a registry.",
-    ),
-    (
-        "compose",
-        "orchestrator.containers:compose",
-        "Write docker-compose.yml anew, or the file for another number of nodes.",
-    ),
-    (
-        "pyodide",
-        "orchestrator.pyodide:pyodide_command",
-        "Fetch Python for the page's sandbox, and check it (needs npm).",
-    ),
-    (
-        "site",
-        "orchestrator.site_command:site_command",
-        "Make the page a folder that any web server can publish.",
-    ),
-    (
-        "whatif",
-        "orchestrator.whatif_command:whatif_command",
-        "Ask whether a run can still go wrong from some moment on.",
-    ),
-    (
-        "bench",
-        "orchestrator.bench_command:bench",
-        "Measure decisions beside etcd and their limit, and how fast faults act.",
-    ),
-    (
-        "bench-explorer",
-        "orchestrator.explore_bench:bench_explorer",
-        "Measure the explorer beside TLC on the twin, and on a large model.",
-    ),
-    (
-        "explore",
-        "orchestrator.explore_command:explore_command",
-        "Visit every schedule of a bounded model; see docs/exploring.md.",
-    ),
-    (
-        "fuzz",
-        "orchestrator.fuzz_command:fuzz_command",
-        "Run random clients and faults in virtual time, seed by seed, and judge each.",
-    ),
-    (
-        "variants",
-        "orchestrator.variants_command:variants_command",
-        "Try every broken protocol (or NAMES): is it caught? See docs/variants.md.",
-    ),
-    (
-        "variant",
-        "orchestrator.variants_command:variant_command",
-        "Tell the story of one broken protocol, and play its shortest schedule.",
-    ),
-)
-"""Name, place and first sentence of each command that has a module of its own."""
+_LATER: Final = {
+    "containers": {
+        "up": "Start a cluster that stays; returns when every node and link is ready.",
+        "down": "End the cluster, and judge what was done by hand; its disks stay.",
+        "clean": "Remove containers, networks, volumes, images and local state, after asking.",
+        "recover": "Bring back a node that lost or damaged its disk; it never votes again.",
+        "status": "Show nodes, links and the faults in force.",
+        "state": "Show what each acceptor has on disk, beside its memory.",
+        "logs": "Follow the nodes' lines, merged and in plain words.",
+        "base_image": "Make the base image from Debian packages, without a registry.",
+        "compose": "Write docker-compose.yml anew, or the file for another number of nodes.",
+    },
+    "runs": {"runs_command": "List runs, the newest first, or remove those that nobody needs."},
+    "own.command": {"try_command": "Judge an acceptor or a node of your own, in any language."},
+    "new_command": {"new_command": "Write a scenario of your own to begin with."},
+    "pyodide": {
+        "pyodide_command": "Fetch Python for the page's sandbox, and check it (needs npm)."
+    },
+    "whatif_command": {
+        "whatif_command": "Ask whether a run can still go wrong from some moment on."
+    },
+    "bench_command": {
+        "bench": "Measure decisions beside etcd and their limit, and how fast faults act."
+    },
+    "explore_bench": {
+        "bench_explorer": "Measure the explorer beside TLC on the twin, and on a large model."
+    },
+}
+"""By module and function, the first sentence of each command whose module takes time to load."""
 
-for _later in _LATER:
-    app.add_command(LazyCommand(*_later))
+for _module, _sentences in _LATER.items():
+    for _function, _sentence in _sentences.items():
+        _name = _function.removesuffix("_command").replace("_", "-")
+        app.add_command(LazyCommand(_name, f"orchestrator.{_module}:{_function}", _sentence))
+for _command in (explore_command, fuzz_command, site_command, variant_command, variants_command):
+    app.add_command(_command)
 
 
 def _counts(nodes: str | None) -> Sequence[int]:

@@ -1,7 +1,6 @@
 """What the commands that play scenarios do."""
 
 import contextlib
-import json
 import os
 import shlex
 from collections.abc import Sequence
@@ -10,6 +9,8 @@ from typing import Any, Final
 
 from orchestrator.cluster import LabError, Unsafe
 from orchestrator.interrupts import interruptible
+from orchestrator.json_text import indented
+from orchestrator.listing import broken_names
 from orchestrator.parts import new_seed
 from orchestrator.places import Places
 from orchestrator.play import BRIEF, SCREEN, Session, counts_for, show_end
@@ -17,7 +18,7 @@ from orchestrator.show import show_caught, show_next, show_places
 from orchestrator.terminal.standing import borrowed
 from orchestrator.typed import command
 from orchestrator.worlds import choose_world
-from orchestrator.yaml_file import broken_names, find_scenario, read_scenario
+from orchestrator.yaml_file import find_scenario, read_scenario
 from paxos.scenario import Scenario
 
 _FILES: Final = (".yaml", ".yml")
@@ -124,7 +125,7 @@ def run_scenarios(
             }
             for result in session.results
         ]
-        print(json.dumps(entries, ensure_ascii=False, indent=1))
+        print(indented(entries))
     return code
 
 
@@ -169,5 +170,5 @@ def run_broken(detail: int, *, as_json: bool) -> int:
                 show_places(session.console, session.results, [])
                 show_next(session.console, [one for one in session.results if not one.caught])
     if as_json:
-        print(json.dumps(caught, ensure_ascii=False, indent=1))
+        print(indented(caught))
     return 0 if all(entry["caught"] for entry in caught) else 1

@@ -9,6 +9,7 @@ left out shows, and is fetched.
 import contextlib
 import threading
 from collections.abc import Mapping
+from dataclasses import dataclass
 from typing import Final
 
 import docker
@@ -72,25 +73,19 @@ class ContainerFollower:
             stream.thread.join(_CLOSE_LIMIT_S)
 
 
+@dataclass
 class _NodeStream:
     """One node's lines, in their order and each once."""
 
-    def __init__(
-        self,
-        api: docker.APIClient,
-        node: str,
-        container: str,
-        sink: Sink,
-        last_count: int,
-        closed: threading.Event,
-    ) -> None:
-        self.node = node
-        self.thread = threading.Thread(target=self._run, name=f"follow {node}", daemon=True)
-        self._api = api
-        self._container = container
-        self._sink = sink
-        self._last_count = last_count
-        self._closed = closed
+    _api: docker.APIClient
+    node: str
+    _container: str
+    _sink: Sink
+    _last_count: int
+    _closed: threading.Event
+
+    def __post_init__(self) -> None:
+        self.thread = threading.Thread(target=self._run, name=f"follow {self.node}", daemon=True)
         self._stream: CancellableStream[bytes] | None = None
         self._lock = threading.Lock()
         self._known: tuple[int, int] | None = None

@@ -1,15 +1,15 @@
 """The commands that bring clusters up and down, and those that look inside."""
 
-import json
 import sys
 import time
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any, Final, Self
+from typing import TYPE_CHECKING, Final, Self
 
 import click
 
 from orchestrator.compose import document_of, path_of
 from orchestrator.engine_place import engine_address
+from orchestrator.json_text import indented
 from orchestrator.lab_error import LabError
 from orchestrator.layout import (
     DEFAULT_NODE_COUNT,
@@ -22,6 +22,7 @@ from orchestrator.options import FORCE, JSON, NODES, REAL_WORLD, last_option
 from orchestrator.places import PROJECT, Places
 from orchestrator.terminal import holder, standing
 from orchestrator.typed import command, typed
+from orchestrator.waiting import waiting
 
 if TYPE_CHECKING:
     from orchestrator.roster import Roster
@@ -105,7 +106,6 @@ def up(
 
 def _up_local(places: Places, count: int, port_base: int | None) -> None:
     from orchestrator.local import CONTROL_ABOVE, PORT_BASE
-    from orchestrator.waiting import waiting
 
     was_up = holder.keeper_of(places, "local", count) is not None
     with waiting(f"Starting {count} processes ..."):
@@ -123,7 +123,6 @@ def _up_local(places: Places, count: int, port_base: int | None) -> None:
 def _up_unsafe(places: Places, world: str, count: int, flag: str) -> None:
     from orchestrator.engine import layout_of
     from orchestrator.local import PORT_BASE
-    from orchestrator.waiting import waiting
 
     base = (layout_of(count).settings.port_base or PORT_BASE) if world == "local" else None
     with waiting(f"Starting {count} nodes ..."):
@@ -327,7 +326,7 @@ def status(world: str | None, nodes: str | None, *, as_json: bool) -> None:
     found = find(places, world, _count(nodes))
     status = read_status(places, found)
     if as_json:
-        _print_json(status)
+        print(indented(status))
         return
     print(typed(found.why))
     show_status(make_console(), status)
@@ -355,7 +354,7 @@ def state(
         known[-last:] if instance is None else [number for number in known if number == instance]
     )
     if as_json:
-        _print_json(read.as_json(shown))
+        print(indented(read.as_json(shown)))
         return
     print(typed(found.why))
     show_state(make_console(), read, shown)
@@ -428,8 +427,3 @@ def _counts(nodes: str | None) -> Sequence[int]:
 
 def _count(nodes: str | None) -> int | None:
     return None if nodes is None else int(nodes)
-
-
-def _print_json(data: Any) -> None:
-    json.dump(data, sys.stdout, ensure_ascii=False, indent=1)
-    print()

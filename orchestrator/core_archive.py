@@ -1,11 +1,11 @@
 """The Python core as one archive, for the page's sandbox: the same files, the same bytes."""
 
-import json
 import zipfile
 from functools import cache
 from io import BytesIO
 from typing import Any, Final
 
+from orchestrator.json_text import compact
 from orchestrator.places import PROJECT
 from orchestrator.stories import scenarios_json
 
@@ -35,8 +35,7 @@ def core_zip() -> bytes:
 
     Times, order and modes are fixed, so equal sources give equal bytes.
     """
-    scenarios = json.dumps(scenario_data(), ensure_ascii=False, separators=(",", ":"))
-    entries = {_SCENARIOS: scenarios.encode("utf-8")}
+    entries = {_SCENARIOS: compact(scenario_data())}
     for path in _CORE.rglob("*"):
         name = path.relative_to(PROJECT).as_posix()
         if path.suffix in _SUFFIXES and name not in _LEFT_OUT:

@@ -83,10 +83,8 @@ def _points(lines: Iterable[Line], instances: Collection[int]) -> Iterator[Point
     for line in ordered:
         if line["event"] == "step_started":
             chosen.append(line)
-        if not (weight_of(line) or line_id(line) in more) or line.get("instance", -1) not in {
-            -1,
-            *instances,
-        }:
+        is_foreign = "instance" in line and line["instance"] not in instances
+        if is_foreign or not (weight_of(line) or line_id(line) in more):
             continue
         if line.get("mechanism") == "failpoint":
             # The node said so in its last line, and where.

@@ -7,12 +7,13 @@ takes long to load.
 """
 
 import hashlib
-import json
 import os
 import socket
 from pathlib import Path
 from typing import Any, Final
 from urllib.parse import urlsplit
+
+from orchestrator.json_text import object_in
 
 DEFAULT: Final = "default"
 _SOCKET: Final = "unix:///var/run/docker.sock"
@@ -24,7 +25,7 @@ def context_name() -> str:
     if os.environ.get("DOCKER_HOST"):
         return DEFAULT
     named = os.environ.get("DOCKER_CONTEXT")
-    return named or str(_read(_folder() / "config.json").get("currentContext") or DEFAULT)
+    return named or str(object_in(_folder() / "config.json").get("currentContext") or DEFAULT)
 
 
 def engine_address() -> str | None:
@@ -33,7 +34,7 @@ def engine_address() -> str | None:
     if name == DEFAULT:
         return os.environ.get("DOCKER_HOST") or _SOCKET
     digest = hashlib.sha256(name.encode()).hexdigest()
-    meta = _read(_folder() / "contexts" / "meta" / digest / "meta.json")
+    meta = object_in(_folder() / "contexts" / "meta" / digest / "meta.json")
     address = meta.get("Endpoints", {}).get("docker", {}).get("Host")
     return None if address is None else str(address)
 
@@ -68,11 +69,3 @@ def _is_here(family: int, place: Any) -> bool:
 
 def _folder() -> Path:
     return Path(os.environ.get("DOCKER_CONFIG") or Path.home() / ".docker")
-
-
-def _read(path: Path) -> dict[str, Any]:
-    try:
-        found = json.loads(path.read_bytes())
-    except (OSError, ValueError):
-        return {}
-    return found if isinstance(found, dict) else {}

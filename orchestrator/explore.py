@@ -8,11 +8,11 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import asdict, dataclass, replace
 from functools import partial
-from pathlib import Path
-from typing import Any, Final, Protocol
+from typing import Any, Final
 
 import click
 from rich.console import Console
+from rich.status import Status
 from rich.table import Table
 from rich.text import Text
 
@@ -27,7 +27,7 @@ from orchestrator.places import Places
 from orchestrator.play import Session
 from orchestrator.show import paragraph
 from orchestrator.sweep.workers import go_on
-from orchestrator.yaml_file import schema_comment
+from orchestrator.yaml_file import write_scenario
 from paxos import explorer
 from paxos.explorer import messages
 from paxos.explorer.schedule import NotPlayable, scenario, told_move
@@ -58,7 +58,7 @@ def accused_of(variant: str | None) -> explorer.Accused:
 
 
 @dataclass(frozen=True, slots=True)
-class Wish:
+class Search:
     """What was asked for on the command line."""
 
     model: explorer.Model
@@ -69,7 +69,7 @@ class Wish:
     as_json: bool
 
 
-def run_explore(wish: Wish) -> int:
+def run_explore(wish: Search) -> int:
     """Explore a model, tell what was found, and play the shortest counterexample.
 
     Returns:
@@ -82,7 +82,7 @@ def run_explore(wish: Wish) -> int:
     return _tell(wish, found, _cost())
 
 
-def _search(wish: Wish, watch: explorer.Watch) -> explorer.Explored:
+def _search(wish: Search, watch: explorer.Watch) -> explorer.Explored:
     try:
         return explorer.explore(
             wish.model,
@@ -96,13 +96,13 @@ def _search(wish: Wish, watch: explorer.Watch) -> explorer.Explored:
         raise LabError(str(error)) from error
 
 
-def _tell_subject(wish: Wish) -> None:
+def _tell_subject(wish: Search) -> None:
     console = make_console(quiet=wish.as_json)
     subject = f"the broken variant {wish.accused.name}" if wish.accused.name else "the protocol"
     paragraph(console, f"Every schedule of {subject} with {wish.model.bounds}.", "bold")
 
 
-def _tell(wish: Wish, found: explorer.Explored, cost: dict[str, float]) -> int:
+def _tell(wish: Search, found: explorer.Explored, cost: dict[str, float]) -> int:
     console = make_console(quiet=wish.as_json)
     _show(console, found)
     played = _play_counterexample(console, found, wish)
@@ -124,21 +124,9 @@ def run_messages(acceptors: int, values: int, ballots: int, *, as_json: bool) ->
 def _tell_messages(found: messages.Explored, *, as_json: bool) -> int:
     console = make_console(quiet=as_json)
     if as_json:
-        click.echo(
-            json.dumps(
-                {
-                    "model": MESSAGES,
-                    "acceptors": found.acceptors,
-                    "values": found.values,
-                    "ballots": found.ballots,
-                    "distinct": found.distinct,
-                    "generated": found.generated,
-                    "depth": found.depth,
-                    "complete": found.complete,
-                    "verdicts": found.verdicts,
-                }
-            )
-        )
+        names = "acceptors", "values", "ballots", "distinct", "generated", "depth", "complete"
+        told = {name: getattr(found, name) for name in names}
+        click.echo(json.dumps({"model": MESSAGES, **told, "verdicts": found.verdicts}))
     paragraph(
         console,
         f"{found.distinct:,} distinct states, {found.generated:,} generated, "
@@ -153,32 +141,20 @@ def _tell_messages(found: messages.Explored, *, as_json: bool) -> int:
     return 0 if found.complete else 3
 
 
-class _Counts(Protocol):
-    @property
-    def distinct(self) -> int: ...
-    @property
-    def depth(self) -> int: ...
-    @property
-    def frontier(self) -> int: ...
-
-
+@dataclass
 class _Progress:
     """Tells how far a search is, on a terminal; stops it when asked to."""
 
-    def __init__(self, console: Console | None) -> None:
-        self._console = console
-        self.stopped = False
-        self._status = None if console is None else console.status("begins")
-        if self._status is not None:
-            self._status.start()
+    status: Status | None
+    stopped: bool = False
 
-    def __call__(self, counts: _Counts) -> bool:
-        if self._status is not None:
+    def __call__(self, counts: explorer.Progress | messages.Progress) -> bool:
+        if self.status is not None:
             rate = ""
             seconds = getattr(counts, "seconds", 0.0)
             if seconds > 0:
                 rate = f", {counts.distinct / seconds:,.0f} a second"
-            self._status.update(
+            self.status.update(
                 f"level {counts.depth}: {counts.distinct:,} states{rate}, "
                 f"{counts.frontier:,} at the front, {peak_mib()} MiB"
             )
@@ -188,21 +164,14 @@ class _Progress:
         """Let the search end at its next look."""
         self.stopped = True
 
-    def close(self) -> None:
-        """Take the line off the terminal."""
-        if self._status is not None:
-            self._status.stop()
-
 
 @contextlib.contextmanager
 def _watched(*, quiet: bool) -> Iterator[_Progress]:
-    console = Console(stderr=True) if sys.stderr.isatty() and not quiet else None
-    progress = _Progress(console)
-    with at_interrupt(progress.stop):
-        try:
+    is_shown = sys.stderr.isatty() and not quiet
+    with Console(stderr=True).status("begins") if is_shown else contextlib.nullcontext() as status:
+        progress = _Progress(status)
+        with at_interrupt(progress.stop):
             yield progress
-        finally:
-            progress.close()
 
 
 def _cost(cpu_before_s: float = 0.0) -> dict[str, float]:
@@ -254,7 +223,7 @@ def _how_it_ended(found: explorer.Explored) -> str:
             )
 
 
-def _as_json(found: explorer.Explored, wish: Wish) -> dict[str, Any]:
+def _as_json(found: explorer.Explored, wish: Search) -> dict[str, Any]:
     model, progress = found.model, found.progress
     return {
         "model": model.name,
@@ -283,7 +252,9 @@ def _as_json(found: explorer.Explored, wish: Wish) -> dict[str, Any]:
 # The counterexample.
 
 
-def _play_counterexample(console: Console, found: explorer.Explored, wish: Wish) -> dict[str, Any]:
+def _play_counterexample(
+    console: Console, found: explorer.Explored, wish: Search
+) -> dict[str, Any]:
     """Play the shortest way to what was looked for on the simulator's real objects.
 
     That is the first broken property, or agreement where that was asked for.
@@ -329,37 +300,6 @@ def _play_counterexample(console: Console, found: explorer.Explored, wish: Wish)
     }
 
 
-def write_scenario(path: Path, data: dict[str, Any]) -> None:
-    """Write a scenario as YAML, a step a line."""
-    from ruamel.yaml import YAML  # noqa: PLC0415 - the command line answers faster without
-    from ruamel.yaml.comments import CommentedMap  # noqa: PLC0415
-
-    yaml = YAML()
-    yaml.width = 100
-    top = CommentedMap(data)
-    for key in ("instances", "settings"):
-        if key in top:
-            top[key] = _in_one_line(top[key])
-    top["steps"] = [{verb: _in_one_line(step[verb]) for verb in step} for step in data["steps"]]
-    with path.open("w", encoding="utf-8") as file:
-        file.write(schema_comment(path))
-        yaml.dump(top, file)
-
-
-def _in_one_line(value: Any) -> Any:
-    from ruamel.yaml.comments import CommentedMap, CommentedSeq  # noqa: PLC0415
-
-    if isinstance(value, dict):
-        found = CommentedMap(value)
-        found.fa.set_flow_style()
-        return found
-    if isinstance(value, list):
-        items = CommentedSeq(value)
-        items.fa.set_flow_style()
-        return items
-    return value
-
-
 # The command.
 
 
@@ -367,7 +307,7 @@ _UNTIL: Final = {"nothing": (), "broken": explorer.ALWAYS, "agreement": ("agreem
 
 
 @dataclass(frozen=True, slots=True)
-class _Asked:
+class _Job:
     """One model of a command.
 
     Attributes:
@@ -408,15 +348,15 @@ def explore_asked(
 
 
 def _search_anywhere(
-    wish_for: Callable[..., Wish], variant: str | None
+    search_for: Callable[..., Search], variant: str | None
 ) -> tuple[explorer.Explored, dict[str, float]]:
     """Roles cannot be pickled, so a variant travels by its name."""
     before_s = time.process_time()
-    found = _search(wish_for(accused=accused_by(parts_of(variant))), go_on)
+    found = _search(search_for(accused=accused_by(parts_of(variant))), go_on)
     return found, _cost(before_s)
 
 
-def _tell_searched(wish: Wish, searched: tuple[explorer.Explored, dict[str, float]]) -> int:
+def _tell_searched(wish: Search, searched: tuple[explorer.Explored, dict[str, float]]) -> int:
     _tell_subject(wish)
     return _tell(wish, *searched)
 
@@ -433,7 +373,7 @@ def _asked(
     reduced: bool,
     as_json: bool,
     **bounds: int | None,
-) -> _Asked:
+) -> _Job:
     given = {name: value for name, value in bounds.items() if value is not None}
     if model == MESSAGES:
         others: dict[str, object] = {
@@ -461,16 +401,16 @@ def _asked(
         )
     except explorer.ModelError as error:
         raise LabError(str(error)) from error
-    wish_for = partial(
-        Wish,
+    search_for = partial(
+        Search,
         model=chosen,
         engine=engine or "",
         limit=LIMIT if limit is None else limit,
         until=_UNTIL[until or "broken"],
         as_json=as_json,
     )
-    wish, task = wish_for(accused=accused), partial(_search_anywhere, wish_for, variant)
-    return _Asked(partial(run_explore, wish), task, partial(_tell_searched, wish))
+    wish, task = search_for(accused=accused), partial(_search_anywhere, search_for, variant)
+    return _Job(partial(run_explore, wish), task, partial(_tell_searched, wish))
 
 
 def _chosen(model: str | None, variant: str | None) -> explorer.Model:
@@ -504,18 +444,18 @@ def _refuse_for_messages(given: dict[str, object]) -> None:
         )
 
 
-def _asked_messages(acceptors: int | None, given: dict[str, int], *, as_json: bool) -> _Asked:
-    bounds = {"acceptors": acceptors, **given}
-    chosen = {"acceptors": 3, "values": 2, "ballots": 2} | {
-        name: value for name, value in bounds.items() if value is not None
-    }
+def _asked_messages(acceptors: int | None, given: dict[str, int], *, as_json: bool) -> _Job:
+    chosen = {"acceptors": 3 if acceptors is None else acceptors, "values": 2, "ballots": 2} | given
     most = {"acceptors": messages.MOST_ACCEPTORS, "values": len(explorer.VALUES), "ballots": 7}
     for name, value in chosen.items():
         if not 1 <= value <= most[name]:
             raise LabError(f"{name} is {value}, and may be 1 to {most[name]}")
     size = chosen["acceptors"], chosen["values"], chosen["ballots"]
-    return _Asked(
+    return _Job(
         partial(run_messages, *size, as_json=as_json),
         partial(messages.explore_messages, *size, watch=go_on),
         partial(_tell_messages, as_json=as_json),
     )
+
+
+Wish = Search  # Its released name.

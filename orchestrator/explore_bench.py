@@ -3,9 +3,9 @@
 import json
 import subprocess
 import tempfile
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
 from pathlib import Path
-from typing import Any, Final
+from typing import Final
 
 import click
 
@@ -72,10 +72,9 @@ def bench_explorer(states: int, *, no_tlc: bool, as_json: bool) -> None:
                 f"{large:.0f} times on the large one"
             )
     if as_json:
-        entries: list[dict[str, Any]] = [
-            {name: getattr(row, name) for name in Row.__slots__} for row in rows
-        ]
-        click.echo(json.dumps({"rows": entries, "times_tlc": ratio}, indent=1))
+        click.echo(
+            json.dumps({"rows": [asdict(row) for row in rows], "times_tlc": ratio}, indent=1)
+        )
 
 
 def _told(row: Row) -> str:

@@ -13,7 +13,7 @@ from orchestrator.clients import at_once
 from orchestrator.cluster import Follower, LabError, Sink
 from orchestrator.container_logs import ContainerFollower
 from orchestrator.engine import connect
-from orchestrator.inside import Found, inside
+from orchestrator.inside import FoundCluster, inside
 from orchestrator.narrate import LEVELS
 from orchestrator.places import Places
 from orchestrator.tail import FileFollower, read_lines
@@ -71,11 +71,12 @@ class Printer:
         )
 
 
-def follow(places: Places, found: Found, printer: Printer, last_count: int, *, on: bool) -> None:
+def follow(
+    places: Places, found: FoundCluster, printer: Printer, last_count: int, *, on: bool
+) -> None:
     """Print the last lines, then, when ``on``, those that come until Ctrl-C.
 
     Args:
-        places: where the logs of local nodes are.
         last_count: how many of what is there already come first.
 
     Raises:
@@ -92,7 +93,9 @@ def follow(places: Places, found: Found, printer: Printer, last_count: int, *, o
 
 
 @contextlib.contextmanager
-def _of_docker(_places: Places, found: Found, sink: Sink, last_count: int) -> Iterator[Follower]:
+def _of_docker(
+    _places: Places, found: FoundCluster, sink: Sink, last_count: int
+) -> Iterator[Follower]:
     with inside(found.node_count, found.unsafe) as cluster:
         containers = {
             node: entry["Name"].removeprefix("/") for node, entry in cluster.containers.items()
@@ -110,7 +113,9 @@ def _of_docker(_places: Places, found: Found, sink: Sink, last_count: int) -> It
 
 
 @contextlib.contextmanager
-def _of_local(places: Places, found: Found, sink: Sink, last_count: int) -> Iterator[Follower]:
+def _of_local(
+    places: Places, found: FoundCluster, sink: Sink, last_count: int
+) -> Iterator[Follower]:
     folder = found.local(places).disks[0]
     paths = {path.stem: path for path in sorted(folder.glob("n*.log"))}
     if not paths:

@@ -5,7 +5,7 @@ import sys
 
 import click
 
-from orchestrator.cluster import LabError
+from orchestrator.lab_error import LabError
 from orchestrator.options import JSON, SCHEDULER, jobs_option
 
 
@@ -35,21 +35,14 @@ def fuzz_command(
     what its violation needs, and saved as a scenario that plays it again.
     """
     from orchestrator.fuzz_run import run_fuzz, seed_range  # noqa: PLC0415 - fast --help
-    from orchestrator.fuzzing import Wish  # noqa: PLC0415
+    from orchestrator.fuzzing import FuzzOrder  # noqa: PLC0415
     from orchestrator.machine import core_count  # noqa: PLC0415
     from orchestrator.places import Places  # noqa: PLC0415
 
     if seconds is not None and not math.isfinite(seconds):
         raise LabError(f"--time is {seconds}, and must be a number of seconds")
     first, count = seed_range(seeds, bounded=seconds is not None)
-    wish = Wish(
-        first,
-        count,
-        () if nodes is None else (int(nodes),),
-        variant,
-        seconds,
-        jobs or core_count(),
-        recover,
-        scheduler,
-    )
+    node_counts = () if nodes is None else (int(nodes),)
+    jobs = jobs or core_count()
+    wish = FuzzOrder(first, count, node_counts, variant, seconds, jobs, recover, scheduler)
     sys.exit(run_fuzz(wish, Places.from_environment(), as_json=as_json))

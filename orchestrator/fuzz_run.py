@@ -13,14 +13,15 @@ from rich.console import Console
 from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn
 
 from orchestrator.cluster import LabError
-from orchestrator.explore import write_scenario
-from orchestrator.fuzzing import Found, Wish, fuzz
+from orchestrator.fuzzing import FuzzOrder, FuzzResult, fuzz
+from orchestrator.json_text import indented
 from orchestrator.narrate import make_console
 from orchestrator.parts import MOST_SEED, new_seed, parts_of
 from orchestrator.places import Places
 from orchestrator.play import Session
 from orchestrator.show import paragraph, whole
 from orchestrator.typed import command
+from orchestrator.yaml_file import write_scenario
 from paxos.scenario import parse
 from paxos.simulator.fuzz import LIVENESS, LIVENESS_S, SOMETIMES, Outcome, run_seed
 from paxos.simulator.parts import Parts
@@ -32,16 +33,17 @@ DEFAULT_COUNT: Final = 1_000
 EXIT_INTERRUPTED: Final = 130
 
 
-def run_fuzz(wish: Wish, places: Places, *, as_json: bool) -> int:
+def run_fuzz(wish: FuzzOrder, places: Places, *, as_json: bool) -> int:
     """Fuzz, and tell what came of it; the exit code.
 
     Raises:
         LabError: there is no such variant.
     """
     parts = parts_of(wish.variant)
-    console = make_console(stderr=as_json)
+    # Beside JSON progress is shown, and no sentence.
+    console, spoken = make_console(stderr=as_json), make_console(quiet=as_json)
     last = "" if wish.seconds is not None else f" to {wish.first + wish.count - 1}"
-    _say(console, as_json, f"Seeds {wish.first}{last}.")
+    paragraph(spoken, f"Seeds {wish.first}{last}.")
     with _shown(console, wish) as progress:
         found = fuzz(wish, progress)
     told = _as_json(found)
@@ -50,10 +52,10 @@ def run_fuzz(wish: Wish, places: Places, *, as_json: bool) -> int:
         outcome = run_seed(
             found.seed, parts, wish.node_counts or NODE_COUNTS, recovers=wish.recovers
         )
-        _say(console, as_json, f"Seed {found.seed} {_what(outcome)}.", "bold red")
+        paragraph(spoken, f"Seed {found.seed} {_what(outcome)}.", "bold red")
         saved = _save(console, places, outcome, parts)
     if as_json:
-        click.echo(json.dumps({**told, "found": saved}, ensure_ascii=False, indent=1))
+        click.echo(indented({**told, "found": saved}))
     else:
         _tell_tally(console, found)
         _tell_end(console, wish, found, saved)
@@ -94,7 +96,7 @@ def seed_range(seeds: str | None, *, bounded: bool) -> tuple[int, int]:
 
 
 @contextmanager
-def _shown(console: Console, wish: Wish) -> Iterator[Callable[[Found], None]]:
+def _shown(console: Console, wish: FuzzOrder) -> Iterator[Callable[[FuzzResult], None]]:
     """Show how far it has come, on a terminal."""
     if not console.is_terminal:
         yield lambda _found: None
@@ -109,7 +111,7 @@ def _shown(console: Console, wish: Wish) -> Iterator[Callable[[Found], None]]:
     with Progress(*columns, console=console, transient=True) as bar:
         task = bar.add_task("seeds", total=total, told="")
 
-        def update(found: Found) -> None:
+        def update(found: FuzzResult) -> None:
             tally, seconds = found.tally, max(found.seconds, 0.001)
             told = f"{tally.seed_count / seconds:,.0f}/s, {tally.line_count / seconds:,.0f} lines/s"
             bar.update(task, completed=tally.seed_count, told=told)
@@ -179,7 +181,7 @@ def _step_text(step: dict[str, Any]) -> str:
     return f"{verb}: {json.dumps(data, ensure_ascii=False)}".replace('"', "")
 
 
-def _tell_tally(console: Console, found: Found) -> None:
+def _tell_tally(console: Console, found: FuzzResult) -> None:
     tally, seconds = found.tally, max(found.seconds, 0.001)
     paragraph(
         console,
@@ -202,7 +204,9 @@ def _tell_tally(console: Console, found: Found) -> None:
         )
 
 
-def _tell_end(console: Console, wish: Wish, found: Found, saved: dict[str, Any] | None) -> None:
+def _tell_end(
+    console: Console, wish: FuzzOrder, found: FuzzResult, saved: dict[str, Any] | None
+) -> None:
     tally = found.tally
     if found.interrupted:
         paragraph(console, "Interrupted: this is what is known so far.", "yellow")
@@ -239,7 +243,7 @@ def _tell_end(console: Console, wish: Wish, found: Found, saved: dict[str, Any] 
     whole(console, f"Again: {again}")
 
 
-def _again(wish: Wish, seed_count: int) -> str:
+def _again(wish: FuzzOrder, seed_count: int) -> str:
     options = [("seeds", f"{wish.first}..{wish.first + max(seed_count, 1) - 1}")]
     options += [("nodes", str(nodes)) for nodes in wish.node_counts]
     options += [] if wish.variant is None else [("variant", wish.variant)]
@@ -248,11 +252,11 @@ def _again(wish: Wish, seed_count: int) -> str:
     return "make fuzz" + "".join(f" {name.upper()}={word}" for name, word in options)
 
 
-def _shows_nothing(found: Found) -> bool:
+def _shows_nothing(found: FuzzResult) -> bool:
     return found.tally.unknown_count > 0 or not found.tally.seen[SOMETIMES[0]]
 
 
-def _as_json(found: Found) -> dict[str, Any]:
+def _as_json(found: FuzzResult) -> dict[str, Any]:
     tally = found.tally
     return {
         "first": found.first,
@@ -266,8 +270,3 @@ def _as_json(found: Found) -> dict[str, Any]:
         "liveness_s": LIVENESS_S,
         "interrupted": found.interrupted,
     }
-
-
-def _say(console: Console, as_json: bool, text: str, style: str = "") -> None:
-    if not as_json:
-        paragraph(console, text, style)

@@ -28,7 +28,7 @@ _parts_of: Final = cache(parts_of)
 
 
 @dataclass(slots=True)
-class Found:
+class FuzzResult:
     """What a fuzz has shown so far.
 
     Attributes:
@@ -43,7 +43,7 @@ class Found:
 
 
 @dataclass(frozen=True, slots=True)
-class Wish:
+class FuzzOrder:
     """What to fuzz.
 
     Attributes:
@@ -65,12 +65,12 @@ class Wish:
     scheduler: str | None = None
 
 
-def fuzz(wish: Wish, progress: Callable[[Found], None]) -> Found:
+def fuzz(wish: FuzzOrder, progress: Callable[[FuzzResult], None]) -> FuzzResult:
     """Run the seeds until one shows something wrong, or all are run, or the time is up.
 
     Ctrl-C ends it, and what is known is returned.
     """
-    found = Found(wish.first, Tally(facts=SOMETIMES_RECOVERED if wish.recovers else SOMETIMES))
+    found = FuzzResult(wish.first, Tally(facts=SOMETIMES_RECOVERED if wish.recovers else SOMETIMES))
     began = time.monotonic()
     with closing(sweep.results(_blocks(wish), wish.jobs, wish.scheduler, wish.seconds)) as results:
         try:
@@ -92,15 +92,18 @@ def fuzz(wish: Wish, progress: Callable[[Found], None]) -> Found:
     return found
 
 
-def _blocks(wish: Wish) -> Iterator[Callable[[], tuple[Tally, int | None]]]:
+def _blocks(wish: FuzzOrder) -> Iterator[Callable[[], tuple[Tally, int | None]]]:
     size = BLOCK if wish.scheduler is None else CLUSTER_BLOCK
     end = wish.first + wish.count
     for start in range(wish.first, end, size):
         yield partial(_run_block, wish, range(start, min(start + size, end)))
 
 
-def _run_block(wish: Wish, seeds: range) -> tuple[Tally, int | None]:
+def _run_block(wish: FuzzOrder, seeds: range) -> tuple[Tally, int | None]:
     tally, parts = Tally(), _parts_of(wish.variant)
     node_counts = tuple(wish.node_counts) or NODE_COUNTS
     outcome = find(filter(go_on, seeds), parts, node_counts, tally, recovers=wish.recovers)
     return tally, None if outcome is None else outcome.plan.seed
+
+
+Wish, Found = FuzzOrder, FuzzResult  # Their released names.

@@ -27,7 +27,7 @@ IN_A_RUN: Final = "in a run"
 
 
 @dataclass(frozen=True, slots=True)
-class Found:
+class FoundCluster:
     """A cluster that was found.
 
     Attributes:
@@ -52,7 +52,7 @@ class Found:
         return LocalCluster(places, self.node_count, self.unsafe, port_base=base)
 
 
-def find(places: Places, world: str | None, node_count: int | None) -> Found:
+def find(places: Places, world: str | None, node_count: int | None) -> FoundCluster:
     """The cluster that is meant: one that has a keeper, else docker where there is one, else local.
 
     Raises:
@@ -61,18 +61,18 @@ def find(places: Places, world: str | None, node_count: int | None) -> Found:
     if keeper := keeper_of(places, world, node_count):
         what = "docker" if keeper.world == "docker" else "local processes"
         why = f"World: {what}, {keeper.node_count} nodes."
-        return Found(keeper.world, keeper.node_count, why, keeper)
+        return FoundCluster(keeper.world, keeper.node_count, why, keeper)
     # Five first, for that is what everything takes when nothing is said.
     all_counts = sorted(NODE_COUNTS, key=lambda count: (count != DEFAULT_NODE_COUNT, count))
     counts = all_counts if node_count is None else [node_count]
     if world != "local" and (world == "docker" or engine_answers()):
         for count in _in_docker(counts):
-            return Found("docker", count, f"World: docker, {count} nodes.")
+            return FoundCluster("docker", count, f"World: docker, {count} nodes.")
         if world == "docker":
             raise LabError("there is no cluster of containers: `make up` makes one")
     for count in counts:
         if any((places.state / "local" / str(count)).glob("n*/segment-*")):
-            return Found("local", count, f"World: local processes, {count} nodes.")
+            return FoundCluster("local", count, f"World: local processes, {count} nodes.")
     size = "" if node_count is None else f" of {node_count} nodes"
     raise LabError(
         f"there is no cluster{size}, and none has left its disks: "
@@ -187,3 +187,6 @@ def inside(node_count: int, unsafe: Unsafe = SAFE) -> Iterator[Inside]:
             if name in there:
                 found.containers[node] = engine.inspect(api, name)
         yield found
+
+
+Found = FoundCluster  # Its released name.

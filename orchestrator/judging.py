@@ -23,8 +23,6 @@ from paxos.judging import by_the_rules, conformance_of
 from paxos.judging import judge_path as judge_path  # noqa: PLC0414 - its released place
 
 _LEAST_PAUSE_S: Final = 0.4
-_PAUSE_FACTOR: Final = 1.0
-"""After each judgement it rests so many times as long."""
 
 
 def judge_and_explain(folder: Path, *, is_long: bool) -> tuple[Verdict, dict[str, Any]]:
@@ -59,10 +57,7 @@ class Work:
     def result(self) -> Mapping[str, Any] | None:
         """Wait for what it found; ``None`` if it failed: then somebody else must do it."""
         told, _ = self._process.communicate()
-        found: Mapping[str, Any] | None = (
-            json.loads(told) if self._process.returncode == 0 else None
-        )
-        return found
+        return dict(json.loads(told)) if self._process.returncode == 0 else None
 
     def stop(self) -> None:
         """Break it off, unless it is done."""
@@ -143,7 +138,7 @@ class Judge:
             except Exception:  # The root of a thread: the run goes on without.
                 traceback.print_exc(file=sys.stderr)
                 return
-            pause_s = max(_LEAST_PAUSE_S, _PAUSE_FACTOR * (time.monotonic() - began))
+            pause_s = max(_LEAST_PAUSE_S, time.monotonic() - began)
             if has_more:
                 self._new.set()
 

@@ -94,8 +94,9 @@ def clear_leftovers(logs: Path) -> None:
 
 def _clear(path: Path) -> None:
     latest = _LATEST.fullmatch(path.name)
-    if latest is not None and path.is_symlink() and not _lives(int(latest[1])):
-        _clear_link(path)
+    is_left = latest is not None and path.is_symlink() and not _lives(int(latest[1]))
+    if is_left and re.fullmatch(_RUN, str(path.readlink())):
+        path.unlink()
     found = _OURS.fullmatch(path.name)
     if found is None or path.is_symlink() or not path.is_dir() or _lives(int(found[3])):
         return
@@ -110,11 +111,6 @@ def _clear(path: Path) -> None:
             rename_held(lambda: path.rename(run), holding)
         else:
             shutil.rmtree(path)
-
-
-def _clear_link(path: Path) -> None:
-    if re.fullmatch(_RUN, str(path.readlink())):
-        path.unlink()
 
 
 def _lives(process: int) -> bool:

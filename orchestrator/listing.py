@@ -4,11 +4,11 @@ Completion and ``list`` are waited for: all that is loaded here is a reader of
 YAML, and it is given the few lines before the steps.
 """
 
-import json
 import re
 from pathlib import Path
 from typing import Any, Final
 
+from orchestrator.json_text import indented
 from orchestrator.lab_error import LabError
 from orchestrator.places import PROJECT
 from orchestrator.text_file import read_text
@@ -62,12 +62,10 @@ ORDER: Final = (
 
 def print_scenarios(*, as_json: bool) -> None:
     """Every scenario with its title; those that break the protocol apart."""
-    entries: list[dict[str, Any]] = []
-    for name in [*scenario_names(), *broken_names()]:
-        folder = FOLDER if (FOLDER / f"{name}.yaml").is_file() else BROKEN
-        entries.append(_entry(folder / f"{name}.yaml"))
+    entries = [_entry(FOLDER / f"{name}.yaml") for name in scenario_names()]
+    entries += [_entry(BROKEN / f"{name}.yaml") for name in broken_names()]
     if as_json:
-        print(json.dumps(entries, ensure_ascii=False, indent=1))
+        print(indented(entries))
         return
     width = max(len(entry["name"]) for entry in entries)
     for entry in entries:

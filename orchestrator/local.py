@@ -45,8 +45,6 @@ class LocalCluster:
     """Nodes as child processes; they end with the lab. Implements ``Cluster``.
 
     Args:
-        places: where state and logs are kept.
-        unsafe: what makes its nodes unfit for data, if anything does.
         keeps_disks: whether what they wrote outlives them.
         port_base: node *i* serves clients at this plus *i*, and the lab 100 above; ``None``:
             at any free ports.

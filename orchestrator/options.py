@@ -6,7 +6,7 @@ from typing import Final
 
 import click
 
-Command = Callable[..., None]
+Decorator = Callable[[Callable[..., None]], Callable[..., None]]
 
 STATE_LIMIT: Final = 50_000_000
 """Where a search stops without ``--limit``."""
@@ -39,7 +39,7 @@ SCHEDULER: Final = click.option(
 )
 
 
-def jobs_option(default: str) -> Callable[[Command], Command]:
+def jobs_option(default: str) -> Decorator:
     """``--jobs``, for a command that has ``--scheduler``; ``default`` is for its help."""
 
     def alone(context: click.Context, _option: click.Parameter, jobs: int | None) -> int | None:
@@ -55,13 +55,8 @@ def jobs_option(default: str) -> Callable[[Command], Command]:
     )
 
 
-def last_option(count: int, told: str) -> Callable[[Command], Command]:
-    """``--last``: how many of the newest are shown.
-
-    Args:
-        count: how many without it.
-        told: its help.
-    """
+def last_option(default: int, told: str) -> Decorator:
+    """``--last``: how many of the newest are shown; ``told`` is its help."""
     return click.option(
-        "--last", type=click.IntRange(min=0), default=count, show_default=True, help=told
+        "--last", type=click.IntRange(min=0), default=default, show_default=True, help=told
     )

@@ -25,7 +25,7 @@ def kept(paths: Sequence[Path]) -> Iterator[tuple[Path, ...]]:
             calls a pipe by what it is, not by where it was kept.
     """
     with contextlib.ExitStack() as stack:
-        names: dict[str, str] = {}
+        folders = []
         found = []
         for path in paths:
             if not _is_pipe(path):
@@ -33,14 +33,14 @@ def kept(paths: Sequence[Path]) -> Iterator[tuple[Path, ...]]:
                 continue
             folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="paxos-lab-")))
             name = _INPUT if str(path) in _INPUTS else "pipe"
-            names[f"{folder}/"] = ""
+            folders.append(folder)
             found.append(_copied(path, folder / name))
         try:
             yield tuple(found)
         except LabError as error:
             told = str(error)
-            for folder_name, shown in names.items():
-                told = told.replace(folder_name, shown)
+            for folder in folders:
+                told = told.replace(f"{folder}/", "")
             raise LabError(told) from error
 
 

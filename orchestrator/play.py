@@ -2,6 +2,7 @@
 
 import contextlib
 from collections.abc import Iterator, Sequence
+from dataclasses import KW_ONLY, dataclass
 from typing import Final
 
 from rich.status import Status
@@ -34,11 +35,11 @@ _PROOF: Final = 9
 _LEAST: Final = 7
 
 
+@dataclass(eq=False)
 class Session:
     """One cluster at a time, kept while scenarios want the same.
 
     Args:
-        places: where state and logs are kept.
         detail: how much is told: ``VERDICT``, ``BRIEF``, 1 for every line with
             details, 2 for everything.
         in_full: every verdict is told rule by rule, not only in the table at the end.
@@ -49,32 +50,23 @@ class Session:
         keeps_disks: whether those of local processes stay, to be looked at.
     """
 
-    def __init__(
-        self,
-        places: Places,
-        detail: int = BRIEF,
-        *,
-        silent: bool = False,
-        in_full: bool = False,
-        rows: int = SCREEN,
-        alone: bool = False,
-        seed: int = 0,
-        keeps_disks: bool = True,
-    ) -> None:
-        self.places = places
-        self.silent = silent
-        self.detail = detail
-        self.alone = alone
-        self.in_full = in_full
+    places: Places
+    detail: int = BRIEF
+    _: KW_ONLY
+    silent: bool = False
+    in_full: bool = False
+    rows: int = SCREEN
+    alone: bool = False
+    seed: int = 0
+    keeps_disks: bool = True
+
+    def __post_init__(self) -> None:
         self.name_width = 0
-        self._rows = rows
-        self._seed = seed
-        self._keeps_disks = keeps_disks
-        self.console = make_console(stderr=silent)
+        self.console = make_console(stderr=self.silent)
         self.results: list[Result] = []
         self.state_places: list[str] = []
-        is_told = not silent and detail > BRIEF
-        self._narrator = Narrator(self.console, detail) if is_told else None
+        is_told = not self.silent and self.detail > BRIEF
+        self._narrator = Narrator(self.console, self.detail) if is_told else None
         self._warned: list[str] = []
         self._status: Status | None = None
         self._key: tuple[str, int, Unsafe] | None = None
@@ -118,7 +110,7 @@ class Session:
             LabError: the world is not as it must be.
             KeyboardInterrupt: it was interrupted; what had happened has a folder like any run.
         """
-        is_shown = not self.silent and self.detail > (VERDICT if self._rows else BRIEF)
+        is_shown = not self.silent and self.detail > (VERDICT if self.rows else BRIEF)
         if is_shown:
             asks = self.alone or self.detail > BRIEF
             show.show_opening(self.console, scenario, world, node_count, asks=asks)
@@ -130,7 +122,7 @@ class Session:
         elif is_shown:
             # A table or a proof takes its place on the screen.
             taken = (_TABLE if result.figures else 0) + (_PROOF if result.verdict.violations else 0)
-            self._tell_briefly(played, max(self._rows - taken, _LEAST))
+            self._tell_briefly(played, max(self.rows - taken, _LEAST))
         if is_shown:
             show.show_closing(
                 self.console,
@@ -205,7 +197,7 @@ class Session:
     def _play_sim(self, scenario: Scenario, node_count: int, run: str) -> tuple[Result, RunRecord]:
         from orchestrator.sim import play_sim  # noqa: PLC0415 - one world is loaded
 
-        place, played = play_sim(scenario, node_count, self._seed, run)
+        place, played = play_sim(scenario, node_count, self.seed, run)
         result = collect(self.places, place, played)
         if self._narrator is not None:
             # At once, and in the order of the world's own clock.
@@ -252,7 +244,7 @@ class Session:
         if world == "local":
             from orchestrator.local import LocalCluster  # noqa: PLC0415 - one world is loaded
 
-            cluster = LocalCluster(self.places, node_count, unsafe, keeps_disks=self._keeps_disks)
+            cluster = LocalCluster(self.places, node_count, unsafe, keeps_disks=self.keeps_disks)
             # Before it is opened: a start that fails half-way ends what has begun.
             self._cluster = cluster
             cluster.open()
@@ -261,14 +253,10 @@ class Session:
             from orchestrator.clusters import UnsafeDockerCluster  # noqa: PLC0415
 
             self.say(f"Starting {node_count} containers that are unfit for data, for this alone.")
-            return UnsafeDockerCluster(self.places, node_count, unsafe, _say_nothing)
+            return UnsafeDockerCluster(self.places, node_count, unsafe, lambda _sentence: None)
         from orchestrator.docker_world import DockerCluster  # noqa: PLC0415
 
         return DockerCluster(self.places, node_count)
-
-
-def _say_nothing(_sentence: str) -> None:
-    pass
 
 
 def _reading(world: str, node_count: int, unsafe: Unsafe) -> str:

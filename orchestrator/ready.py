@@ -56,11 +56,7 @@ def await_links(cluster: Cluster, clients: Clients, cut: Collection[Pair], limit
     nodes = running(cluster)
     while True:
         missing = at_once(lambda node: _missing(clients, node, nodes, cut), nodes)
-        lacking = [
-            f"{node} to {peer}"
-            for node, peers in zip(nodes, missing, strict=True)
-            for peer in peers
-        ]
+        lacking = [link for links in missing for link in links]
         if not lacking:
             pairs = len(nodes) * (len(nodes) - 1) // 2
             return pairs - sum(low in nodes and high in nodes for low, high in cut)
@@ -78,7 +74,7 @@ def _missing(clients: Clients, node: str, nodes: list[str], cut: Collection[Pair
     except NodeSilent:
         up = set()
     return [
-        peer
+        f"{node} to {peer}"
         for peer in nodes
         if peer != node and pair_of(node, peer) not in cut and node_key(peer) not in up
     ]

@@ -15,7 +15,7 @@ from orchestrator.clusters import make_disks_ready, start_cluster
 from orchestrator.docker_world import DockerCluster, disk_folder, own
 from orchestrator.engine import connect, containers_of, doing, layout_of
 from orchestrator.incarnations import highest_in, highest_in_files, logs_of_runs
-from orchestrator.inside import Found
+from orchestrator.inside import FoundCluster
 from orchestrator.lab_error import LabError
 from orchestrator.layout import Layout
 from orchestrator.local import LocalCluster
@@ -43,7 +43,7 @@ class Recovery:
     roster: Roster
 
 
-def recover(places: Places, found: Found, node: str, say: Say) -> Recovery:
+def recover(places: Places, found: FoundCluster, node: str, say: Say) -> Recovery:
     """Give a node a disk without a vote; a cluster of containers is up afterwards.
 
     Raises:
@@ -55,7 +55,7 @@ def recover(places: Places, found: Found, node: str, say: Say) -> Recovery:
         return of_world(places, found.node_count, node, say)
 
 
-def need_cause(places: Places, found: Found, node: str) -> None:
+def need_cause(places: Places, found: FoundCluster, node: str) -> None:
     """Refuse what :func:`recover` would, before a live run is ended for it."""
     with _about(found, node):
         if found.world == "local":
@@ -68,7 +68,7 @@ def need_cause(places: Places, found: Found, node: str) -> None:
 
 
 @contextlib.contextmanager
-def _about(found: Found, node: str) -> Iterator[None]:
+def _about(found: FoundCluster, node: str) -> Iterator[None]:
     count = found.node_count
     if node not in (f"n{number}" for number in range(1, count + 1)):
         raise LabError(f"there is no node {node!r}: this cluster has n1 to n{count}")

@@ -3,7 +3,6 @@
 import calendar
 import contextlib
 import fcntl
-import json
 import os
 import re
 import shutil
@@ -15,6 +14,7 @@ from typing import Any, Final
 
 import click
 
+from orchestrator.json_text import indented, object_in
 from orchestrator.lab_error import LabError
 from orchestrator.leftovers import part_of, rename_held
 from orchestrator.locks import lock
@@ -32,7 +32,7 @@ _UNITS: Final = ((86_400, "d"), (3_600, "h"), (60, "min"))
 
 
 @dataclass(frozen=True, slots=True)
-class Kept:
+class KeptRun:
     """A run that has a folder.
 
     Attributes:
@@ -49,7 +49,7 @@ class Kept:
     bytes: int
 
 
-def kept_runs(logs: Path) -> list[Kept]:
+def kept_runs(logs: Path) -> list[KeptRun]:
     """Every run in a folder of logs, the newest first; what is no run is left out."""
     found = []
     for folder in _folders(logs) if logs.is_dir() else ():
@@ -68,8 +68,8 @@ def _folders(logs: Path) -> Iterator[Path]:
             yield path
 
 
-def _read(folder: Path) -> Kept:
-    table, verdict = _json(folder / "run.json"), _json(folder / "verdict.json")
+def _read(folder: Path) -> KeptRun:
+    table, verdict = object_in(folder / "run.json"), object_in(folder / "verdict.json")
     said = SAFETY.get(str(verdict.get("verdict")), _UNFINISHED)
     expectations = verdict.get("expectations")
     if said == "held" and isinstance(expectations, list):
@@ -84,7 +84,7 @@ def _read(folder: Path) -> Kept:
     except ValueError:
         begun_s = int(folder.stat().st_mtime)
     size = sum(path.stat().st_size for path in folder.rglob("*") if path.is_file())
-    return Kept(folder.name, str(table.get("scenario", "")), said, begun_s, size)
+    return KeptRun(folder.name, str(table.get("scenario", "")), said, begun_s, size)
 
 
 def is_partly_judged(verdict: Mapping[str, Any]) -> bool:
@@ -93,14 +93,6 @@ def is_partly_judged(verdict: Mapping[str, Any]) -> bool:
     return isinstance(rules, dict) and any(
         isinstance(rule, dict) and rule.get("verdict") == NOT_JUDGED for rule in rules.values()
     )
-
-
-def _json(path: Path) -> dict[str, Any]:
-    try:
-        found = json.loads(path.read_bytes())
-    except (OSError, ValueError, RecursionError):
-        return {}
-    return found if isinstance(found, dict) else {}
 
 
 def remove_run(logs: Path, run: str) -> bool:
@@ -181,12 +173,12 @@ def runs_command(
     if remove or keep is not None:
         _remove(logs, chosen if keep is None else chosen[keep:], force=force)
     elif as_json:
-        print(json.dumps([asdict(one) for one in chosen], ensure_ascii=False, indent=1))
+        print(indented([asdict(one) for one in chosen]))
     else:
         _tell(logs, chosen, last or len(chosen))
 
 
-def _chosen(logs: Path, found: Sequence[Kept], names: Sequence[str]) -> list[Kept]:
+def _chosen(logs: Path, found: Sequence[KeptRun], names: Sequence[str]) -> list[KeptRun]:
     """The runs of these names; a path that leads to one will do."""
     by_name = {one.run: one for one in found}
     chosen = {}
@@ -200,7 +192,7 @@ def _chosen(logs: Path, found: Sequence[Kept], names: Sequence[str]) -> list[Kep
     return list(chosen.values())
 
 
-def _remove(logs: Path, old: Sequence[Kept], *, force: bool) -> None:
+def _remove(logs: Path, old: Sequence[KeptRun], *, force: bool) -> None:
     finished = [one for one in old if one.verdict != _UNFINISHED]
     for one in old:
         if one.verdict == _UNFINISHED:
@@ -223,7 +215,7 @@ def _remove(logs: Path, old: Sequence[Kept], *, force: bool) -> None:
     print(f"Removed {_counted(gone)}.")
 
 
-def _tell(logs: Path, found: Sequence[Kept], count: int) -> None:
+def _tell(logs: Path, found: Sequence[KeptRun], count: int) -> None:
     if not found:
         print(typed(f"There are no runs in {Places.shown(logs)}; `make demo` makes six."))
         return
@@ -240,7 +232,7 @@ def _tell(logs: Path, found: Sequence[Kept], count: int) -> None:
     print(f"{_counted(found)} in {Places.shown(logs)}; --keep N removes all but the newest.")
 
 
-def _counted(found: Sequence[Kept]) -> str:
+def _counted(found: Sequence[KeptRun]) -> str:
     size = _size(sum(one.bytes for one in found))
     return f"{len(found)} run{'s' * (len(found) != 1)}, {size}"
 

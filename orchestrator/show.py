@@ -48,6 +48,11 @@ def whole(console: Console, row: str, style: str = "") -> None:
     console.print(Text(row, style), soft_wrap=True)
 
 
+def new_table(*columns: str | Column) -> Table:
+    """A table of the form that :func:`show_table` measures."""
+    return Table(*columns, box=box.SIMPLE_HEAD, pad_edge=False)
+
+
 def show_table(console: Console, table: Table) -> None:
     """Print a table, or, where the console has no room for its words, each row as a sentence."""
     room = console.width - _between(len(table.columns))
@@ -155,14 +160,15 @@ def show_verdict(
             whole(console, text + "\n", style)
         for doubt in verdict.unknown[:3] if with_proof else ():
             paragraph(console, f"- {doubt.reason}", "yellow")
-        paragraph(console, f"{_met(result)} {verdict.sentence()}", "red" if result.unmet else style)
+        told = f"{_met(result)} expectations were met. {verdict.sentence()}"
+        paragraph(console, told, "red" if result.unmet else style)
     if result.breaks is not None:
         paragraph(console, _caught(result), "bold")
 
 
 def _met(result: Result) -> str:
     count = len(result.findings)
-    return f"{count - len(result.unmet)} of {count} expectations were met."
+    return f"{count - len(result.unmet)} of {count}"
 
 
 def _caught(result: Result) -> str:
@@ -184,30 +190,24 @@ def show_row(console: Console, result: Result, name_width: int) -> None:
         whole(console, f"{name}  {result.breaks}  {caught}", "" if result.caught else "bold red")
         return
     safety = SAFETY[result.verdict.verdict]
-    met = f"{len(result.findings) - len(result.unmet)} of {len(result.findings)} as expected"
+    met = f"{_met(result)} as expected"
     whole(console, f"{name}  {safety:<8}  {met}", "bold red" if result.exit_code else "")
 
 
 def show_results(console: Console, results: Sequence[Result], *, with_table: bool = True) -> None:
     """One table of verdicts, a row a run, the figures, and what was not as expected."""
-    table = Table(box=box.SIMPLE_HEAD, pad_edge=False)
-    table.add_column("scenario", no_wrap=True)
-    table.add_column("safety")
-    table.add_column("rules", justify="right")
-    table.add_column("events", justify="right")
-    table.add_column("as expected", justify="right")
-    table.add_column("time", justify="right")
+    numbers = [Column(name, justify="right") for name in ("rules", "events", "as expected", "time")]
+    table = new_table(Column("scenario", no_wrap=True), "safety", *numbers)
     for result in results:
         verdict = result.verdict
         held = sum(rule.verdict == OK for rule in verdict.rules.values())
-        met = len(result.findings) - len(result.unmet)
         safety = SAFETY[verdict.verdict]
         table.add_row(
             _name(result, results),
             Text(safety, _STYLES[verdict.verdict]),
             f"{held} of {len(verdict.rules)}",
             f"{verdict.event_count:,}",
-            Text(f"{met} of {len(result.findings)}", "red" if result.unmet else "green"),
+            Text(_met(result), "red" if result.unmet else "green"),
             f"{result.elapsed_s:.1f} s",
         )
     if with_table:
@@ -232,9 +232,8 @@ def show_results(console: Console, results: Sequence[Result], *, with_table: boo
 
 def show_caught(console: Console, results: Sequence[Result], *, with_table: bool = True) -> None:
     """Which scenario of a broken variant broke which rule first."""
-    table = Table(box=box.SIMPLE_HEAD, pad_edge=False)
-    for heading in ("scenario", "to break", "broke first", "agreement", "caught"):
-        table.add_column(heading, no_wrap=True)
+    headings = "scenario", "to break", "broke first", "agreement", "caught"
+    table = new_table(*(Column(heading, no_wrap=True) for heading in headings))
     for result in results:
         agreement = result.verdict.rules["agreement"].verdict
         table.add_row(
@@ -279,10 +278,8 @@ def show_sum(console: Console, results: Sequence[Result]) -> None:
 
 def figures_table(figures: Mapping[str, Figures]) -> Table:
     """The measured rows of a run."""
-    table = Table(box=box.SIMPLE_HEAD, pad_edge=False)
-    table.add_column("")
-    for heading in _FIGURE_HEADINGS.values():
-        table.add_column(heading, justify="right", no_wrap=True)
+    numbers = [Column(name, justify="right", no_wrap=True) for name in _FIGURE_HEADINGS.values()]
+    table = new_table("", *numbers)
     for row, found in figures.items():
         table.add_row(row, *(_figure(name, found[name]) for name in _FIGURE_HEADINGS))
     return table

@@ -6,7 +6,6 @@ needs a server of its own, the live cluster, is not there, and ``live.json``
 says so.
 """
 
-import json
 import re
 import shutil
 from collections.abc import Mapping, Sequence
@@ -16,18 +15,13 @@ from typing import Any, Final
 
 import click
 
+from orchestrator import stories
 from orchestrator.cluster import LabError
 from orchestrator.columns import ColumnsError, write_columns
 from orchestrator.core_archive import core_zip
+from orchestrator.json_text import compact
 from orchestrator.pyodide import pyodide_files, sandbox_json
 from orchestrator.started_python import NAME as STARTED
-from orchestrator.stories import (
-    list_stories,
-    scenarios_json,
-    stories_json,
-    story_files,
-    variants_json,
-)
 from orchestrator.web.derived import CannotMake, Derived
 from orchestrator.web.files import PageError, find_run, list_runs, page_files
 from orchestrator.web.safety import policy_of
@@ -84,11 +78,10 @@ License 2.0, with Python's standard library under the PSF License."""
 
 
 @dataclass(frozen=True, slots=True)
-class Made:
+class Site:
     """What was made.
 
     Attributes:
-        byte_count: how large it is in all.
         core_byte_count: how large the core's archive is.
         sandbox: what ``sandbox.json`` says.
     """
@@ -100,7 +93,7 @@ class Made:
     sandbox: Mapping[str, Any]
 
 
-def make_site(out: Path, logs: Path, runs: Sequence[str] = ()) -> Made:
+def make_site(out: Path, logs: Path, runs: Sequence[str] = ()) -> Site:
     """Make the folder; one that was made before is replaced.
 
     Args:
@@ -112,19 +105,17 @@ def make_site(out: Path, logs: Path, runs: Sequence[str] = ()) -> Made:
     """
     chosen = [_chosen(logs, run) for run in runs]
     _empty(out)
-    writer = _Writer(out)
-    _write_page(writer)
-    writer.json("catalogue.json", CATALOGUE)
-    writer.json("verbs.json", verbs.for_page())
-    writer.json("live.json", _NOT_LIVE)
-    _write_runs(writer, logs, chosen)
-    stories = _write_stories(writer)
-    sandbox = _write_sandbox(writer)
-    _write_readme(writer, stories, len(chosen), sandbox)
-    core = 0
-    if sandbox["available"]:
-        core = (out / "core.zip").stat().st_size
-    return Made(out, writer.byte_count, writer.file_count, core, sandbox)
+    _write_page(out)
+    _place(out, "catalogue.json").write_bytes(compact(CATALOGUE))
+    _place(out, "verbs.json").write_bytes(compact(verbs.for_page()))
+    _place(out, "live.json").write_bytes(compact(_NOT_LIVE))
+    _write_runs(out, logs, chosen)
+    story_count = _write_stories(out)
+    sandbox = _write_sandbox(out)
+    _write_readme(out, story_count, len(chosen), sandbox)
+    core = (out / "core.zip").stat().st_size if sandbox["available"] else 0
+    sizes = [path.stat().st_size for path in out.rglob("*") if path.is_file() and path.name != MARK]
+    return Site(out, sum(sizes), len(sizes), core, sandbox)
 
 
 def _chosen(logs: Path, run: str) -> Path:
@@ -149,34 +140,11 @@ def _empty(out: Path) -> None:
     (out / MARK).write_text("Made by paxos-lab site, which may empty this folder.\n", "utf-8")
 
 
-class _Writer:
-    """Writes files into the folder, and counts them."""
-
-    def __init__(self, out: Path) -> None:
-        self.out = out
-        self.byte_count = 0
-        self.file_count = 0
-
-    def bytes(self, name: str, content: bytes) -> None:
-        """Write one file."""
-        path = self.out / name
-        path.parent.mkdir(parents=True, exist_ok=True)
-        path.write_bytes(content)
-        self.byte_count += len(content)
-        self.file_count += 1
-
-    def json(self, name: str, content: Any) -> None:
-        """Write one file of JSON."""
-        text = json.dumps(content, ensure_ascii=False, separators=(",", ":"))
-        self.bytes(name, text.encode("utf-8"))
-
-    def copy(self, name: str, path: Path) -> None:
-        """Copy one file, however large it is."""
-        target = self.out / name
-        target.parent.mkdir(parents=True, exist_ok=True)
-        shutil.copyfile(path, target)
-        self.byte_count += target.stat().st_size
-        self.file_count += 1
+def _place(out: Path, name: str) -> Path:
+    """Where a file of the site is to be; its folder is made."""
+    path = out / name
+    path.parent.mkdir(parents=True, exist_ok=True)
+    return path
 
 
 def policy() -> str:
@@ -189,16 +157,18 @@ def policy() -> str:
     return "; ".join(part for part in parts if part.split(" ", 1)[0] not in _HEADER_ONLY)
 
 
-def _write_page(writer: _Writer) -> None:
+def _write_page(out: Path) -> None:
     try:
         files = page_files()
     except PageError as error:
         raise LabError(str(error)) from error
     for name, path in sorted(files.items()):
         if name == "index.html":
-            writer.bytes(name, with_policy(path.read_text(encoding="utf-8")).encode("utf-8"))
+            _place(out, name).write_bytes(
+                with_policy(path.read_text(encoding="utf-8")).encode("utf-8")
+            )
         else:
-            writer.copy(name, path)
+            shutil.copyfile(path, _place(out, name))
 
 
 def with_policy(html: str) -> str:
@@ -209,7 +179,7 @@ def with_policy(html: str) -> str:
     return written
 
 
-def _write_runs(writer: _Writer, logs: Path, chosen: Sequence[Path]) -> None:
+def _write_runs(out: Path, logs: Path, chosen: Sequence[Path]) -> None:
     names = {folder.name for folder in chosen}
     derived = Derived()
     for folder in chosen:
@@ -220,36 +190,36 @@ def _write_runs(writer: _Writer, logs: Path, chosen: Sequence[Path]) -> None:
             click.echo(f"{folder.name}: {error}", err=True)
         for path in sorted(folder.iterdir()):
             if path.is_file() and not path.is_symlink() and not path.name.startswith("."):
-                writer.copy(f"runs/{folder.name}/{path.name}", path)
+                shutil.copyfile(path, _place(out, f"runs/{folder.name}/{path.name}"))
     entries = [entry for entry in list_runs(logs) if entry["run"] in names]
-    writer.json("runs.json", {"runs": entries})
+    _place(out, "runs.json").write_bytes(compact({"runs": entries}))
 
 
-def _write_stories(writer: _Writer) -> int:
-    writer.json("stories.json", stories_json())
-    writer.json("variants.json", variants_json())
-    writer.json("scenarios.json", scenarios_json())
-    entries = list_stories()
+def _write_stories(out: Path) -> int:
+    _place(out, "stories.json").write_bytes(compact(stories.stories_json()))
+    _place(out, "variants.json").write_bytes(compact(stories.variants_json()))
+    _place(out, "scenarios.json").write_bytes(compact(stories.scenarios_json()))
+    entries = stories.list_stories()
     for entry in entries:
-        for name, content in story_files(entry["name"]).items():
-            writer.bytes(f"stories/{entry['name']}/{name}", content)
+        for name, content in stories.story_files(entry["name"]).items():
+            _place(out, f"stories/{entry['name']}/{name}").write_bytes(content)
     return len(entries)
 
 
-def _write_sandbox(writer: _Writer) -> Mapping[str, Any]:
+def _write_sandbox(out: Path) -> Mapping[str, Any]:
     state = sandbox_json()
     files = pyodide_files()
-    writer.json("sandbox.json", state)
+    _place(out, "sandbox.json").write_bytes(compact(state))
     if not isinstance(files, str):
-        writer.bytes("core.zip", core_zip())
+        _place(out, "core.zip").write_bytes(core_zip())
         for name, path in files.items():
-            writer.copy(f"pyodide/{name}", path)
+            shutil.copyfile(path, _place(out, f"pyodide/{name}"))
         # By a network its bytes take longer than to start anew; what is empty is none.
-        writer.bytes(f"pyodide/{STARTED}", b"")
+        _place(out, f"pyodide/{STARTED}").write_bytes(b"")
     return state
 
 
-def _write_readme(writer: _Writer, stories: int, runs: int, sandbox: Mapping[str, Any]) -> None:
+def _write_readme(out: Path, story_count: int, runs: int, sandbox: Mapping[str, Any]) -> None:
     recorded = f"{runs or 'no'} recorded {'run' if runs == 1 else 'runs'}"
     held = (
         f"a sandbox (Pyodide {sandbox['pyodide']})."
@@ -257,11 +227,14 @@ def _write_readme(writer: _Writer, stories: int, runs: int, sandbox: Mapping[str
         else f"no sandbox. {sandbox['why']}"
     )
     text = _README.format(
-        name=writer.out.name,
-        stories=stories,
+        name=out.name,
+        stories=story_count,
         runs=recorded,
         sandbox=held,
         licence=_LICENCE if sandbox["available"] else "",
     )
     # A folder may be called what no letters say.
-    writer.bytes("README.md", text.encode("utf-8", "replace"))
+    _place(out, "README.md").write_bytes(text.encode("utf-8", "replace"))
+
+
+Made = Site  # Its released name.

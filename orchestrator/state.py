@@ -3,12 +3,12 @@
 import contextlib
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
+from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
-from rich import box
 from rich.console import Console
-from rich.table import Table
+from rich.table import Column, Table
 from rich.text import Text
 
 from node.survey import Health, survey
@@ -16,11 +16,12 @@ from node.wire import paxos_pb2
 from orchestrator.clients import Clients, NodeSilent, at_once
 from orchestrator.cluster import Cluster, Condition, LabError
 from orchestrator.docker_world import DockerCluster, copy_steadily, disk_folder
-from orchestrator.inside import IN_A_RUN, NO_PROCESS, Found, in_use, inside
+from orchestrator.inside import IN_A_RUN, NO_PROCESS, FoundCluster, in_use, inside
 from orchestrator.places import Places
-from orchestrator.show import paragraph, show_table
+from orchestrator.show import new_table, paragraph, show_table
 from orchestrator.state_directory import read_state_directory
-from paxos.events import logged_value, node_key, show
+from paxos.events import logged_value, show
+from paxos.protocol import node_name
 
 _VALUE_WIDTH: Final = 18
 _COMPARED: Final = ("promised", "accepted", "learned")
@@ -31,12 +32,10 @@ class NodeState:
     """One node's disk and memory.
 
     Attributes:
-        condition: how it is.
         place: where its disk, or the copy of it, lies; ``None`` when it has none.
         incarnation: the last start that the disk knows.
         disk: what it holds of each instance, in the log's form.
         memory: the same of a node that could be asked; ``None`` of all others.
-        remark: what is to be said of it; may be empty.
     """
 
     node: str
@@ -57,16 +56,13 @@ class NodeState:
 class ClusterState:
     """All nodes of a cluster."""
 
-    found: Found
+    found: FoundCluster
     name: str
     nodes: list[NodeState]
 
     def instances(self) -> list[int]:
         """Every instance that any node knows."""
-        known = {number for node in self.nodes for number in node.disk}
-        for node in self.nodes:
-            known |= set(node.memory or ())
-        return sorted(known)
+        return sorted({n for node in self.nodes for n in (*node.disk, *(node.memory or ()))})
 
     def as_json(self, instances: list[int]) -> dict[str, Any]:
         """For a program: the nodes, then each of these instances node by node."""
@@ -99,7 +95,7 @@ class ClusterState:
         }
 
 
-def read_cluster(places: Places, found: Found) -> ClusterState:
+def read_cluster(places: Places, found: FoundCluster) -> ClusterState:
     """Read all disks, those of containers through copies, and ask the nodes that run.
 
     Raises:
@@ -108,26 +104,24 @@ def read_cluster(places: Places, found: Found) -> ClusterState:
     return _of_docker(places, found) if found.world == "docker" else _of_local(places, found)
 
 
-def _of_local(places: Places, found: Found) -> ClusterState:
-    folder = found.local(places).disks[0]
+def _of_local(places: Places, found: FoundCluster) -> ClusterState:
+    cluster = found.local(places)
+    folder, name, _ = cluster.disks
     # Without a keeper local nodes live as long as their run, which alone knows their ports.
     condition = IN_A_RUN if in_use(folder) else NO_PROCESS
-    nodes = []
-    for number in range(1, found.node_count + 1):
-        node = NodeState(f"n{number}", condition, folder / f"n{number}")
-        _take_disk(node, lambda place=node.place: read_state_directory(place))
-        nodes.append(node)
-    name = found.local(places).disks[1]
+    nodes = [NodeState(node, condition, folder / node) for node in cluster.members]
+    for node in nodes:
+        _take_disk(node, partial(read_state_directory, folder / node.node))
     _leave_out_foreign(folder, name, nodes)
     if found.keeper is not None:
         conditions = found.keeper.look()["conditions"]
         for node in nodes:
             node.condition = conditions.get(node.node, NO_PROCESS)
-        _ask(found.local(places), nodes)
+        _ask(cluster, nodes)
     return ClusterState(found, name, nodes)
 
 
-def _of_docker(places: Places, found: Found) -> ClusterState:
+def _of_docker(places: Places, found: FoundCluster) -> ClusterState:
     with inside(found.node_count, found.unsafe) as cluster:
         folder = disk_folder(places, cluster.layout)
 
@@ -137,18 +131,14 @@ def _of_docker(places: Places, found: Found) -> ClusterState:
                 if source is None:
                     node.remark = "it has no volume"
                     return node
-                container, place = source
                 node.place = folder / name
-                _take_disk(
-                    node, lambda: copy_steadily(cluster.api, container, place, folder / name)
-                )
+                _take_disk(node, partial(copy_steadily, cluster.api, *source, node.place))
             return node
 
         nodes = at_once(look, cluster.members)
         name = cluster.layout.project
-        runs = cluster.runs
     _leave_out_foreign(folder, name, nodes)
-    if runs:
+    if cluster.runs:
         _ask(DockerCluster(places, found.node_count, only_look=True, layout=cluster.layout), nodes)
     return ClusterState(found, name, nodes)
 
@@ -207,11 +197,7 @@ def _proposal(found: Any) -> dict[str, Any]:
 
 
 def _ballot(ballot: paxos_pb2.Ballot) -> str:
-    return f"{ballot.round}.{_name(ballot.node_id)}"
-
-
-def _name(number: int) -> str:
-    return f"g{number - 100}" if number > 100 else f"n{number}"
+    return f"{ballot.round}.{node_name(ballot.node_id)}"
 
 
 def show_state(console: Console, state: ClusterState, instances: list[int]) -> None:
@@ -245,13 +231,8 @@ def _remark(node: NodeState) -> str:
 
 
 def _table(state: ClusterState, number: int) -> Table:
-    table = Table(box=box.SIMPLE_HEAD, pad_edge=False)
-    table.add_column("")
-    table.add_column("on disk: promised")
-    table.add_column("accepted")
-    table.add_column("round", justify="right")
-    table.add_column("learned")
-    table.add_column("in memory")
+    round_ = Column("round", justify="right")
+    table = new_table("", "on disk: promised", "accepted", round_, "learned", "in memory")
     for node in state.nodes:
         disk = node.disk.get(number)
         shown = _cells(disk) if disk else ["-", "-", "-", "-"]
@@ -304,9 +285,7 @@ def _value(value: Any) -> str:
 
 
 def _learned_of(state: ClusterState, number: int) -> str:
-    knowing = sorted(
-        (n.node for n in state.nodes if (n.disk.get(number) or {}).get("learned")), key=node_key
-    )
+    knowing = [node for node in state.nodes if node.disk.get(number, {}).get("learned")]
     if not knowing:
         return "  nobody has learned a value"
     return f"  learned by {len(knowing)} of {len(state.nodes)}"

@@ -4,9 +4,7 @@ import contextlib
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-from rich import box
 from rich.console import Console
-from rich.table import Table
 from rich.text import Text
 
 from node.survey import survey
@@ -15,11 +13,10 @@ from orchestrator.cables import DockerCables
 from orchestrator.clients import Clients, NodeSilent, at_once
 from orchestrator.cluster import Cluster, Condition, LabError, Pair
 from orchestrator.docker_world import DockerCluster
-from orchestrator.inside import IN_A_RUN, NO_PROCESS, Found, Inside, in_use, inside
+from orchestrator.inside import IN_A_RUN, NO_PROCESS, FoundCluster, Inside, in_use, inside
 from orchestrator.places import Places
-from orchestrator.ready import pair_of
 from orchestrator.roster import Roster
-from orchestrator.show import paragraph, show_table
+from orchestrator.show import new_table, paragraph, show_table
 from orchestrator.state_directory import read_state_directory
 from orchestrator.typed import typed
 from orchestrator.volumes import survey_volumes
@@ -34,7 +31,7 @@ _STYLES = {
 }
 
 
-def read_status(places: Places, found: Found) -> dict[str, Any]:
+def read_status(places: Places, found: FoundCluster) -> dict[str, Any]:
     """Nodes, links, faults, and who stays out, ready for JSON.
 
     Raises:
@@ -59,7 +56,7 @@ def read_status(places: Places, found: Found) -> dict[str, Any]:
     return {**_of_running(cluster, cluster.disks[1], nodes, roster, []), **live}
 
 
-def _of_local(places: Places, found: Found) -> dict[str, Any]:
+def _of_local(places: Places, found: FoundCluster) -> dict[str, Any]:
     """Without a keeper local nodes live as long as their run: there are disks alone."""
     folder = found.local(places).disks[0]
     condition = IN_A_RUN if in_use(folder) else NO_PROCESS
@@ -72,34 +69,27 @@ def _of_local(places: Places, found: Found) -> dict[str, Any]:
             node["highest_instance"] = max((i["instance"] for i in disk["instances"]), default=0)
         nodes.append(node)
     roster = Roster.of("local", survey(*found.local(places).disks))
-    return {
-        "world": "local",
-        "nodes": nodes,
-        "links": {"ready": [], "missing": []},
-        "faults": [],
-        **_of_roster(roster),
-    }
+    return {"world": "local", **_at_rest(nodes, roster)}
+
+
+def _at_rest(nodes: list[dict[str, Any]], roster: Roster) -> dict[str, Any]:
+    links: dict[str, list[str]] = {"ready": [], "missing": []}
+    return {"nodes": nodes, "links": links, "faults": [], **_of_roster(roster)}
 
 
 def _of_roster(roster: Roster) -> dict[str, Any]:
     return {**roster.as_json(), "remarks": [typed(told) for told in roster.sentences()]}
 
 
-def _of_docker(places: Places, found: Found) -> dict[str, Any]:
+def _of_docker(places: Places, found: FoundCluster) -> dict[str, Any]:
     with inside(found.node_count, found.unsafe) as cluster:
         nodes = [_outside(cluster, node) for node in cluster.members]
+        name = cluster.layout.project
         if not cluster.runs:
             disks = survey_volumes(cluster.api, cluster.layout, cluster.layout.image)
-            return {
-                "world": "docker",
-                "cluster": cluster.layout.project,
-                "nodes": nodes,
-                "links": {"ready": [], "missing": []},
-                "faults": [],
-                **_of_roster(Roster.of("docker", disks)),
-            }
+            roster = Roster.of("docker", disks)
+            return {"world": "docker", "cluster": name, **_at_rest(nodes, roster)}
         unplugged = DockerCables(cluster.api, cluster.layout, cluster.removed).unplugged()
-        name = cluster.layout.project
     with contextlib.closing(
         DockerCluster(places, found.node_count, only_look=True, layout=cluster.layout)
     ) as asked:
@@ -115,7 +105,7 @@ def _of_running(
 ) -> dict[str, Any]:
     infos = _ask(cluster, nodes)
     up = {node: {f"n{peer}" for peer in info.links_up} for node, info in infos.items()}
-    pairs = [pair_of(one, other) for one in up for other in up if node_key(one) < node_key(other)]
+    pairs = [(one, other) for one in up for other in up if node_key(one) < node_key(other)]
     ready = [pair for pair in pairs if pair[1] in up[pair[0]] and pair[0] in up[pair[1]]]
     return {
         "world": cluster.world,
@@ -208,15 +198,11 @@ def rule_in_words(rule: control_pb2.GateRule) -> str:
 
 def show_status(console: Console, status: dict[str, Any]) -> None:
     """Print the nodes, the links and the faults."""
-    table = Table(box=box.SIMPLE_HEAD, pad_edge=False)
-    for heading in ("", "condition", "incarnation", "highest instance", "links ready", "ports"):
-        table.add_column(heading)
+    table = new_table("", "condition", "incarnation", "highest instance", "links ready", "ports")
     out = {absent["node"] for absent in status["out"]}
     for node in status["nodes"]:
-        is_out = node["node"] in out and node["condition"] not in {
-            Condition.RUNNING,
-            Condition.PAUSED,
-        }
+        is_up = node["condition"] in {Condition.RUNNING, Condition.PAUSED}
+        is_out = node["node"] in out and not is_up
         table.add_row(*_row({"node": node["node"], "condition": _OUT} if is_out else node))
     show_table(console, table)
     for remark in status["remarks"]:
@@ -224,10 +210,8 @@ def show_status(console: Console, status: dict[str, Any]) -> None:
     if status["world"] == "local" and "run" not in status:
         paragraph(
             console,
-            typed(
-                "Local nodes live only as long as the run that started them; "
-                "what stands here is on their disks. `make up WORLD=local` starts some that stay."
-            ),
+            "Local nodes live only as long as the run that started them; "
+            "what stands here is on their disks. `make up WORLD=local` starts some that stay.",
         )
         return
     links = status["links"]
@@ -241,7 +225,7 @@ def show_status(console: Console, status: dict[str, Any]) -> None:
     for told in orders or map(_fault_in_words, status["faults"]):
         paragraph(console, f"{'In force' if orders else 'Fault'}: {told}.", "yellow")
     if "run" in status:
-        paragraph(console, typed(f"The live run {status['run']} goes on until `make down`."))
+        paragraph(console, f"The live run {status['run']} goes on until `make down`.")
     for node in status["nodes"]:
         if "remark" in node:
             paragraph(console, f"{node['node']}: {node['remark']}.", "red")

@@ -7,7 +7,6 @@ all of them together take a few seconds, and what was made once is kept.
 """
 
 import inspect
-import json
 import tempfile
 import threading
 from collections.abc import Iterator
@@ -18,13 +17,15 @@ from typing import Any, Final
 
 from orchestrator.checkout import CODE
 from orchestrator.collect import collect
+from orchestrator.json_text import indented
+from orchestrator.listing import BROKEN, FOLDER, broken_names, scenario_names
 from orchestrator.places import Places
 from orchestrator.sim import play_sim
 from orchestrator.variants_told import Change, Handler, bare_source, changes, diff, smallest
-from orchestrator.yaml_file import BROKEN, FOLDER, broken_names, read_with_data, scenario_names
+from orchestrator.yaml_file import read_with_data
 from paxos.protocol import Roles
 from paxos.scenario import Scenario
-from paxos.variants import GROUPS, LIVENESS, Variant
+from paxos.variants import GROUPS, LIVENESS, VARIANTS, Variant
 
 SEED: Final = 7
 """Of every story; that each shows what it is to show with it is tested."""
@@ -56,7 +57,7 @@ class UnknownStory(KeyError):
 
 
 @dataclass(frozen=True, slots=True)
-class _Told:
+class _Story:
     """Where a story comes from.
 
     Attributes:
@@ -69,11 +70,6 @@ class _Told:
     kind: str
     path: Path
     variant: Variant | None = None
-
-    @property
-    def scenario(self) -> str:
-        """The scenario's name, as the list of scenarios has it."""
-        return _key(self.path)
 
 
 _PLAYING: Final = threading.Lock()
@@ -88,7 +84,7 @@ def stories_json() -> dict[str, Any]:
 
 def list_stories() -> list[dict[str, Any]]:
     """All stories, in the order in which they teach; see ``docs/scenarios.md``."""
-    return [_entry(told) for told in _names().values()]
+    return [_entry(story) for story in _names().values()]
 
 
 def story_files(name: str) -> dict[str, bytes]:
@@ -105,26 +101,25 @@ def story_files(name: str) -> dict[str, bytes]:
 
 
 @cache
-def _names() -> dict[str, _Told]:
-    found = [_Told(name, "scenario", FOLDER / f"{name}.yaml") for name in scenario_names()]
+def _names() -> dict[str, _Story]:
+    found = [_Story(name, "scenario", FOLDER / f"{name}.yaml") for name in scenario_names()]
     found += [
-        _Told(f"broken--{name}", "counterexample", BROKEN / f"{name}.yaml")
+        _Story(f"broken--{name}", "counterexample", BROKEN / f"{name}.yaml")
         for name in broken_names()
     ]
-    known = {variant.name: variant for group in GROUPS.values() for variant in group}
     found += [
-        _Told(f"{name}--{variant}", "exhibit", FOLDER / f"{name}.yaml", known[variant])
+        _Story(f"{name}--{variant}", "exhibit", FOLDER / f"{name}.yaml", VARIANTS[variant])
         for name, variant in _VARIED
     ]
-    return {told.name: told for told in found}
+    return {story.name: story for story in found}
 
 
 @cache
 def _played(name: str) -> dict[str, bytes]:
-    told = _names()[name]
-    scenario = _scenario(told)
-    data = _read(told.path)[1]
-    if told.variant is not None:
+    story = _names()[name]
+    scenario = _scenario(story)
+    data = _read(story.path)[1]
+    if story.variant is not None:
         data = data | {
             "title": scenario.title,
             "variant": scenario.variant,
@@ -137,13 +132,13 @@ def _played(name: str) -> dict[str, bytes]:
         files = {
             file: (result.folder / file).read_bytes() for file in FILES if file != "scenario.json"
         }
-    files["scenario.json"] = _bytes(data)
+    files["scenario.json"] = indented(data).encode() + b"\n"
     return files
 
 
-def _scenario(told: _Told) -> Scenario:
-    scenario, _ = _read(told.path)
-    return scenario if told.variant is None else _varied(scenario, told.variant)
+def _scenario(story: _Story) -> Scenario:
+    scenario, _ = _read(story.path)
+    return scenario if story.variant is None else _varied(scenario, story.variant)
 
 
 def _read(path: Path) -> tuple[Scenario, dict[str, Any]]:
@@ -170,16 +165,16 @@ def _varied(scenario: Scenario, variant: Variant) -> Scenario:
     )
 
 
-def _entry(told: _Told) -> dict[str, Any]:
-    scenario = _scenario(told)
+def _entry(story: _Story) -> dict[str, Any]:
+    scenario = _scenario(story)
     safe = scenario.breaks in {None, LIVENESS}
     return {
-        "name": told.name,
+        "name": story.name,
         "title": scenario.title,
-        "kind": told.kind,
+        "kind": story.kind,
         "variant": scenario.variant,
         "breaks": scenario.breaks,
-        "scenario": told.scenario,
+        "scenario": _key(story.path),
         "seed": SEED,
         "nodes": _count(scenario),
         "manual": scenario.manual,
@@ -191,10 +186,6 @@ def _entry(told: _Told) -> dict[str, Any]:
     }
 
 
-def _bytes(data: Any) -> bytes:
-    return json.dumps(data, ensure_ascii=False, indent=1).encode() + b"\n"
-
-
 # --- scenarios -----------------------------------------------------------------------------
 
 
@@ -203,8 +194,7 @@ def scenarios_json() -> dict[str, Any]:
 
     Those that break the protocol on purpose are named ``broken/…``.
     """
-    paths = [FOLDER / f"{name}.yaml" for name in scenario_names()]
-    paths += [BROKEN / f"{name}.yaml" for name in broken_names()]
+    paths = [story.path for story in _names().values() if story.variant is None]
     return {"v": 1, "scenarios": {_key(path): _read(path)[1] for path in paths}}
 
 
@@ -320,8 +310,11 @@ def _source(handler: Handler) -> str:
 
 
 def _stories_of(variant: Variant) -> Iterator[str]:
-    for told in _names().values():
-        names = {_read(told.path)[0].variant, None if told.variant is None else told.variant.name}
+    for story in _names().values():
+        names = {
+            _read(story.path)[0].variant,
+            None if story.variant is None else story.variant.name,
+        }
         if variant.name in names:
-            yield told.name
+            yield story.name
     yield from _SHOWN_BY_SETTINGS.get(variant.name, ())

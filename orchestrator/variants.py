@@ -13,7 +13,7 @@ from rich.text import Text
 
 from orchestrator import sweep, variants_trials
 from orchestrator.cluster import LabError
-from orchestrator.explore import Wish, run_explore
+from orchestrator.explore import Search, run_explore
 from orchestrator.narrate import make_console
 from orchestrator.show import paragraph
 from orchestrator.variants_told import diff, smallest
@@ -75,14 +75,8 @@ def run_variant(name: str) -> int:
         console.print(Text(row, _DIFF_STYLES.get(row[0], "")), soft_wrap=True)
     console.print()
     if variant.exposed_by is not None:
-        wish = Wish(
-            variants_trials.model_of(variant.exposed_by),
-            accused_of(parts_of(name)),
-            "",
-            variants_trials.LIMIT,
-            ALWAYS,
-            False,
-        )
+        model, accused = variants_trials.model_of(variant.exposed_by), accused_of(parts_of(name))
+        wish = Search(model, accused, "", variants_trials.LIMIT, ALWAYS, as_json=False)
         return 0 if run_explore(wish) == 1 else 1
     if variant.in_messages is not None:
         _tell_messages(console, variant)

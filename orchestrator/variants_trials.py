@@ -1,7 +1,7 @@
 """A broken variant before its three judges: explorer, log checker, simulator."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass, fields
+from dataclasses import asdict, dataclass
 from typing import Final
 
 from orchestrator.sweep.workers import go_on
@@ -89,17 +89,9 @@ def try_variant(variant: Variant) -> Tried:
         trace = in_messages(variant)
         if trace is not None:
             explored, steps = trace.what, len(trace.steps)
-    outcome = fuzz(variant, variant.seeds)
-    return Tried(
-        variant.name,
-        variant.breaks,
-        explored,
-        steps,
-        logged,
-        None if outcome is None else outcome.rule,
-        None if outcome is None else outcome.plan.seed,
-        variant.exposed_by is not None or variant.in_messages is not None,
-    )
+    fuzzed, seed = _first_finding(variant, variant.seeds)
+    is_explored = variant.exposed_by is not None or variant.in_messages is not None
+    return Tried(variant.name, variant.breaks, explored, steps, logged, fuzzed, seed, is_explored)
 
 
 def try_correct() -> Tried:
@@ -107,22 +99,19 @@ def try_correct() -> Tried:
     explored = None
     for size in CORRECT_SIZES:
         explored = explored or first_found(explore_size(None, size))
-    outcome = fuzz(None, CORRECT_SEEDS)
-    return Tried(
-        "",
-        "",
-        explored,
-        None,
-        None,
-        None if outcome is None else outcome.rule,
-        None if outcome is None else outcome.plan.seed,
-        is_explored=True,
-    )
+    fuzzed, seed = _first_finding(None, CORRECT_SEEDS)
+    return Tried("", "", explored, None, None, fuzzed, seed, is_explored=True)
+
+
+def _first_finding(variant: Variant | None, seeds: int) -> tuple[str | None, int | None]:
+    """Its rule and its seed."""
+    outcome = fuzz(variant, seeds)
+    return (None, None) if outcome is None else (outcome.rule, outcome.plan.seed)
 
 
 def model_of(size: Size) -> Model:
     """The explorer's model of a size: an input with all of its effects is one step."""
-    return Model(**{part.name: getattr(size, part.name) for part in fields(Size)}, whole_steps=True)
+    return Model(**asdict(size), whole_steps=True)
 
 
 def explore_size(
@@ -162,14 +151,9 @@ def replayed(variant: str | None, found: Explored) -> str | None:
     """
     name = found.first_broken
     assert name is not None, "something was found"
+    accused = accused_of(parts_of(variant))
     try:
-        data = scenario(
-            found.traces[name],
-            found.model,
-            accused_of(parts_of(variant)),
-            title="shortest",
-            breaks=name,
-        )
+        data = scenario(found.traces[name], found.model, accused, title="shortest", breaks=name)
         story = parse("shortest", data)
     except (NotPlayable, ScenarioError):
         return None

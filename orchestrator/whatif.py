@@ -10,12 +10,13 @@ from rich.console import Console
 from rich.text import Text
 
 from orchestrator.cluster import LabError
-from orchestrator.explore import write_scenario
+from orchestrator.json_text import indented
 from orchestrator.narrate import make_console
 from orchestrator.parts import parts_of
 from orchestrator.places import Places
 from orchestrator.show import paragraph
 from orchestrator.waiting import waiting
+from orchestrator.yaml_file import write_scenario
 from paxos.checker import LogFormatError, check_lines, log_files, torn_ends, whole_lines
 from paxos.events import Line, line_id, narrate
 from paxos.parts import accused_of
@@ -47,7 +48,6 @@ def run_whatif(
             ``None`` for those that were not given.
         variant: the broken variant that ran, where the log does not say so.
         save: where to write the way as a scenario.
-        as_json: whether one JSON object is all that is printed.
 
     Returns:
         0 it is safe within the bounds; 1 it can go wrong, or has; 3 unknown.
@@ -69,7 +69,7 @@ def run_whatif(
     if save is not None and found["scenario"] is not None:
         write_scenario(save, found["scenario"])
     if as_json:
-        click.echo(json.dumps(found | {"played": played}, ensure_ascii=False, indent=1))
+        click.echo(indented(found | {"played": played}))
     else:
         line = next(line for line in lines if line_id(line) == found["at"])
         _tell(make_console(), line, found, played)

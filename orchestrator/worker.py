@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any, BinaryIO, Final
 
 from orchestrator.closed import At, ClosedPart, pieces_of
+from orchestrator.json_text import compact
 from paxos.checker.reader import USED, collect
 from paxos.checker.table import Run
 from paxos.checker.why import ALSO
@@ -119,14 +120,10 @@ def serve(feed: BinaryIO, requests: BinaryIO, answers: BinaryIO) -> None:
         judgement = judgement or Judgement(feed, tuple(table["members"]))
         judgement.read(asked["size"], asked["now_ns"])
         found = judgement.judge(table, asked["now_ns"])
-        parts = [_encoded(found[name]) if name in found else b"" for name in ("verdict", "why")]
+        parts = [compact(found[name]) if name in found else b"" for name in ("verdict", "why")]
         found |= {"verdict": len(parts[0]), "why": len(parts[1])}
-        answers.write(_encoded(found) + b"\n" + b"".join(parts))
+        answers.write(compact(found) + b"\n" + b"".join(parts))
         answers.flush()
-
-
-def _encoded(content: Mapping[str, Any]) -> bytes:
-    return json.dumps(content, ensure_ascii=False, separators=(",", ":")).encode()
 
 
 def follow(path: Path) -> None:

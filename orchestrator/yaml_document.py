@@ -1,5 +1,6 @@
 """YAML as plain data that still knows its lines, and how its numbers were spelled."""
 
+import io
 import re
 from collections.abc import Collection
 from dataclasses import dataclass, field
@@ -7,7 +8,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from ruamel.yaml import YAML
-from ruamel.yaml.comments import CommentedMap, TaggedScalar
+from ruamel.yaml.comments import CommentedMap, CommentedSeq, TaggedScalar
 from ruamel.yaml.constructor import RoundTripConstructor
 from ruamel.yaml.error import MarkedYAMLError, YAMLError
 from ruamel.yaml.reader import ReaderError
@@ -135,3 +136,19 @@ def _told(error: YAMLError, text: str) -> tuple[int, str]:
     if error.context_mark and any(sign in said for sign in ("a flow", "quoted", "simple key")):
         parts.append(f"look at what begins in line {error.context_mark.line + 1}")
     return 1 if mark is None else mark.line + 1, "; ".join(parts)
+
+
+def in_one_line(data: Any) -> Any:
+    """The same data, to be written as ``{a: 1}`` or ``[1, 2]``."""
+    if isinstance(data, dict | list):
+        data = CommentedMap(data) if isinstance(data, dict) else CommentedSeq(data)
+        data.fa.set_flow_style()
+    return data
+
+
+def text_of(data: Any) -> str:
+    """Data as YAML."""
+    writer, text = YAML(), io.StringIO()
+    writer.width = 100
+    writer.dump(data, text)
+    return text.getvalue()

@@ -12,17 +12,6 @@ from paxos.scenario import Path as DataPath
 from paxos.scenario import Scenario, ScenarioError, parse
 from paxos.scenario.reading import NoTextError, closest
 
-__all__ = [
-    "BROKEN",
-    "FOLDER",
-    "broken_names",
-    "find_scenario",
-    "read_scenario",
-    "read_with_data",
-    "scenario_names",
-    "schema_comment",
-]
-
 
 def read_scenario(path: Path) -> Scenario:
     """Read a scenario file.
@@ -87,6 +76,16 @@ def schema_comment(path: Path) -> str:
     is_inside = not IS_INSTALLED and folder.is_relative_to(CODE)
     place = os.path.relpath(SCHEMA, folder) if is_inside else SCHEMA.as_uri()
     return f"# yaml-language-server: $schema={place}\n"
+
+
+def write_scenario(path: Path, data: dict[str, Any]) -> None:
+    """Write a scenario as YAML, a step a line."""
+    from orchestrator.yaml_document import in_one_line, text_of  # noqa: PLC0415 - as above
+
+    short = {key: in_one_line(data[key]) for key in ("instances", "settings") if key in data}
+    steps = [{verb: in_one_line(step[verb]) for verb in step} for step in data["steps"]]
+    text = text_of({**data, **short, "steps": steps})
+    path.write_text(schema_comment(path) + text, encoding="utf-8")
 
 
 def find_scenario(name: str) -> Path:

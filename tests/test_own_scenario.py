@@ -12,10 +12,15 @@ from jsonschema import Draft7Validator
 
 from orchestrator.checkout import SCHEMA
 from orchestrator.command_line import app
-from orchestrator.explore import write_scenario
 from orchestrator.lab_error import LabError
 from orchestrator.new_command import TEMPLATE
-from orchestrator.yaml_file import FOLDER, find_scenario, read_with_data, schema_comment
+from orchestrator.yaml_file import (
+    FOLDER,
+    find_scenario,
+    read_with_data,
+    schema_comment,
+    write_scenario,
+)
 from paxos.scenario.schema import json_schema
 
 TEXT = TEMPLATE.read_text("utf-8")

@@ -45,10 +45,10 @@ def made(tmp_path_factory: pytest.TempPathFactory) -> Path:
     write_run(logs, "20260102-another", recorded("local-crash-after-promise"))
     out = tmp_path_factory.mktemp("published") / "some" / "where"
     # A third of all lines is in one of them, which is written as others are.
-    entries = [one for one in site.list_stories() if IN_CI or one["name"] != "degrade"]
+    entries = [one for one in site.stories.list_stories() if IN_CI or one["name"] != "degrade"]
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(site, "list_stories", lambda: entries)
-        patch.setattr(site, "stories_json", lambda: {"v": 1, "stories": entries})
+        patch.setattr(site.stories, "list_stories", lambda: entries)
+        patch.setattr(site.stories, "stories_json", lambda: {"v": 1, "stories": entries})
         site.make_site(out, logs, ["20260101-a-run"])
     return out
 
@@ -148,7 +148,7 @@ class TestMaking:
     @pytest.fixture
     def bare(self, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Path:
         """Where a site is made with no stories, for they take seconds."""
-        monkeypatch.setattr(site, "_write_stories", lambda _writer: 0)
+        monkeypatch.setattr(site, "_write_stories", lambda _out: 0)
         return tmp_path / "site"
 
     def test_without_pyodide_it_has_no_sandbox_and_says_so(
