@@ -21,6 +21,7 @@ from orchestrator.loading import Loading
 from orchestrator.options import JSON, NODES
 from orchestrator.site_command import site_command
 from orchestrator.variants_command import variant_command, variants_command
+from orchestrator.wrapping import NO_READER, print_error, text_width, wrapped
 
 # Nothing slow is imported here: --help, --version and a shell's TAB are waited for.
 # ruff: noqa: PLC0415
@@ -108,8 +109,6 @@ class _Commands(click.Group):
             finally:
                 sys.stdout.flush()
         except BrokenPipeError:
-            from orchestrator.wrapping import NO_READER
-
             # What is left to be written must not fail once more at the very end.
             os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
             sys.exit(NO_READER)
@@ -240,7 +239,6 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool) -> None:
         from orchestrator.pipes import kept
         from orchestrator.places import Places
         from orchestrator.waiting import waiting
-        from orchestrator.wrapping import text_width, wrapped
         from paxos.checker import OK, VIOLATED, LogFormatError
         from paxos.judging import judge_path
 
@@ -389,13 +387,13 @@ def run(arguments: Sequence[str] | None = None) -> None:
     except LabError as error:
         from orchestrator.typed import typed
 
-        click.echo(typed(f"error: {error}"), err=True)
+        print_error(typed(str(error)))
         sys.exit(2)
     except OSError as error:
         where = "" if error.filename is None else f"{error.filename}: "
         is_missing = isinstance(error, FileNotFoundError)
         advice = "check the path, or make its folder" if is_missing else "make it writable, or free"
-        click.echo(f"error: {where}{error.strerror or error}; {advice}", err=True)
+        print_error(f"{where}{error.strerror or error}; {advice}")
         sys.exit(2)
     except Exception:  # The root of the process: without this it would end with 1, a verdict.
         import traceback
@@ -409,7 +407,8 @@ def _end_early(error: BaseException) -> NoReturn:
     # click makes an Abort of both, and keeps what it was.
     reason = error.__cause__ or error.__context__ or error
     if isinstance(reason, EOFError):
-        click.echo("\nerror: nobody answered, so nothing was done; --force does not ask", err=True)
+        click.echo(err=True)
+        print_error("nobody answered, so nothing was done; --force does not ask")
         sys.exit(2)
     click.echo("; ".join(["Interrupted", *map(str, reason.args)]) + ".", err=True)
     sys.exit(130)

@@ -19,6 +19,7 @@ import click
 from orchestrator import started_python
 from orchestrator.places import PROJECT
 from orchestrator.typed import typed
+from orchestrator.wrapping import print_error
 
 FOLDER: Final = PROJECT / "web" / "pyodide"
 _PLACE: Final = Path("node_modules") / "pyodide"
@@ -119,7 +120,7 @@ def main() -> None:
     """Fetch and check, and say what is there: ``make pyodide``."""
     trouble = fetch()
     if trouble is not None:
-        print(f"error: {trouble}", file=sys.stderr)
+        print_error(trouble)
         sys.exit(2)
     start_ahead()
     print(sandbox_json()["why"])

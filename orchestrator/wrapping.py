@@ -6,6 +6,8 @@ import sys
 import textwrap
 from typing import Final
 
+import click
+
 WIDTH: Final = 80
 """Of what is no terminal."""
 MOST_WIDTH: Final = 100
@@ -20,8 +22,10 @@ _TIED: Final = "\x00"
 
 def text_width() -> int:
     """How wide a text for standard output is to be."""
-    if not sys.stdout.isatty():
-        return WIDTH
+    return _terminal_width() if sys.stdout.isatty() else WIDTH
+
+
+def _terminal_width() -> int:
     return min(MOST_WIDTH, shutil.get_terminal_size().columns)
 
 
@@ -42,3 +46,10 @@ def wrapped(text: str, width: int, first: str = "", later: str | None = None) ->
         break_on_hyphens=False,
     )
     return [row.replace(_TIED, " ") for row in rows]
+
+
+def print_error(text: str) -> None:
+    """Say what is wrong: in rows that fit a terminal, and unbroken to a program."""
+    for line in f"error: {text}".split("\n"):
+        rows = wrapped(line, _terminal_width(), later="  ") if sys.stderr.isatty() else [line]
+        click.echo("\n".join(rows), err=True)

@@ -205,3 +205,17 @@ def test_an_error_of_the_one_who_tells_ends_the_command(
         main(["scenario", "basic", "--world", world, "-v"])
     assert ended.value.code == 2
     assert "ValueError: no such sentence" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("place", [Terminal, io.StringIO])
+def test_an_error_fits_a_terminal(monkeypatch, place):
+    """In a pipe it is one row, for grep."""
+    monkeypatch.setenv("COLUMNS", "80")
+    errors = place()
+    monkeypatch.setattr("sys.stderr", errors)
+    with pytest.raises(SystemExit):
+        main(["scenario", "zzz"])
+    rows = errors.getvalue().splitlines()
+    assert rows[0].startswith("error: there is no scenario 'zzz'")
+    assert rows[-1].endswith("file)")
+    assert max(map(len, rows)) <= 80 if errors.isatty() else len(rows) == 1
