@@ -10,17 +10,12 @@ import docker
 
 from node.survey import Health, Survey
 from orchestrator import engine, removal
-from orchestrator.base_image import (
-    Say,
-    build_images,
-)
+from orchestrator.base_image import Say, build_images
 from orchestrator.clients import Clients, at_once
 from orchestrator.cluster import LabError, Unsafe
 from orchestrator.compose_program import OTHER_PORTS, Compose, compose_up, find_compose
 from orchestrator.docker_world import DockerCluster, need_answer, own
-from orchestrator.layout import (
-    Layout,
-)
+from orchestrator.layout import Layout
 from orchestrator.owner import claim, need_own, other_owner, release
 from orchestrator.places import PROJECT, Places
 from orchestrator.roster import Roster

@@ -12,10 +12,7 @@ import docker
 from orchestrator.clients import at_once
 from orchestrator.cluster import LabError
 from orchestrator.compose import compose_file
-from orchestrator.engine import (
-    containers_of,
-    missing_limits,
-)
+from orchestrator.engine import containers_of, missing_limits
 from orchestrator.layout import (
     IDENTITY_VARIABLE,
     PORT_BASE_VARIABLE,

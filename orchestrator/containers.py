@@ -7,17 +7,12 @@ from typing import TYPE_CHECKING, Final, Self
 
 import click
 
+from orchestrator import layout as names
 from orchestrator.compose import document_of, path_of
 from orchestrator.engine_place import engine_address
 from orchestrator.json_text import indented
 from orchestrator.lab_error import LabError
-from orchestrator.layout import (
-    DEFAULT_NODE_COUNT,
-    NODE_COUNTS,
-    TAKE_OVER_VARIABLE,
-    ComposeSettings,
-    Layout,
-)
+from orchestrator.layout import DEFAULT_NODE_COUNT, Layout
 from orchestrator.options import FORCE, JSON, NODES, REAL_WORLD, last_option
 from orchestrator.places import PROJECT, Places
 from orchestrator.terminal import holder, standing
@@ -34,7 +29,7 @@ _WORLDS: Final = click.Choice(["docker", "local"])
 _TAKE_OVER: Final = click.option(
     "--take-over",
     is_flag=True,
-    envvar=TAKE_OVER_VARIABLE,
+    envvar=names.TAKE_OVER_VARIABLE,
     help="Let a cluster be yours that another home of the lab has made.",
 )
 
@@ -401,7 +396,7 @@ def base_image() -> None:
 @NODES
 def compose(nodes: str | None) -> None:
     """Write docker-compose.yml anew, or the file for another number of nodes."""
-    layout = Layout(int(nodes or DEFAULT_NODE_COUNT), ComposeSettings.from_environment())
+    layout = Layout(int(nodes or DEFAULT_NODE_COUNT), names.ComposeSettings.from_environment())
     path = path_of(PROJECT, layout)
     text = document_of(layout, "." if path.parent == PROJECT else "../..")
     path.parent.mkdir(parents=True, exist_ok=True)
@@ -422,7 +417,7 @@ def _tell_others(sentences: Sequence[str], *, is_all: bool) -> None:
 
 
 def _counts(nodes: str | None) -> Sequence[int]:
-    return NODE_COUNTS if nodes is None else (int(nodes),)
+    return names.NODE_COUNTS if nodes is None else (int(nodes),)
 
 
 def _count(nodes: str | None) -> int | None:

@@ -9,20 +9,13 @@ from typing import Any, Final
 import docker
 
 from orchestrator import engine
-from orchestrator.base_image import (
-    IMAGE_OF_TARGET,
-    Say,
-    has_image,
-    remove_images,
-)
+from orchestrator.base_image import IMAGE_OF_TARGET, Say, has_image, remove_images
 from orchestrator.clients import at_once
 from orchestrator.cluster import LabError
 from orchestrator.compose import made_path
 from orchestrator.docker_world import disk_folder
 from orchestrator.inside import in_use
-from orchestrator.layout import (
-    Layout,
-)
+from orchestrator.layout import Layout
 from orchestrator.locks import WAIT_FOR_IT
 from orchestrator.own.rack import abandoned
 from orchestrator.owner import has_note, note_of, other_owner, release

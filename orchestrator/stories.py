@@ -71,6 +71,11 @@ class _Story:
     path: Path
     variant: Variant | None = None
 
+    @property
+    def scenario(self) -> str:
+        """The scenario's name, as the list of scenarios has it."""
+        return self.path.relative_to(FOLDER).with_suffix("").as_posix()
+
 
 _PLAYING: Final = threading.Lock()
 _READING: Final = threading.Lock()
@@ -174,7 +179,7 @@ def _entry(story: _Story) -> dict[str, Any]:
         "kind": story.kind,
         "variant": scenario.variant,
         "breaks": scenario.breaks,
-        "scenario": _key(story.path),
+        "scenario": story.scenario,
         "seed": SEED,
         "nodes": _count(scenario),
         "manual": scenario.manual,
@@ -194,12 +199,8 @@ def scenarios_json() -> dict[str, Any]:
 
     Those that break the protocol on purpose are named ``broken/…``.
     """
-    paths = [story.path for story in _names().values() if story.variant is None]
-    return {"v": 1, "scenarios": {_key(path): _read(path)[1] for path in paths}}
-
-
-def _key(path: Path) -> str:
-    return path.relative_to(FOLDER).with_suffix("").as_posix()
+    plain = [story for story in _names().values() if story.variant is None]
+    return {"v": 1, "scenarios": {story.scenario: _read(story.path)[1] for story in plain}}
 
 
 # --- variants ------------------------------------------------------------------------------
