@@ -1,7 +1,5 @@
 """Acceptors that break a promise, hide what they accepted, or refuse too much."""
 
-from typing import Final
-
 from paxos.variants.acceptors import (
     accept_below_promise,
     accepts_once,
@@ -11,7 +9,7 @@ from paxos.variants.acceptors import (
     strict_accept,
 )
 
-GROUP: Final = (
+GROUP = (
     accept_below_promise.VARIANT,
     promise_not_raised.VARIANT,
     promise_omits_accepted.VARIANT,

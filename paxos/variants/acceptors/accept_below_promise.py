@@ -1,7 +1,6 @@
 """The broken variant ``accept-below-promise``."""
 
 from dataclasses import replace
-from typing import Final
 
 from paxos.protocol import Accept, Accepted, Acceptor, Effect, NodeId, Proposal, Roles, Send
 from paxos.variants.variant import InMessages, Insight, Size, Variant
@@ -25,7 +24,7 @@ class AcceptsBelowPromise(Acceptor):
         return accepted, [accepted._persist(), reply]
 
 
-VARIANT: Final = Variant(
+VARIANT = Variant(
     name="accept-below-promise",
     change="An acceptor accepts whatever it is asked to, also below its promise.",
     breaks="R1",

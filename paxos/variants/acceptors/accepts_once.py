@@ -1,7 +1,5 @@
 """The broken variant ``accepts-once``."""
 
-from typing import Final
-
 from paxos.protocol import Accept, Acceptor, Effect, NodeId, Roles
 from paxos.variants.variant import LIVENESS, Insight, Variant
 
@@ -18,7 +16,7 @@ class AcceptsOnce(Acceptor):
         return super().on_accept(source, message)
 
 
-VARIANT: Final = Variant(
+VARIANT = Variant(
     name="accepts-once",
     change="An acceptor accepts one proposal, and never another.",
     breaks=LIVENESS,

@@ -1,7 +1,6 @@
 """The broken variant ``promise-not-raised``."""
 
 from dataclasses import replace
-from typing import Final
 
 from paxos.protocol import Accept, Accepted, Acceptor, Effect, NodeId, Proposal, Roles, Send
 from paxos.variants.variant import InMessages, Insight, Size, Variant
@@ -23,7 +22,7 @@ class KeepsPromiseLow(Acceptor):
         return accepted, [accepted._persist(), reply]
 
 
-VARIANT: Final = Variant(
+VARIANT = Variant(
     name="promise-not-raised",
     change="An acceptor that accepts at a ballot goes on answering ballots below it.",
     breaks="R1",

@@ -1,7 +1,6 @@
 """The broken variant ``promise-omits-accepted``."""
 
 from dataclasses import replace
-from typing import Final
 
 from paxos.protocol import Acceptor, Effect, NodeId, Prepare, Promise, Roles, Send
 from paxos.variants.variant import TOLD, InMessages, Insight, Size, Variant
@@ -23,7 +22,7 @@ class OmitsAccepted(Acceptor):
         return promised, [promised._persist(), reply]
 
 
-VARIANT: Final = Variant(
+VARIANT = Variant(
     name="promise-omits-accepted",
     change="A promise never reports what its acceptor has accepted.",
     breaks="R2",

@@ -1,7 +1,6 @@
 """The broken variant ``promised-as-accepted``."""
 
 from dataclasses import replace
-from typing import Final
 
 from paxos.protocol import Acceptor, Effect, NodeId, Prepare, Promise, Proposal, Roles, Send
 from paxos.variants.variant import InMessages, Insight, Size, Variant
@@ -24,7 +23,7 @@ class ReportsPromised(Acceptor):
         return promised, [promised._persist(), reply]
 
 
-VARIANT: Final = Variant(
+VARIANT = Variant(
     name="promised-as-accepted",
     change="A promise reports the accepted value at the number promised, not accepted.",
     breaks="R2",

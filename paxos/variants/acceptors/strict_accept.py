@@ -1,7 +1,6 @@
 """The broken variant ``strict-accept``."""
 
 from dataclasses import replace
-from typing import Final
 
 from paxos.protocol import Accept, Accepted, Acceptor, Effect, NodeId, Proposal, Roles, Send
 from paxos.variants.variant import LIVENESS, Insight, Size, Variant
@@ -25,7 +24,7 @@ class AcceptsOnlyAbovePromise(Acceptor):
         return accepted, [accepted._persist(), reply]
 
 
-VARIANT: Final = Variant(
+VARIANT = Variant(
     name="strict-accept",
     change="An acceptor accepts only above its promise, not at it.",
     breaks=LIVENESS,

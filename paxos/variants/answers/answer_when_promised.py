@@ -1,7 +1,6 @@
 """The broken variant ``answer-when-promised``."""
 
 from dataclasses import replace
-from typing import Final
 
 from paxos.protocol import Answer, Effect, Outcome, Proposer, Roles
 from paxos.variants.variant import Insight, Size, Variant
@@ -28,7 +27,7 @@ class AnswersWhenPromised(Proposer):
         return replace(pushed, wishes=wishes), [*effects, *told]
 
 
-VARIANT: Final = Variant(
+VARIANT = Variant(
     name="answer-when-promised",
     change="A client is told that its value is chosen once a quorum has promised.",
     breaks="R7",

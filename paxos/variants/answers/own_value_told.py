@@ -1,7 +1,6 @@
 """The broken variant ``own-value-told``."""
 
 from dataclasses import replace
-from typing import Final
 
 from paxos.protocol import Answer, Effect, Proposal, Proposer, Roles
 from paxos.variants.variant import Insight, Size, Variant
@@ -23,7 +22,7 @@ class TellsItsClientsValue(Proposer):
         ]
 
 
-VARIANT: Final = Variant(
+VARIANT = Variant(
     name="own-value-told",
     change="Each client is told that its own value is chosen, whichever is.",
     breaks="R7",

@@ -1,7 +1,6 @@
 """The broken variant ``unknown-as-failed``."""
 
 from dataclasses import replace
-from typing import Final
 
 from paxos.protocol import Answer, Effect, Outcome, Proposer, Roles
 from paxos.variants.variant import Insight, Size, Variant
@@ -21,7 +20,7 @@ class TellsUnknownAsFailed(Proposer):
         ]
 
 
-VARIANT: Final = Variant(
+VARIANT = Variant(
     name="unknown-as-failed",
     change="A client whose time is up is told that its value failed, whatever was sent.",
     breaks="R7",

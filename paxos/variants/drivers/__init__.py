@@ -1,11 +1,9 @@
 """Drivers that carry effects out in another order, or forget a part at a start."""
 
-from typing import Final
-
 from paxos.variants.drivers import accepted_forgotten, promise_forgotten, reply_before_write
 from paxos.variants.proposers import number_reused
 
-GROUP: Final = (promise_forgotten.VARIANT, accepted_forgotten.VARIANT, reply_before_write.VARIANT)
+GROUP = (promise_forgotten.VARIANT, accepted_forgotten.VARIANT, reply_before_write.VARIANT)
 
 # Released names.
 forget_round = number_reused.forget_round

@@ -1,7 +1,6 @@
 """The broken variant ``accepted-forgotten``."""
 
 from dataclasses import replace
-from typing import Final
 
 from paxos.protocol import Roles, Stored
 from paxos.variants.variant import InMessages, Insight, Size, Variant
@@ -17,7 +16,7 @@ def keep_accepted(stored: Stored) -> Stored:
     return stored
 
 
-VARIANT: Final = Variant(
+VARIANT = Variant(
     name="accepted-forgotten",
     change="An acceptor forgets at a restart what it has accepted.",
     breaks="R6",

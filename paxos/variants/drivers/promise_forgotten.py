@@ -1,7 +1,6 @@
 """The broken variant ``promise-forgotten``."""
 
 from dataclasses import replace
-from typing import Final
 
 from paxos.protocol import Ballot, Roles, Stored
 from paxos.variants.variant import InMessages, Insight, Size, Variant
@@ -18,7 +17,7 @@ def keep_promise(stored: Stored) -> Stored:
     return stored
 
 
-VARIANT: Final = Variant(
+VARIANT = Variant(
     name="promise-forgotten",
     change="An acceptor forgets its promise at a restart.",
     breaks="R6",

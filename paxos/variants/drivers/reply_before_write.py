@@ -1,7 +1,5 @@
 """The broken variant ``reply-before-write``."""
 
-from typing import Final
-
 from paxos.protocol import AcceptorRecord, Effect, Persist, Roles
 from paxos.variants.variant import Insight, Size, Variant
 
@@ -22,7 +20,7 @@ def write_first(effects: list[Effect]) -> list[Effect]:
     return effects
 
 
-VARIANT: Final = Variant(
+VARIANT = Variant(
     name="reply-before-write",
     change="An acceptor replies first and writes afterwards.",
     breaks="R6",

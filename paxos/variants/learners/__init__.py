@@ -1,11 +1,9 @@
 """Learners, and a notion of quorums, that see a quorum where there is none."""
 
-from typing import Final
-
 from paxos.variants.learners import accepted_counted_twice, across_ballots, small_quorum
 from paxos.variants.proposers import half_quorum
 
-GROUP: Final = (small_quorum.VARIANT, accepted_counted_twice.VARIANT, across_ballots.VARIANT)
+GROUP = (small_quorum.VARIANT, accepted_counted_twice.VARIANT, across_ballots.VARIANT)
 
 # Released names.
 LearnsTooEarly = small_quorum.LearnsTooEarly

@@ -1,7 +1,5 @@
 """The broken variant ``accepted-counted-twice``."""
 
-from typing import Final
-
 from paxos.protocol import Accepted, Effect, Learner, NodeId, Proposal, Roles
 from paxos.variants.learners.small_quorum import _learn_and_tell
 from paxos.variants.variant import InMessages, Insight, Size, Variant
@@ -21,7 +19,7 @@ class CountsAcceptedTwice(Learner):
         return super().on_accepted(source, message)
 
 
-VARIANT: Final = Variant(
+VARIANT = Variant(
     name="accepted-counted-twice",
     change="A learner counts an acceptance that arrives twice as those of two acceptors.",
     breaks="R5",

@@ -1,7 +1,5 @@
 """The broken variant ``across-ballots``."""
 
-from typing import Final
-
 from paxos.protocol import Learner, NodeId, Proposal, Roles
 from paxos.variants.variant import InMessages, Insight, Size, Variant
 
@@ -25,7 +23,7 @@ class CountsAcrossBallots(Learner):
         )
 
 
-VARIANT: Final = Variant(
+VARIANT = Variant(
     name="across-ballots",
     change="A learner counts who accepted a value, at whatever ballots.",
     breaks="R5",

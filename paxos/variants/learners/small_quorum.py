@@ -1,7 +1,6 @@
 """The broken variant ``small-quorum``."""
 
 from dataclasses import replace
-from typing import Final
 
 from paxos.protocol import Accepted, Effect, LearnedRecord, Learner, NodeId, Proposal, Roles
 from paxos.variants.variant import TOLD, InMessages, Insight, Size, Variant
@@ -32,7 +31,7 @@ def _learn_and_tell(
     return told, [*effects, *told._tell(learner.config.peers), told._resend_timer()]
 
 
-VARIANT: Final = Variant(
+VARIANT = Variant(
     name="small-quorum",
     change="A learner takes 2·acceptances ≥ n - 1 for a quorum: two of five.",
     breaks="R5",

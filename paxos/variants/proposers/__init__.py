@@ -1,7 +1,5 @@
 """Proposers that push the wrong value, count the wrong promises, or give up."""
 
-from typing import Final
-
 from paxos.variants.proposers import (
     half_quorum,
     ignore_accepted,
@@ -19,7 +17,7 @@ from paxos.variants.proposers import (
     stale_promises,
 )
 
-GROUP: Final = (
+GROUP = (
     skips_phase_1.VARIANT,
     number_shared.VARIANT,
     number_reused.VARIANT,

@@ -1,7 +1,5 @@
 """The broken variant ``half-quorum``."""
 
-from typing import Final
-
 from paxos.protocol import Config, Roles
 from paxos.variants.variant import InMessages, Insight, Size, Variant
 
@@ -17,7 +15,7 @@ class HalfIsEnough(Config):
         return (len(self.members) + 1) // 2
 
 
-VARIANT: Final = Variant(
+VARIANT = Variant(
     name="half-quorum",
     change="A quorum is half of the acceptors, rounded up: right for odd numbers only.",
     breaks="R4",

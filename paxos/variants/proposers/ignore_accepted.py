@@ -1,7 +1,5 @@
 """The broken variant ``ignore-accepted``."""
 
-from typing import Final
-
 from paxos.protocol import Proposer, Report, Roles
 from paxos.variants.variant import TOLD, InMessages, Insight, Size, Variant
 
@@ -16,7 +14,7 @@ class IgnoresReports(Proposer):
         return None if self.wishes else super().highest_report()
 
 
-VARIANT: Final = Variant(
+VARIANT = Variant(
     name="ignore-accepted",
     change="A proposer pushes its client's value, whatever the promises report.",
     breaks="R4",

@@ -1,7 +1,6 @@
 """The broken variant ``late-promise``."""
 
 from dataclasses import replace
-from typing import Final
 
 from paxos.protocol import Effect, NodeId, Phase, Promise, Proposer, Roles
 from paxos.variants.variant import InMessages, Insight, Size, Variant
@@ -21,7 +20,7 @@ class ReopensPhase2(Proposer):
         return (pushed if pushed.phase is Phase.ACCEPTING else self), effects
 
 
-VARIANT: Final = Variant(
+VARIANT = Variant(
     name="late-promise",
     change="A promise that comes late begins phase 2 of its ballot anew.",
     breaks="R3",

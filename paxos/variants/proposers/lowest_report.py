@@ -1,7 +1,5 @@
 """The broken variant ``lowest-report``."""
 
-from typing import Final
-
 from paxos.protocol import Proposer, Report, Roles
 from paxos.variants.variant import TOLD, InMessages, Insight, Variant
 
@@ -26,7 +24,7 @@ class TakesLowestReport(Proposer):
         return highest
 
 
-VARIANT: Final = Variant(
+VARIANT = Variant(
     name="lowest-report",
     change="A proposer pushes the lowest-numbered value reported, not the highest.",
     breaks="R4",

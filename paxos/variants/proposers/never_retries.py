@@ -1,7 +1,6 @@
 """The broken variant ``never-retries``."""
 
 from dataclasses import replace
-from typing import Final
 
 from paxos.protocol import Effect, Phase, Proposer, Roles
 from paxos.variants.variant import LIVENESS, Insight, Variant
@@ -17,7 +16,7 @@ class NeverRetries(Proposer):
         return replace(self, phase=Phase.IDLE), []
 
 
-VARIANT: Final = Variant(
+VARIANT = Variant(
     name="never-retries",
     change="A proposer without a quorum does not try again.",
     breaks=LIVENESS,

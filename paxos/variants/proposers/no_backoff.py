@@ -1,10 +1,8 @@
 """The broken variant ``no-backoff``."""
 
-from typing import Final
-
 from paxos.variants.variant import LIVENESS, TOLD, Insight, Variant
 
-VARIANT: Final = Variant(
+VARIANT = Variant(
     name="no-backoff",
     change="A proposer tries again at once, without waiting.",
     breaks=LIVENESS,

@@ -1,7 +1,6 @@
 """The broken variant ``number-reused``."""
 
 from dataclasses import replace
-from typing import Final
 
 from paxos.protocol import Roles, Stored
 from paxos.variants.variant import InMessages, Insight, Size, Variant
@@ -17,7 +16,7 @@ def keep_round(stored: Stored) -> Stored:
     return stored
 
 
-VARIANT: Final = Variant(
+VARIANT = Variant(
     name="number-reused",
     change="A proposer forgets at a restart which rounds it has used.",
     breaks="R3",

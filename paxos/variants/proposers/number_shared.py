@@ -1,7 +1,6 @@
 """The broken variant ``number-shared``."""
 
 from dataclasses import replace
-from typing import Final
 
 from paxos.protocol import Ballot, Effect, Phase, Prepare, Proposer, Roles, Send
 from paxos.variants.variant import Insight, Size, Variant
@@ -26,7 +25,7 @@ class SharesNumbers(Proposer):
         ]
 
 
-VARIANT: Final = Variant(
+VARIANT = Variant(
     name="number-shared",
     change="A proposer numbers its ballots by round alone, so two may use one number.",
     breaks="R3",

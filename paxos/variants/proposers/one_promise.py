@@ -1,7 +1,5 @@
 """The broken variant ``one-promise``."""
 
-from typing import Final
-
 from paxos.protocol import Effect, NodeId, Phase, Promise, Proposer, Roles
 from paxos.variants.variant import TOLD, InMessages, Insight, Size, Variant
 
@@ -19,7 +17,7 @@ class NeedsOnePromise(Proposer):
         return counted, effects
 
 
-VARIANT: Final = Variant(
+VARIANT = Variant(
     name="one-promise",
     change="A proposer asks for acceptance as soon as one acceptor has promised.",
     breaks="R4",

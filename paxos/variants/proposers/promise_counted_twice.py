@@ -1,7 +1,5 @@
 """The broken variant ``promise-counted-twice``."""
 
-from typing import Final
-
 from paxos.protocol import Effect, NodeId, Phase, Promise, Proposer, Report, Roles
 from paxos.variants.variant import InMessages, Insight, Size, Variant
 
@@ -23,7 +21,7 @@ class CountsPromisesTwice(Proposer):
         return super().on_promise(source, message)
 
 
-VARIANT: Final = Variant(
+VARIANT = Variant(
     name="promise-counted-twice",
     change="A proposer counts a promise that arrives twice as those of two acceptors.",
     breaks="R4",

@@ -1,11 +1,9 @@
 """The broken variant ``ranges-starve``."""
 
-from typing import Final
-
 from paxos.protocol import NumberScheme
 from paxos.variants.variant import LIVENESS, Insight, Variant
 
-VARIANT: Final = Variant(
+VARIANT = Variant(
     name="ranges-starve",
     change="Each proposer owns a block of 1,000 numbers; the highest block outbids all.",
     breaks=LIVENESS,

@@ -1,7 +1,5 @@
 """The broken variant ``skips-phase-1``."""
 
-from typing import Final
-
 from paxos.protocol import Effect, Persist, Phase, Proposer, Roles
 from paxos.variants.variant import InMessages, Insight, Size, Variant
 
@@ -20,7 +18,7 @@ class SkipsPhase1(Proposer):
         return pushed, [*(e for e in effects if isinstance(e, Persist)), *accepts]
 
 
-VARIANT: Final = Variant(
+VARIANT = Variant(
     name="skips-phase-1",
     change="A proposer asks for acceptance at once, without asking for promises.",
     breaks="R4",

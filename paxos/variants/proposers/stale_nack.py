@@ -1,7 +1,6 @@
 """The broken variant ``stale-nack``."""
 
 from dataclasses import replace
-from typing import Final
 
 from paxos.protocol import Effect, Nack, NodeId, Phase, Proposer, Roles
 from paxos.variants.variant import LIVENESS, Insight, Variant
@@ -19,7 +18,7 @@ class HeedsStaleNacks(Proposer):
         return super().on_nack(source, message)
 
 
-VARIANT: Final = Variant(
+VARIANT = Variant(
     name="stale-nack",
     change="A refusal of an older ballot makes a proposer abandon its phase 2.",
     breaks=LIVENESS,

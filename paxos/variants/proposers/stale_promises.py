@@ -1,7 +1,6 @@
 """The broken variant ``stale-promises``."""
 
 from dataclasses import replace
-from typing import Final
 
 from paxos.protocol import Effect, NodeId, Promise, Proposer, Roles
 from paxos.variants.variant import InMessages, Insight, Size, Variant
@@ -17,7 +16,7 @@ class CountsStalePromises(Proposer):
         return super().on_promise(source, replace(message, ballot=self.ballot))
 
 
-VARIANT: Final = Variant(
+VARIANT = Variant(
     name="stale-promises",
     change="A proposer counts promises of an older ballot for the one under way.",
     breaks="R4",

@@ -4,8 +4,6 @@ They change the real storage and work on its real files. How the explorer,
 whose disk is a model, is to see each stands in ``faults`` of its ``Keeping``.
 """
 
-from typing import Final
-
 from paxos.variants.storages import (
     corrupt_skipped,
     disk_reformatted,
@@ -15,7 +13,7 @@ from paxos.variants.storages import (
     written_in_place,
 )
 
-GROUP: Final = (
+GROUP = (
     sync_lies.VARIANT,
     disk_reformatted.VARIANT,
     promises_copied.VARIANT,

@@ -1,19 +1,10 @@
 """The broken variant ``corrupt-skipped``."""
 
 from collections.abc import Collection
-from typing import Final
 
+from paxos import storage
 from paxos.protocol import NodeId
-from paxos.storage import (
-    CorruptRecord,
-    Damaged,
-    DiskFaults,
-    Files,
-    Keeping,
-    Recovered,
-    Storage,
-    open_storage,
-)
+from paxos.storage import Damaged, Files, Keeping, Recovered, Storage, open_storage
 from paxos.storage.records import BadRecord, decode_line, encode_line
 from paxos.storage.recovery import located
 from paxos.storage.segments import list_segments, make_segment
@@ -56,10 +47,12 @@ def _leave_out(files: Files) -> None:
         make_segment(files, name, b"".join(lines))
 
 
-LEAVES_OUT: Final = Keeping(open=open_leaving_out, faults=DiskFaults(corrupt=CorruptRecord.OLDER))
+LEAVES_OUT = Keeping(
+    open=open_leaving_out, faults=storage.DiskFaults(corrupt=storage.CorruptRecord.OLDER)
+)
 
 
-VARIANT: Final = Variant(
+VARIANT = Variant(
     name="corrupt-skipped",
     change="A start leaves out records that do not verify.",
     breaks="R6",

@@ -1,7 +1,6 @@
 """The broken variant ``disk-reformatted``."""
 
 from collections.abc import Collection
-from typing import Final
 
 from paxos.protocol import NodeId
 from paxos.storage import DiskFaults, Files, Keeping, LostDisk, Recovered, Storage, open_storage
@@ -11,7 +10,7 @@ from paxos.storage.recovery import located
 from paxos.storage.segments import make_segment, segment_name
 from paxos.variants.variant import Insight, Size, Variant
 
-_FIRST: Final = segment_name(1)
+_FIRST = segment_name(1)
 
 
 def open_or_format(
@@ -42,10 +41,10 @@ def _format_again(files: Files, cluster: str, node_id: NodeId, members: Collecti
     make_segment(files, _FIRST, b"".join(lines))
 
 
-REFORMATS: Final = Keeping(open=open_or_format, faults=DiskFaults(lost=LostDisk.EMPTY))
+REFORMATS = Keeping(open=open_or_format, faults=DiskFaults(lost=LostDisk.EMPTY))
 
 
-VARIANT: Final = Variant(
+VARIANT = Variant(
     name="disk-reformatted",
     change="A node whose disk was lost starts as if it were new.",
     breaks="R6",

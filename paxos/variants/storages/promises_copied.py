@@ -4,7 +4,6 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from typing import Final
 
 from paxos.protocol import AcceptorRecord, Ballot, Stored
 from paxos.storage import DiskFaults, Keeping, LostDisk, Recovered, Storage
@@ -35,12 +34,10 @@ def copy_nothing(
     return recovered
 
 
-COPIES: Final = Keeping(
-    open=open_or_format, copy=copy_promises, faults=DiskFaults(lost=LostDisk.COPIES)
-)
+COPIES = Keeping(open=open_or_format, copy=copy_promises, faults=DiskFaults(lost=LostDisk.COPIES))
 
 
-VARIANT: Final = Variant(
+VARIANT = Variant(
     name="promises-copied",
     change="A node whose disk was lost copies a peer's promises, and answers again.",
     breaks="R6",

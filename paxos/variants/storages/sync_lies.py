@@ -1,7 +1,6 @@
 """The broken variant ``sync-lies``."""
 
 from collections.abc import Collection
-from typing import Final
 
 from paxos.protocol import NodeId
 from paxos.storage import DiskFaults, Files, Keeping, Recovered, Storage, Synced, open_storage
@@ -24,10 +23,10 @@ def open_lying(
     return NeverSyncs(files, read_disk(files)), recovered
 
 
-LIES: Final = Keeping(open=open_lying, faults=DiskFaults(synced=Synced.CACHED))
+LIES = Keeping(open=open_lying, faults=DiskFaults(synced=Synced.CACHED))
 
 
-VARIANT: Final = Variant(
+VARIANT = Variant(
     name="sync-lies",
     change="A sync reports success, and leaves what was written in the page cache.",
     breaks="R6",

@@ -1,19 +1,10 @@
 """The broken variant ``sync-retried``."""
 
 from collections.abc import Collection
-from typing import Final
 
+from paxos import storage
 from paxos.protocol import NodeId
-from paxos.storage import (
-    DiskFaults,
-    FailedSync,
-    Files,
-    Keeping,
-    Recovered,
-    Storage,
-    StorageFailed,
-    open_storage,
-)
+from paxos.storage import Files, Keeping, Recovered, Storage, StorageFailed, open_storage
 from paxos.storage.recovery import read_disk
 from paxos.variants.variant import Insight, Size, Variant
 
@@ -38,10 +29,12 @@ def open_retrying(
     return RetriesSync(files, read_disk(files)), recovered
 
 
-RETRIES: Final = Keeping(open=open_retrying, faults=DiskFaults(failed_sync=FailedSync.GOES_ON))
+RETRIES = Keeping(
+    open=open_retrying, faults=storage.DiskFaults(failed_sync=storage.FailedSync.GOES_ON)
+)
 
 
-VARIANT: Final = Variant(
+VARIANT = Variant(
     name="sync-retried",
     change="A sync that failed is tried again, and its success believed.",
     breaks="R6",

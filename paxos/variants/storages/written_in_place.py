@@ -1,7 +1,6 @@
 """The broken variant ``written-in-place``."""
 
 from collections.abc import Collection, Sequence
-from typing import Final
 
 from paxos.protocol import NodeId, Record
 from paxos.storage import DiskFaults, Files, Keeping, Recovered, Storage, TornRecord, open_storage
@@ -47,10 +46,10 @@ def _truncate(files: Files, name: str) -> None:
     files.sync_directory()
 
 
-IN_PLACE: Final = Keeping(open=open_in_place, faults=DiskFaults(torn=TornRecord.EMPTY))
+IN_PLACE = Keeping(open=open_in_place, faults=DiskFaults(torn=TornRecord.EMPTY))
 
 
-VARIANT: Final = Variant(
+VARIANT = Variant(
     name="written-in-place",
     change="State is written by emptying its file and filling it again.",
     breaks="R6",
