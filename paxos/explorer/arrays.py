@@ -7,7 +7,7 @@ over arrays, however many states it has, and the core is not called at all
 once the tables are full.
 
 Each level is kept as it was found, sorted, 8 bytes a state: the way back needs
-no pointers (:mod:`paxos.explorer.search` walks it). To tell what is new, all
+no pointers (:meth:`ArraySearch.trace` walks it). To tell what is new, all
 that was seen is kept once more, in a few sorted runs that are merged as they
 grow.
 """
@@ -21,7 +21,7 @@ import numpy as np
 from paxos.explorer.model import ModelError
 from paxos.explorer.result import Move, Search, Trace
 from paxos.explorer.rules import judge
-from paxos.explorer.tables import ALL, PRICES, RULES, Row, Tables, rules_of
+from paxos.explorer.tables import ALL, PRICES, RULES, Tables, rules_of
 
 _U64: Final = np.uint64
 _ONE: Final = _U64(1)
@@ -48,12 +48,8 @@ class Layout:
     @property
     def shifts(self) -> tuple[int, ...]:
         """The place of each node's lowest bit."""
-        low = sum(self.counters)
-        found = []
-        for width in reversed(self.widths):
-            found.append(low)
-            low += width
-        return tuple(reversed(found))
+        below = (self.widths[position + 1 :] for position in range(len(self.widths)))
+        return tuple(sum(widths + self.counters) for widths in below)
 
     @property
     def counter_shifts(self) -> tuple[int, int, int]:
@@ -63,24 +59,14 @@ class Layout:
 
     def pack(self, parts: Sequence[int], used: Sequence[int]) -> int:
         """A state as a word."""
-        word = 0
-        for part, shift in zip(parts, self.shifts, strict=True):
-            word |= part << shift
-        for count, shift in zip(used, self.counter_shifts, strict=True):
-            word |= count << shift
-        return word
+        places = zip((*parts, *used), self.shifts + self.counter_shifts, strict=True)
+        return sum(number << shift for number, shift in places)
 
     def unpack(self, word: int) -> tuple[tuple[int, ...], tuple[int, int, int]]:
         """The parts of a word, and what was used up."""
-        parts = tuple(
-            word >> shift & (1 << width) - 1
-            for shift, width in zip(self.shifts, self.widths, strict=True)
-        )
-        ballots, crashes, faults = (
-            word >> shift & (1 << width) - 1
-            for shift, width in zip(self.counter_shifts, self.counters, strict=True)
-        )
-        return parts, (ballots, crashes, faults)
+        places = zip(self.shifts + self.counter_shifts, self.widths + self.counters, strict=True)
+        *parts, ballots, crashes, faults = (word >> at & (1 << width) - 1 for at, width in places)
+        return tuple(parts), (ballots, crashes, faults)
 
 
 class _NodeArrays:
@@ -88,8 +74,6 @@ class _NodeArrays:
 
     def __init__(self, node_count: int) -> None:
         self.part_count = 0
-        self.width = 1
-        self.words = [1] * node_count
         self.count = np.zeros(64, np.int64)
         self.fresh = np.ones(64, np.bool_)
         self.facts = np.zeros(64, np.int64)
@@ -123,6 +107,19 @@ class _NodeArrays:
             self.outgoing = [np.pad(o, ((0, parts_cap - have), (0, 0))) for o in self.outgoing]
 
 
+def _unpacked(words: Words, shifts: Sequence[int], widths: Sequence[int]) -> Iterator[Words]:
+    """For each of these places in a word, the numbers that stand there."""
+    for shift, width in zip(shifts, widths, strict=True):
+        yield words >> _U64(shift) & _U64((1 << width) - 1)
+
+
+def _lacking(run: Words | Numbers, sought: Words | Numbers) -> np.ndarray[Any, np.dtype[np.bool_]]:
+    """Which of those that are sought a sorted run does not hold."""
+    if not len(run):
+        return np.ones(len(sought), np.bool_)
+    return np.not_equal(run.take(np.searchsorted(run, sought), mode="clip"), sought)
+
+
 def _split(bits: int, words: int) -> list[int]:
     return [bits >> 64 * word & 0xFFFF_FFFF_FFFF_FFFF for word in range(words)]
 
@@ -132,19 +129,16 @@ class ArrayTables:
 
     def __init__(self, tables: Tables) -> None:
         self.tables = tables
-        model = tables.model
-        self.model = model
+        self.model = model = tables.model
         self.members = model.members
-        counters = tuple(
-            bound.bit_length() for bound in (model.ballots, model.crashes, model.disk_faults)
-        )
-        self.counters = (counters[0], counters[1], counters[2])
-        self.bounds = (model.ballots, model.crashes, model.disk_faults)
+        self.bounds = model.allowance
+        ballots, crashes, faults = (bound.bit_length() for bound in self.bounds)
+        self.counters = ballots, crashes, faults
         self.nodes = [_NodeArrays(model.nodes) for _ in self.members]
         self.words = [1] * model.nodes
         self.any_broken = False
         self.any_priced = False
-        width = (64 - sum(counters)) // model.nodes
+        width = (64 - sum(self.counters)) // model.nodes
         self.layout = Layout(tuple(width for _ in self.members), self.counters)
         self._take_over()
 
@@ -169,15 +163,9 @@ class ArrayTables:
                 continue
             arrays.reserve(last, 1)
             arrays.facts[first:last] = table.facts[first:last]
-            for position in range(len(self.members)):
-                words = self.words[position]
-                arrays.outgoing[position][first:last] = np.array(
-                    [
-                        _split(table.outgoing[part][position] << _RESERVED, words)
-                        for part in range(first, last)
-                    ],
-                    dtype=_U64,
-                )
+            for position, words in enumerate(self.words):
+                sent = [_split(to[position] << _RESERVED, words) for to in table.outgoing[first:]]
+                arrays.outgoing[position][first:last] = np.array(sent, _U64)
             arrays.part_count = last
 
     def _fill(self, position: int, part: int, available: int) -> None:
@@ -186,21 +174,17 @@ class ArrayTables:
         self.tables.fill(position, part, available)
         rows = table.rows[part]
         arrays.reserve(len(table.parts), len(rows))
-        for column in range(first, len(rows)):
-            self._set_row(position, part, column, rows[column])
+        for column, row in enumerate(rows[first:], first):
+            arrays.need[part, column] = row.need + _RESERVED if row.need >= 0 else row.cost
+            arrays.cost[part, column] = row.cost
+            arrays.target[part, column] = row.target
+            arrays.broken[part, column] = row.broken
+            if row.broken:
+                self.any_broken = True
+            if row.need >= 0 and row.cost:
+                self.any_priced = True
         arrays.count[part] = len(rows)
         arrays.fresh[part] = False
-
-    def _set_row(self, position: int, part: int, column: int, row: Row) -> None:
-        arrays = self.nodes[position]
-        arrays.need[part, column] = row.need + _RESERVED if row.need >= 0 else row.cost
-        arrays.cost[part, column] = row.cost
-        arrays.target[part, column] = row.target
-        arrays.broken[part, column] = row.broken
-        if row.broken:
-            self.any_broken = True
-        if row.need >= 0 and row.cost:
-            self.any_priced = True
 
     def _finish(self, position: int, parts: Sequence[int]) -> None:
         """After parts were filled: bring in what is new, widen what is too narrow, add up."""
@@ -241,24 +225,16 @@ class ArrayTables:
         return [self._moved(words, old) for words in arrays_of_words]
 
     def _moved(self, words: Words, old: Layout) -> Words:
-        new = self.layout
-        counters = sum(self.counters)
-        moved = words & _U64((1 << counters) - 1)
-        for width, shift, to in zip(old.widths, old.shifts, new.shifts, strict=True):
-            moved |= (words >> _U64(shift) & _U64((1 << width) - 1)) << _U64(to)
+        moved = words & _U64((1 << sum(self.counters)) - 1)
+        by_node = _unpacked(words, old.shifts, old.widths)
+        for parts, shift in zip(by_node, self.layout.shifts, strict=True):
+            moved |= parts << _U64(shift)
         return moved
 
     def _set_deltas(self, position: int, parts: Numbers) -> None:
         arrays, layout = self.nodes[position], self.layout
         shift = _U64(layout.shifts[position])
-        ballot, crash, fault = layout.counter_shifts
-        price = np.array(
-            [
-                ballots << ballot | crashes << crash | faults << fault
-                for ballots, crashes, faults in PRICES
-            ],
-            _U64,
-        )
+        price = np.array([layout.pack([0] * len(self.nodes), used) for used in PRICES], _U64)
         step = (arrays.target[parts] - parts[:, None]).astype(_U64) << shift
         arrays.delta[parts] = step + price[arrays.cost[parts]]
 
@@ -266,17 +242,13 @@ class ArrayTables:
 
     def parts_of(self, words: Words) -> list[Numbers]:
         """The nodes' parts in each of these states."""
-        return [
-            (words >> _U64(shift) & _U64((1 << width) - 1)).astype(np.int64)
-            for shift, width in zip(self.layout.shifts, self.layout.widths, strict=True)
-        ]
+        by_node = _unpacked(words, self.layout.shifts, self.layout.widths)
+        return [parts.astype(np.int64) for parts in by_node]
 
     def most_used(self, words: Words) -> list[int]:
         """The most ballots, crashes and faults of a disk that one of these states has."""
-        return [
-            int((words >> _U64(shift) & _U64((1 << width) - 1)).max())
-            for shift, width in zip(self.layout.counter_shifts, self.counters, strict=True)
-        ]
+        counts = _unpacked(words, self.layout.counter_shifts, self.counters)
+        return [int(used.max()) for used in counts]
 
     def budget(self, words: Words) -> Words:
         """The reserved bits of what is available: a bit for each cost that can be paid."""
@@ -347,11 +319,8 @@ class ArrayTables:
             flat += np.arange(total)
             need = arrays.need.ravel().take(flat)
             width = available.shape[1]
-            offered = (
-                available.ravel().take(origin * width + (need >> 6))
-                if width > 1
-                else (available.ravel().take(origin))
-            )
+            places = origin * width + (need >> 6) if width > 1 else origin
+            offered = available.ravel().take(places)
             possible = (offered >> (need & 63).astype(_U64)) & _ONE
             chosen = np.flatnonzero(possible)
             origin, flat = origin.take(chosen), flat.take(chosen)
@@ -388,11 +357,7 @@ class Seen:
     def without(self, words: Words) -> Words:
         """Those of these sorted states that were not seen."""
         for run in self.runs:
-            if not len(words):
-                break
-            places = np.searchsorted(run, words)
-            places[places == len(run)] = 0
-            words = words[run.take(places) != words]
+            words = words[_lacking(run, words)]
         return words
 
     def add(self, words: Words) -> None:
@@ -481,21 +446,15 @@ class ArraySearch(Search):
                     continue
                 first = int(np.flatnonzero(broken & 1 << RULES.index(rule))[0])
                 before = self.trace(int(piece[origin[first]]), len(self._levels) - 1)
-                move = self._move(position, int(flat[first]))
+                move = self._move_at(position, int(flat[first]))
                 self.traces[rule] = (*before, move)
 
-    def _move(self, position: int, flat: int) -> Move:
+    def _move_at(self, position: int, flat: int) -> Move:
         part, column = divmod(flat, self._arrays.nodes[position].need.shape[1])
-        row = self.tables.nodes[position].rows[part][column]
-        return Move(position + 1, self.tables.actions.items[row.action])
+        return self._move(position, self.tables.nodes[position].rows[part][column])
 
     def trace(self, word: int, depth: int) -> Trace:
-        """A shortest way to a state, found level by level from behind.
-
-        Args:
-            word: a state of the level.
-            depth: the level's place, from 0.
-        """
+        """A shortest way to a state of the level ``depth`` (from 0), found from behind."""
         moves: list[Move] = []
         for level in reversed(self._levels[:depth]):
             move, word = self._way_to(word, level)
@@ -508,7 +467,7 @@ class ArraySearch(Search):
                 hits = np.flatnonzero(after == _U64(word))
                 if len(hits):
                     first = hits[0]
-                    return self._move(position, int(flat[first])), int(piece[origin[first]])
+                    return self._move_at(position, int(flat[first])), int(piece[origin[first]])
         raise AssertionError("a state of a level follows from the level before")
 
 
@@ -534,7 +493,7 @@ class Judged:
         for arrays, parts in zip(self._arrays.nodes, self._arrays.parts_of(words), strict=True):
             codes *= self._base
             codes += arrays.facts.take(parts)
-        new = np.flatnonzero(~self._is_met(codes))
+        new = np.flatnonzero(_lacking(self._met, codes))
         if not len(new):
             return
         fresh, firsts = np.unique(codes.take(new), return_index=True)
@@ -544,13 +503,6 @@ class Judged:
                 if name not in self._told:
                     self._told.add(name)
                     yield name, int(words[new[first]])
-
-    def _is_met(self, codes: Numbers) -> np.ndarray[Any, np.dtype[np.bool_]]:
-        if not len(self._met):
-            return np.zeros(len(codes), np.bool_)
-        places = np.searchsorted(self._met, codes)
-        places[places == len(self._met)] = 0
-        return np.equal(self._met.take(places), codes)
 
     def _grow(self) -> None:
         if len(self._tables.facts) <= self._base:

@@ -25,6 +25,7 @@ protocol, so those are searched as whole nodes. A test compares both searches.
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
+from functools import cache
 from typing import Final, NamedTuple, TypeVar
 
 from paxos import protocol
@@ -114,6 +115,14 @@ class _Column(NamedTuple):
     late: tuple[tuple[int, ...], ...]
     heard: tuple[int, ...]
 
+    def heard_as(self, position: int, report: int) -> "_Column":
+        """The same, where a proposer counts this report and waits for nothing old."""
+        return self._replace(
+            prepares=self.prepares & ~(1 << position),
+            late=_changed(self.late, position, ()),
+            heard=_changed(self.heard, position, report),
+        )
+
 
 class _State(NamedTuple):
     """The columns are sorted, so that who is who makes no difference.
@@ -177,13 +186,13 @@ class _Search:
         self._old_rounds = {0, *(ballot.round for ballot in self._old)} | {
             request.ballot.round for start in acceptors for request in start.requests
         }
-        self._accepting: dict[tuple[int, int], int] = {}
-        self._promising: dict[tuple[int, int, int], tuple[int, ...]] = {}
-        self._trimmed: dict[tuple[int, int], int] = {}
-        self._anew: dict[tuple[int, int], int] = {}
-        self._pushing: dict[tuple[int, tuple[int, ...]], tuple[int, int] | None] = {}
-        self._beginning: dict[tuple[int, int], tuple[int, ...]] = {}
-        self._acting: dict[tuple[tuple[int, ...], bool], tuple[int, ...]] = {}
+        self._accepts = cache(self._find_accepts)
+        self._promises = cache(self._find_promises)
+        self._with_history = cache(self._find_with_history)
+        self._unheard = cache(self._find_unheard)
+        self._pushes = cache(self._find_pushes)
+        self._begun = cache(self._find_begun)
+        self._acting = cache(self._find_acting)
         columns = [self._column(start, proposers) for start in acceptors]
         numbers = tuple(self._proposers.number(_at_start(proposer)) for proposer in proposers)
         self._first = self._normal(columns, numbers, 0, 0, 0, 0)
@@ -237,16 +246,10 @@ class _Search:
         for request in start.requests:
             if isinstance(request, protocol.Accept):
                 accepts |= 1 << self._pair(protocol.Proposal(request.ballot, request.value))
-        return self._live_column(
-            _Column(
-                -1 - kept if start.gone else kept,
-                history,
-                accepts,
-                prepares,
-                tuple(late),
-                tuple(heard),
-            )
-        )
+        if start.gone:
+            kept = -1 - kept
+        column = _Column(kept, history, accepts, prepares, tuple(late), tuple(heard))
+        return self._live_column(column)
 
     def _live_column(self, column: _Column) -> int:
         """The number of a column, without requests that would be refused."""
@@ -304,51 +307,23 @@ class _Search:
             chosen |= self._value_bits[bit]
         counts = met & living & ~by_quorum
         if met != counts:
-            columns = [self._forgetful(number, counts) for number in columns]
-        return _State(
-            tuple(sorted(columns)),
-            self._still_acting(proposers, ballots, crashes),
-            pushed & living,
-            chosen,
-            ballots,
-            crashes,
-        )
+            columns = [self._with_history(one, known[one].history & counts) for one in columns]
+        if crashes >= self._bounds.crashes:
+            proposers = self._acting(proposers, ballots < self._bounds.ballots)
+        return _State(tuple(sorted(columns)), proposers, pushed & living, chosen, ballots, crashes)
 
-    def _forgetful(self, number: int, counts: int) -> int:
+    def _find_with_history(self, number: int, history: int) -> int:
         """A column whose history has only those of its pairs that still count."""
-        column = self._columns.items[number]
-        history = column.history & counts
-        if history == column.history:
-            return number
-        key = number, history
-        found = self._trimmed.get(key)
-        if found is None:
-            found = self._columns.number(column._replace(history=history))
-            self._trimmed[key] = found
-        return found
+        return self._columns.number(self._columns.items[number]._replace(history=history))
 
-    def _still_acting(
-        self, proposers: tuple[int, ...], ballots: int, crashes: int
-    ) -> tuple[int, ...]:
-        """The proposers, but -1 for one that will do nothing any more."""
-        bounds = self._bounds
-        if crashes < bounds.crashes:
-            return proposers
-        may_begin = ballots < bounds.ballots
-        key = proposers, may_begin
-        found = self._acting.get(key)
-        if found is None:
-            found = self._acting[key] = tuple(
-                number
-                if number >= 0
-                and (
-                    (may_begin and node in bounds.beginners)
-                    or self._proposers.items[number].phase is protocol.Phase.PREPARING
-                )
-                else -1
-                for node, number in zip(self._ids, proposers, strict=True)
-            )
-        return found
+    def _find_acting(self, proposers: tuple[int, ...], may_begin: bool) -> tuple[int, ...]:
+        """The proposers when no crash is left, but -1 for one that will do nothing any more."""
+        beginners = self._bounds.beginners if may_begin else ()
+        known, preparing = self._proposers.items, protocol.Phase.PREPARING
+        return tuple(
+            one if one >= 0 and (node in beginners or known[one].phase is preparing) else -1
+            for node, one in zip(self._ids, proposers, strict=True)
+        )
 
     # What can happen.
 
@@ -376,56 +351,33 @@ class _Search:
         for position in range(len(self._ids)):
             yield from self._begins(state, position)
 
-    def _accepts(self, number: int, bit: int) -> int:
+    def _find_accepts(self, number: int, bit: int) -> int:
         """A column after its acceptor has accepted a pair."""
-        key = number, bit
-        found = self._accepting.get(key)
-        if found is None:
-            column = self._columns.items[number]
-            after = _accepted(self._acceptors.items[column.kept], self._pairs.items[bit])
-            found = self._accepting[key] = self._live_column(
-                column._replace(kept=self._acceptor(after), history=column.history | 1 << bit)
-            )
-        return found
+        column = self._columns.items[number]
+        kept = self._acceptor(_accepted(self._acceptors.items[column.kept], self._pairs.items[bit]))
+        return self._live_column(column._replace(kept=kept, history=column.history | 1 << bit))
 
-    def _promises(self, number: int, position: int, proposer: int) -> tuple[int, ...]:
+    def _find_promises(self, number: int, position: int, proposer: int) -> tuple[int, ...]:
         """A column after its promise to a proposer was heard, in each way in which that can be."""
-        key = number, position, proposer
-        found = self._promising.get(key)
-        if found is None:
-            found = self._promising[key] = tuple(self._heard(number, position, proposer))
-        return found
-
-    def _heard(self, number: int, position: int, proposer: int) -> Iterator[int]:
         asking, column = self._proposers.items[proposer], self._columns.items[number]
         if asking.phase is not protocol.Phase.PREPARING:
-            return
+            return ()
         found = [(column.kept, report) for report in column.late[position]]
         if asking.ballot != self._old[position] or column.prepares >> position & 1:
-            promised = self._promised(column.kept, asking.ballot)
-            if promised is not None:
-                found.append(promised)
-        for kept, report in found:
-            yield self._live_column(
-                column._replace(
-                    kept=kept,
-                    prepares=column.prepares & ~(1 << position),
-                    late=_changed(column.late, position, ()),
-                    heard=_changed(column.heard, position, report),
-                )
-            )
-
-    def _promised(self, number: int, ballot: protocol.Ballot) -> tuple[int, int] | None:
-        """What an acceptor is after it has promised, and what it reports."""
-        acceptor = self._acceptors.items[number]
-        after, effects = acceptor.on_prepare(
-            ballot.node_id, protocol.Prepare(acceptor.instance, ballot)
+            found += self._promised(column.kept, asking.ballot)
+        return tuple(
+            self._live_column(column.heard_as(position, report)._replace(kept=kept))
+            for kept, report in found
         )
-        found = None
+
+    def _promised(self, number: int, ballot: protocol.Ballot) -> Iterator[tuple[int, int]]:
+        """What an acceptor is after it has promised, and what it reports; nothing if it refuses."""
+        acceptor = self._acceptors.items[number]
+        request = protocol.Prepare(acceptor.instance, ballot)
+        after, effects = acceptor.on_prepare(ballot.node_id, request)
         for effect in effects:
             if isinstance(effect, protocol.Send) and isinstance(effect.message, protocol.Promise):
-                found = self._acceptor(after), self._reports.number(effect.message.accepted)
-        return found
+                yield self._acceptor(after), self._reports.number(effect.message.accepted)
 
     def _settled(self, state: _State, position: int) -> _State:
         """The state behind phase 2's beginning, if a quorum has just promised."""
@@ -434,16 +386,13 @@ class _Search:
         reports = sorted(number for number in heard if number >= 0)
         if len(reports) < self._quorum:
             return self._normal(*state)
-        key = state.proposers[position], tuple(reports)
-        if key not in self._pushing:
-            self._pushing[key] = self._pushes(*key)
-        pushes = self._pushing[key]
+        pushes = self._pushes(state.proposers[position], tuple(reports))
         if pushes is None:
             return self._normal(*state)
         after, bit = pushes
         return self._reset(state._replace(pushed=state.pushed | 1 << bit), position, after)
 
-    def _pushes(self, number: int, reports: Sequence[int]) -> tuple[int, int] | None:
+    def _find_pushes(self, number: int, reports: Sequence[int]) -> tuple[int, int] | None:
         """A proposer that a quorum has promised this, and the pair that it asks to accept."""
         proposer = self._proposers.items[number]
         *first, last = [
@@ -478,17 +427,11 @@ class _Search:
             if after != number:
                 yield self._reset(state._replace(crashes=state.crashes + 1), position, after)
 
-    def _begun(self, number: int, floor: int) -> tuple[int, ...]:
+    def _find_begun(self, number: int, floor: int) -> tuple[int, ...]:
         """A proposer after it has begun a ballot above a round, in each way in which that can be."""
-        key = number, floor
-        found = self._beginning.get(key)
-        if found is None:
-            proposer = self._proposers.items[number]
-            raised = replace(proposer, highest=max(proposer.highest, protocol.Ballot(floor, 0)))
-            found = self._beginning[key] = tuple(
-                self._proposers.number(begun) for begun in _begun(raised, self._bounds.values)
-            )
-        return found
+        proposer = self._proposers.items[number]
+        raised = replace(proposer, highest=max(proposer.highest, protocol.Ballot(floor, 0)))
+        return tuple(map(self._proposers.number, _begun(raised, self._bounds.values)))
 
     def _floors(self, state: _State) -> list[int]:
         """What a refusal could tell a new ballot to go above: whatever anybody has promised.
@@ -506,29 +449,13 @@ class _Search:
     def _reset(self, state: _State, position: int, number: int) -> _State:
         """A proposer is another one, has heard nothing, and waits for nothing old."""
         columns, proposers, pushed, chosen, ballots, crashes = state
-        return self._normal(
-            [self._unheard(column, position) for column in columns],
-            _changed(proposers, position, number),
-            pushed,
-            chosen,
-            ballots,
-            crashes,
-        )
+        unheard = [self._unheard(column, position) for column in columns]
+        proposers = _changed(proposers, position, number)
+        return self._normal(unheard, proposers, pushed, chosen, ballots, crashes)
 
-    def _unheard(self, number: int, position: int) -> int:
+    def _find_unheard(self, number: int, position: int) -> int:
         """A column of which a proposer has heard nothing, and waits for nothing old."""
-        key = number, position
-        found = self._anew.get(key)
-        if found is None:
-            column = self._columns.items[number]
-            found = self._anew[key] = self._columns.number(
-                column._replace(
-                    prepares=column.prepares & ~(1 << position),
-                    late=_changed(column.late, position, ()),
-                    heard=_changed(column.heard, position, -1),
-                )
-            )
-        return found
+        return self._columns.number(self._columns.items[number].heard_as(position, -1))
 
 
 def _accepted(acceptor: protocol.Acceptor, pair: protocol.Proposal) -> protocol.Acceptor:

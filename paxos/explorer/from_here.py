@@ -50,7 +50,9 @@ class Onward(Model):
         return node_id in self.beginners
 
 
-class _Notes(PlainSearch):
+class OnwardSearch(PlainSearch):
+    """Every state from here on."""
+
     def names_of(self, facts: Sequence[Facts]) -> tuple[str, ...]:
         """The properties of a state, and the values that are chosen in it."""
         found = super().names_of(facts)
@@ -58,23 +60,11 @@ class _Notes(PlainSearch):
         return found + tuple(CHOSEN + value for value in values)
 
 
-class OnwardSearch(_Notes):
-    """Every state from here on."""
-
-
-class ReducedOnwardSearch(_Notes, ReducedSearch):
+class ReducedOnwardSearch(OnwardSearch, ReducedSearch):
     """The same without dead messages."""
 
 
-def search_from(
-    starts: Sequence[Start], model: Onward, accused: Accused
-) -> OnwardSearch | ReducedOnwardSearch:
-    """A search that has not begun yet.
-
-    Args:
-        starts: the nodes, by position.
-        model: the bounds; with ``reduced`` dead messages are dropped.
-        accused: the protocol.
-    """
+def search_from(starts: Sequence[Start], model: Onward, accused: Accused) -> OnwardSearch:
+    """A search that has not begun yet; ``starts`` are the nodes, by position."""
     tables = Tables(model, accused, starts)
     return ReducedOnwardSearch(tables) if model.reduced else OnwardSearch(tables)

@@ -34,33 +34,14 @@ States are integers: each acceptor's memory as the number of its interned
 state, then a bit for each message.
 """
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 from itertools import combinations, product
 from typing import Final
 
-from paxos.protocol import (
-    ROLES,
-    Accept,
-    Accepted,
-    Acceptor,
-    Ballot,
-    Effect,
-    Learner,
-    Message,
-    NodeId,
-    Prepare,
-    Promise,
-    Proposal,
-    Proposer,
-    ProposeRequested,
-    Report,
-    Roles,
-    Send,
-    Settings,
-    Stored,
-    majority,
-)
+from paxos import protocol
+from paxos.explorer.tables import Interned, bits_of
+from paxos.protocol import Accept, Accepted, Ballot, Message, NodeId, Prepare, Promise, Proposal
 
 CHOSEN: Final = "a value can be chosen"
 AGREEMENT: Final = "agreement"
@@ -140,7 +121,7 @@ def explore_messages(
     acceptors: int,
     values: int,
     ballots: int,
-    roles: Roles = ROLES,
+    roles: protocol.Roles = protocol.ROLES,
     *,
     until: frozenset[str] | None = None,
     watch: Callable[[Progress], bool] = lambda _progress: True,
@@ -165,7 +146,7 @@ def explore_messages(
 
 
 @dataclass(frozen=True, slots=True)
-class _Step:
+class _Edge:
     """A transition of one acceptor or ballot, for every state with the same key.
 
     Attributes:
@@ -194,36 +175,28 @@ class _Attempt:
         heeded: the messages that change anything, as bits.
     """
 
-    nodes: list[tuple[Proposer, frozenset[str]]] = field(default_factory=list)
+    nodes: Interned[tuple[protocol.Proposer, frozenset[str]]] = field(default_factory=Interned)
     starts: list[int] = field(default_factory=list)
     prepare: int = 0
     ways: dict[tuple[int, int], int] = field(default_factory=dict)
     heeded: int = 0
-    numbers: dict[tuple[Proposer, frozenset[str]], int] = field(default_factory=dict)
-    steps: dict[int, tuple[_Step, ...]] = field(default_factory=dict)
-
-    def number(self, node: tuple[Proposer, frozenset[str]]) -> int:
-        if node not in self.numbers:
-            self.numbers[node] = len(self.nodes)
-            self.nodes.append(node)
-        return self.numbers[node]
+    steps: dict[int, tuple[_Edge, ...]] = field(default_factory=dict)
 
 
 class _Model:
     """The transitions of a state, each worked out by the core once."""
 
-    def __init__(self, acceptors: int, values: int, ballots: int, roles: Roles) -> None:
+    def __init__(self, acceptors: int, values: int, ballots: int, roles: protocol.Roles) -> None:
         self.bounds: Final = (acceptors, values, ballots)
         self.roles: Final = roles
         self.members: Final = tuple(range(1, acceptors + 1))
         self.ballots: Final = tuple(Ballot(number + 1, _PROPOSER) for number in range(ballots))
         self.values: Final = tuple(f"v{number + 1}" for number in range(values))
-        self.quorum: Final = majority(acceptors)
-        self._config = roles.config(_INSTANCE, _PROPOSER, self.members, Settings())
+        self.quorum: Final = protocol.majority(acceptors)
+        self._config = roles.config(_INSTANCE, _PROPOSER, self.members, protocol.Settings())
         # A number is reused when the round does not come back from the disk.
-        self._reuses = roles.recover(Stored(round=1)).round != 1
-        self._memories: list[Acceptor] = []
-        self._memory_numbers: dict[Acceptor, int] = {}
+        self._reuses = roles.recover(protocol.Stored(round=1)).round != 1
+        self._memories: Interned[protocol.Acceptor] = Interned()
         self._messages: list[tuple[NodeId, Message]] = []
         self._bits: dict[tuple[NodeId, Message], int] = {}
         self._attempts: dict[Ballot, _Attempt] = {}
@@ -232,7 +205,7 @@ class _Model:
         self._replies = dict.fromkeys(self.members, 0)
         self._acceptances = 0
         # For each acceptor: the bits of its memory, and its steps by all that they depend on.
-        self._acceptor_steps: list[tuple[NodeId, int, dict[int, tuple[_Step, ...]]]] = [
+        self._acceptor_steps: list[tuple[NodeId, int, dict[int, tuple[_Edge, ...]]]] = [
             (member, ((1 << _MEMORY_BITS) - 1) << self._shift(member), {})
             for member in self.members
         ]
@@ -243,7 +216,7 @@ class _Model:
 
     # --- what is asked --------------------------------------------------------
 
-    def steps(self, state: int) -> list[_Step]:
+    def steps(self, state: int) -> list[_Edge]:
         """Every transition of a state, in a fixed order."""
         found = list(self._prepares)
         for ballot in self.ballots:
@@ -273,18 +246,14 @@ class _Model:
 
     def messages(self, bits: int) -> Iterator[tuple[NodeId, Message]]:
         """The messages of a set, with their senders (0: a proposer)."""
-        rest = bits >> _MESSAGE_SHIFT
-        while rest:
-            low = rest & -rest
-            yield self._messages[low.bit_length() - 1]
-            rest ^= low
+        return (self._messages[bit] for bit in bits_of(bits >> _MESSAGE_SHIFT))
 
     # --- acceptors ------------------------------------------------------------
 
-    def _steps_of(self, member: NodeId, state: int) -> Iterator[_Step]:
+    def _steps_of(self, member: NodeId, state: int) -> Iterator[_Edge]:
         shift = self._shift(member)
         number = state >> shift & ((1 << _MEMORY_BITS) - 1)
-        memory = self._memories[number]
+        memory = self._memories.items[number]
         replies = [message for _, message in self.messages(state & self._replies[member])]
         for _, request in self.messages(state & self._requests):
             assert isinstance(request, Prepare | Accept), "acceptors are asked these two"
@@ -296,24 +265,21 @@ class _Model:
                 after, effects = memory.on_accept(_PROPOSER, request)
             for reply in _sent(effects):
                 if isinstance(reply, Promise | Accepted):
-                    yield _Step(
+                    yield _Edge(
                         (number ^ self._memory(after)) << shift,
                         self._bit(member, reply),
                         1,
                         _broken_by_reply(reply, replies),
                         _reply_sentence(member, reply),
                     )
-        back = self.roles.recover(Stored(memory.promised, memory.accepted, round=1))
+        back = self.roles.recover(protocol.Stored(memory.promised, memory.accepted, round=1))
         restarted = self._memory(self.roles.acceptor(_INSTANCE, back.promised, back.accepted))
         if restarted != number:
-            yield _Step((number ^ restarted) << shift, 0, 1, (), f"n{member} restarts")
+            yield _Edge((number ^ restarted) << shift, 0, 1, (), f"n{member} restarts")
 
-    def _memory(self, acceptor: Acceptor) -> int:
-        number = self._memory_numbers.get(acceptor)
-        if number is None:
-            number = self._memory_numbers[acceptor] = len(self._memories)
-            assert number < 1 << _MEMORY_BITS, "an acceptor has more states than there is room for"
-            self._memories.append(acceptor)
+    def _memory(self, acceptor: protocol.Acceptor) -> int:
+        number = self._memories.number(acceptor)
+        assert number < 1 << _MEMORY_BITS, "an acceptor has more states than there is room for"
         return number
 
     def _shift(self, member: NodeId) -> int:
@@ -339,19 +305,19 @@ class _Model:
 
     # --- proposers ------------------------------------------------------------
 
-    def _begin(self, ballot: Ballot) -> Iterator[_Step]:
+    def _begin(self, ballot: Ballot) -> Iterator[_Edge]:
         """Phase1a; the same for every value, of which a Prepare says nothing."""
         attempt = self._attempts[ballot] = _Attempt()
         idle = self.roles.proposer(self._config, last_round=ballot.round - 1)
         for value in self.values:
-            begun, effects = idle.on_propose(ProposeRequested(_INSTANCE, 1, value, 1))
+            begun, effects = idle.on_propose(protocol.ProposeRequested(_INSTANCE, 1, value, 1))
             assert begun.ballot == ballot, f"it began {begun.ballot}, not {ballot}"
-            attempt.starts.append(attempt.number((begun, _asked(effects))))
+            attempt.starts.append(attempt.nodes.number((begun, _asked(effects))))
             if Prepare(_INSTANCE, ballot) in _sent(effects):
                 attempt.prepare = self._bit(0, Prepare(_INSTANCE, ballot))
         # Who skips phase 1 sends none.
         if attempt.prepare:
-            yield _Step(
+            yield _Edge(
                 0, attempt.prepare, 1, (), f"ballot {_shown(ballot)} begins: Prepare to all"
             )
 
@@ -363,13 +329,13 @@ class _Model:
         heeded = attempt.heeded
         while todo:
             node, (bit, source, promise) = todo.pop()
-            proposer, asked = attempt.nodes[node]
+            proposer, asked = attempt.nodes.items[node]
             after, effects = proposer.on_promise(source, promise)
             asking = asked | _asked(effects)
             if (after, asking) == (proposer, asked):
                 continue
             known = len(attempt.nodes)
-            attempt.ways[node, bit] = number = attempt.number((after, asking))
+            attempt.ways[node, bit] = number = attempt.nodes.number((after, asking))
             attempt.heeded |= bit
             if number == known:
                 todo += [(number, one) for one in self._promises()]
@@ -382,7 +348,7 @@ class _Model:
             if isinstance(message, Promise):
                 yield bit, sender, message
 
-    def _attempt_steps(self, ballot: Ballot, attempt: _Attempt, state: int) -> tuple[_Step, ...]:
+    def _attempt_steps(self, ballot: Ballot, attempt: _Attempt, state: int) -> tuple[_Edge, ...]:
         """Phase2a at a ballot: which values its proposer may ask to accept now."""
         if attempt.prepare & ~state:
             return ()
@@ -392,14 +358,14 @@ class _Model:
             if isinstance(request, Accept) and request.ballot == ballot
         )
         # The specification's ways to a value: a quorum and a witness in it.
-        ways: dict[str, dict[tuple[Report, ...], int]] = {}
+        ways: dict[str, dict[tuple[protocol.Report, ...], int]] = {}
         for node in self._reach(attempt, state):
-            proposer, sent = attempt.nodes[node]
+            proposer, sent = attempt.nodes.items[node]
             fresh = sent if self._reuses else sent - asked if sent >= asked else frozenset()
             for value in fresh if len(fresh) == 1 else ():
                 ways.setdefault(value, {})[proposer.promises] = _witness_count(proposer, value)
         return tuple(
-            _Step(
+            _Edge(
                 0,
                 self._bit(0, Accept(_INSTANCE, ballot, value)),
                 sum(found.values()),
@@ -439,11 +405,8 @@ class _Model:
         """R4: some quorum reports nothing, or its highest report dictates the value."""
         for members in combinations(sorted(reports), self.quorum):
             for answers in product(*(reports[member] for member in members)):
-                pairs = [answer for answer in answers if answer is not None]
-                highest = max((pair.ballot for pair in pairs), default=None)
-                if highest is None or any(
-                    pair.ballot == highest and pair.value == value for pair in pairs
-                ):
+                highest = _highest(answers)
+                if not highest or any(pair.value == value for pair in highest):
                     return True
         return False
 
@@ -463,7 +426,7 @@ class _Model:
 
         Each set is given in one order: a learner counts and keeps no order.
         """
-        learner: Learner = self.roles.learner(self._config)
+        learner: protocol.Learner = self.roles.learner(self._config)
         learned: frozenset[str] = frozenset()
         for sender, message in self.messages(bits):
             assert isinstance(message, Accepted), "only acceptances are counted"
@@ -475,20 +438,25 @@ class _Model:
         return learned
 
 
-def _sent(effects: list[Effect]) -> list[Message]:
-    return [effect.message for effect in effects if isinstance(effect, Send)]
+def _sent(effects: list[protocol.Effect]) -> list[Message]:
+    return [effect.message for effect in effects if isinstance(effect, protocol.Send)]
 
 
-def _asked(effects: list[Effect]) -> frozenset[str]:
+def _asked(effects: list[protocol.Effect]) -> frozenset[str]:
     """The values that a proposer asks to accept."""
     return frozenset(message.value for message in _sent(effects) if isinstance(message, Accept))
 
 
-def _witness_count(proposer: Proposer, value: str) -> int:
+def _highest(reports: Iterable[Proposal | None]) -> list[Proposal]:
+    """Those of the reported pairs that have the highest ballot."""
+    pairs = [pair for pair in reports if pair is not None]
+    return [pair for pair in pairs if all(other.ballot <= pair.ballot for other in pairs)]
+
+
+def _witness_count(proposer: protocol.Proposer, value: str) -> int:
     """How many promises may have dictated the value; 1 when it was free."""
-    pairs = [report.accepted for report in proposer.promises if report.accepted is not None]
-    highest = max((pair.ballot for pair in pairs), default=None)
-    return max(1, sum(pair.ballot == highest and pair.value == value for pair in pairs))
+    highest = _highest(report.accepted for report in proposer.promises)
+    return max(1, sum(pair.value == value for pair in highest))
 
 
 def _broken_by_reply(reply: Promise | Accepted, replies: list[Message]) -> tuple[str, ...]:
@@ -497,10 +465,7 @@ def _broken_by_reply(reply: Promise | Accepted, replies: list[Message]) -> tuple
     broken = ["R1"] if any(sent.ballot > reply.ballot for sent in earlier) else []
     if isinstance(reply, Promise):
         pairs = [Proposal(s.ballot, s.value) for s in earlier if isinstance(s, Accepted)]
-        highest = max((pair.ballot for pair in pairs), default=None)
-        if not any(pair == reply.accepted for pair in pairs if pair.ballot == highest) and (
-            pairs or reply.accepted is not None
-        ):
+        if (pairs or reply.accepted) and reply.accepted not in _highest(pairs):
             broken.append("R2")
     return tuple(broken)
 
@@ -508,13 +473,9 @@ def _broken_by_reply(reply: Promise | Accepted, replies: list[Message]) -> tuple
 def _reply_sentence(member: NodeId, reply: Promise | Accepted) -> str:
     if isinstance(reply, Accepted):
         return f"n{member} accepts {reply.value} at {_shown(reply.ballot)}"
-    if reply.accepted is None:
-        return f"n{member} promises {_shown(reply.ballot)} and reports nothing"
     pair = reply.accepted
-    return (
-        f"n{member} promises {_shown(reply.ballot)} and reports "
-        f"{pair.value}, accepted at {_shown(pair.ballot)}"
-    )
+    report = "nothing" if pair is None else f"{pair.value}, accepted at {_shown(pair.ballot)}"
+    return f"n{member} promises {_shown(reply.ballot)} and reports {report}"
 
 
 def _shown(ballot: Ballot) -> int:
@@ -547,17 +508,8 @@ class _Search:
             complete = self._expand(level, following)
             level = following
             self._depth += bool(level)
-        acceptors, values, ballots = self._model.bounds
-        return Explored(
-            acceptors,
-            values,
-            ballots,
-            len(self._parents),
-            self._generated,
-            self._depth,
-            complete,
-            self._traces,
-        )
+        counts = len(self._parents), self._generated, self._depth
+        return Explored(*self._model.bounds, *counts, complete, self._traces)
 
     def _expand(self, level: list[int], following: list[int]) -> bool:
         """Visit the successors of a level; whether to go on."""
@@ -581,7 +533,7 @@ class _Search:
     def _goes_on(self, frontier: int) -> bool:
         return self._watch(Progress(len(self._parents), self._generated, self._depth, frontier))
 
-    def _judge(self, state: int, after: int, step: _Step) -> None:
+    def _judge(self, state: int, after: int, step: _Edge) -> None:
         chosen, learned = self._model.chosen_and_learned(after)
         if not chosen and not learned:
             return
@@ -592,7 +544,7 @@ class _Search:
         if len(chosen | learned) > 1:
             self._note(AGREEMENT, state, step)
 
-    def _note(self, what: str, state: int, last: _Step) -> None:
+    def _note(self, what: str, state: int, last: _Edge) -> None:
         """Keep the first way to something: the search is breadth-first, so none is shorter."""
         if what in self._traces:
             return

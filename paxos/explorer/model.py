@@ -75,6 +75,11 @@ class Model:
         return tuple(range(1, self.nodes + 1))
 
     @property
+    def allowance(self) -> tuple[int, int, int]:
+        """What a schedule may use up: ballots, crashes and faults of a disk."""
+        return self.ballots, self.crashes, self.disk_faults
+
+    @property
     def wishes(self) -> tuple[str, ...]:
         """The values that a client may wish for."""
         return VALUES[: self.values]

@@ -16,8 +16,8 @@ fields that serve them alone.
 
 from collections.abc import Callable, Hashable, Iterable
 from dataclasses import dataclass, field, fields, replace
+from functools import cache
 from operator import attrgetter
-from typing import Any, Final
 
 from paxos import protocol
 from paxos.explorer.model import INSTANCE, Accused, Model
@@ -106,16 +106,28 @@ class Local:
         return roles, self.pending, self.disk, self.ghost, self.refused
 
 
-def _without_config(role: protocol.Proposer | protocol.Learner) -> tuple[Hashable, ...]:
-    values = _VALUES.get(type(role))
-    if values is None:
-        # All fields of the class, whatever a broken one may have added.
-        names = [field.name for field in fields(role) if field.name != "config"]
-        values = _VALUES[type(role)] = attrgetter(*names)
-    return values(role)
+def _without_config(role: object) -> Hashable:
+    kind: type = type(role)
+    return _reader_of(kind)(role)
 
 
-_VALUES: Final[dict[type, Callable[[Any], Any]]] = {}
+@cache
+def _reader_of(kind: type) -> Callable[[object], Hashable]:
+    # All fields of the class, whatever a broken one may have added.
+    return attrgetter(*(field.name for field in fields(kind) if field.name != "config"))
+
+
+def pairs_of(*known: protocol.Proposal | protocol.LearnedRecord | None) -> frozenset[Pair]:
+    """Ballot and value of each that is there."""
+    return frozenset([(one.ballot, one.value) for one in known if one is not None])
+
+
+def heard(local: Local) -> frozenset[protocol.Report]:
+    """The Promises of the ballot under way that arrived since it was begun."""
+    if local.memory is None:
+        return frozenset()
+    counted = frozenset(local.memory.proposer.promises)
+    return (counted - local.ghost.unheard) | local.ghost.unheeded
 
 
 def newborn(model: Model, accused: Accused, node_id: protocol.NodeId) -> Local:
@@ -139,8 +151,6 @@ def as_found(
     Args:
         memory: ``None`` while it is down.
         awaited: the effects of its last step that it has not carried out yet.
-        disk: what outlives its process.
-        ghost: what the rules remember.
     """
     known = None if memory is None else _projected(memory)
     return _without_idle_ghost(Local(known, tuple(_kept(awaited)), disk, ghost))
@@ -151,10 +161,10 @@ def as_found(
 
 def deliver(local: Local, source: protocol.NodeId, message: Message) -> Local:
     """A message arrives."""
-    heard = None
+    report = None
     if isinstance(message, protocol.Promise) and message.ballot == _at_rest(local).proposer.ballot:
-        heard = protocol.Report(source, message.accepted)
-    return _step(local, protocol.Received(source, message), heard)
+        report = protocol.Report(source, message.accepted)
+    return _step(local, protocol.Received(source, message), report)
 
 
 def start_ballot(local: Local, value: str | None) -> Local | None:
@@ -224,7 +234,6 @@ def persist(local: Local, accused: Accused, *, fails: bool = False) -> Local:
 
     Args:
         local: a node whose next effect is a ``Persist``.
-        accused: whose storage it is.
         fails: whether the sync fails. Then nothing is durable, and what was
             written counts as clean: a later sync does not bring it to the disk.
     """
@@ -361,48 +370,25 @@ def _fired(timer: protocol.Timer, token: int) -> protocol.TimeoutFired:
 def _step(
     local: Local,
     given: protocol.Received | protocol.ProposeRequested | protocol.TimeoutFired,
-    heard: protocol.Report | None = None,
+    report: protocol.Report | None = None,
 ) -> Local:
     before = _at_rest(local)
     after, effects = before.step(given)
     memory = _projected(after)
-    pending = tuple(_kept(effects))
-    ghost = local.ghost
+    ghost, proposer = local.ghost, memory.proposer
     # What was heard and what is counted differ in broken proposers only.
-    changes = (memory.proposer.ballot, memory.proposer.promises) != (
-        before.proposer.ballot,
-        before.proposer.promises,
-    )
-    if heard is not None or changes:
-        ghost = _with_heard(local, memory, heard)
-    untrue = frozenset(_told_chosen(effects)) - _learned(memory)
-    if untrue - ghost.told_chosen:
+    is_same_ballot = proposer.ballot == before.proposer.ballot
+    if report is not None or not is_same_ballot or proposer.promises != before.proposer.promises:
+        known = heard(local) if is_same_ballot else frozenset()
+        if report is not None:
+            known |= {report}
+        counted = frozenset(proposer.promises)
+        ghost = replace(ghost, unheeded=known - counted, unheard=counted - known)
+    told = [effect.learned for effect in effects if isinstance(effect, protocol.Answer)]
+    if told and (untrue := pairs_of(*told) - pairs_of(memory.learner.learned)):
         ghost = replace(ghost, told_chosen=ghost.told_chosen | untrue)
-    stepped = Local(memory, pending, local.disk, ghost, local.refused)
+    stepped = Local(memory, tuple(_kept(effects)), local.disk, ghost, local.refused)
     return _without_idle_ghost(stepped)
-
-
-def _with_heard(local: Local, memory: protocol.Instance, heard: protocol.Report | None) -> Ghost:
-    assert local.memory is not None, "only a node that is up hears"
-    before, proposer = local.memory.proposer, memory.proposer
-    known: frozenset[protocol.Report] = frozenset()
-    if proposer.ballot == before.ballot:
-        known = (frozenset(before.promises) - local.ghost.unheard) | local.ghost.unheeded
-    if heard is not None:
-        known |= {heard}
-    counted = frozenset(proposer.promises)
-    return replace(local.ghost, unheeded=known - counted, unheard=counted - known)
-
-
-def _told_chosen(effects: Iterable[protocol.Effect]) -> Iterable[Pair]:
-    for effect in effects:
-        if isinstance(effect, protocol.Answer) and effect.learned is not None:
-            yield effect.learned.ballot, effect.learned.value
-
-
-def _learned(memory: protocol.Instance) -> frozenset[Pair]:
-    learned = memory.learner.learned
-    return frozenset() if learned is None else frozenset({(learned.ballot, learned.value)})
 
 
 def _kept(effects: Iterable[protocol.Effect]) -> Iterable[protocol.Persist | protocol.Send]:
@@ -452,14 +438,8 @@ def _with_ghost(before: Local, after: Local) -> Local:
     was, now = before.disk.durable, after.disk.durable
     if was == now:
         return after
-    accepted = before.ghost.accepted | _pairs(was) - _pairs(now)
+    accepted = before.ghost.accepted | pairs_of(was.accepted) - pairs_of(now.accepted)
     return replace(after, ghost=replace(after.ghost, accepted=accepted))
-
-
-def _pairs(stored: protocol.Stored) -> frozenset[Pair]:
-    if stored.accepted is None:
-        return frozenset()
-    return frozenset({(stored.accepted.ballot, stored.accepted.value)})
 
 
 Disk = DiskState  # Released under this name.

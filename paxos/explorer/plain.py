@@ -4,6 +4,7 @@ It is the reference for the engine with numpy, and the one that runs in a
 browser tab. A state is a tuple: the nodes' parts, then what was used up.
 """
 
+import operator
 from collections.abc import Collection, Iterator, Sequence
 
 from paxos.explorer.result import Move, Search, Trace
@@ -22,7 +23,6 @@ class PlainSearch(Search):
 
     def __init__(self, tables: Tables) -> None:
         super().__init__(tables)
-        self._bounds = (self.model.ballots, self.model.crashes, self.model.disk_faults)
         self._paid: dict[tuple[tuple[int, ...], int], tuple[int, ...] | None] = {}
         self._judged: dict[tuple[int, ...], tuple[str, ...]] = {}
         first = (0,) * self.model.nodes + (0, 0, 0)
@@ -66,8 +66,8 @@ class PlainSearch(Search):
         """What is used up when a cost is paid; ``None`` if that is too much."""
         key = used, cost
         if key not in self._paid:
-            spent = tuple(map(sum, zip(used, PRICES[cost], strict=True)))
-            can_be = all(have <= bound for have, bound in zip(spent, self._bounds, strict=True))
+            spent = tuple(map(operator.add, used, PRICES[cost]))
+            can_be = all(map(operator.le, spent, self.model.allowance))
             if can_be:
                 self.use(spent)
             self._paid[key] = spent if can_be else None
@@ -98,9 +98,6 @@ class PlainSearch(Search):
             moves.append(self._move(position, row))
             step = self.reached[state]
         return tuple(reversed(moves))
-
-    def _move(self, position: int, row: Row) -> Move:
-        return Move(position + 1, self.tables.actions.items[row.action])
 
     def _judge(self, state: State) -> None:
         facts = tuple(

@@ -18,6 +18,7 @@ Counts of a reduced search are its own, and never told as those of the model.
 It uses the plain engine, for what is left is small.
 """
 
+from collections import defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass
 
@@ -26,6 +27,8 @@ from paxos.explorer import node as nodes
 from paxos.explorer.node import Local, Pair
 from paxos.explorer.plain import PlainSearch, State
 from paxos.explorer.tables import Envelope, NodeTable, Row, Sent, Tables, bits_of
+
+_Request = protocol.Prepare | protocol.Accept
 
 
 class NotReducible(Exception):
@@ -56,9 +59,9 @@ class ReducedSearch(PlainSearch):
         super().__init__(tables)
         self._crashes = self.model.crashes > 0
         # By node and part: with which messages to it the node is done.
-        self._done: list[dict[int, _Masks]] = [{} for _ in self.model.members]
+        self._done: list[dict[int, _Masks]] = [defaultdict(_Masks) for _ in self.model.members]
         # By sender, its part and addressee: which requests are over at the sender.
-        self._over: dict[tuple[int, int, int], _Masks] = {}
+        self._over: dict[tuple[int, int, int], _Masks] = defaultdict(_Masks)
         self._requests = [_Masks() for _ in self.model.members]
         self._stripped: dict[tuple[int, int, tuple[int, ...]], int] = {}
         self._tested_steps: set[tuple[int, int, int]] = set()
@@ -109,17 +112,13 @@ class ReducedSearch(PlainSearch):
     def _requests_to(self, position: int) -> int:
         masks, arriving = self._requests[position], self.tables.nodes[position].arriving
         for bit in range(masks.seen, len(arriving)):
-            masks.bits |= (
-                isinstance(arriving[bit].message, protocol.Prepare | protocol.Accept) << bit
-            )
+            masks.bits |= isinstance(arriving[bit].message, _Request) << bit
         masks.seen = len(arriving)
         return masks.bits
 
     def _done_with(self, position: int, part: int) -> int:
         table = self.tables.nodes[position]
-        masks = self._done[position].get(part)
-        if masks is None:
-            masks = self._done[position][part] = _Masks()
+        masks = self._done[position][part]
         if masks.seen < len(table.arriving):
             local, told = self._local(table, part)
             for bit in range(masks.seen, len(table.arriving)):
@@ -132,17 +131,13 @@ class ReducedSearch(PlainSearch):
 
     def _over_at(self, sender: int, part: int, to: int) -> int:
         arriving = self.tables.nodes[to].arriving
-        masks = self._over.get((sender, part, to))
-        if masks is None:
-            masks = self._over[sender, part, to] = _Masks()
+        masks = self._over[sender, part, to]
         if masks.seen < len(arriving):
             local, _ = self._local(self.tables.nodes[sender], part)
             for bit in range(masks.seen, len(arriving)):
                 envelope = arriving[bit]
                 message = envelope.message
-                if envelope.source == sender + 1 and isinstance(
-                    message, protocol.Prepare | protocol.Accept
-                ):
+                if envelope.source == sender + 1 and isinstance(message, _Request):
                     masks.bits |= _is_over(local, message.ballot) << bit
             masks.seen = len(arriving)
         return masks.bits
@@ -169,10 +164,7 @@ class ReducedSearch(PlainSearch):
             answer = effect.message if isinstance(effect, protocol.Send) else None
             match answer:
                 case protocol.Promise(_, ballot) | protocol.Nack(_, ballot):
-                    about = (
-                        isinstance(message, protocol.Prepare | protocol.Accept)
-                        and message.ballot == ballot
-                    )
+                    about = isinstance(message, _Request) and message.ballot == ballot
                     harmless = harmless and about
                 case protocol.Accepted(_, ballot, value):
                     harmless = harmless and (ballot, value) in told
@@ -207,7 +199,6 @@ def _is_done_with(
     """Whether a node itself stays as it is, whenever the message comes.
 
     Args:
-        local: the node.
         told: what it has told to have accepted.
         crashes: whether a node of the model may forget.
     """
@@ -224,34 +215,22 @@ def _is_done_with(
         case protocol.Promise(_, ballot, accepted_pair):
             if _is_past(local, ballot):
                 return True
-            proposer = local.memory.proposer if local.memory is not None else None
-            return (
-                proposer is not None
-                and proposer.ballot == ballot
-                and (
-                    proposer.phase is not protocol.Phase.PREPARING
-                    or protocol.Report(source, accepted_pair) in proposer.promises
-                )
-            )
+            if (proposer := _proposer_at(local, ballot)) is None:
+                return False
+            is_counted = protocol.Report(source, accepted_pair) in proposer.promises
+            return is_counted or proposer.phase is not protocol.Phase.PREPARING
         case protocol.Nack(_, ballot, higher):
             if _is_over(local, ballot):
                 return True
-            proposer = local.memory.proposer if local.memory is not None else None
-            return (
-                proposer is not None
-                and proposer.ballot == ballot
-                and source in proposer.refused_by
-                and proposer.highest >= higher
-            )
+            if (proposer := _proposer_at(local, ballot)) is None:
+                return False
+            return source in proposer.refused_by and proposer.highest >= higher
         case protocol.Accepted(_, ballot, value):
             if _knows(local, crashes=crashes):
                 return True
-            learner = local.memory.learner if local.memory is not None else None
-            return (
-                learner is not None
-                and not crashes
-                and source in learner.counted(protocol.Proposal(ballot, value))
-            )
+            if crashes or local.memory is None:
+                return False
+            return source in local.memory.learner.counted(protocol.Proposal(ballot, value))
         case protocol.Learn():
             return _knows(local, crashes=crashes)
         case _:
@@ -276,9 +255,12 @@ def _is_over(local: Local, ballot: protocol.Ballot) -> bool:
     """Whether a proposer has no use for an answer to a request of this ballot."""
     if _is_past(local, ballot):
         return True
+    proposer = _proposer_at(local, ballot)
+    asking = {protocol.Phase.PREPARING, protocol.Phase.ACCEPTING}
+    return proposer is not None and proposer.phase not in asking
+
+
+def _proposer_at(local: Local, ballot: protocol.Ballot) -> protocol.Proposer | None:
+    """A node's proposer, if it is up and at this ballot."""
     memory = local.memory
-    return (
-        memory is not None
-        and memory.proposer.ballot == ballot
-        and memory.proposer.phase not in {protocol.Phase.PREPARING, protocol.Phase.ACCEPTING}
-    )
+    return memory.proposer if memory is not None and memory.proposer.ballot == ballot else None

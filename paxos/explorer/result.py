@@ -8,7 +8,7 @@ from enum import StrEnum
 
 from paxos.explorer.model import Model, ModelError
 from paxos.explorer.rules import ALWAYS
-from paxos.explorer.tables import Action, Tables
+from paxos.explorer.tables import Action, Row, Tables
 from paxos.protocol import NodeId
 
 
@@ -93,17 +93,9 @@ class Explored:
     @property
     def met_bounds(self) -> tuple[str, ...]:
         """The bounds that some schedule used up, so that a larger one would have more states."""
-        model = self.model
-        bounds = (
-            ("ballots", model.ballots),
-            ("crashes", model.crashes),
-            ("disk_faults", model.disk_faults),
-        )
-        return tuple(
-            name
-            for (name, bound), used in zip(bounds, self.most_used, strict=True)
-            if used >= bound > 0
-        )
+        names = ("ballots", "crashes", "disk_faults")
+        counts = zip(names, self.most_used, self.model.allowance, strict=True)
+        return tuple(name for name, used, bound in counts if used >= bound > 0)
 
     @property
     def verdicts(self) -> dict[str, str]:
@@ -190,3 +182,6 @@ class Search(ABC):
         """Note what a state has used up."""
         ballots, crashes, faults = (max(pair) for pair in zip(self.most_used, used, strict=True))
         self.most_used = ballots, crashes, faults
+
+    def _move(self, position: int, row: Row) -> Move:
+        return Move(position + 1, self.tables.actions.items[row.action])

@@ -6,13 +6,14 @@ for them a node is summed up as :class:`Facts`. Only names are shared with
 :mod:`paxos.checker`, which judges the counterexample's log once more.
 """
 
+from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
 from paxos import protocol
 from paxos.events.rules import RULEBOOK
-from paxos.explorer.node import Local, Pair
+from paxos.explorer.node import Local, Pair, heard, pairs_of
 
 ALWAYS: Final = ("R1", "R2", "R3", "R4", "R5", "R6", "R7", "agreement", "validity")
 """What must hold in every state, in the order in which it is told.
@@ -105,11 +106,10 @@ def broken_by_sending(
             if (send.to, ballot) in outbox.prepares or ballot.node_id != node_id:
                 broken.append("R3")
         case protocol.Accept(_, ballot, value):
-            if ballot.node_id != node_id or any(
-                (ballot, other) in outbox.accepts for other in _values(outbox, ballot) - {value}
-            ):
+            asked = {other for at, other in outbox.accepts if at == ballot}
+            if ballot.node_id != node_id or asked - {value}:
                 broken.append("R3")
-            if not _values(outbox, ballot):
+            if not asked:
                 broken += _broken_by_first_accept(local, value, len(members))
         case _:
             pass
@@ -131,18 +131,6 @@ def accepted_on_disk(local: Local) -> frozenset[Pair]:
     if accepted is None:
         return local.ghost.accepted
     return local.ghost.accepted | {(accepted.ballot, accepted.value)}
-
-
-def heard(local: Local) -> frozenset[protocol.Report]:
-    """The Promises of the ballot under way that arrived since it was begun."""
-    if local.memory is None:
-        return frozenset()
-    counted = frozenset(local.memory.proposer.promises)
-    return (counted - local.ghost.unheard) | local.ghost.unheeded
-
-
-def _values(outbox: Outbox, ballot: protocol.Ballot) -> set[str]:
-    return {value for at, value in outbox.accepts if at == ballot}
 
 
 def _is_honest(
@@ -182,25 +170,15 @@ def _broken_by_first_accept(local: Local, value: str, members: int) -> list[str]
     for report in reports:
         by_node.setdefault(report.node, []).append(report.accepted)
     wished = value in {wish.value for wish in local.memory.proposer.wishes}
-    reported = {report.accepted.value for report in reports if report.accepted is not None}
-    broken = [] if wished or value in reported else ["validity"]
-    if len(by_node) < quorum:
-        return ["R4", *broken]
+    pairs = pairs_of(*(report.accepted for report in reports))
+    reported_at = [ballot for ballot, reported in pairs if reported == value]
+    broken = [] if wished or reported_at else ["validity"]
     # Some quorum among those heard must justify the value: for each report of
     # it, those that reported nothing higher.
-    for report in reports:
-        if report.accepted is not None and report.accepted.value == value:
-            below = [
-                node
-                for node, answers in by_node.items()
-                if any(_number(answer) <= report.accepted.ballot for answer in answers)
-            ]
-            if len(below) >= quorum:
-                return broken
-    silent = [node for node, answers in by_node.items() if None in answers]
-    if len(silent) >= quorum and wished:
-        return broken
-    return ["R4", *broken]
+    lowest = [min(map(_number, answers)) for answers in by_node.values()]
+    dictated = any(sum(one <= ballot for one in lowest) >= quorum for ballot in reported_at)
+    free = sum(None in answers for answers in by_node.values()) >= quorum
+    return broken if dictated or (free and wished) else ["R4", *broken]
 
 
 def _number(proposal: protocol.Proposal | None) -> protocol.Ballot:
@@ -230,14 +208,8 @@ class Facts:
     @classmethod
     def of(cls, local: Local) -> "Facts":
         """Sum a node up, but for what it has sent."""
-        learned = set()
-        for known in (local.disk.durable.learned, local.disk.cached.learned):
-            if known is not None:
-                learned.add((known.ballot, known.value))
-        memory = local.memory
-        if memory is not None and memory.learner.learned is not None:
-            known = memory.learner.learned
-            learned.add((known.ballot, known.value))
+        memory, disk = local.memory, local.disk
+        in_memory = None if memory is None else memory.learner.learned
         refused = (
             memory is not None
             and bool(memory.proposer.refused_by)
@@ -246,11 +218,11 @@ class Facts:
         ghost = local.ghost
         return cls(
             accepted_on_disk(local),
-            frozenset(learned),
+            pairs_of(disk.durable.learned, disk.cached.learned, in_memory),
             refused,
             ghost.told_chosen,
             ghost.told_failed,
-            local.disk.votes,
+            disk.votes,
         )
 
     def told(self, outbox: Outbox) -> "Facts":
@@ -261,10 +233,7 @@ class Facts:
 def chosen_pairs(facts: Sequence[Facts]) -> set[Pair]:
     """The pairs that a quorum has accepted."""
     quorum = protocol.majority(len(facts))
-    counts: dict[Pair, int] = {}
-    for one in facts:
-        for pair in one.accepted:
-            counts[pair] = counts.get(pair, 0) + 1
+    counts = Counter(pair for one in facts for pair in one.accepted)
     return {pair for pair, count in counts.items() if count >= quorum}
 
 

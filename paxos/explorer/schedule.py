@@ -15,24 +15,28 @@ from paxos.explorer import node as nodes
 from paxos.explorer.model import INSTANCE, Accused, Model
 from paxos.explorer.node import Local
 from paxos.explorer.result import Move, Trace
-from paxos.explorer.tables import Action, Envelope, Start
-from paxos.protocol import (
-    Message,
-    NodeId,
-    Persist,
-    Phase,
-    Send,
-    Timer,
-    node_name,
-)
+from paxos.explorer.tables import Action, Envelope, Start, new_starts
+from paxos.protocol import Message, NodeId, Persist, Phase, Send, Timer, node_name
 from paxos.protocol.kinds import message_kind
 from paxos.recorder import carried_by
 from paxos.storage import FailedSync, Synced
 
 INSTANCE_NAME: Final = "fruit"
-Step = dict[str, Any]
+StepData = dict[str, Any]
 
 _CUTS: Final = ("kill", "power_loss", "fail_sync", "torn_write")
+_OF_A_NODE: Final = {
+    "give_up": nodes.give_up,
+    "kill": nodes.kill,
+    "power_loss": nodes.power_loss,
+    "recover": nodes.recover,
+}
+_OF_A_DISK: Final = {
+    "fail_sync": nodes.failed_sync,
+    "torn_write": nodes.torn_write,
+    "corrupt": nodes.corrupt,
+    "lose_disk": nodes.lose_disk,
+}
 
 
 class NotPlayable(Exception):
@@ -63,15 +67,12 @@ def turns(trace: Trace, model: Model, accused: Accused, starts: Sequence[Start] 
     what no effect followed may as well be done at once.
 
     Args:
-        accused: the protocol.
         starts: how the nodes began, by position; by default new. What is
             pending there is no turn's.
     """
     found: list[Turn] = []
-    if starts:
-        local = {member: starts[member - 1].local for member in model.members}
-    else:
-        local = {member: nodes.newborn(model, accused, member) for member in model.members}
+    starts = starts or new_starts(model, accused)
+    local = {member: starts[member - 1].local for member in model.members}
     # Of the step that each node is at: its place among the turns, and how
     # many of its effects are done.
     current: dict[NodeId, tuple[int, int]] = {}
@@ -111,14 +112,15 @@ def turns(trace: Trace, model: Model, accused: Accused, starts: Sequence[Start] 
             place, done = current[member]
             turn = found[place]
             found[place] = replace(turn, action=replace(turn.action, after=(action.verb, done)))
-            local[member] = _cut(before, action.verb, accused)
+            local[member] = _acted(before, move, model, accused)
         else:
             local[member] = _acted(before, move, model, accused)
             found.append(Turn(member, action, before, local[member].pending))
             current[member] = len(found) - 1, 0
             if action.after is not None:
                 carry_out(member, action.after[1])
-                local[member] = _cut(local[member], action.after[0], accused)
+                cut = Move(member, Action(action.after[0]))
+                local[member] = _acted(local[member], cut, model, accused)
             if model.whole_steps:
                 carry_out(member, len(local[member].pending))
         drop_repeated(member)
@@ -126,51 +128,19 @@ def turns(trace: Trace, model: Model, accused: Accused, starts: Sequence[Start] 
 
 
 def _acted(local: Local, move: Move, model: Model, accused: Accused) -> Local:
-    action, envelope = move.action, move.action.envelope
-    match action.verb:
-        case "start_ballot":
-            begun = nodes.start_ballot(local, action.value)
-            assert begun is not None, "a move of a trace is possible"
-            return begun
-        case "give_up":
-            told = nodes.give_up(local)
-            assert told is not None, "a move of a trace is possible"
-            return told
-        case "deliver":
-            assert envelope is not None, "a delivery has a message"
-            return nodes.deliver(local, envelope.source, envelope.message)
-        case "kill":
-            return nodes.kill(local)
-        case "power_loss":
-            return nodes.power_loss(local)
-        case "start":
-            return nodes.start(local, accused, model, move.node)
-        case "corrupt":
-            return nodes.corrupt(local, accused)
-        case "lose_disk":
-            return nodes.lose_disk(local, accused)
-        case "recover":
-            return nodes.recover(local)
-        case "copy":
-            assert envelope is not None, "a promise is copied"
-            copied = nodes.start_as_copy(local, accused, model, move.node, envelope.message)
-            assert copied is not None, "a move of a trace is possible"
-            return copied
-        case _:
-            raise AssertionError(f"no move is called {action.verb}")
-
-
-def _cut(local: Local, verb: str, accused: Accused) -> Local:
-    after: Local | None
-    match verb:
-        case "kill":
-            after = nodes.kill(local)
-        case "power_loss":
-            after = nodes.power_loss(local)
-        case "fail_sync":
-            after = nodes.failed_sync(local, accused)
-        case _:
-            after = nodes.torn_write(local, accused)
+    match move.action:
+        case Action("start_ballot", value):
+            after = nodes.start_ballot(local, value)
+        case Action("deliver", envelope=Envelope(source, _, message)):
+            after = nodes.deliver(local, source, message)
+        case Action("copy", envelope=Envelope(message=message)):
+            after = nodes.start_as_copy(local, accused, model, move.node, message)
+        case Action("start"):
+            after = nodes.start(local, accused, model, move.node)
+        case Action(verb) if verb in _OF_A_DISK:
+            after = _OF_A_DISK[verb](local, accused)
+        case other:
+            after = _OF_A_NODE[other.verb](local)
     assert after is not None, "a move of a trace is possible"
     return after
 
@@ -187,11 +157,10 @@ def steps(
     received: Iterable[Envelope] = (),
     wish: str = "wish",
     copies: bool = False,
-) -> list[Step]:
+) -> list[StepData]:
     """The steps of a scenario that plays a trace.
 
     Args:
-        accused: the protocol.
         starts: how the nodes began, by position; by default new.
         received: the messages that had arrived before.
         wish: the first part of the names of clients' wishes.
@@ -203,26 +172,19 @@ def steps(
     Raises:
         NotPlayable: a world cannot do what the model did.
     """
-    found: list[Step] = []
+    found: list[StepData] = []
     wishes = 0
     delivered = set(received)
     for turn in turns(trace, model, accused, starts):
         name = node_name(turn.node)
         cut = turn.action.after
         if cut is not None:
-            found += _before_cut(turn, name)
+            found += _before_cut(turn, name, *cut)
         match turn.action.verb:
             case "start_ballot" if turn.action.value is not None:
                 wishes += 1
-                found.append(
-                    {
-                        "propose": {
-                            "name": f"{wish}{wishes}",
-                            "at": name,
-                            "value": turn.action.value,
-                        }
-                    }
-                )
+                propose = {"name": f"{wish}{wishes}", "at": name, "value": turn.action.value}
+                found.append({"propose": propose})
             case "start_ballot":
                 found += _fires(turn, name)
             case "give_up":
@@ -236,34 +198,36 @@ def steps(
             case "kill" | "power_loss" | "start" as verb:
                 found.append({verb: name})
             case "corrupt":
-                found.append({"disk_fault": {"node": name, "fault": "corrupt"}})
+                found.append(disk_fault(name, "corrupt"))
             case "lose_disk":
-                found.append({"disk_fault": {"node": name, "fault": "lose"}})
+                found.append(disk_fault(name, "lose"))
             case "recover":
-                found += [
-                    {"disk_fault": {"node": name, "fault": one}} for one in ("lose", "recover")
-                ]
+                found += [disk_fault(name, "lose"), disk_fault(name, "recover")]
             case "copy" if copies:
-                found.append({"disk_fault": {"node": name, "fault": "lose"}})
-                found.append({"start": name})
+                found += [disk_fault(name, "lose"), {"start": name}]
             case verb:
                 raise NotPlayable(f"no world can do this by hand: {verb} at {name}")
         if cut is not None:
-            found += _after_cut(turn, name, accused)
+            found += _after_cut(cut[0], name, accused)
     return found
 
 
-def _fires(turn: Turn, name: str) -> Iterator[Step]:
+def disk_fault(name: str, fault: str) -> StepData:
+    """The step that lets a node's disk fail."""
+    return {"disk_fault": {"node": name, "fault": fault}}
+
+
+def _fires(turn: Turn, name: str) -> Iterator[StepData]:
     assert turn.before.memory is not None, "only a node that is up begins a ballot"
     if turn.before.memory.proposer.phase is not Phase.BACKING_OFF:
         yield {"fire": {"node": name, "timer": str(Timer.PATIENCE)}}
     yield {"fire": {"node": name, "timer": str(Timer.RETRY)}}
 
 
-def described(envelope: Envelope, *, again: bool) -> Step:
+def described(envelope: Envelope, *, again: bool) -> StepData:
     """A message as the step ``deliver`` names it; ``again`` if it was delivered before."""
     message = envelope.message
-    found: Step = {
+    found: StepData = {
         "kind": message_kind(message),
         "from": node_name(envelope.source),
         "to": node_name(envelope.to),
@@ -282,22 +246,20 @@ def _kind(turn: Turn) -> str | None:
     return message_kind(envelope.message)
 
 
-def _before_cut(turn: Turn, name: str) -> Iterator[Step]:
+def _before_cut(turn: Turn, name: str, verb: str, done: int) -> Iterator[StepData]:
     """What must be armed so that a step ends where it ended in the model."""
-    assert turn.action.after is not None, "this turn is cut"
-    verb, done = turn.action.after
     if verb == "fail_sync":
-        yield {"disk_fault": {"node": name, "fault": "fail_sync"}}
+        yield disk_fault(name, "fail_sync")
         return
     if verb == "torn_write":
         torn = turn.pending[done]
         if isinstance(torn, Persist) and not torn.sync:
             raise NotPlayable("power cannot be made to fail within a write that is not synced")
-        yield {"disk_fault": {"node": name, "fault": "tear"}}
+        yield disk_fault(name, "tear")
         point = "before_sync"
     else:
         point = _point(turn.pending, done)
-    failpoint: Step = {"node": name, "point": point}
+    failpoint: StepData = {"node": name, "point": point}
     kind = _kind(turn)
     if kind is not None:
         failpoint["kind"] = kind
@@ -331,14 +293,11 @@ def _point(pending: Sequence[Persist | Send], done: int) -> str:
     return "between_sends" if first and rest else "after_reply"
 
 
-def _after_cut(turn: Turn, name: str, accused: Accused) -> Iterator[Step]:
-    assert turn.action.after is not None, "this turn is cut"
-    verb, _ = turn.action.after
-    if verb == "fail_sync":
-        if accused.faults.failed_sync == "ends":
-            yield {"exits": {"node": name, "code": 4}}
-        return
-    yield {"exits": name}
+def _after_cut(verb: str, name: str, accused: Accused) -> Iterator[StepData]:
+    if verb != "fail_sync":
+        yield {"exits": name}
+    elif accused.faults.failed_sync == "ends":
+        yield {"exits": {"node": name, "code": 4}}
 
 
 def told_move(move: Move) -> str:
@@ -376,7 +335,6 @@ def scenario(
     """A whole scenario, as it stands in a file.
 
     Args:
-        accused: the protocol.
         breaks: the property that is broken; ``None`` for a *sometimes* that is shown.
 
     Raises:
@@ -401,7 +359,7 @@ def scenario(
     return data
 
 
-def told_by_a_log(trace: Trace, accused: Accused) -> Iterator[Step]:
+def told_by_a_log(trace: Trace, accused: Accused) -> Iterator[StepData]:
     """What a log needs beyond the trace: a disk that lied is found out when the power fails.
 
     The model knows at once that what was said is not durable. A node, and so
@@ -412,7 +370,7 @@ def told_by_a_log(trace: Trace, accused: Accused) -> Iterator[Step]:
         yield from told_at_a_start(last.node, accused)
 
 
-def told_at_a_start(node: NodeId, accused: Accused) -> Iterator[Step]:
+def told_at_a_start(node: NodeId, accused: Accused) -> Iterator[StepData]:
     """Let a node find out, and its log say, that its disk lied; nothing if the disk is honest."""
     faults = accused.faults
     if faults.synced is Synced.CACHED or faults.failed_sync is FailedSync.GOES_ON:
@@ -420,7 +378,7 @@ def told_at_a_start(node: NodeId, accused: Accused) -> Iterator[Step]:
         yield {"start": node_name(node)}
 
 
-def _last(played: Sequence[Turn]) -> Step:
+def _last(played: Sequence[Turn]) -> StepData:
     """The sight of the last step, without which the run has shown nothing."""
     lines = [_sight(turn) for turn in played]
     line = lines[-1]
@@ -429,9 +387,9 @@ def _last(played: Sequence[Turn]) -> Step:
     return {"fact": "the schedule came to its last step", "lines": [line]}
 
 
-def _sight(turn: Turn) -> Step:
+def _sight(turn: Turn) -> StepData:
     """What the log shows of a turn."""
-    line: Step = {"node": node_name(turn.node)}
+    line: StepData = {"node": node_name(turn.node)}
     envelope, verb = turn.action.envelope, turn.action.verb
     if envelope is not None:
         line["event"] = f"{message_kind(envelope.message)}_received"
@@ -448,3 +406,5 @@ def _sight(turn: Turn) -> Step:
 
 
 assert INSTANCE == 1, "the one instance of the model is the scenario's first"
+
+Step = StepData  # Released under this name.

@@ -22,12 +22,7 @@ from typing import Final, Generic, NamedTuple, TypeVar
 from paxos.explorer import node as nodes
 from paxos.explorer.model import Accused, Model
 from paxos.explorer.node import Local, Pair
-from paxos.explorer.rules import (
-    Facts,
-    Outbox,
-    broken_by_sending,
-    broken_by_starting,
-)
+from paxos.explorer.rules import Facts, Outbox, broken_by_sending, broken_by_starting
 from paxos.protocol import Message, NodeId, Persist, Send, Stored
 from paxos.storage import LostDisk
 
@@ -89,6 +84,11 @@ class Start:
     local: Local
     network: tuple[Envelope, ...] = ()
     told: tuple[Envelope, ...] = ()
+
+
+def new_starts(model: Model, accused: Accused) -> list[Start]:
+    """New nodes that have sent nothing, by position."""
+    return [Start(nodes.newborn(model, accused, member)) for member in model.members]
 
 
 class Part(NamedTuple):
@@ -202,7 +202,7 @@ class NodeTable:
         self.more_sent: dict[tuple[int, int], int] = {}
         self.delivered: dict[tuple[int, int], int] = {}
         self.own_facts: dict[int, int] = {}
-        self.own_steps: dict[int, tuple[Step, ...]] = {}
+        self.own_steps: dict[int, tuple[Edge, ...]] = {}
         self.effects: dict[int, Effected] = {}
 
     def sent_envelopes(self, sent: int) -> Iterator[Envelope]:
@@ -210,7 +210,7 @@ class NodeTable:
         return (self.leaving.items[bit] for bit in bits_of(self.sents.items[sent].bits))
 
 
-class Step(NamedTuple):
+class Edge(NamedTuple):
     """What a node can do by itself in a local state, whatever it has sent."""
 
     action: int
@@ -241,15 +241,12 @@ class Tables:
     """The tables of all nodes of a model.
 
     Args:
-        accused: the protocol.
         starts: how each node begins, by position; by default new, with nothing sent.
 
     Attributes:
         nodes: by position; node id 1 is at 0.
         broken_at_start: the rules that a step breaks which was under way when a
             search from somewhere began, as bits.
-        actions: by number.
-        facts: by number.
     """
 
     def __init__(self, model: Model, accused: Accused, starts: Sequence[Start] = ()) -> None:
@@ -260,12 +257,7 @@ class Tables:
         self._told: dict[tuple[int, frozenset[Pair]], int] = {}
         self.nodes = [NodeTable(member) for member in model.members]
         self.broken_at_start = 0
-        for position, table in enumerate(self.nodes):
-            if not starts:
-                first = table.locals.number(nodes.newborn(model, accused, table.node_id))
-                self.part(table, first, table.nothing_sent)
-                continue
-            start = starts[position]
+        for table, start in zip(self.nodes, starts or new_starts(model, accused), strict=False):
             # A step under way is carried out to its end where steps are whole.
             first, sent = table.locals.number(start.local), self._sent(table, start)
             self.broken_at_start |= self._settled(table, first, sent)[1]
@@ -333,7 +325,7 @@ class Tables:
             yield from self._rows(table, part, sent, step, -1)
         if not self.model.whole_steps and table.locals.items[local].pending:
             after, leaves, broken = self._carried_out(table, local, sent)
-            step = Step(self.actions.number(Action("effect")), Cost.NOTHING, after, broken)
+            step = Edge(self.actions.number(Action("effect")), Cost.NOTHING, after, broken)
             yield from self._rows(table, part, leaves, step, -1)
 
     def _message_rows(self, table: NodeTable, part: int, bit: int) -> Iterator[Row]:
@@ -345,23 +337,23 @@ class Tables:
             return
         local = table.locals.items[number]
         if local.memory is not None:
-            step = Step(table.deliveries[bit], Cost.NOTHING, after, 0)
+            step = Edge(table.deliveries[bit], Cost.NOTHING, after, 0)
         else:
             envelope = table.arriving[bit]
             copied = Stored(promised=envelope.message.ballot)  # type: ignore[union-attr]
             broken = _bits(broken_by_starting(local, copied))
             action = self.actions.number(Action("copy", envelope=envelope))
-            step = Step(action, Cost.DISK_FAULT, after, broken)
+            step = Edge(action, Cost.DISK_FAULT, after, broken)
         yield from self._rows(table, part, sent, step, bit)
 
-    def _rows(self, table: NodeTable, part: int, sent: int, step: Step, bit: int) -> Iterator[Row]:
+    def _rows(self, table: NodeTable, part: int, sent: int, step: Edge, bit: int) -> Iterator[Row]:
         target, broken = self._settled(table, step.after, sent)
         if target != part:
             yield Row(step.action, bit, step.cost, target, broken | step.broken)
         if self.model.whole_steps and (self.model.crashes or self.model.disk_faults):
             yield from self._cut_rows(table, sent, step, bit)
 
-    def _cut_rows(self, table: NodeTable, sent: int, step: Step, bit: int) -> Iterator[Row]:
+    def _cut_rows(self, table: NodeTable, sent: int, step: Edge, bit: int) -> Iterator[Row]:
         """A step whose effects something cuts short, or disturbs."""
         local, broken, done = step.after, step.broken, 0
         while table.locals.items[local].pending:
@@ -382,43 +374,39 @@ class Tables:
 
     # Steps of a node, whatever it has sent.
 
-    def _own_steps(self, table: NodeTable, number: int) -> Iterator[Step]:
-        model, accused = self.model, self.accused
+    def _own_steps(self, table: NodeTable, number: int) -> Iterator[Edge]:
         local = table.locals.items[number]
         if local.refused:
             return
-        if local.memory is None:
-            table.call_count += 1
-            recovered = accused.roles.recover(local.disk.cached)
-            after = nodes.start(local, accused, model, table.node_id)
-            broken = _bits(broken_by_starting(local, recovered))
-            action = self.actions.number(Action("start"))
-            yield Step(action, Cost.NOTHING, table.locals.number(after), broken)
-            if model.disk_faults:
-                for verb, left in (
-                    ("corrupt", nodes.corrupt(local, accused)),
-                    ("lose_disk", nodes.lose_disk(local, accused)),
-                ):
-                    action = self.actions.number(Action(verb))
-                    yield Step(action, Cost.DISK_FAULT, table.locals.number(left), 0)
-            if table.node_id <= model.recovered:
-                action = self.actions.number(Action("recover"))
-                yield Step(action, Cost.DISK_FAULT, table.locals.number(nodes.recover(local)), 0)
-            return
-        if not local.pending and model.may_begin(table.node_id):
-            for value in (*model.wishes, None):
+        possible = self._while_down if local.memory is None else self._while_up
+        for action, cost, after in possible(table, local):
+            broken = 0
+            if action.verb == "start":
+                recovered = self.accused.roles.recover(local.disk.cached)
+                broken = _bits(broken_by_starting(local, recovered))
+            yield Edge(self.actions.number(action), cost, table.locals.number(after), broken)
+
+    def _while_down(self, table: NodeTable, local: Local) -> Iterator[tuple[Action, int, Local]]:
+        model, accused = self.model, self.accused
+        table.call_count += 1
+        yield Action("start"), Cost.NOTHING, nodes.start(local, accused, model, table.node_id)
+        if model.disk_faults:
+            yield Action("corrupt"), Cost.DISK_FAULT, nodes.corrupt(local, accused)
+            yield Action("lose_disk"), Cost.DISK_FAULT, nodes.lose_disk(local, accused)
+        if table.node_id <= model.recovered:
+            yield Action("recover"), Cost.DISK_FAULT, nodes.recover(local)
+
+    def _while_up(self, table: NodeTable, local: Local) -> Iterator[tuple[Action, int, Local]]:
+        if not local.pending and self.model.may_begin(table.node_id):
+            for value in (*self.model.wishes, None):
                 table.call_count += 1
-                begun = nodes.start_ballot(local, value)
-                if begun is not None:
-                    action = self.actions.number(Action("start_ballot", value))
-                    yield Step(action, Cost.BALLOT, table.locals.number(begun), 0)
-            told = nodes.give_up(local)
-            if told is not None:
-                action = self.actions.number(Action("give_up"))
-                yield Step(action, Cost.NOTHING, table.locals.number(told), 0)
-        disturbed = () if model.whole_steps else self._disturbed(local)
-        for crash, cost, left in (*self._crashes(local), *disturbed):
-            yield Step(self.actions.number(crash), cost, table.locals.number(left), 0)
+                if begun := nodes.start_ballot(local, value):
+                    yield Action("start_ballot", value), Cost.BALLOT, begun
+            if told := nodes.give_up(local):
+                yield Action("give_up"), Cost.NOTHING, told
+        yield from self._crashes(local)
+        if not self.model.whole_steps:
+            yield from self._disturbed(local)
 
     def _crashes(self, local: Local) -> Iterator[tuple[Action, int, Local]]:
         if self.model.crashes:
@@ -437,21 +425,13 @@ class Tables:
             yield Action("torn_write"), Cost.CRASH | Cost.DISK_FAULT, torn
 
     def _delivered(self, table: NodeTable, number: int, bit: int) -> int:
-        """A local state after a message; the same number when nothing changes."""
+        """A local state that is not closed, after a message; the same if nothing changes."""
         local, envelope = table.locals.items[number], table.arriving[bit]
-        if local.memory is None:
-            return self._copied(table, number, envelope.message)
-        if local.pending:
-            return number
-        table.call_count += 1
-        return table.locals.number(nodes.deliver(local, envelope.source, envelope.message))
-
-    def _copied(self, table: NodeTable, number: int, message: Message) -> int:
-        """A node whose disk is lost takes over what a peer has promised to it."""
-        if not self.model.disk_faults or self.accused.faults.lost is not LostDisk.COPIES:
-            return number
-        local = table.locals.items[number]
-        copied = nodes.start_as_copy(local, self.accused, self.model, table.node_id, message)
+        if local.memory is not None:
+            table.call_count += 1
+            return table.locals.number(nodes.deliver(local, envelope.source, envelope.message))
+        # A node whose disk is lost takes over what a peer has promised to it.
+        copied = nodes.start_as_copy(local, self.accused, self.model, envelope.to, envelope.message)
         return number if copied is None else table.locals.number(copied)
 
     # Effects.
@@ -559,3 +539,6 @@ def _bits(broken: Iterable[str]) -> int:
 def rules_of(word: int) -> tuple[str, ...]:
     """The names of the rules whose bits are set."""
     return tuple(RULES[bit] for bit in bits_of(word))
+
+
+Step = Edge  # Released under this name.
