@@ -26,7 +26,8 @@ from node.services import Behaviour, Context
 from node.stream import CallFailed
 from node.wire import control_pb2 as wire
 from node.wire import paxos_pb2
-from paxos.faults.failpoints import Armed, Failpoint
+from paxos.events.failpoints import Failpoint
+from paxos.faults.failpoints import Armed
 from paxos.faults.gate import KINDS, PROBE, SHARED, Action, Passage, Rule
 from paxos.protocol import GUESTS, NodeId, NumberScheme
 from paxos.protocol.config import CORE_NAMES, PUBLIC_NAMES

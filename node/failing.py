@@ -12,7 +12,8 @@ from typing import Final
 from node.arrivals import Arrival
 from node.effects import Effects, Step, Write
 from node.failpoints import Failpoints
-from paxos.faults.failpoints import Armed, Failpoint
+from paxos.events.failpoints import Failpoint
+from paxos.faults.failpoints import Armed
 from paxos.protocol import (
     Answer,
     NodeId,

@@ -11,7 +11,8 @@ from typing import Final, NoReturn
 
 from node.files import RealFiles
 from paxos.events import Line
-from paxos.faults.failpoints import Armed, Failpoint, due
+from paxos.events.failpoints import Failpoint
+from paxos.faults.failpoints import Armed, due
 
 EXIT_KILLED: Final = 137
 """What a shell or a container says of a process that SIGKILL ended."""

@@ -3,9 +3,11 @@
 from node.gate import wire_rule
 from node.wire import control_pb2 as wire
 from paxos.chance import Chance
+from paxos.events.failpoints import Failpoint
 from paxos.faults import failpoints, gate
 from paxos.faults.gate import Action, Rule
-from paxos.scenario import model
+from paxos.protocol import NumberScheme, Timer
+from paxos.scenario import contents, model
 from paxos.simulator import failpoints as simulated_failpoints
 from paxos.simulator import gate as simulated_gate
 
@@ -43,16 +45,17 @@ def test_only_a_real_node_tells_a_least_delay_of_nothing() -> None:
     assert "delay_ms" not in rule.fields(simulated=True)
 
 
-def test_a_scenario_can_name_every_failpoint_and_kind() -> None:
+def test_a_scenario_names_the_cores_timers_schemes_and_kinds() -> None:
     """``paxos.scenario`` may not import these lists."""
-    assert tuple(model.FAILPOINTS) == tuple(failpoints.WORDS)
+    assert set(model.TIMERS) == set(Timer) - {Timer.PASS}, "no hand carries a wish passed on"
+    assert set(contents.SCHEMES) == set(NumberScheme)
     assert set(model.MESSAGE_KINDS) == gate.KINDS
 
 
 def test_the_wire_has_the_same_failpoints_and_actions() -> None:
     """They are matched by name; number 0 is protobuf's "none"."""
     points = wire.ArmFailpointRequest.DESCRIPTOR.fields_by_name["failpoint"].enum_type.values
-    assert {one.name for one in points if one.number} == set(failpoints.Failpoint.__members__)
+    assert {one.name for one in points if one.number} == set(Failpoint.__members__)
     actions = {wire_rule(Rule("any", action)).action for action in Action}
     assert actions == set(wire.GateRule.Action.values()) - {0}
 
@@ -60,5 +63,5 @@ def test_the_wire_has_the_same_failpoints_and_actions() -> None:
 def test_the_simulators_released_names_take_their_arguments() -> None:
     """A point by its name, and a scenario's rule."""
     armed = simulated_failpoints.Armed(point="after_sync", instance=2)
-    assert armed == failpoints.Armed(failpoints.Failpoint.AFTER_SYNC, 2)
+    assert armed == failpoints.Armed(Failpoint.AFTER_SYNC, 2)
     assert simulated_gate.Rule("wall", model.GateRule("cut", "wall"), 1, 2, 0).fits(ACCEPT)

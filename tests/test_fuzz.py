@@ -22,7 +22,7 @@ from paxos.simulator.fuzz import (
     run_seed,
 )
 from paxos.simulator.parts import CORRECT
-from paxos.simulator.plan import Command, make_plan
+from paxos.simulator.plan import PlanEntry, make_plan
 from paxos.simulator.player import play
 from paxos.simulator.saved import as_scenario
 from paxos.simulator.shrink import replayed, reproduces, shrink
@@ -184,10 +184,10 @@ def test_a_command_that_is_not_possible_is_left_out() -> None:
     plan = replace(
         make_plan(1, (3,)),
         commands=(
-            Command(0, do.Command("start", ("n1",))),
-            Command(0, do.Release("nobody", first=1)),
-            Command(0, do.Command("resume", ("n2",))),
-            Command(0, do.DiskFault("n3", "lose")),
+            PlanEntry(0, do.Command("start", ("n1",))),
+            PlanEntry(0, do.Release("nobody", first=1)),
+            PlanEntry(0, do.Command("resume", ("n2",))),
+            PlanEntry(0, do.DiskFault("n3", "lose")),
         ),
     )
     outcome = run_plan(plan)

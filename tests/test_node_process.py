@@ -22,7 +22,7 @@ from node.ending import (
 )
 from node.wire import control_pb2, control_pb2_grpc, paxos_pb2, paxos_pb2_grpc
 from paxos.events import line_id
-from paxos.faults.failpoints import Failpoint
+from paxos.events.failpoints import Failpoint
 from tests.node_cluster import PATIENCE_S, Cluster, Node, accept, cluster, prepare, run_node
 
 ARM = control_pb2.ArmFailpointRequest

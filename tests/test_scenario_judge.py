@@ -7,7 +7,7 @@ import pytest
 from paxos.events import Line
 from paxos.scenario import Lines, Run, judge, learners, parse
 from paxos.scenario.patterns import read_sight
-from paxos.scenario.reading import Node
+from paxos.scenario.reading import DataNode
 
 INSTANCES = {"fruit": 7, "other": 8}
 
@@ -34,7 +34,7 @@ def seen(sight: object, *lines: Line) -> list[int] | None:
     """The places of the lines that fit a sight."""
     known = Lines(INSTANCES)
     known.extend(lines)
-    found = known.find(read_sight(Node(sight), ("fruit", "other")))
+    found = known.find(read_sight(DataNode(sight), ("fruit", "other")))
     return None if found is None else [one["seq"] for one in found]
 
 

@@ -5,25 +5,9 @@ import re
 from collections.abc import Callable, Mapping
 from typing import Any, Final
 
+from paxos import protocol
 from paxos.events import HEADER, Line, ballot_key, messages, node_key
-from paxos.protocol import (
-    Ballot,
-    Input,
-    LearnedRecord,
-    LinkUp,
-    Message,
-    NodeId,
-    NumberScheme,
-    Proposal,
-    ProposeRequested,
-    Received,
-    Settings,
-    Started,
-    Stored,
-    TimeoutFired,
-    Timer,
-    kinds,
-)
+from paxos.protocol import kinds
 from paxos.protocol.config import CORE_NAMES, PUBLIC_NAMES
 
 RECEIVED: Final = frozenset(messages.RECEIVED)
@@ -41,7 +25,7 @@ EFFECTS: Final = frozenset(messages.SENT) | {
 """Events that record an effect of the core, if they name an instance."""
 
 _HEADER: Final = frozenset(HEADER) - {"event"}
-_DEFAULTS: Final = Settings()
+_DEFAULTS: Final = protocol.Settings()
 _DIGEST: Final = re.compile("\0([0-9a-f]{64})/([0-9]+)")
 
 
@@ -50,7 +34,7 @@ def body_of(line: Line) -> Line:
     return {name: comparable(part) for name, part in line.items() if name not in _HEADER}
 
 
-def input_of(body: Line) -> Input:
+def input_of(body: Line) -> protocol.Input:
     """The input that a line records.
 
     Args:
@@ -62,37 +46,31 @@ def input_of(body: Line) -> Input:
     number, event = body["instance"], body["event"]
     match event:
         case "propose_received":
-            return ProposeRequested(number, body["request"], body["value"], body["timeout_ms"])
+            return protocol.ProposeRequested(
+                number, body["request"], body["value"], body["timeout_ms"]
+            )
         case "timeout_fired":
-            reachable = tuple(node_key(node) for node in body["reachable"])
-            return TimeoutFired(number, Timer(body["timer"]), body["token"], reachable)
+            timer, reachable = protocol.Timer(body["timer"]), _nodes(body["reachable"])
+            return protocol.TimeoutFired(number, timer, body["token"], reachable)
         case "link_up":
-            return LinkUp(number, node_key(body["peer"]))
+            return protocol.LinkUp(number, node_key(body["peer"]))
         case "instance_resumed":
-            return Started(number)
+            return protocol.Started(number)
         case _:
             assert event in RECEIVED, f"no input of the core: {event}"
-            return Received(
+            return protocol.Received(
                 node_key(body["source"]), message_of(body), answer=body.get("answer", False)
             )
 
 
-def stored_of(body: Line) -> Stored:
+def stored_of(body: Line) -> protocol.Stored:
     """What a ``state_recovered`` line says of one instance."""
     learned = body["learned"]
-    return Stored(
-        _ballot(body["promised"]),
-        _proposal(body["accepted"]),
-        body["round"],
-        None
-        if learned is None
-        else LearnedRecord(
-            body["instance"],
-            _ballot(learned["ballot"]),
-            learned["value"],
-            _nodes(learned["acceptors"]),
-        ),
-    )
+    if learned is not None:
+        ballot, acceptors = _ballot(learned["ballot"]), _nodes(learned["acceptors"])
+        learned = protocol.LearnedRecord(body["instance"], ballot, learned["value"], acceptors)
+    promised, accepted = _ballot(body["promised"]), _proposal(body["accepted"])
+    return protocol.Stored(promised, accepted, body["round"], learned)
 
 
 def settings_of(named: Mapping[str, Any]) -> dict[str, Any]:
@@ -110,11 +88,11 @@ def settings_of(named: Mapping[str, Any]) -> dict[str, Any]:
         # `NumberScheme` is a str, and a bool is no int here.
         if type(value) is not (str if field == "scheme" else type(default)):
             raise ValueError(f"{name} is {value!r}")
-        found[field] = NumberScheme(value) if field == "scheme" else value
+        found[field] = protocol.NumberScheme(value) if field == "scheme" else value
     return found
 
 
-def message_of(body: Line) -> Message:
+def message_of(body: Line) -> protocol.Message:
     """The message that a line sends or receives.
 
     Args:
@@ -131,15 +109,15 @@ def message_of(body: Line) -> Message:
     return kinds.KINDS[kind](body["instance"], **fields)
 
 
-def _ballot(text: str) -> Ballot:
-    return Ballot(*ballot_key(text))
+def _ballot(text: str) -> protocol.Ballot:
+    return protocol.Ballot(*ballot_key(text))
 
 
-def _proposal(pair: Line | None) -> Proposal | None:
-    return None if pair is None else Proposal(_ballot(pair["ballot"]), pair["value"])
+def _proposal(pair: Line | None) -> protocol.Proposal | None:
+    return None if pair is None else protocol.Proposal(_ballot(pair["ballot"]), pair["value"])
 
 
-def _nodes(names: list[str]) -> tuple[NodeId, ...]:
+def _nodes(names: list[str]) -> tuple[protocol.NodeId, ...]:
     return tuple(node_key(name) for name in names)
 
 

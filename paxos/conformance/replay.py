@@ -5,27 +5,18 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
+from paxos import protocol
 from paxos.conformance import inputs
 from paxos.events import HEADER, Line, line_id, narrate, node_key, show
+from paxos.events.failpoints import Failpoint
 from paxos.events.messages import OPTIONAL
-from paxos.protocol import (
-    ROLES,
-    Effect,
-    Instance,
-    NodeId,
-    Persist,
-    Roles,
-    SetTimer,
-    Settings,
-    Stored,
-)
+from paxos.protocol import NodeId, Roles, Settings, Stored
 from paxos.recorder import record, recovered_line
 
 Place = tuple[int, int]
 """Where a line stands in its node's log: incarnation and seq."""
 
 _DRIVERS: Final = ("number", "after_ms")
-_BETWEEN_SENDS: Final = "between two sends"
 _ABSENT: Final = "absent"
 
 
@@ -63,8 +54,8 @@ class Present:
         departure: why this is not to be relied on, if its lines are not the core's.
     """
 
-    instance: Instance
-    awaited: tuple[Effect, ...] = ()
+    instance: protocol.Instance
+    awaited: tuple[protocol.Effect, ...] = ()
     departure: Departure | None = None
 
 
@@ -72,7 +63,7 @@ class Present:
 class _Awaited:
     """An effect of the step in hand, with its line."""
 
-    effect: Effect
+    effect: protocol.Effect
     line: Line
 
 
@@ -99,9 +90,9 @@ class _Incarnation:
     node_id: NodeId
     members: tuple[NodeId, ...]
     is_ready: bool
-    roles: Roles = ROLES
+    roles: Roles = protocol.ROLES
     is_armed: bool = False
-    instances: dict[int, Instance] = field(default_factory=dict)
+    instances: dict[int, protocol.Instance] = field(default_factory=dict)
     own_settings: list[tuple[int, int, dict[str, Any]]] = field(default_factory=list)
     awaited: dict[int, deque[_Awaited]] = field(default_factory=dict)
     cut: dict[int, Departure] = field(default_factory=dict)
@@ -113,7 +104,7 @@ class _Incarnation:
 
     def arm(self, line: Line) -> None:
         self.is_armed = True
-        if line["failpoint"] == _BETWEEN_SENDS:
+        if line["failpoint"] == Failpoint.BETWEEN_SENDS:
             self.between_sends.append(line)
 
     def spend_failpoint(self, number: int, missing: str) -> bool:
@@ -150,12 +141,12 @@ class _Incarnation:
         for number, awaited in self.awaited.items():
             states = found.setdefault(number, [Stored()])
             for one in awaited:
-                if isinstance(one.effect, Persist):
+                if isinstance(one.effect, protocol.Persist):
                     states.append(states[-1].with_record(one.effect.record))
         return found | {number: [] for number in self.departed}
 
-    def instance(self, number: int) -> Instance:
-        return self.instances.get(number) or Instance.new(
+    def instance(self, number: int) -> protocol.Instance:
+        return self.instances.get(number) or protocol.Instance.new(
             number, self.node_id, self.members, self.settings_of(number), self.roles
         )
 
@@ -191,7 +182,7 @@ class NodeReplay:
         judged: frozenset[int] | None = None,
         begin: Place | None = None,
         settings: Mapping[str, Any] | None = None,
-        roles: Roles = ROLES,
+        roles: Roles = protocol.ROLES,
         *,
         any_disk: bool = False,
     ) -> None:
@@ -343,7 +334,7 @@ class NodeReplay:
         elif number is None or (self._judged is not None and number not in self._judged):
             return
         elif event == "failpoint_hit":
-            if line["failpoint"] == _BETWEEN_SENDS:
+            if line["failpoint"] == Failpoint.BETWEEN_SENDS:
                 now.cut.pop(number, None)
         elif number in now.departed:
             return
@@ -359,7 +350,7 @@ class NodeReplay:
         found = inputs.stored_of(inputs.body_of(line))
         now.recovered.add(number)
         now.disk[number] = found
-        now.instances[number] = Instance.recovered(
+        now.instances[number] = protocol.Instance.recovered(
             number, now.node_id, now.members, now.settings_of(number), found, now.roles
         )
         states = None
@@ -443,7 +434,7 @@ class NodeReplay:
         first = awaited.popleft()
         expected = _as_old_as(body, first.line)
         if body == expected:
-            if isinstance(first.effect, Persist):
+            if isinstance(first.effect, protocol.Persist):
                 now.disk[number] = now.disk.get(number, Stored()).with_record(first.effect.record)
             late = _timer_departure(number, line, first, driven)
             if late is not None:
@@ -491,7 +482,7 @@ def _differently(number: int, line: Line, found: Line, expected: Line) -> Depart
 def _timer_departure(number: int, line: Line, awaited: _Awaited, driven: Line) -> Departure | None:
     """Whether chance went beyond the range that the core gave it."""
     effect = awaited.effect
-    if not isinstance(effect, SetTimer) or (
+    if not isinstance(effect, protocol.SetTimer) or (
         effect.least_ms <= driven["after_ms"] <= effect.most_ms
     ):
         return None

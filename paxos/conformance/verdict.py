@@ -136,23 +136,12 @@ def conform_in_any_order(lines: Iterable[Line], table: RunSetup | None = None) -
 def replay_of(
     node: str, table: RunSetup | None, roles: Roles = ROLES, *, any_disk: bool = False
 ) -> NodeReplay:
-    """A replay of a node's lines that none were given to yet.
-
-    Args:
-        table: of the run, if there is one.
-        any_disk: whether a start may find anything on its disk.
-    """
+    """A :class:`NodeReplay` of a node of this run, which has taken no line yet."""
     if table is None:
         return NodeReplay(node, roles=roles, any_disk=any_disk)
-    return NodeReplay(
-        node,
-        tuple(sorted(node_key(member) for member in table.members)),
-        table.instances,
-        table.begins.get(node),
-        table.settings.get(node),
-        roles,
-        any_disk=any_disk,
-    )
+    members = tuple(sorted(map(node_key, table.members)))
+    begin, settings = table.begins.get(node), table.settings.get(node)
+    return NodeReplay(node, members, table.instances, begin, settings, roles, any_disk=any_disk)
 
 
 def _judge(

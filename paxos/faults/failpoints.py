@@ -1,33 +1,10 @@
-"""Failpoints: the exact points of the protocol at which a process can be made to end, once."""
+"""A failpoint that is armed: it ends its process at an exact point of the protocol, once."""
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
-from enum import StrEnum
-from typing import Final
 
 from paxos.events import Line
-
-
-class Failpoint(StrEnum):
-    """Where. The text goes on from "n2 is killed"."""
-
-    BEFORE_WRITE = "before the write"
-    BEFORE_SYNC = "between the write and its sync"
-    AFTER_SYNC = "after the sync, before any reply"
-    BETWEEN_SENDS = "between two sends"
-    AFTER_REPLY = "after the last message of a step"
-
-    @property
-    def point(self) -> str:
-        """Its name in a scenario."""
-        return self.name.lower()
-
-
-WORDS: Final = {failpoint.point: str(failpoint) for failpoint in Failpoint}
-"""Each point by its name in a scenario, with its words in the log of a real node."""
-
-SIMULATED_WORDS: Final = {**WORDS, Failpoint.AFTER_REPLY.point: "after the reply"}
-"""The same for a simulated node. One differs, and must: a seed gives the same bytes for ever."""
+from paxos.events.failpoints import WORDS, Failpoint
 
 
 @dataclass(frozen=True, slots=True)

@@ -39,8 +39,7 @@ class Ledger:
         """
         failures = []
         while self._undo:
-            key = next(reversed(self._undo))
-            undo = self._undo.pop(key)
+            key, undo = self._undo.popitem()
             failure = _tried(undo, self.errors)
             if failure is not None and notice():
                 failure = _tried(undo, self.errors)

@@ -6,7 +6,7 @@ from typing import Any
 
 from paxos.lab.errors import StepFailed
 from paxos.lab.operations import Operation, Operations
-from paxos.lab.script import AtLine, Command, Cue, script_of
+from paxos.lab.script import AnyStep, AtLine, Cue, script_of
 from paxos.lab.stage import Stage
 from paxos.lab.world import MS, World
 from paxos.scenario import Scenario, Step
@@ -54,7 +54,7 @@ class Player:
             **{name: text for name, text in more.items() if text is not None},
         )
 
-    def play(self, script: Iterable[Cue[Command]], give: Callable[[int, Command], bool]) -> None:
+    def play(self, script: Iterable[Cue[AnyStep]], give: Callable[[int, AnyStep], bool]) -> None:
         """Play a script; ``give`` gets each command with its number, and says if it was done."""
         for number, (command, moment) in enumerate(script, start=1):
             if moment is not None:

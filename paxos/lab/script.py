@@ -18,7 +18,7 @@ from paxos.scenario import Scenario, Step
 from paxos.scenario import model as do
 from paxos.scenario.pattern import Is, Pattern
 
-Command = TypeVar("Command")
+AnyStep = TypeVar("AnyStep")
 """A step, unless a format has commands that no scenario has."""
 
 LONGEST_WAIT_S: Final = 600
@@ -37,10 +37,10 @@ class AtLine(NamedTuple):
     since_command: bool = False
 
 
-class Cue(NamedTuple, Generic[Command]):
+class Cue(NamedTuple, Generic[AnyStep]):
     """A command and its moment; ``None``: as soon as the one before it is done."""
 
-    command: Command
+    command: AnyStep
     moment: AtLine | None = None
 
 

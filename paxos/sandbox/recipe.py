@@ -22,7 +22,7 @@ from paxos.scenario import (
     verbs,
 )
 from paxos.scenario import model as do
-from paxos.scenario.reading import Fields, Node
+from paxos.scenario.reading import DataNode, Fields
 from paxos.scenario.steps import read_settings
 from paxos.scenario.verb import Place
 from paxos.simulator.parts import CORRECT, Parts
@@ -160,7 +160,7 @@ def read_recipe(data: object, stories: Stories) -> Recipe:
     """
     _measure(data)
     try:
-        return _read(Node(data), stories)
+        return _read(DataNode(data), stories)
     except ScenarioError as error:
         raise SandboxError(_told(error)) from error
 
@@ -249,7 +249,7 @@ def _measure(data: object) -> None:
     raise SandboxError(f"the recipe is nested more than {_MOST_DEPTH} levels deep")
 
 
-def _read(node: Node, stories: Stories) -> Recipe:
+def _read(node: DataNode, stories: Stories) -> Recipe:
     fields = node.fields(
         "v",
         "seed",
@@ -303,7 +303,7 @@ def _read(node: Node, stories: Stories) -> Recipe:
     )
 
 
-def _version(node: Node) -> None:
+def _version(node: DataNode) -> None:
     if node.data != VERSION or isinstance(node.data, bool):
         raise node.error(f"this page reads recipes of version {VERSION}, not {node.data!r}")
 
@@ -312,7 +312,7 @@ def _text_or_none(fields: Fields, name: str) -> str | None:
     return None if fields.data.get(name) is None else fields[name].text()
 
 
-def _story(node: Node, name: str, stories: Stories) -> Scenario:
+def _story(node: DataNode, name: str, stories: Stories) -> Scenario:
     data = stories.get(name)
     if data is None:
         raise node.error(f"there is no scenario {name!r}")
@@ -381,7 +381,7 @@ def _named(
     return replace(step, action=replace(action, name=name, background=True)), {"propose": told}
 
 
-def _command(entry: Node, names: Names, *, ends_story: bool) -> Command:
+def _command(entry: DataNode, names: Names, *, ends_story: bool) -> Command:
     fields = entry.fields("after", "do")
     after = fields["after"].whole(0, MOST_LINES)
     node = fields["do"]
@@ -413,7 +413,7 @@ def _step(data: Mapping[str, Any], path: Path, names: Names) -> Step:
         raise ScenarioError((*path, *within), error.reason) from error
 
 
-def _takes_over(node: Node, after: int, names: Names, *, ends_story: bool) -> Command:
+def _takes_over(node: DataNode, after: int, names: Names, *, ends_story: bool) -> Command:
     if node.fields(BY_HAND)[BY_HAND].data is not True:
         raise node.error(f"it is written `{BY_HAND}: true`")
     if names.manual and not ends_story:
@@ -421,7 +421,7 @@ def _takes_over(node: Node, after: int, names: Names, *, ends_story: bool) -> Co
     return Command(after, takes_over=True)
 
 
-def _on_message(node: Node, verb: str, names: Names) -> OnMessage:
+def _on_message(node: DataNode, verb: str, names: Names) -> OnMessage:
     if names.manual:
         raise node.error(f"where every message waits for a hand, deliver one; there is no {verb}")
     return OnMessage(verb, **verbs.VERBS[verb].read(node.fields(verb)[verb], names))

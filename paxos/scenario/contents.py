@@ -6,7 +6,7 @@ from typing import Any, Final
 
 from paxos.scenario import model as do
 from paxos.scenario import shapes
-from paxos.scenario.reading import Fields, Names, Node
+from paxos.scenario.reading import DataNode, Fields, Names
 from paxos.scenario.shapes import BALLOT, MS, NODE, TEXT, TRUTH, Field, Shape, Values, record
 
 # --- settings: those that are given, in the order of the file -------------------------
@@ -27,7 +27,7 @@ _SETTINGS: Final = record(
 )
 
 
-def _settings(node: Node, names: Names) -> tuple[tuple[str, Any], ...]:
+def _settings(node: DataNode, names: Names) -> tuple[tuple[str, Any], ...]:
     values = _SETTINGS.read(node, names)
     return tuple((name, values[name]) for name in node.data)
 
@@ -41,14 +41,14 @@ SETTINGS: Final = replace(
 _GROUPS: Final = shapes.listed(shapes.several(NODE), minItems=2)
 
 
-def _sides(node: Node, names: Names) -> Any:
+def _sides(node: DataNode, names: Names) -> Any:
     groups = _GROUPS.read(node, names)
     if len(groups) < 2:
         raise node.error("a partition has at least two groups of nodes")
     return groups
 
 
-def _link(node: Node, names: Names) -> tuple[tuple[str, ...], ...]:
+def _link(node: DataNode, names: Names) -> tuple[tuple[str, ...], ...]:
     ends = node.texts(among=names.members)
     if len(set(ends)) != 2 or len(ends) != 2:
         raise node.error("a link has two ends: name two different nodes")
@@ -110,7 +110,7 @@ _ANY_MESSAGE: Final = record(
 )
 
 
-def _message(node: Node, names: Names) -> Values:
+def _message(node: DataNode, names: Names) -> Values:
     kind = node.at("kind").data
     if node.data and kind not in tuple(_MESSAGES):
         _ANY_MESSAGE.read(node, names)  # Refuses the kind, with all else that is wrong.
@@ -126,7 +126,7 @@ _CODE: Final = Field("code", shapes.whole(1, 255), "137: a failpoint; 4: its dis
 _EXIT: Final = record(Field("node", NODE, "Which node; `exits: n1` says the same."), _CODE)
 
 
-def _read_exit(node: Node, names: Names) -> Any:
+def _read_exit(node: DataNode, names: Names) -> Any:
     return _EXIT.read(node, names) if isinstance(node.data, Mapping) else {"node": names.node(node)}
 
 

@@ -4,14 +4,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from paxos.events import Line, line_id
-from paxos.scenario.model import (
-    Answer,
-    Expectation,
-    Knows,
-    Measured,
-    MustHappen,
-    Scenario,
-)
+from paxos.scenario import model as do
 from paxos.scenario.pattern import Lines, sentence
 
 
@@ -41,7 +34,7 @@ class Run:
     figures: Mapping[str, Mapping[str, float | None]] = field(default_factory=dict)
 
 
-def judge(scenario: Scenario, run: Run) -> list[Finding]:
+def judge(scenario: do.Scenario, run: Run) -> list[Finding]:
     """Every expectation, then everything that must have happened, in the file's order."""
     return [
         *(_expectation(expectation, run) for expectation in scenario.expectations),
@@ -76,7 +69,7 @@ def _text(value: object) -> str:
     return str(value)
 
 
-def _happened(must: MustHappen, lines: Lines) -> Finding:
+def _happened(must: do.MustHappen, lines: Lines) -> Finding:
     found = lines.find(must.sight)
     if found is None:
         return Finding(must.fact, met=False, evidence=f"the log lacks {sentence(must.sight)}")
@@ -90,18 +83,18 @@ def _cite(lines: tuple[Line, ...]) -> str:
     return ", ".join(names)
 
 
-def _expectation(expectation: Expectation, run: Run) -> Finding:
+def _expectation(expectation: do.Expectation, run: Run) -> Finding:
     what = expectation.what
-    if isinstance(what, Answer):
+    if isinstance(what, do.Answer):
         met, evidence = _answered(what, run)
-    elif isinstance(what, Knows):
+    elif isinstance(what, do.Knows):
         met, evidence = _known(what, run)
     else:
         met, evidence = _measured(what, run)
     return Finding(expectation.fact, met, evidence)
 
 
-def _answered(answer: Answer, run: Run) -> tuple[bool, str]:
+def _answered(answer: do.Answer, run: Run) -> tuple[bool, str]:
     number = run.operations.get(answer.of)
     if number is None:
         return False, f"no client ever asked for {answer.of}"
@@ -124,7 +117,7 @@ def _answered(answer: Answer, run: Run) -> tuple[bool, str]:
     return False, "its client had no answer when the run ended"
 
 
-def _known(knows: Knows, run: Run) -> tuple[bool, str]:
+def _known(knows: do.Knows, run: Run) -> tuple[bool, str]:
     known = learners(run.lines, knows.instance)
     wanted = knows.by or run.members
     lacking = [node for node in wanted if node not in known]
@@ -140,7 +133,7 @@ def _known(knows: Knows, run: Run) -> tuple[bool, str]:
     return True, f"{', '.join(wanted)}"
 
 
-def _measured(measured: Measured, run: Run) -> tuple[bool, str]:
+def _measured(measured: do.Measured, run: Run) -> tuple[bool, str]:
     figure = run.figures.get(measured.row, {}).get(measured.figure)
     if figure is None:
         return False, "it was not measured"

@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from paxos.events import messages, node_key
+from paxos.events import failpoints, messages, node_key
 from paxos.scenario.pattern import Sight
 
 VERSION = 1
@@ -20,7 +20,7 @@ MESSAGE_KINDS = (*messages.KINDS, "probe")
 CARRIED = messages.CARRIED
 NO_PAIR = messages.NO_PAIR
 TIMERS = ("patience", "retry", "give_up", "resend", "ask", "own_ballot")
-FAILPOINTS = ("before_write", "before_sync", "after_sync", "between_sends", "after_reply")
+FAILPOINTS = tuple(failpoints.WORDS)
 DISK_FAULTS = ("fail_sync", "corrupt", "lose", "tear", "recover")
 OUTCOMES = ("ok", "failed", "unknown")
 FIGURES = (
@@ -193,11 +193,7 @@ class Deliver:
 
 @dataclass(frozen=True, slots=True)
 class Fire:
-    """By hand: let a timer run out, the newest of its kind that is set.
-
-    Attributes:
-        timer: one of :data:`TIMERS`.
-    """
+    """By hand: let one of the :data:`TIMERS` run out, the newest of its kind that is set."""
 
     node: str
     timer: str

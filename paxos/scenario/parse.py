@@ -9,7 +9,7 @@ from paxos.scenario import contents, shapes
 from paxos.scenario import model as do
 from paxos.scenario.model import Answer, Knows, Measured, Scenario
 from paxos.scenario.patterns import SIGHT
-from paxos.scenario.reading import Errors, Fields, Names, Node, ScenarioError
+from paxos.scenario.reading import DataNode, Errors, Fields, Names, ScenarioError
 from paxos.scenario.references import OPERATION, ROW, FileNames
 from paxos.scenario.shapes import NUMBER, TEXT, TRUTH, Field, choice, listed, record, several
 from paxos.scenario.steps import STEPS
@@ -20,7 +20,7 @@ RULES = (*RULEBOOK, "liveness")
 """What a scenario with a broken variant may break first."""
 
 
-def _node_counts(node: Node, _names: Names) -> tuple[int, ...]:
+def _node_counts(node: DataNode, _names: Names) -> tuple[int, ...]:
     entries = list(node.items()) if isinstance(node.data, list) else [node]
     counts = tuple(entry.whole(min(NODE_COUNTS), max(NODE_COUNTS)) for entry in entries)
     for entry, count in zip(entries, counts, strict=True):
@@ -48,14 +48,14 @@ def _check_file(top: Fields) -> None:
         raise top["breaks"].error("only a scenario with a `variant` breaks a rule")
 
 
-def _instances(node: Node, _names: Names) -> tuple[str, ...]:
+def _instances(node: DataNode, _names: Names) -> tuple[str, ...]:
     found = node.texts()
     if len(set(found)) != len(found):
         raise node.error("two instances have one name")
     return found
 
 
-def _must_happen(node: Node, names: Names) -> tuple[do.MustHappen, ...]:
+def _must_happen(node: DataNode, names: Names) -> tuple[do.MustHappen, ...]:
     if not node.data:
         raise node.error(
             "say what must happen for a run to have shown anything: a run without it fails"
@@ -160,13 +160,13 @@ def parse(name: str, data: object) -> Scenario:
     Raises:
         ScenarioError: the first thing that is wrong, with its place; it has the ``others``.
     """
-    values = FILE.read(Node(data), _names(Node(data)))
+    values = FILE.read(DataNode(data), _names(DataNode(data)))
     del values["version"]
     values["expectations"] = tuple(map(_expectation, values["expectations"]))
     return Scenario(name, **values)
 
 
-def _names(file: Node) -> FileNames:
+def _names(file: DataNode) -> FileNames:
     """What the file may speak of.
 
     Nothing is refused here. Where the field that says it is wrong, all is allowed that it
@@ -189,13 +189,8 @@ def _names(file: Node) -> FileNames:
 
 
 def _expectation(values: shapes.Values) -> do.Expectation:
-    what: Answer | Knows | Measured
-    if values["answer"]:
-        what = Answer(**values["answer"])
-    elif values["measured"]:
-        what = Measured(**values["measured"])
-    else:
-        what = Knows(**values["learned"])
+    kinds = {"answer": Answer, "learned": Knows, "measured": Measured}
+    (what,) = (kind(**values[name]) for name, kind in kinds.items() if values[name])
     return do.Expectation(what, values["fact"] or describe(what))
 
 

@@ -3,18 +3,10 @@
 from typing import Any, Final
 
 from paxos.events import CATALOGUE, HEADER
+from paxos.scenario import pattern as fit
 from paxos.scenario import shapes
-from paxos.scenario.pattern import (
-    Above,
-    Condition,
-    Contains,
-    Given,
-    Is,
-    Named,
-    Pattern,
-    Sight,
-)
-from paxos.scenario.reading import Errors, Names, Node, ScenarioError, closest, hint
+from paxos.scenario.pattern import Condition, Pattern, Sight
+from paxos.scenario.reading import DataNode, Errors, Names, ScenarioError, closest, hint
 
 OWN: Final = (
     shapes.Field("event", shapes.TEXT, "An event of the log, as docs/log-format.md lists them."),
@@ -35,7 +27,7 @@ CONDITIONS: Final = {
 """How a condition is written, and what it says of a field of the event."""
 
 
-def read_sight(node: Node, instances: tuple[str, ...]) -> Sight:
+def read_sight(node: DataNode, instances: tuple[str, ...]) -> Sight:
     """One pattern, or a list of patterns whose lines follow one another.
 
     Raises:
@@ -52,10 +44,10 @@ def read_sight(node: Node, instances: tuple[str, ...]) -> Sight:
             bound |= entry.words()
             continue
         for path, condition in pattern.conditions:
-            if isinstance(condition, Above) and condition.name not in bound:
+            if isinstance(condition, fit.Above) and condition.name not in bound:
                 advice = hint(f"${condition.name}", (f"${name}" for name in bound))
                 errors.add(entry.at(path).error(f"no earlier line binds ${condition.name}{advice}"))
-        bound |= {c.name for _, c in pattern.conditions if isinstance(c, Named)}
+        bound |= {c.name for _, c in pattern.conditions if isinstance(c, fit.Named)}
         patterns.append(pattern)
     errors.raise_any()
     if all(pattern.absent for pattern in patterns):
@@ -63,14 +55,14 @@ def read_sight(node: Node, instances: tuple[str, ...]) -> Sight:
     return tuple(patterns)
 
 
-def _read_entry(node: Node, instances: tuple[str, ...]) -> Pattern:
+def _read_entry(node: DataNode, instances: tuple[str, ...]) -> Pattern:
     keys = node.data if isinstance(node.data, dict) and "event" not in node.data else ()
     if any(closest(key, ("absent", "event")) == "absent" for key in keys):
         return _read_pattern(node.fields("absent")["absent"], instances, absent=True)
     return _read_pattern(node, instances, absent=False)
 
 
-def _read_pattern(node: Node, instances: tuple[str, ...], *, absent: bool) -> Pattern:
+def _read_pattern(node: DataNode, instances: tuple[str, ...], *, absent: bool) -> Pattern:
     if not isinstance(node.data, dict):
         raise node.error(
             "a line is described by a mapping with `event` and its fields, "
@@ -79,7 +71,7 @@ def _read_pattern(node: Node, instances: tuple[str, ...], *, absent: bool) -> Pa
     errors = Errors()
     slip = None if "event" in node.data else closest("event", map(str, node.data))
     mine = {key: data for key, data in node.data.items() if key in (*_OWN, slip)}
-    given = Node(mine, node.path).fields_as_meant(_OWN, errors)
+    given = DataNode(mine, node.path).fields_as_meant(_OWN, errors)
     with errors.kept():
         own = shapes.read_fields(OWN, given, Names((), ()))
     event = None
@@ -100,7 +92,7 @@ def _read_pattern(node: Node, instances: tuple[str, ...], *, absent: bool) -> Pa
     return Pattern(conditions=tuple(conditions), absent=absent, **own)
 
 
-def _read_event(node: Node) -> str:
+def _read_event(node: DataNode) -> str:
     event, known = node.text(), CATALOGUE["events"]
     if event not in known:
         advice = hint(event, known) or "; docs/log-format.md lists them"
@@ -108,7 +100,7 @@ def _read_event(node: Node) -> str:
     return event
 
 
-def _check_path(place: Node, event: str | None, path: str, *beside: str) -> None:
+def _check_path(place: DataNode, event: str | None, path: str, *beside: str) -> None:
     """Refuse a field that the event does not have; of no known event nobody can tell."""
     name = path.split(".", 1)[0]
     if event is not None and name not in (known := sorted(_fields_of(event))):
@@ -116,26 +108,26 @@ def _check_path(place: Node, event: str | None, path: str, *beside: str) -> None
         raise place.error(f"{event} has no field {path!r}{advice}")
 
 
-def _read_condition(node: Node) -> Condition:
+def _read_condition(node: DataNode) -> Condition:
     data: Any = node.data
     if isinstance(data, dict):
         fields = node.fields("above", "contains")
         if "above" in fields:
-            return Above(_variable(fields["above"]))
-        return Contains(fields["contains"].text())
+            return fit.Above(_variable(fields["above"]))
+        return fit.Contains(fields["contains"].text())
     if isinstance(data, list):
         values = tuple(entry.data for entry in node.items())
         if not values or any(isinstance(value, dict) for value in values):
             raise node.error("a list here names the values that fit")
-        return Is(values)
+        return fit.Is(values)
     if data == "*":
-        return Given()
+        return fit.Given()
     if isinstance(data, str) and data.startswith("$"):
-        return Named(_variable(node))
-    return Is((data,))
+        return fit.Named(_variable(node))
+    return fit.Is((data,))
 
 
-def _variable(node: Node) -> str:
+def _variable(node: DataNode) -> str:
     text = node.text()
     if not text.startswith("$") or not text[1:].isidentifier():
         raise node.error(f"{text!r} is no $name")
@@ -161,17 +153,17 @@ def _write_sight(sight: Sight, _names: Names) -> Any:
 
 def _write_condition(condition: Condition) -> Any:
     match condition:
-        case Is((value,)) if value != "*" and not str(value).startswith(("$", "[")):
+        case fit.Is((value,)) if value != "*" and not str(value).startswith(("$", "[")):
             return value
-        case Is(values):
+        case fit.Is(values):
             return list(values)
-        case Given():
+        case fit.Given():
             return "*"
-        case Named(name):
+        case fit.Named(name):
             return f"${name}"
-        case Above(name):
+        case fit.Above(name):
             return {"above": f"${name}"}
-        case Contains(part):
+        case fit.Contains(part):
             return {"contains": part}
 
 

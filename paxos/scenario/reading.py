@@ -1,4 +1,7 @@
-"""Reading plain data (of YAML or JSON) with errors that know their place."""
+"""Reading plain data (of YAML or JSON) with errors that know their place.
+
+Whatever finds the data to be other than it asks for raises a :class:`ScenarioError`.
+"""
 
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
@@ -9,7 +12,6 @@ from typing import Any, Final
 
 Path = tuple[str | int, ...]
 
-_MISSING: Final = object()
 _OUR_WORDS: Final = {
     "chosen": "learned",
     "crash": "kill",
@@ -107,7 +109,7 @@ def dotted(path: Path) -> str:
 
 
 @dataclass(frozen=True, slots=True)
-class Node:
+class DataNode:
     """One place in the data, and how it was reached."""
 
     data: Any
@@ -118,11 +120,7 @@ class Node:
         return ScenarioError(self.path, reason)
 
     def fields(self, *known: str) -> "Fields":
-        """The data as a mapping with no other keys than these.
-
-        Raises:
-            ScenarioError: it is no mapping, or has another key.
-        """
+        """The data as a mapping with no other keys than these."""
         errors = Errors()
         fields = self.fields_as_meant(known, errors)
         errors.raise_any()
@@ -132,7 +130,7 @@ class Node:
         self,
         known: tuple[str, ...],
         errors: Errors,
-        guess: Callable[["Node"], str | None] = lambda _: None,
+        guess: Callable[["DataNode"], str | None] = lambda _: None,
     ) -> "Fields":
         """The same, but another key is kept as an error, and read as the one that was meant.
 
@@ -160,20 +158,20 @@ class Node:
             errors.add(place.error(f"there is no field {key!r} here; {advice}"))
         return Fields(data, self.path, spelled)
 
-    def at(self, key: object) -> "Node":
+    def at(self, key: object) -> "DataNode":
         """What a mapping has under a key; its data is ``None`` where there is nothing."""
         data = self.data.get(key) if isinstance(self.data, Mapping) else None
-        return Node(data, (*self.path, str(key)))
+        return DataNode(data, (*self.path, str(key)))
 
     def words(self) -> set[str]:
         """Every text in the data, keys too: all that it may name, however wrong it is."""
         if isinstance(self.data, Mapping):
-            return Node([*self.data, *self.data.values()]).words()
+            return DataNode([*self.data, *self.data.values()]).words()
         if isinstance(self.data, list):
             return {word for entry in self.items() for word in entry.words()}
         return {str(self.data).strip(), *re.findall(r"[\w-]+", str(self.data))}
 
-    def each(self, read: Callable[["Node"], Any]) -> tuple[Any, ...]:
+    def each(self, read: Callable[["DataNode"], Any]) -> tuple[Any, ...]:
         """Read every entry of a list, also behind one that is wrong."""
         errors, found = Errors(), []
         for entry in self.items():
@@ -182,16 +180,12 @@ class Node:
         errors.raise_any()
         return tuple(found)
 
-    def items(self) -> Iterator["Node"]:
-        """The entries of a list.
-
-        Raises:
-            ScenarioError: it is no list.
-        """
+    def items(self) -> Iterator["DataNode"]:
+        """The entries of a list."""
         if not isinstance(self.data, list):
             raise self.error("this must be a list: [], [one, other], or lines that begin with `- `")
         for position, entry in enumerate(self.data):
-            yield Node(entry, (*self.path, position))
+            yield DataNode(entry, (*self.path, position))
 
     def text(self, *, among: tuple[str, ...] = ()) -> str:
         """The data as a text that is not empty; one of ``among`` when that is given."""
@@ -246,16 +240,11 @@ class Fields:
     def __contains__(self, name: str) -> bool:
         return name in self.data
 
-    def __getitem__(self, name: str) -> Node:
-        """A field that must be there.
-
-        Raises:
-            ScenarioError: it is missing.
-        """
-        found = self.data.get(name, _MISSING)
-        if found is _MISSING:
-            raise ScenarioError(self.path, f"{name!r} is missing")
-        return Node(found, (*self.path, self.spelled.get(name, name)))
+    def __getitem__(self, name: str) -> DataNode:
+        """A field that must be there."""
+        if name not in self:
+            raise self.error(f"{name!r} is missing")
+        return DataNode(self.data[name], (*self.path, self.spelled.get(name, name)))
 
     def error(self, reason: str) -> ScenarioError:
         """The fault that is in the mapping as a whole."""
@@ -286,12 +275,8 @@ class Names:
     instances: tuple[str, ...]
     manual: bool = False
 
-    def node(self, node: Node) -> str:
-        """The name of one node.
-
-        Raises:
-            ScenarioError: there is no such node.
-        """
+    def node(self, node: DataNode) -> str:
+        """The name of one node."""
         return node.text(among=self.members)
 
     def nodes(self, fields: Fields, name: str) -> tuple[str, ...]:
@@ -305,3 +290,6 @@ class Names:
         if "instance" not in fields:
             return self.instances[0]
         return fields["instance"].text(among=self.instances)
+
+
+Node = DataNode  # Released under this name.

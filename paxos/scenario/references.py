@@ -5,7 +5,7 @@ from typing import Final
 
 from paxos.scenario import model as do
 from paxos.scenario import shapes
-from paxos.scenario.reading import Errors, Names, Node, hint
+from paxos.scenario.reading import DataNode, Errors, Names, hint
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,7 +29,7 @@ class FileNames(Names):
             names if isinstance(names, cls) else cls(names.members, names.instances, names.manual)
         )
 
-    def take(self, step: Node, action: do.Action) -> None:
+    def take(self, step: DataNode, action: do.Action) -> None:
         """Keep the name that a step gives, and refuse those that none before it gave."""
         match action:
             case do.Propose(name=name):
@@ -51,7 +51,7 @@ class FileNames(Names):
                 pass
 
     def need(
-        self, place: Node, known: set[str], gives: str, *names: str, words: tuple[str, ...] = ()
+        self, place: DataNode, known: set[str], gives: str, *names: str, words: tuple[str, ...] = ()
     ) -> None:
         """Refuse each name that no step ``gives``; one of ``words`` may have been meant, too."""
         errors = Errors()
@@ -64,13 +64,13 @@ class FileNames(Names):
         errors.raise_any()
 
 
-def _operation(node: Node, names: Names) -> str:
+def _operation(node: DataNode, names: Names) -> str:
     file = FileNames.of(names)
     file.need(node, file.operations, "begins an operation", node.text())
     return node.text()
 
 
-def _row(node: Node, names: Names) -> str:
+def _row(node: DataNode, names: Names) -> str:
     file = FileNames.of(names)
     file.need(node, file.rows, "measures a row", node.text())
     return node.text()

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
 from paxos.events import LogFormatError, ballot_key
-from paxos.scenario.reading import Errors, Fields, Names, Node, ScenarioError, hint
+from paxos.scenario.reading import DataNode, Errors, Fields, Names, ScenarioError, hint
 
 Values = dict[str, Any]
 """What was read of a record, by the attributes of its fields."""
@@ -39,7 +39,7 @@ class Shape:
 
     kind: str
     schema: Schema
-    read: Callable[[Node, Names], Any]
+    read: Callable[[DataNode, Names], Any]
     write: Callable[[Any, Names], Any] = _plain
     many: bool = False
     words: Mapping[str, str] = field(default_factory=dict)
@@ -99,7 +99,9 @@ def read_fields(fields: Iterable[Field], given: Fields, names: Names) -> Values:
     return values
 
 
-def _missing_for(stray: Node, node: Node, fields: Iterable[Field], names: Names) -> str | None:
+def _missing_for(
+    stray: DataNode, node: DataNode, fields: Iterable[Field], names: Names
+) -> str | None:
     """The one required field that is missing, if it would take what a stray key holds."""
     missing = [one for one in fields if one.default is REQUIRED and one.name not in node.data]
     if len(missing) == 1 and not isinstance(stray.data, list):
@@ -118,7 +120,7 @@ def record(
     It is asked also where a field is wrong or missing.
     """
 
-    def read(node: Node, names: Names) -> Values:
+    def read(node: DataNode, names: Names) -> Values:
         errors = Errors()
         given = node.fields_as_meant(
             tuple(one.name for one in fields),
@@ -178,7 +180,7 @@ def several(shape: Shape, **keywords: Any) -> Shape:
     """One, or a list that is not empty; its value is a tuple."""
     entries = listed(shape, minItems=1, **keywords)
 
-    def read(node: Node, names: Names) -> Any:
+    def read(node: DataNode, names: Names) -> Any:
         if not isinstance(node.data, list):
             return (shape.read(node, names),)
         if not node.data:
@@ -191,7 +193,7 @@ def several(shape: Shape, **keywords: Any) -> Shape:
 def or_word(shape: Shape, word: str, value: Any, told: str = "") -> Shape:
     """The same, or a word that stands for a value."""
 
-    def read(node: Node, names: Names) -> Any:
+    def read(node: DataNode, names: Names) -> Any:
         try:
             return value if node.data == word else shape.read(node, names)
         except ScenarioError as error:
@@ -213,7 +215,7 @@ def defined(name: str) -> Schema:
     return {"allOf": [{"$ref": f"#/definitions/{name}"}]}
 
 
-def _ballot(node: Node, _names: Names) -> str:
+def _ballot(node: DataNode, _names: Names) -> str:
     text = node.text()
     try:
         ballot_key(text)
@@ -222,7 +224,7 @@ def _ballot(node: Node, _names: Names) -> str:
     return text
 
 
-def _number(node: Node, _names: Names) -> float:
+def _number(node: DataNode, _names: Names) -> float:
     if isinstance(node.data, bool) or not isinstance(node.data, int | float):
         raise node.error(f"this must be a number, not {node.data!r}")
     return float(node.data)

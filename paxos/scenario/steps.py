@@ -4,18 +4,10 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any, Final
 
-from paxos.scenario import contents, shapes, verbs
+from paxos.scenario import contents, reading, shapes, verbs
 from paxos.scenario import model as do
 from paxos.scenario.model import Step
-from paxos.scenario.reading import (
-    Errors,
-    Fields,
-    Names,
-    Node,
-    NotManualError,
-    ScenarioError,
-    closest,
-)
+from paxos.scenario.reading import DataNode, Errors, Fields, Names, ScenarioError
 from paxos.scenario.references import FileNames
 from paxos.scenario.shapes import Field
 from paxos.scenario.verb import Place
@@ -35,7 +27,7 @@ _TIMES: Final = Field("times", shapes.whole(1, 1_000), "How often.")
 _KEYS: Final = (*(one.name for one in (*BESIDE, NEW)), *VERBS)
 
 
-def read_steps(node: Node, names: Names) -> tuple[Step, ...]:
+def read_steps(node: DataNode, names: Names) -> tuple[Step, ...]:
     """Read a list of steps; one that repeats others becomes that many of them.
 
     Raises:
@@ -69,18 +61,18 @@ def read_step(data: object, names: Names) -> Step:
         ScenarioError: it has no verb or two, or uses it wrongly.
     """
     try:
-        return _read_step(Node(data), names)
+        return _read_step(DataNode(data), names)
     except ScenarioError as error:
         raise ScenarioError(error.path or ("the step",), error.reason) from error
 
 
-def _read_list(node: Node, names: FileNames) -> tuple[Step, ...]:
+def _read_list(node: DataNode, names: FileNames) -> tuple[Step, ...]:
     return tuple(step for some in node.each(lambda one: _read_entry(one, names)) for step in some)
 
 
-def _read_entry(node: Node, names: FileNames) -> list[Step]:
+def _read_entry(node: DataNode, names: FileNames) -> list[Step]:
     keys = node.data if isinstance(node.data, Mapping) else ()
-    meant = {key if key in _KEYS else closest(key, (*_KEYS, "repeat")) for key in keys}
+    meant = {key if key in _KEYS else reading.closest(key, (*_KEYS, "repeat")) for key in keys}
     try:
         if "repeat" in meant:
             return _read_repeat(node, names)
@@ -93,7 +85,7 @@ def _read_entry(node: Node, names: FileNames) -> list[Step]:
     return [step]
 
 
-def _read_repeat(node: Node, names: FileNames) -> list[Step]:
+def _read_repeat(node: DataNode, names: FileNames) -> list[Step]:
     errors = Errors()
     fields = node.fields_as_meant(("say", "repeat"), errors)
     rounds: shapes.Values = {"times": 1, "steps": fields["repeat"].at("steps")}
@@ -110,7 +102,7 @@ def _read_repeat(node: Node, names: FileNames) -> list[Step]:
     return [replace(first, say=first.say or say) for first in steps[:1]] + steps[1:]
 
 
-def _read_step(node: Node, names: Names) -> Step:
+def _read_step(node: DataNode, names: Names) -> Step:
     _refuse_no_step(node)
     errors = Errors()
     fields = node.fields_as_meant(_KEYS, errors)
@@ -124,7 +116,7 @@ def _read_step(node: Node, names: Names) -> Step:
     return Step(action, beside["say"], float(beside["limit_s"]))
 
 
-def _refuse_no_step(node: Node) -> None:
+def _refuse_no_step(node: DataNode) -> None:
     """Name the mistakes of which a list of all verbs would say nothing."""
     if not isinstance(node.data, Mapping):
         raise node.error("this must be a mapping with one verb, as `kill: n1` or `heal: all`")
@@ -154,7 +146,7 @@ def _read_action(fields: Fields, names: Names, errors: Errors) -> do.Action:
     verb, content = VERBS[given[0]], fields[given[0]]
     if verb.manual and not names.manual:
         reason = f"only a scenario with `manual: true` can {verb.name} by hand"
-        errors.add(NotManualError(content.path, reason))
+        errors.add(reading.NotManualError(content.path, reason))
     if verb.manual is False and names.manual:
         raise content.error(
             f"with `manual: true` no message moves by itself, and {verb.name} has nothing to act on"
@@ -167,7 +159,7 @@ def _read_action(fields: Fields, names: Names, errors: Errors) -> do.Action:
     return action
 
 
-def read_settings(node: Node) -> tuple[tuple[str, Any], ...]:
+def read_settings(node: DataNode) -> tuple[tuple[str, Any], ...]:
     """Settings of instances, by name.
 
     Raises:

@@ -5,7 +5,7 @@ from dataclasses import asdict, dataclass, field
 from enum import StrEnum
 from typing import Any, Final
 
-from paxos.scenario.reading import Names, Node
+from paxos.scenario.reading import DataNode, Names
 from paxos.scenario.shapes import Field, Shape
 
 RUNNING: Final = "running"
@@ -129,12 +129,8 @@ class Verb:
         """Its fields; the one, where it stands without its name."""
         return (self.content,) if isinstance(self.content, Field) else self.content.fields
 
-    def read(self, node: Node, names: Names) -> Any:
-        """Its action, from what stands behind it.
-
-        Raises:
-            ScenarioError: that is wrong.
-        """
+    def read(self, node: DataNode, names: Names) -> Any:
+        """Its action, from what stands behind it; a ``ScenarioError`` if that is wrong."""
         found = self.shape.read(node, names)
         values = {self.content.attribute: found} if isinstance(self.content, Field) else found
         return self.action(**self.fixed, **values)

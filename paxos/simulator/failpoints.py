@@ -1,5 +1,6 @@
 """Released names of what is in :mod:`paxos.faults.failpoints`."""
 
-from paxos.faults import failpoints
+from paxos.events.failpoints import SIMULATED_WORDS
+from paxos.faults.failpoints import armed_at
 
-Armed, FAILPOINTS = failpoints.armed_at, failpoints.SIMULATED_WORDS
+Armed, FAILPOINTS = armed_at, SIMULATED_WORDS

@@ -23,6 +23,7 @@ from paxos.events import Line
 from paxos.lab.errors import StepFailed
 from paxos.lab.run import Player
 from paxos.lab.script import sight_of
+from paxos.lab.world import SECOND
 from paxos.protocol import NumberScheme
 from paxos.scenario import Step
 from paxos.scenario import model as do
@@ -52,7 +53,6 @@ _THRESHOLDS: Final = (30_000, 2, 1_000_000)
 _RUNS_A_YOUNG_COLLECTION: Final = 2
 _RUNS_A_COLLECTION: Final = 50
 _MOST_RUNS_A_COLLECTION: Final = 500
-_S: Final = 1_000_000_000
 
 SOMETIMES: Final = (
     "a value was chosen",
@@ -162,13 +162,7 @@ def find(
     *,
     recovers: bool = False,
 ) -> Outcome | None:
-    """The first seed that shows something wrong; ``None`` if none does.
-
-    Args:
-        seeds: which to run, in this order.
-        node_counts: how many nodes there may be.
-        recovers: whether nodes lose their disks and are recovered.
-    """
+    """The first of the seeds that shows something wrong, if any; see :func:`run_seed`."""
     with rare_collections() as run_done:
         for seed in seeds:
             outcome = run_seed(seed, parts, node_counts, recovers=recovers)
@@ -254,7 +248,7 @@ class _Run(Player):
         self.steps: list[Step] = []
         self.must_decide = False
         instances = {name: number for number, name in enumerate(plan.instances, start=1)}
-        self._instances = instances
+        self._in_ranges = dict(plan.settings).get("number_scheme") == NumberScheme.RANGES
         self._virtual = VirtualWorld(self.world, instances)
         super().__init__(self._virtual)
         self._virtual.begin(plan.settings)
@@ -332,36 +326,36 @@ class _Run(Player):
             for number, node in enumerate(asked, start=1):
                 word = f"last-{name}-{number}"
                 self._do(do.Propose(word, node.name, word, name, True, _LAST_TIMEOUT_MS))
-        began_ns, numbers = world.now_ns, tuple(self._instances[name] for name in names)
+        began_ns, numbers = world.now_ns, tuple(self._virtual.instances[name] for name in names)
         most_lines = world.line_count + LIVENESS_LINES
         settled_s: float | None = None
-        while world.advance(began_ns + LIVENESS_S * _S) and world.line_count < most_lines:
+        while world.advance(began_ns + LIVENESS_S * SECOND) and world.line_count < most_lines:
             if all(_knows(node, numbers) for node in up):
-                settled_s = (world.now_ns - began_ns) / _S
+                settled_s = (world.now_ns - began_ns) / SECOND
                 break
         # A duel is not played again for longer than it was looked at.
-        limit_s = LIVENESS_S if settled_s is not None else (world.now_ns - began_ns) // _S + 1
+        limit_s = LIVENESS_S if settled_s is not None else (world.now_ns - began_ns) // SECOND + 1
         members = tuple(node.name for node in up)
         self.steps += [Step(do.Learned(members, name), limit_s=limit_s) for name in names]
         return settled_s
 
     def _to_be_decided(self, voters: Sequence[Node]) -> tuple[str, ...]:
         """The instances in which a value must be learned now."""
-        ranges = dict(self.plan.settings).get("number_scheme") == str(NumberScheme.RANGES)
-        if ranges and not (self.plan.fresh and self.world.nodes[self.plan.node_count] in voters):
+        highest = self.world.nodes[self.plan.node_count]
+        if self._in_ranges and not (self.plan.fresh and highest in voters):
             # Safe and not live: only the node with the highest numbers can always go on.
             return ()
         if self.plan.fresh:
             return self.plan.instances
         return tuple(
             name
-            for name, number in self._instances.items()
+            for name, number in self._virtual.instances.items()
             if any(_pursues(node, number) for node in voters)
         )
 
     def _last_asked(self, up: Sequence[Node]) -> list[Node]:
         """Whom the last clients ask: two nodes, or the one that can always go on."""
-        if dict(self.plan.settings).get("number_scheme") == str(NumberScheme.RANGES):
+        if self._in_ranges:
             return [self.world.nodes[self.plan.node_count]]
         chance = Chance(~self.plan.seed)
         first = chance.among(up)

@@ -7,7 +7,8 @@ from typing import Any, Final, Protocol
 from paxos import protocol
 from paxos.chance import Chance
 from paxos.events import Line
-from paxos.faults.failpoints import SIMULATED_WORDS, Armed, Failpoint, due
+from paxos.events.failpoints import SIMULATED_WORDS, Failpoint
+from paxos.faults.failpoints import Armed, due
 from paxos.recorder import recovered_line
 from paxos.simulator import steps
 from paxos.simulator.conditions import Conditions

@@ -64,7 +64,7 @@ _TIMEOUTS_MS: Final = (300, 2_000, 20_000)
 
 
 @dataclass(frozen=True, slots=True)
-class Command:
+class PlanEntry:
     """Something to do.
 
     Attributes:
@@ -93,7 +93,7 @@ class Plan:
     node_count: int
     instances: tuple[str, ...]
     settings: tuple[tuple[str, Any], ...]
-    commands: tuple[Command, ...]
+    commands: tuple[PlanEntry, ...]
     fresh: bool = True
 
     @property
@@ -184,7 +184,7 @@ class _Maker:
     hurt: list[str] = field(default_factory=list)
     rule_count: int = 0
 
-    def free(self) -> list[Command]:
+    def free(self) -> list[PlanEntry]:
         """All commands, where messages move by themselves."""
         chance = self.chance
         actions: list[do.Action] = []
@@ -199,9 +199,9 @@ class _Maker:
             actions += self._draw()
         while len(values) > len(VALUES) - clients:
             actions.append(self._propose(values.pop(0)))
-        return [Command(self._lines(), action) for action in actions]
+        return [PlanEntry(self._lines(), action) for action in actions]
 
-    def rivals(self, *, alone: bool) -> list[Command]:
+    def rivals(self, *, alone: bool) -> list[PlanEntry]:
         """All commands, where several clients ask at once on a bad network.
 
         When nobody asks anew, few are left ``alone`` with refusals that come
@@ -227,31 +227,33 @@ class _Maker:
             actions.append(do.GateRule("drop", "deaf", kinds=kinds, percent=chance.between(20, 60)))
         self.rules += [action for action in actions if isinstance(action, do.GateRule)]
         clients = chance.between(2, 3 if alone else len(VALUES))
-        commands = [Command(0, action) for action in actions]
+        commands = [PlanEntry(0, action) for action in actions]
         commands += [
-            Command(chance.between(0, 4), self._propose(value)) for value in VALUES[:clients]
+            PlanEntry(chance.between(0, 4), self._propose(value)) for value in VALUES[:clients]
         ]
         for _ in range(chance.between(0, 8)):
             makers = (self._kill, self._start, self._start, self._failpoint, self._pause)
             action = chance.among((*makers, self._resume, self._heal))()
             group = self._disk_trouble() if chance.percent(10) else [action]
             commands += [
-                Command(chance.between(5, 60), action) for action in group if action is not None
+                PlanEntry(chance.between(5, 60), action) for action in group if action is not None
             ]
         # Long enough for several ballots of each.
-        commands.append(Command(chance.between(50, 400), do.Heal(("slow",))))
+        commands.append(PlanEntry(chance.between(50, 400), do.Heal(("slow",))))
         return commands
 
-    def one_by_one(self) -> list[Command]:
+    def one_by_one(self) -> list[PlanEntry]:
         """All commands, where messages are let go one by one."""
         chance = self.chance
         kinds = (*_PHASES, "learn", "learned", "status") if chance.percent(60) else _PHASES
         values = list(VALUES)
-        commands = [Command(0, do.GateRule("hold", ONE_BY_ONE, kinds=kinds))]
+        commands = [PlanEntry(0, do.GateRule("hold", ONE_BY_ONE, kinds=kinds))]
         if chance.percent(30):
             loss = do.GateRule("drop", "loss", kinds=("accept",), percent=chance.between(40, 80))
-            commands.insert(0, Command(0, loss))
-        commands += [Command(0, self._propose(values.pop(0))) for _ in range(chance.between(2, 3))]
+            commands.insert(0, PlanEntry(0, loss))
+        commands += [
+            PlanEntry(0, self._propose(values.pop(0))) for _ in range(chance.between(2, 3))
+        ]
         for _ in range(chance.between(_LEAST_ONE_BY_ONE, _MOST_ONE_BY_ONE)):
             actions: list[do.Action | None] = [self._let_one_go()]
             if chance.percent(12):
@@ -264,11 +266,11 @@ class _Maker:
             elif chance.percent(2):
                 actions = [self._rule()]
             commands += [
-                Command(chance.between(0, 3), action) for action in actions if action is not None
+                PlanEntry(chance.between(0, 3), action) for action in actions if action is not None
             ]
         return commands
 
-    def recovery(self, value: str) -> list[Command]:
+    def recovery(self, value: str) -> list[PlanEntry]:
         """A node loses its disk and comes back without a vote, and a client asks it."""
         node = self._node()
         actions = (
@@ -278,7 +280,7 @@ class _Maker:
             do.Command("start", (node,)),
             replace(self._propose(value), at=node),
         )
-        return [Command(self._lines(), action) for action in actions]
+        return [PlanEntry(self._lines(), action) for action in actions]
 
     def _let_one_go(self) -> do.Action:
         chance = self.chance
@@ -454,7 +456,7 @@ class _Maker:
             return [do.DiskFault(node, fault), do.Command("power_loss", (node,)), start]
         # No more disks than nodes that may fail: with more of them nothing need be decided.
         if node not in self.hurt:
-            if len(self.hurt) >= (self.node_count - 1) // 2:
+            if len(self.hurt) >= tolerated(self.node_count):
                 return []
             self.hurt.append(node)
         return [do.Command("kill", (node,)), do.DiskFault(node, fault), start]
@@ -469,8 +471,7 @@ class _Maker:
 
     def _two(self) -> tuple[str, str]:
         members = self._members()
-        first = members.pop(self.chance.between(0, len(members) - 1))
-        return first, self.chance.among(members)
+        return self._taken(members), self.chance.among(members)
 
     def _some(self) -> tuple[str, ...]:
         """Anybody, or some of the nodes."""
@@ -484,3 +485,6 @@ class _Maker:
     def _name(self, word: str) -> str:
         self.rule_count += 1
         return f"{word}-{self.rule_count}"
+
+
+Command = PlanEntry  # Released under this name.

@@ -63,7 +63,6 @@ def play(
 
     Args:
         parts: what runs; the variant that the scenario names, if it names one.
-        conditions: what network and disk are like.
     """
     assert parts.name == scenario.variant, f"{scenario.name} is for {scenario.variant}"
     world = World(

@@ -29,8 +29,8 @@ def as_scenario(outcome: Outcome, parts: Parts) -> dict[str, Any]:
         data["breaks"] = outcome.rule
     if plan.settings:
         data["settings"] = dict(plan.settings)
-    members = tuple(f"n{number}" for number in range(1, plan.node_count + 1))
-    data["steps"] = [write_step(step, Names(members, plan.instances)) for step in outcome.steps]
+    names = Names(plan.members, plan.instances)
+    data["steps"] = [write_step(step, names) for step in outcome.steps]
     data["expectations"] = []
     data["must_happen"] = [
         {"fact": "a client asked", "lines": {"event": "propose_invoked"}},

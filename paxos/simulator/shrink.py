@@ -14,7 +14,7 @@ from paxos.checker import check_lines
 from paxos.scenario import parse
 from paxos.simulator.fuzz import LIVENESS, Outcome, rare_collections, run_plan
 from paxos.simulator.parts import CORRECT, Parts
-from paxos.simulator.plan import Command, Plan
+from paxos.simulator.plan import Plan, PlanEntry
 from paxos.simulator.player import SimulatedRun, play
 from paxos.simulator.saved import as_scenario
 
@@ -55,18 +55,17 @@ def shrink(
         run_limit: how many plans are tried at most.
     """
     assert found.rule is not None, "there is something to shrink"
-    tried = _Tried(found, parts, progress, run_limit)
     with rare_collections() as run_done:
-        tried.run_done = run_done
+        shrinker = _Shrinker(found, parts, progress, run_limit, run_done)
         try:
             size = -1
-            while size != len(tried.best.plan.commands):
-                size = len(tried.best.plan.commands)
-                _ddmin(tried.best.plan.commands, tried.commands)
-                tried.conditions()
+            while size != len(shrinker.best.plan.commands):
+                size = len(shrinker.best.plan.commands)
+                _ddmin(shrinker.best.plan.commands, shrinker.commands)
+                shrinker.conditions()
         except _Limit:
-            return Shrunk(tried.best, tried.run_count, complete=False)
-    return Shrunk(tried.best, tried.run_count, complete=True)
+            return Shrunk(shrinker.best, shrinker.run_count, complete=False)
+    return Shrunk(shrinker.best, shrinker.run_count, complete=True)
 
 
 def replayed(outcome: Outcome, parts: Parts) -> SimulatedRun:
@@ -88,37 +87,31 @@ def reproduces(outcome: Outcome, parts: Parts) -> bool:
     return bool(violations) and violations[0].rule == outcome.rule
 
 
-class _Tried:
+@dataclass(slots=True)
+class _Shrinker:
     """Tries plans, and keeps the smallest that breaks the same rule."""
 
-    def __init__(
-        self,
-        found: Outcome,
-        parts: Parts,
-        progress: Callable[[int, int], None],
-        run_limit: int,
-    ) -> None:
-        self.best = found
-        self.run_count = 0
-        self.run_done: Callable[[], None] = lambda: None
-        self._parts = parts
-        self._progress = progress
-        self._run_limit = run_limit
+    best: Outcome
+    parts: Parts
+    progress: Callable[[int, int], None]
+    run_limit: int
+    run_done: Callable[[], None]
+    run_count: int = 0
 
     def plan(self, plan: Plan) -> bool:
         """Whether a plan breaks the same rule first; then it is the best."""
-        if self.run_count >= self._run_limit:
+        if self.run_count >= self.run_limit:
             raise _Limit
         self.run_count += 1
-        outcome = run_plan(plan, self._parts)
+        outcome = run_plan(plan, self.parts)
         self.run_done()
-        breaks = outcome.rule == self.best.rule and reproduces(outcome, self._parts)
+        breaks = outcome.rule == self.best.rule and reproduces(outcome, self.parts)
         if breaks:
             self.best = outcome
-        self._progress(self.run_count, len(self.best.plan.commands))
+        self.progress(self.run_count, len(self.best.plan.commands))
         return breaks
 
-    def commands(self, commands: Sequence[Command]) -> bool:
+    def commands(self, commands: Sequence[PlanEntry]) -> bool:
         """The same for the plan with these commands."""
         return self.plan(replace(self.best.plan, commands=tuple(commands)))
 

@@ -95,14 +95,11 @@ def whatif(
     bounds = Bounds(ballots, crashes, disk_faults, most, beginners(now), fresh_values(now.values))
     answer = _frame(moment, now, bounds)
     answer["assumed"] += _assumed_of(torn or {}, moment)
-    wrong = next(
-        (one for one in moment.verdict.violations if one.instance == moment.instance), None
-    )
-    if wrong is not None:
-        known = {one.rule for one in moment.verdict.violations if one.instance == moment.instance}
+    if wrong := [one for one in moment.verdict.violations if one.instance == moment.instance]:
+        known = {one.rule for one in wrong}
         return answer | {
             "verdict": ALREADY,
-            "sentence": f"{wrong.rule} is broken: {wrong.sentence}",
+            "sentence": f"{wrong[0].rule} is broken: {wrong[0].sentence}",
             "properties": {name: "broken" for name in RULEBOOK if name in known},
         }
     if now.doubts:

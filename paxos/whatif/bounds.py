@@ -1,11 +1,12 @@
 """The bounds of a question, and words that both searches use."""
 
-from collections.abc import Callable, Iterable
+from collections.abc import Collection, Iterable
 from dataclasses import dataclass
-from typing import Final
+from typing import Any, Final
 
+from paxos.conformance import restored
 from paxos.events import node_key
-from paxos.explorer import VALUES
+from paxos.explorer import VALUES, choices
 from paxos.protocol import NodeId, Phase
 from paxos.whatif.present import NodeNow, Now
 
@@ -23,8 +24,7 @@ ABSTRACTS: Final = (
 
 _BEGINNERS: Final = 2
 
-Watch = Callable[[int], bool]
-"""Called now and then with the count of states; the search stops when it returns false."""
+Watch = choices.Watch
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,6 +44,12 @@ class Bounds:
     limit: int
     beginners: tuple[NodeId, ...]
     fresh: tuple[str, ...]
+
+    def choosable(self, values: Collection[str], now: Now) -> tuple[list[Any], bool]:
+        """Of what a search has chosen: the run's values as logged, and whether a new client's."""
+        known = [value for value in values if value not in self.fresh]
+        any_other = len(known) < len(values)
+        return restored(with_known(known, now) if any_other else known), any_other
 
 
 def fresh_values(known: tuple[str, ...]) -> tuple[str, ...]:

@@ -11,14 +11,12 @@ from typing import Any, Final
 
 from paxos.conformance import body_of, message_of
 from paxos.events import Line, line_id, node_key
+from paxos.events.failpoints import SIMULATED_WORDS, WORDS
 from paxos.explorer import Envelope
-from paxos.explorer.schedule import described
-from paxos.faults.failpoints import SIMULATED_WORDS, WORDS
+from paxos.explorer.schedule import StepData, described, disk_fault
 from paxos.protocol import NumberScheme
 from paxos.whatif.moment import Moment
 from paxos.whatif.present import Now
-
-Step = dict[str, Any]
 
 _WISH: Final = "wish-"
 _ENDS: Final = frozenset({"kill", "power_loss", "stop"})
@@ -34,12 +32,10 @@ class NotByHand(Exception):
     """The run cannot be handed over step by step; the text says why."""
 
 
-def scenario_of(moment: Moment, now: Now, way: list[Step], breaks: str) -> dict[str, Any]:
-    """A scenario that plays the run up to a moment and then goes on.
+def scenario_of(moment: Moment, now: Now, way: list[StepData], breaks: str) -> dict[str, Any]:
+    """A scenario that plays the run up to a moment and then goes a way on.
 
     Args:
-        now: the nodes there.
-        way: the further steps.
         breaks: what is broken at the end of the way.
 
     Raises:
@@ -54,10 +50,10 @@ def scenario_of(moment: Moment, now: Now, way: list[Step], breaks: str) -> dict[
     for known, number in (moment.run.instances if moment.run is not None else {}).items():
         if number == moment.instance:
             name = known
-    settings: Step = {"own_ballots": False}
+    settings: StepData = {"own_ballots": False}
     if now.accused.settings.scheme is not NumberScheme.ROUNDS:
         settings["number_scheme"] = str(now.accused.settings.scheme)
-    data: Step = {"version": 1, "title": f"What can still go wrong at {moment.name}"}
+    data: StepData = {"version": 1, "title": f"What can still go wrong at {moment.name}"}
     if now.accused.name:
         data |= {"variant": now.accused.name, "breaks": breaks}
     return data | {
@@ -73,7 +69,7 @@ def scenario_of(moment: Moment, now: Now, way: list[Step], breaks: str) -> dict[
     }
 
 
-def _handed_over(moment: Moment) -> Iterator[Step]:
+def _handed_over(moment: Moment) -> Iterator[StepData]:
     delivered: set[Envelope] = set()
     started: set[str] = set()
     ready = [line["node"] for line in moment.before if line["event"] == "node_ready"]
@@ -110,11 +106,11 @@ def _handed_over(moment: Moment) -> Iterator[Step]:
             delivered.add(envelope)
 
 
-def _failpoint(line: Line, instance: int) -> Iterator[Step]:
+def _failpoint(line: Line, instance: int) -> Iterator[StepData]:
     point = _POINTS.get(line["failpoint"])
     if point is None or line.get("instance", instance) != instance:
         raise NotByHand(f"{line['node']} was to end at a point of another instance")
-    step: Step = {"node": line["node"], "point": point}
+    step: StepData = {"node": line["node"], "point": point}
     if "message_kind" in line:
         step["kind"] = line["message_kind"]
     if line.get("power"):
@@ -122,7 +118,7 @@ def _failpoint(line: Line, instance: int) -> Iterator[Step]:
     yield {"failpoint": step}
 
 
-def _fault(line: Line) -> Iterator[Step]:
+def _fault(line: Line) -> Iterator[StepData]:
     if line["mechanism"] == "failpoint":
         # It struck where it was armed.
         return
@@ -132,7 +128,7 @@ def _fault(line: Line) -> Iterator[Step]:
         elif line["fault"] == "disk_fault":
             if "fault" not in line["detail"]:
                 raise NotByHand(f"{line_id(line)} does not say what the disk did")
-            yield {"disk_fault": {"node": node, "fault": line["detail"]["fault"]}}
+            yield disk_fault(node, line["detail"]["fault"])
 
 
 def _envelope(line: Line) -> Envelope:

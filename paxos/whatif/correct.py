@@ -5,26 +5,14 @@ from dataclasses import replace
 from typing import Any, Final
 
 from paxos import protocol
-from paxos.conformance import restored
 from paxos.events import node_key, show
 from paxos.explorer.choices import AcceptorStart, ChoiceBounds, Choices, find_choices
+from paxos.explorer.model import INSTANCE
+from paxos.explorer.node import pairs_of
 from paxos.explorer.rules import accepted_on_disk
-from paxos.whatif.bounds import (
-    ABSTRACTS,
-    SAFE,
-    UNKNOWN,
-    WRONG,
-    Bounds,
-    Watch,
-    can_begin,
-    counted,
-    with_known,
-)
+from paxos.whatif.bounds import ABSTRACTS, SAFE, UNKNOWN, WRONG, Bounds, Watch, can_begin, counted
 from paxos.whatif.moment import Moment
-from paxos.whatif.present import NodeNow, Now
-
-_INSTANCE: Final = 1
-"""The number of the one instance of a search, whatever the run's is."""
+from paxos.whatif.present import NodeNow, Now, accepted_in
 
 _ABSTRACTS: Final = (
     *ABSTRACTS,
@@ -60,10 +48,7 @@ def search_choices(moment: Moment, now: Now, bounds: Bounds, watch: Watch | None
     assert found is not None, "with no further ballot at all it was searched"
     values = dict.fromkeys(value for one in (*done, found) for value in one.values)
     two = any(one.two for one in (*done, found))
-    any_other = any(value in bounds.fresh for value in values)
-    known = [value for value in values if value not in bounds.fresh]
-    if any_other:
-        known = with_known(known, now)
+    known, any_other = bounds.choosable(values, now)
     # Without a further ballot there is little to say, unless none was asked for.
     is_known = found.complete or len(done) > 1
     sentence = _told_choices(moment, known, any_other=any_other, two=two, complete=found.complete)
@@ -72,7 +57,7 @@ def search_choices(moment: Moment, now: Now, bounds: Bounds, watch: Watch | None
     return {
         "verdict": WRONG if two else SAFE if is_known else UNKNOWN,
         "sentence": sentence,
-        "can_choose": [restored(value) for value in known],
+        "can_choose": known,
         "any_other": any_other,
         "states": found.states,
         "depth": found.depth,
@@ -97,11 +82,11 @@ def _told_limit(searched: int, found: Choices, bounds: Bounds) -> str:
 
 
 def _told_choices(
-    moment: Moment, known: list[str], *, any_other: bool, two: bool, complete: bool
+    moment: Moment, known: list[Any], *, any_other: bool, two: bool, complete: bool
 ) -> str:
     """What can be chosen, in a sentence; what cannot only as far as it is known."""
     chosen = moment.verdict.chosen.get(moment.instance)
-    names = [show("value", restored(value)) for value in known]
+    names = [show("value", value) for value in known]
     # Where the search ended early, what it did not find may be there all the same.
     far = "" if complete else "as far as was searched, "
     if two:
@@ -129,18 +114,11 @@ def _acceptor(node: NodeNow, now: Now) -> AcceptorStart:
     number = node_key(node.name)
     stored = local.disk.cached
     acceptor = (
-        protocol.Acceptor(_INSTANCE, stored.promised, stored.accepted)
+        protocol.Acceptor(INSTANCE, stored.promised, stored.accepted)
         if local.memory is None
-        else replace(local.memory.acceptor, instance=_INSTANCE)
+        else replace(local.memory.acceptor, instance=INSTANCE)
     )
-    told = {
-        (envelope.message.ballot, envelope.message.value)
-        for envelope in node.start.told
-        if isinstance(envelope.message, protocol.Accepted)
-    }
-    pairs = set(accepted_on_disk(local)) | told
-    if acceptor.accepted is not None:
-        pairs.add((acceptor.accepted.ballot, acceptor.accepted.value))
+    pairs = accepted_on_disk(local) | accepted_in(node.start.told) | pairs_of(acceptor.accepted)
     requests = dict.fromkeys(
         envelope.message
         for other in now.nodes
@@ -154,12 +132,7 @@ def _acceptor(node: NodeNow, now: Now) -> AcceptorStart:
         if isinstance(envelope.message, protocol.Promise)
     )
     return AcceptorStart(
-        number,
-        acceptor,
-        frozenset(pairs),
-        tuple(requests),
-        tuple(promises),
-        gone=not node.votes,
+        number, acceptor, pairs, tuple(requests), tuple(promises), gone=not node.votes
     )
 
 
@@ -174,7 +147,7 @@ def _proposer(
         if number not in beginners:
             return None
         members = tuple(node_key(other.name) for other in now.nodes)
-        config = protocol.Config(_INSTANCE, number, members, now.accused.settings)
+        config = protocol.Config(INSTANCE, number, members, now.accused.settings)
         return protocol.Proposer(config, last_round=local.disk.cached.round)
     if memory.learner.learned is not None:
         return None

@@ -6,19 +6,13 @@ The disk is what lines say to be written and synced. Who is up is what the
 runner's lines say, and those of nodes that ended.
 """
 
+from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from typing import Final
 
 from paxos import protocol
-from paxos.conformance import (
-    NodeReplay,
-    Present,
-    body_of,
-    message_of,
-    replay_of,
-    stored_of,
-)
-from paxos.events import Line, cluster, line_id, node_key
+from paxos.conformance import NodeReplay, Present, body_of, message_of, replay_of, stored_of
+from paxos.events import Line, cluster, line_id, messages, node_key
 from paxos.events.lines import NO_BALLOT
 from paxos.explorer import Accused, Envelope
 from paxos.explorer import node as nodes
@@ -29,9 +23,7 @@ from paxos.storage import CorruptRecord, DiskFaults, Synced
 from paxos.whatif.moment import Moment, WhatIfError
 
 _MEMBERS: Final = frozenset({"node_started", "run_started"})
-_SENT: Final = frozenset(
-    {"prepare_sent", "promise_sent", "accept_sent", "accepted_sent", "nack_sent", "learn_sent"}
-)
+_NOTHING_STORED: Final = {"promised": NO_BALLOT, "accepted": None, "round": -1, "learned": None}
 
 
 @dataclass(frozen=True, slots=True)
@@ -89,7 +81,7 @@ class Now:
 
 
 @dataclass(slots=True)
-class _Trace:
+class _Past:
     """What one node's lines say of it, beside what a replay knows."""
 
     replay: NodeReplay
@@ -106,6 +98,20 @@ class _Trace:
     hurt: str = ""
     has_lines: bool = False
     votes: bool = True
+
+    def keep(self, cached: protocol.Stored) -> None:
+        """This is what a kill would leave."""
+        self.disk = replace(self.disk, cached=cached)
+
+    def remember(self) -> None:
+        """What is durable now stays accepted, whatever becomes of the disk."""
+        self.ever_durable |= nodes.pairs_of(self.disk.durable.accepted)
+
+
+def accepted_in(told: Iterable[Envelope]) -> frozenset[Pair]:
+    """The pairs that these messages say to be accepted."""
+    said = (envelope.message for envelope in told)
+    return frozenset((one.ballot, one.value) for one in said if isinstance(one, protocol.Accepted))
 
 
 def reconstruct(moment: Moment, accused: Accused) -> Now:
@@ -131,12 +137,12 @@ class _Reconstruction:
         if table is not None:
             table = replace(table, instances=frozenset({moment.instance}))
         any_disk = accused.faults != DiskFaults()
-        self._traces = {
-            name: _Trace(replay_of(name, table, accused.roles, any_disk=any_disk))
+        self._pasts = {
+            name: _Past(replay_of(name, table, accused.roles, any_disk=any_disk))
             for name in moment.members
         }
-        for name, trace in self._traces.items():
-            trace.votes = moment.run is None or not moment.run.begins_without_vote(name)
+        for name, past in self._pasts.items():
+            past.votes = moment.run is None or not moment.run.begins_without_vote(name)
         self._world = cluster.everybody_up(moment.members)
         self._values: dict[str, None] = {}
         self._assumed: list[str] = []
@@ -150,69 +156,66 @@ class _Reconstruction:
             if line["event"] in cluster.EVENTS:
                 self._world = cluster.follow(self._world, line)
                 self._take_fault(line)
-            trace = self._traces.get(line["node"])
-            if trace is not None:
-                self._take(trace, line)
-            elif line["event"] == "disk_read" and line["of"] in self._traces:
-                self._take_disk_read(self._traces[line["of"]], line)
+            past = self._pasts.get(line["node"])
+            if past is not None:
+                self._take(past, line)
+            elif line["event"] == "disk_read" and line["of"] in self._pasts:
+                self._pasts[line["of"]].keep(self._read(line))
             if line["event"] in {"propose_received", "propose_invoked"}:
                 self._take_wish(line)
-        found = tuple(self._now(name, trace) for name, trace in self._traces.items())
+        found = tuple(self._now(name, past) for name, past in self._pasts.items())
         memories = [node.memory for node in found if node.memory is not None]
         settings = memories[0].config.settings if memories else self._accused.settings
         accused = replace(self._accused, settings=_bare(settings))
-        return Now(found, accused, tuple(self._values), tuple(self._assumed), tuple(self._doubts))
+        assumed = tuple(dict.fromkeys(self._assumed))
+        return Now(found, accused, tuple(self._values), assumed, tuple(self._doubts))
 
     # --- lines ------------------------------------------------------------------------
 
-    def _take(self, trace: _Trace, line: Line) -> None:
+    def _take(self, past: _Past, line: Line) -> None:
         event = line["event"]
-        trace.has_lines = True
-        trace.replay.take(line)
+        past.has_lines = True
+        past.replay.take(line)
         if event == "node_started":
-            trace.heard.clear()
-            trace.recovered = trace.serves = False
-            trace.hurt = ""
-            if trace.votes and not line.get("votes", True):
-                self._replaced(trace)
+            past.heard.clear()
+            past.recovered = past.serves = False
+            past.hurt = ""
+            if past.votes and not line.get("votes", True):
+                self._replaced(past)
         elif event == "node_ready":
-            trace.serves = True
-            if not trace.recovered:
-                self._recovered(trace, protocol.Stored())
+            past.serves = True
+            if not past.recovered:
+                self._recovered(past, protocol.Stored())
         elif event == "power_lost" or (event == "failpoint_hit" and line.get("power")):
-            trace.disk = replace(trace.disk, cached=trace.disk.durable)
+            past.keep(past.disk.durable)
         elif event == "state_persisted":
-            self._persisted(trace, line)
+            self._persisted(past, line)
         elif line.get("instance") == self._number:
-            self._take_own(trace, line, event)
+            self._take_own(past, line, event)
 
-    def _take_own(self, trace: _Trace, line: Line, event: str) -> None:
+    def _take_own(self, past: _Past, line: Line, event: str) -> None:
         if event == "state_recovered":
-            self._recovered(trace, stored_of(body_of(line)))
+            self._recovered(past, stored_of(body_of(line)))
         elif event == "value_learned":
-            body = body_of(line)
-            learned = stored_of(
-                {"instance": self._number, "promised": NO_BALLOT, "accepted": None, "round": -1,
-                 "learned": body}
-            ).learned  # fmt: skip
-            trace.disk = replace(trace.disk, cached=replace(trace.disk.cached, learned=learned))
-        elif event in _SENT:
+            learned = self._stored({"learned": body_of(line)}).learned
+            past.keep(replace(past.disk.cached, learned=learned))
+        elif event in messages.SENT:
             envelope = self._envelope(line, line["node"], line["to"])
             if envelope is not None:
-                trace.told.append(envelope)
+                past.told.append(envelope)
         elif event.endswith("_received") and "source" in line:
             envelope = self._envelope(line, line["source"], line["node"])
             if envelope is not None:
-                trace.received.add(envelope)
+                past.received.add(envelope)
                 message = envelope.message
                 if isinstance(message, protocol.Promise):
                     report = protocol.Report(envelope.source, message.accepted)
-                    trace.heard.setdefault(message.ballot, set()).add(report)
-            elif line["source"] not in self._traces:
-                self._assume("messages of guests are left out")
+                    past.heard.setdefault(message.ballot, set()).add(report)
+            elif line["source"] not in self._pasts:
+                self._assumed.append("messages of guests are left out")
 
     def _envelope(self, line: Line, source: str, to: str) -> Envelope | None:
-        if source not in self._traces or to not in self._traces:
+        if source not in self._pasts or to not in self._pasts:
             return None
         if line["event"].rpartition("_")[0] in {"learned", "status"}:
             return None
@@ -236,21 +239,21 @@ class _Reconstruction:
         if line["event"] != "fault_applied":
             return
         for name in line["targets"]:
-            trace = self._traces.get(name)
-            if trace is None:
+            past = self._pasts.get(name)
+            if past is None:
                 continue
             if line["fault"] == "power_loss":
-                trace.disk = replace(trace.disk, cached=trace.disk.durable)
+                past.keep(past.disk.durable)
             elif line["fault"] == "disk_fault":
                 fault = line["detail"].get("fault", "")
-                trace.hurt = fault if fault in {"corrupt", "lose"} else trace.hurt
+                past.hurt = fault if fault in {"corrupt", "lose"} else past.hurt
                 if fault == "recover":
-                    self._replaced(trace)
+                    self._replaced(past)
 
     # --- the disk ---------------------------------------------------------------------
 
-    def _persisted(self, trace: _Trace, line: Line) -> None:
-        disk = trace.disk
+    def _persisted(self, past: _Past, line: Line) -> None:
+        disk = past.disk
         is_durable = self._accused.faults.synced is not Synced.CACHED
         cached = disk.cached
         if line["instance"] == self._number:
@@ -260,88 +263,75 @@ class _Reconstruction:
                 cached = replace(cached, round=body.get("round", cached.round))
             elif body["record"] == "acceptor":
                 # A log of another program may leave out that nothing was promised.
-                found = stored_of({"instance": self._number, "round": -1, "learned": None,
-                                   "promised": body.get("promised", NO_BALLOT),
-                                   "accepted": body.get("accepted")})  # fmt: skip
+                found = self._stored({**body, "learned": None})
                 cached = replace(cached, promised=found.promised, accepted=found.accepted)
         # A sync takes along whatever was written before it.
         durable = cached if is_durable else disk.durable
         older = disk.older
         if older is not None and durable != disk.durable:
             older = disk.durable
-        trace.disk = DiskState(durable, cached, older)
-        self._remember(trace)
+        past.disk = DiskState(durable, cached, older)
+        past.remember()
 
-    def _recovered(self, trace: _Trace, found: protocol.Stored) -> None:
-        trace.recovered = True
+    def _recovered(self, past: _Past, found: protocol.Stored) -> None:
+        past.recovered = True
         roles = self._accused.roles
-        if (
-            roles.recover is not protocol.ROLES.recover
-            and roles.recover(trace.disk.cached) == found
-        ):
+        if roles.recover is not protocol.ROLES.recover and roles.recover(past.disk.cached) == found:
             # What it hides is there all the same.
-            found = trace.disk.cached
-        trace.disk = replace(trace.disk, durable=found, cached=found)
-        self._remember(trace)
+            found = past.disk.cached
+        past.disk = replace(past.disk, durable=found, cached=found)
+        past.remember()
 
-    def _replaced(self, trace: _Trace) -> None:
+    def _replaced(self, past: _Past) -> None:
         """A disk without a vote takes the old one's place; what that held stays accepted."""
-        trace.disk = replace(trace.disk, durable=trace.disk.cached)
-        self._remember(trace)
-        trace.disk, trace.hurt, trace.votes = DiskState(), "", False
+        past.disk = replace(past.disk, durable=past.disk.cached)
+        past.remember()
+        past.disk, past.hurt, past.votes = DiskState(), "", False
 
-    def _take_disk_read(self, trace: _Trace, line: Line) -> None:
+    def _read(self, line: Line) -> protocol.Stored:
+        """What a ``disk_read`` has found of the instance."""
         listed = {item["instance"]: item for item in line["instances"]}
-        item = listed.get(self._number)
-        found = (
-            protocol.Stored()
-            if item is None
-            else stored_of(body_of({**item, "event": "disk_read"}))
-        )
-        trace.disk = replace(trace.disk, cached=found)
+        return self._stored(body_of(listed.get(self._number, {})))
 
-    @staticmethod
-    def _remember(trace: _Trace) -> None:
-        accepted = trace.disk.durable.accepted
-        if accepted is not None:
-            trace.ever_durable.add((accepted.ballot, accepted.value))
+    def _stored(self, fields: Line) -> protocol.Stored:
+        return stored_of({"instance": self._number, **_NOTHING_STORED, **fields})
 
     # --- the node ---------------------------------------------------------------------
 
-    def _now(self, name: str, trace: _Trace) -> NodeNow:
+    def _now(self, name: str, past: _Past) -> NodeNow:
         view = self._world["nodes"].get(name, {})
         status = "up" if view.get("status") in {"unseen", None} else view["status"]
-        if not trace.serves:
+        if not past.serves:
             # It reads its disk: as good as down, and about to be up.
             status = "down"
-        if not trace.has_lines:
-            self._assume(f"{name} is taken for new, for the log holds no line of it")
-        present = trace.replay.present(self._number)
-        memory, awaited = self._memory(name, trace, present, status)
-        if status == "down" and trace.votes:
-            self._settle_disk(name, trace, present)
-        if self._accused.faults.corrupt is CorruptRecord.OLDER and trace.disk.older is None:
-            trace.disk = replace(trace.disk, older=trace.disk.durable)
-        trace.disk = replace(trace.disk, votes=trace.votes)
-        local = nodes.as_found(memory, awaited, trace.disk, self._ghost(trace, memory))
-        if trace.hurt and status == "down":
-            hurt = nodes.corrupt if trace.hurt == "corrupt" else nodes.lose_disk
+        if not past.has_lines:
+            self._assumed.append(f"{name} is taken for new, for the log holds no line of it")
+        present = past.replay.present(self._number)
+        memory, awaited = self._memory(name, past, present, status)
+        if status == "down" and past.votes:
+            self._settle_disk(name, past, present)
+        if self._accused.faults.corrupt is CorruptRecord.OLDER and past.disk.older is None:
+            past.disk = replace(past.disk, older=past.disk.durable)
+        past.disk = replace(past.disk, votes=past.votes)
+        local = nodes.as_found(memory, awaited, past.disk, self._ghost(past, memory))
+        if past.hurt and status == "down":
+            hurt = nodes.corrupt if past.hurt == "corrupt" else nodes.lose_disk
             local = hurt(local, self._accused)
-        told = tuple(trace.told)
+        told = tuple(past.told)
         start = Start(local, tuple(dict.fromkeys(told)), told)
-        return NodeNow(name, status, start, memory, awaited, frozenset(trace.received))
+        return NodeNow(name, status, start, memory, awaited, frozenset(past.received))
 
     def _memory(
-        self, name: str, trace: _Trace, present: Present | None, status: str
+        self, name: str, past: _Past, present: Present | None, status: str
     ) -> tuple[protocol.Instance | None, tuple[protocol.Effect, ...]]:
         if status == "down":
             return None, ()
         if present is None:
-            if trace.has_lines:
+            if past.has_lines:
                 self._doubts.append(f"lines of {name} are missing, so its memory is not known")
-            settings = replace(protocol.Settings(), own_ballots=False)
+            settings = _bare(protocol.Settings())
             members = tuple(node_key(member) for member in self._moment.members)
-            roles = self._accused.roles.of_node(votes=trace.votes)
+            roles = self._accused.roles.of_node(votes=past.votes)
             return protocol.Instance.new(self._number, node_key(name), members, settings, roles), ()
         if present.departure is not None:
             where = line_id(present.departure.line)
@@ -350,65 +340,50 @@ class _Reconstruction:
             )
         return present.instance, present.awaited
 
-    def _settle_disk(self, name: str, trace: _Trace, present: Present | None) -> None:
+    def _settle_disk(self, name: str, past: _Past, present: Present | None) -> None:
         """What a process that ended in the midst of a step has left on the disk."""
-        written = trace.disk.cached
+        written = past.disk.cached
         for effect in present.awaited if present is not None else ():
             if isinstance(effect, protocol.Persist):
                 written = written.with_record(effect.record)
-        if written == trace.disk.cached:
+        if written == past.disk.cached:
             return
         ending = self._world["nodes"].get(name, {}).get("ended_by")
         if ending == "power_loss":
             return
         later = self._read_later(name)
         if later is None:
-            self._assume(
+            self._assumed.append(
                 f"{name} ended within a step: what it was writing is taken to be on its disk"
             )
-        trace.disk = replace(trace.disk, cached=written if later is None else later)
+        past.keep(written if later is None else later)
 
     def _read_later(self, name: str) -> protocol.Stored | None:
         """What was found on a disk behind the moment: the past, told later."""
         if self._accused.roles.recover is not protocol.ROLES.recover:
             return None
         for line in self._moment.after:
-            if line["node"] == name and line.get("votes") is False:
+            if line["event"] == "disk_read" and line["of"] == name:
+                return self._read(line)
+            if line["node"] != name:
+                continue
+            if line.get("votes") is False:
                 # From here on it is another disk.
                 return None
-            if line["event"] == "disk_read" and line["of"] == name:
-                for item in line["instances"]:
-                    if item["instance"] == self._number:
-                        return stored_of(body_of({**item, "event": "disk_read"}))
+            if line["event"] == "node_ready":
                 return protocol.Stored()
-            if line["node"] == name and line["event"] == "node_ready":
-                return protocol.Stored()
-            if (
-                line["node"] == name
-                and line["event"] == "state_recovered"
-                and line["instance"] == self._number
-            ):
+            if line["event"] == "state_recovered" and line["instance"] == self._number:
                 return stored_of(body_of(line))
         return None
 
-    def _ghost(self, trace: _Trace, memory: protocol.Instance | None) -> Ghost:
-        told = {
-            (envelope.message.ballot, envelope.message.value)
-            for envelope in trace.told
-            if isinstance(envelope.message, protocol.Accepted)
-        }
-        durable = trace.disk.durable.accepted
-        now = set() if durable is None else {(durable.ballot, durable.value)}
-        accepted = frozenset(trace.ever_durable - told - now)
+    def _ghost(self, past: _Past, memory: protocol.Instance | None) -> Ghost:
+        durable = nodes.pairs_of(past.disk.durable.accepted)
+        accepted = frozenset(past.ever_durable - accepted_in(past.told) - durable)
         if memory is None or memory.proposer.phase is not protocol.Phase.PREPARING:
             return Ghost(accepted)
         counted = frozenset(memory.proposer.promises)
-        heard = frozenset(trace.heard.get(memory.proposer.ballot, ()))
+        heard = frozenset(past.heard.get(memory.proposer.ballot, ()))
         return Ghost(accepted, unheeded=heard - counted, unheard=counted - heard)
-
-    def _assume(self, sentence: str) -> None:
-        if sentence not in self._assumed:
-            self._assumed.append(sentence)
 
 
 def _bare(settings: protocol.Settings) -> protocol.Settings:
