@@ -42,11 +42,11 @@ def test_a_correct_proposer_keeps_all_cases(tried, name):
 
 
 @pytest.mark.parametrize("name", ["answers itself inside", "lab"])
-def test_who_votes_inside_is_neither_accused_nor_passed(tried, name):
-    """One vote of its quorums is taken on trust."""
+def test_who_answers_itself_inside_is_neither_accused_nor_passed(tried, name):
+    """One reply of its quorums is taken on trust."""
     result = tried(name)
     assert result.outcome is Outcome.NOT_JUDGED, result
-    assert "n3 may vote inside" in result.detail
+    assert "n3 may accept inside" in result.detail
 
 
 def test_a_proposer_needs_no_acceptor_of_its_own(tried):
@@ -65,7 +65,7 @@ def test_a_proposer_needs_no_acceptor_of_its_own(tried):
     ],
 )
 def test_a_mistake_is_caught_and_its_run_says_the_same(tried, name, fits, rule):
-    """Also that of a node that votes inside."""
+    """Also that of a node that answers itself inside."""
     result = tried(name, fits)
     assert (result.outcome, result.rule) == (Outcome.BROKEN, rule), result
     assert judge_path(result.run / "events.jsonl").violations[0].rule == rule

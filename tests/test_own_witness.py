@@ -98,7 +98,7 @@ def test_a_node_that_writes_its_own_log_is_bound_by_an_accepted_too():
 
 
 def test_what_the_wire_cannot_show_is_not_kept():
-    """Disks, guests, played acceptors, learning without Learn, and votes inside."""
+    """Disks, guests, played acceptors, learning without Learn, and replies inside."""
     assert rules(acceptor("a1 p2:1"), "ok") == "R1 R2"
     assert rules(proposer(["n1", "n3"]), "not judged") == "R1 R2 R6"
     assert rules(proposer(["n1", "n3"], tells=False), "not judged") == "R1 R2 R5 R6"

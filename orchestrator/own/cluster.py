@@ -232,7 +232,7 @@ def _story(violation: Violation, logs: Mapping[str, list[Line]]) -> list[str]:
             one for one in before if one["event"] == event and one["instance"] == violation.instance
         ]
 
-    # A message is told once, and a vote by its reply: the lines of disks are guessed.
+    # A message is told once, and an acceptance by its reply: the lines of disks are guessed.
     causes = {line.get("cause") for line in violation.lines}
     proof = [
         line

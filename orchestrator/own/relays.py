@@ -209,7 +209,7 @@ class Relays:
             _answer(call, data)
 
     async def _pass(self, call: _Call) -> None:
-        """A call that is no vote: ``Status``, or a wish that is passed on."""
+        """A call of no phase: ``Status``, or a wish that is passed on."""
         source, gate = call.caller.node, self.gates[call.caller.node]
         there, back = node_key(call.to), node_key(source)
         kind = "status" if call.method == _STATUS else "propose"

@@ -203,7 +203,7 @@ class Witness:
             own.entered.remove(entered)
             more: Line = {}
             if isinstance(reply, protocol.Promise | protocol.Accepted):
-                self._vote(entered, reply)
+                self._grant(entered, reply)
             else:
                 self._receive(entered)
             if isinstance(reply, protocol.Nack):
@@ -333,7 +333,7 @@ class Witness:
         event = f"{message_kind(flight.message)}_received"
         self.write(flight.to, event, source=flight.source, **_fields(flight.message), **more)
 
-    def _vote(self, entered: Flight, reply: protocol.Promise | protocol.Accepted) -> None:
+    def _grant(self, entered: Flight, reply: protocol.Promise | protocol.Accepted) -> None:
         """The request's line and the record that a yes stands for."""
         node, instance = entered.to, reply.instance
         known = self._nodes[node].instances[instance]
@@ -381,7 +381,7 @@ class Witness:
         return [node for node, own in nodes if pair in own.instances[instance].accepted]
 
     def _best_pair(self, node: str, instance: int, value: str) -> Proposal | None:
-        """The pair by which a value is chosen, if need be with this node's unseen vote."""
+        """The pair by which a value is chosen, if need be with this node's unseen acceptance."""
         pairs = {pair for own in self._nodes.values() for pair in own.instances[instance].accepted}
         counts = {
             pair: len(self._acceptors(instance, pair)) for pair in pairs if pair.value == value

@@ -11,7 +11,7 @@ from paxos.events import show
 from paxos.events.witnessed import ACCEPTOR, PLAYED
 
 _OF_ACCEPTORS: Final = ("R1", "R2")
-_WITHOUT_OWN_VOTE: Final = ("R1", "R3")
+_WITHOUT_OWN_REPLY: Final = ("R1", "R3")
 
 
 def why_not_applied(history: History, rule: str) -> str | None:
@@ -35,6 +35,6 @@ def why_not_judged(history: History, rule: str, judged_count: int) -> str | None
     if not judged_count:
         return "no Learn was seen" if rule == "R5" else "nothing of it was seen"
     inside = sorted({node for node, _ in history.asks_inside})
-    if inside and rule not in _WITHOUT_OWN_VOTE:
-        return f"{show('nodes', inside)} may vote inside, where the wire does not show it"
+    if inside and rule not in _WITHOUT_OWN_REPLY:
+        return f"{show('nodes', inside)} may accept inside, where the wire does not show it"
     return None

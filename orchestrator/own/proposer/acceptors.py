@@ -69,7 +69,7 @@ class Acceptors:
             self._rival(case.earlier[1], "banana", unaware[:_QUORUM], case.high)
 
     def end(self) -> None:
-        """Vote no more."""
+        """Answer no more Prepare or Accept."""
         for event in (self._over, *self._came.values()):
             event.set()
 
@@ -82,7 +82,7 @@ class Acceptors:
             call = self._witness.sent(STRANGER, to, request) if is_open else None
             arrives = call is not None and self._note(to, request)
         back = self._deliver(call) if call and arrives else None
-        if back is None or (self.case.loses_votes and isinstance(back.message, protocol.Accepted)):
+        if back is None or (self.case.loses_accepted and isinstance(back.message, protocol.Accepted)):
             if call is not None:
                 self._lose(back or call)
             self._over.wait(_SILENCE_S)
@@ -144,7 +144,7 @@ class Acceptors:
         return next(effect.message for effect in effects if isinstance(effect, protocol.Send))
 
     def _rival(
-        self, ballot: protocol.Ballot, value: str, asked: Sequence[str], voters: Sequence[str]
+        self, ballot: protocol.Ballot, value: str, asked: Sequence[str], accepting: Sequence[str]
     ) -> None:
         """One ballot of a correct proposer, whose requests reach only some."""
         rival, witness = protocol.node_name(ballot.node_id), self._witness
@@ -161,7 +161,7 @@ class Acceptors:
         reports = [reply.accepted for reply in replies if isinstance(reply, protocol.Promise)]
         if len(reports) >= _QUORUM:
             highest = max(filter(None, reports), key=lambda pair: pair.ballot, default=None)
-            ask(voters, protocol.Accept(self.instance, ballot, highest.value if highest else value))
+            ask(accepting, protocol.Accept(self.instance, ballot, highest.value if highest else value))
         witness.answered(wish, ClientAnswer("unknown", reason="the lab stops it here"))
 
 

@@ -22,7 +22,7 @@ class Case:
             Accept, as names in one text; the last entry holds from there on.
         late: whose first Promise waits, and for what: the ``accept`` or the next ``prepare``.
         is_overtaken: a rival has another value chosen just before its first Accept arrives.
-        loses_votes: no Accepted comes back.
+        loses_accepted: no Accepted comes back.
         is_killed: afterwards it is killed, started, and asked for another value.
         must_choose: without a choice the case has not shown what it is for.
     """
@@ -33,7 +33,7 @@ class Case:
     reached: tuple[tuple[str, str], ...] = (("n1 n2 n3", "n1 n2 n3"),)
     late: Mapping[str, str] = field(default_factory=dict)
     is_overtaken: bool = False
-    loses_votes: bool = False
+    loses_accepted: bool = False
     is_killed: bool = False
     must_choose: bool = False
 
@@ -64,8 +64,8 @@ _FAR: Final = (Ballot(9, 2), Ballot(10, 1))
 CASES: Final = (
     *_reports_and_silence(),
     # Too few acceptances, or none that it hears of.
-    *(Case(reached=((_ALL, voter),)) for voter in ("", "n1", "n3")),
-    Case(loses_votes=True),
+    *(Case(reached=((_ALL, node),)) for node in ("", "n1", "n3")),
+    Case(loses_accepted=True),
     # Refusals.
     Case(low=("n1",), high=("n3",), earlier=_FAR, reached=((_TWO, _TWO),), must_choose=True),
     Case(low=("n3",), high=("n1",), earlier=_FAR, reached=((_TWO, _TWO),), must_choose=True),
@@ -76,7 +76,7 @@ CASES: Final = (
     Case(reached=((_ALL, "n1"), (_ALL, "n3"))),
     # Replies that come late.
     Case(reached=(("n1", ""), ("n3", _ALL)), late={"n1": "prepare"}),
-    Case(low=("n2",), late={"n2": "accept"}, loses_votes=True),
+    Case(low=("n2",), late={"n2": "accept"}, loses_accepted=True),
     # A kill, with a ballot that its own acceptor has seen, and with one that it has not.
     Case(reached=((_ALL, ""),), is_killed=True),
     Case(reached=(("n1 n2", ""),), is_killed=True),

@@ -38,8 +38,8 @@ def story_of(lines: Iterable[Line], violation: Violation) -> list[str]:
                 steps.append((deed, {}))
                 requests[event, ballot] = steps[-1][1]
         elif line["node"] == STRANGER and (reply := _reply(line)):
-            is_vote = event != "promise_received" and ("accept_sent", ballot) in requests
-            asked = "accept_sent" if is_vote else "prepare_sent"
+            is_phase_2 = event != "promise_received" and ("accept_sent", ballot) in requests
+            asked = "accept_sent" if is_phase_2 else "prepare_sent"
             requests.get((asked, ballot), {})[line["source"]] = f"{line['source']} {reply}"
         if line_id(line) == line_id(violation.at):
             break
