@@ -18,9 +18,9 @@ from playwright.sync_api import expect
 from orchestrator.command_line import app
 from orchestrator.lab_error import LabError
 from orchestrator.places import HOME_VARIABLE, Places
-from orchestrator.terminal.commands import command_of, step_of
+from orchestrator.terminal.commands import command_of, in_own_words, step_of
 from orchestrator.terminal.holder import Holder, holders, noted
-from paxos.scenario import Names, read_step, verbs
+from paxos.scenario import Names, ScenarioError, read_step, verbs
 from paxos.scenario.verb import Place
 from tests.conftest import ROOT
 from tests.terminal import ended, play_by_hand, terminal_in
@@ -85,10 +85,34 @@ def test_words_become_the_step_of_a_file(words, content):
     assert verb.makes(read_step(step, Names(("n1", "n2", "n3"), ("one",))).action)
 
 
+@pytest.mark.parametrize(
+    ("words", "told"),
+    [
+        ("deliver prepare n1 n2", "deliver: --ballot is missing."),
+        ("deliver prepare n1 n2 --ballot 1.n1 --value a", "deliver --value: it does not go with"),
+        ("propose value a", "propose AT: 'value' is none of n1"),
+        ("power_loss n1 n9", "power-loss: 'n9' is none of n1"),
+        ("hold x --to n1,n9", "hold --to: 'n9' is none of n1"),
+        ("delay x 9 --delay-most-ms 5", "delay --delay-most-ms: 5 is not from 9"),
+        ("release x --to n1", "release: --kinds, --from and --to choose the --first so many"),
+        ("learned --limit-s 0", "learned --limit-s: 0 is not from"),
+    ],
+)
+def test_a_refusal_names_arguments_and_flags(words, told):
+    """As the help does, and not as a file would."""
+    name, *arguments = shlex.split(words)
+    verb = verbs.VERBS[name]
+    step = step_of(verb, command_of(verb).make_context(name, arguments).params)
+    with pytest.raises(ScenarioError) as refused:
+        read_step(step, Names(("n1", "n2"), ("one",), manual=bool(verb.manual)))
+    assert in_own_words(verb, str(refused.value)).startswith(told)
+
+
 def test_a_hand_is_the_network_and_hurts_a_disk(terminal):
     """On disks of their own; another kind of cluster does not take its place."""
     terminal.done(f"{UP} --manual")
     assert "up already, with --manual" in terminal.done(UP, 2)
+    assert "--ballot is missing" in terminal.done("deliver prepare n1 n2", 2)
     play_by_hand(terminal)
     assert not (terminal.home / "state" / "local" / "3").exists()
 

@@ -5,6 +5,7 @@ file would have, and who holds the live run reads that as it reads the page's.
 """
 
 import json
+import re
 import sys
 from collections.abc import Sequence
 from functools import partial
@@ -33,6 +34,8 @@ _HELP_HERE: Final = {
     "instance": "In which instance; else the current one. To a wish, new begins the next.",
     "background": "Go on without the answer; await tells it.",
 }
+_FIELD: Final = re.compile(r"`\w+`|^'\w+'(?= is missing)")
+"""How a reason names a field."""
 _EXIT_CODES: Final = (
     "Exit codes: 0 done; 1 waited in vain, or a wish has failed; 2 not done; "
     "3 what becomes of a wish is unknown. See docs/terminal.md."
@@ -50,7 +53,7 @@ def command_of(verb: Verb) -> click.Command:
     """The command that gives a verb."""
     fields = (*_fields(verb), *_beside(verb))
     arguments = [
-        f"{one.name.upper()}: {one.help} {_how(one.shape)}"
+        f"{_word(one)}: {one.help} {_how(one.shape)}"
         for one in fields
         if one.default is shapes.REQUIRED
     ]
@@ -89,18 +92,23 @@ def _key(field: Field) -> str:
     return f"field_{field.name}"
 
 
+def _word(field: Field) -> str:
+    """What its command's help calls it."""
+    is_argument = field.default is shapes.REQUIRED
+    return field.name.upper() if is_argument else f"--{field.name.replace('_', '-')}"
+
+
 def _parameter(verb: Verb, field: Field) -> click.Parameter:
-    shape, name = field.shape, field.name.upper()
+    shape, name = field.shape, _word(field)
     kind = {"whole": int, "number": float, "truth": bool}.get(shape.kind, str)
     common: dict[str, Any] = {"type": kind, "shell_complete": partial(_complete, shape)}
     if field.default is not shapes.REQUIRED:
-        flag = field.name.replace("_", "-")
         told = _HELP_HERE.get(field.name, field.help) if callable(field.default) else field.help
         if kind is bool:
-            return click.Option([f"--{flag}/--no-{flag}", _key(field)], default=None, help=told)
+            return click.Option([f"{name}/--no-{name[2:]}", _key(field)], default=None, help=told)
         usual = f"[default: {field.default}]" if isinstance(field.default, int) else _how(shape)
         return click.Option(
-            [f"--{flag}", _key(field)],
+            [name, _key(field)],
             metavar=("N" if kind is int else shape.kind.upper()) + (",..." if shape.many else ""),
             help=f"{told} {usual}",
             **common,
@@ -175,6 +183,21 @@ def _yaml(text: str) -> Any:
         raise LabError(f"{text!r} is no YAML: write it as value_learned node=n2") from error
 
 
+def in_own_words(verb: Verb, refusal: str) -> str:
+    """What the reader of files refuses, with arguments and flags in the place of its fields."""
+    words = {one.name: _word(one) for one in (*_fields(verb), *_beside(verb))}
+    place, _, reason = refusal.partition(": ")
+    path = re.split(r"[.\[]", place)
+    if path[0] not in {verb.name, *verb.stands_for, *words}:
+        return refusal
+    if reason.startswith("there is no field") and path[-1] in words:
+        reason = "it does not go with the other arguments; leave it out."
+    reason = _FIELD.sub(lambda named: words.get(named[0][1:-1], named[0]), reason)
+    within = path[1:2] if path[0] == verb.name else path[:1]
+    at = [words[name] for name in within if name in words]
+    return f"{' '.join([verb.name.replace('_', '-'), *at])}: {reason}"
+
+
 def _order(
     verb: Verb, world: str | None, nodes: str | None, *, as_json: bool, **values: Any
 ) -> None:
@@ -183,6 +206,8 @@ def _order(
         with waiting(f"{verb.name} ..."):
             holder = _holder(Places.from_environment(), world, int(nodes) if nodes else None)
             answer = {**holder.ask("/terminal/order", step), "run": holder.run}
+        if not answer["ok"]:
+            answer["sentence"] = in_own_words(verb, answer["sentence"])
     except LabError as error:
         answer = {"sentence": str(error)}
     except KeyboardInterrupt:
