@@ -8,7 +8,7 @@ from dataclasses import replace
 import pytest
 
 from orchestrator.own import cluster, plays
-from orchestrator.own.processes import Command, Processes
+from orchestrator.own.processes import LocalProgram, Processes
 from orchestrator.own.report import Outcome
 from paxos.checker import check_lines
 from paxos.lab.script import script_of
@@ -26,7 +26,7 @@ def _home(tmp_path, monkeypatch):
 @pytest.fixture
 def example(tmp_path):
     """The example with some patches."""
-    return lambda *patches: Command(whole_node(tmp_path, *patches))
+    return lambda *patches: LocalProgram(whole_node(tmp_path, *patches))
 
 
 def lines(result, event=None):

@@ -16,7 +16,7 @@ from click.testing import CliRunner
 from orchestrator.own import keeper, program
 from orchestrator.own.acceptor import hearing, parts, sequences
 from orchestrator.own.command import PARTS, try_command
-from orchestrator.own.processes import Command
+from orchestrator.own.processes import LocalProgram
 from orchestrator.own.report import Outcome, Report, Result
 from orchestrator.own.trial import Part, Trial, play, served
 from tests.own.programs import HERE, python, trial
@@ -103,7 +103,7 @@ def test_a_program_that_hangs_is_not_accused():
 def test_a_program_that_takes_too_much_is_ended(script, told, tmp_path):
     """With all that it started."""
     words = ["sh", "-c", f'echo $$ >> "$PIDS"; {script}; sleep 170']
-    greedy = Command(words, disk_limit_bytes=1 << 20, process_limit_count=5)
+    greedy = LocalProgram(words, disk_limit_bytes=1 << 20, process_limit_count=5)
     with pytest.raises(program.Trouble, match=told):
         served(greedy, trial(greedy).deadline)
     _assert_all_gone(tmp_path)
@@ -158,7 +158,7 @@ def test_an_acceptor_does_not_pass_for_a_whole_node():
     """The verdict says so, and where a node is required it is no pass."""
     kept = Part("acceptor.a", lambda _: Result(Outcome.KEPT), 1)
     whole = Part("cluster.b", kept.play, 1, frozenset({"Propose"}))
-    results = dict(play(Command([]), [kept, whole], frozenset(), time.monotonic() + 170))
+    results = dict(play(LocalProgram([]), [kept, whole], frozenset(), time.monotonic() + 170))
     report = Report("acceptor", results)
     assert report.ending(80) == "\nKept, as an acceptor only: 1 of 2 parts; 1 not judged."
     assert _children(report.as_junit(80)) == {"acceptor.a": [], "cluster.b": ["skipped"]}
@@ -170,7 +170,7 @@ def test_an_acceptor_does_not_pass_for_a_whole_node():
 def test_a_late_part_is_no_verdict():
     """Exit code 3, and the parts behind it are not begun."""
     late = [Part(name, Trial.left_s, 1) for name in "ab"]
-    report = Report("node", dict(play(Command([]), late, frozenset(), 0)))
+    report = Report("node", dict(play(LocalProgram([]), late, frozenset(), 0)))
     assert [result.outcome for result in report.results.values()] == ["out of time", "not judged"]
     assert report.exit_code == 3
 

@@ -20,7 +20,7 @@ from orchestrator.base_image import build_images
 from orchestrator.own import cluster, image, plays, rack
 from orchestrator.own.command import PARTS
 from orchestrator.own.door import Door
-from orchestrator.own.program import MEMBERS, Trouble, ready
+from orchestrator.own.program import MEMBERS, Trouble
 from orchestrator.own.report import Outcome
 from orchestrator.own.trial import Part
 from orchestrator.own.world import RelayedWorld
@@ -218,7 +218,7 @@ class TestOnTheEngine:
         with image.opened(AS_USER, ["python", "absent.py"]) as program, program.node() as node:
             node.start()
             with pytest.raises(Trouble, match="ended with exit code 2") as caught:
-                ready(node, time.monotonic() + LIMIT_S)
+                node.await_ready(time.monotonic() + LIMIT_S)
         assert "absent.py" in caught.value.output
 
     def test_no_such_image(self, lab):

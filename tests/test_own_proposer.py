@@ -2,7 +2,7 @@
 
 import pytest
 
-from orchestrator.own.processes import Command
+from orchestrator.own.processes import LocalProgram
 from orchestrator.own.program import TimeIsUp
 from orchestrator.own.proposer import part
 from orchestrator.own.proposer.cases import CASES
@@ -22,7 +22,7 @@ def tried(tmp_path, monkeypatch):
         if name.startswith("lab"):
             program = lab_node(*name.split()[1:])
         else:
-            program = Command(whole_node(tmp_path, *filter(None, [name])))
+            program = LocalProgram(whole_node(tmp_path, *filter(None, [name])))
         return part.play(trial(program, serves), list(filter(fits, CASES)))
 
     return play

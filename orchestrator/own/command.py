@@ -17,15 +17,14 @@ from orchestrator.own import cluster, trial
 from orchestrator.own.acceptor import parts as acceptor
 from orchestrator.own.classes import trial as classes
 from orchestrator.own.image import opened
-from orchestrator.own.processes import Command
+from orchestrator.own.processes import LocalProgram
 from orchestrator.own.program import Program, Trouble
 from orchestrator.own.proposer import part as proposer
 from orchestrator.own.report import Outcome, Report, Result
 from orchestrator.own.skeleton import LANGUAGES, write_skeleton
-from orchestrator.own.trial import Part
 from orchestrator.wrapping import WIDTH, text_width
 
-PARTS: Final[tuple[Part, ...]] = (
+PARTS: Final[tuple[trial.Part, ...]] = (
     # In the order in which they are played.
     *acceptor.PARTS,
     proposer.PART,
@@ -132,7 +131,7 @@ def try_command(
             judged_as, rows = "class", classes.play(file, played, time_s, say)
         else:
             parts = [part for part in PARTS if part.name in played]
-            program: Program = Command(words)
+            program: Program = LocalProgram(words)
             if image:
                 program = held.enter_context(opened(image, words))
                 parts = [program.guarded(part) for part in parts]
@@ -166,7 +165,7 @@ def _chosen(parts: Sequence[str], asked: Sequence[str]) -> list[str]:
 
 
 def _of_program(
-    program: Program, parts: Sequence[Part], time_s: int | None, say: Callable[[str], None]
+    program: Program, parts: Sequence[trial.Part], time_s: int | None, say: Callable[[str], None]
 ) -> tuple[str, Rows]:
     """What a program is judged as, and its rows, each as it is played."""
     began, pace = time.monotonic(), _PACES[program.world]

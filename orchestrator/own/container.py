@@ -18,8 +18,8 @@ from orchestrator.compose import LIMITS
 from orchestrator.interrupts import undisturbed
 from orchestrator.layout import PAXOS_PORT
 from orchestrator.own.door import Door
-from orchestrator.own.processes import Command, last_rows
-from orchestrator.own.program import MEMBERS, Trouble, contract
+from orchestrator.own.processes import LocalProgram, last_rows
+from orchestrator.own.program import MEMBERS, ProgramNode, Trouble, contract
 from orchestrator.own.rack import Rack, Remains
 
 WITHOUT_RELAYS: Final = "Try the program without --image, or its acceptor with --only acceptor."
@@ -29,8 +29,8 @@ _STATE: Final = "state"
 _TAIL_ROW_COUNT: Final = 20
 
 
-class Container:
-    """A :class:`~orchestrator.own.program.Node` on the engine; any thread may call it."""
+class Container(ProgramNode):
+    """A node on the engine."""
 
     state_dir = None
 
@@ -66,7 +66,6 @@ class Container:
             self._ended = None
 
     def kill(self) -> None:
-        """SIGKILL for all in it."""
         with self._doing("killing"):
             if self._ended is None:
                 with self._unless_ended():
@@ -75,18 +74,15 @@ class Container:
                 self._ended = "was killed"
 
     def stop(self) -> None:
-        """SIGTERM, and don't wait."""
         with self._doing("stopping"), self._unless_ended():
             self._api.kill(self.container_name, "SIGTERM")
 
     def pause(self) -> None:
-        """Freeze it."""
         with self._doing("pausing"), self._unless_ended():
             if not self._state()["Paused"]:
                 self._api.pause(self.container_name)
 
     def resume(self) -> None:
-        """Let it go on."""
         with self._doing("resuming"), self._unless_ended():
             if self._state()["Paused"]:
                 self._api.unpause(self.container_name)
@@ -109,7 +105,6 @@ class Container:
             self._unplugged.discard(peer)
 
     def ended(self) -> str | None:
-        """Why it does not run; None while it does."""
         with self._doing("looking at"):
             if self._ended is None and not (state := self._state())["Running"]:
                 self._ended = (
@@ -120,7 +115,6 @@ class Container:
             return self._ended
 
     def output(self) -> str:
-        """The last rows that it printed."""
         with self._doing("reading the output of"):
             if self._made_for is None:
                 return ""
@@ -218,7 +212,7 @@ def _confinement(missing_limits: Sequence[str]) -> dict[str, Any]:
     limits: dict[str, Any] = {it: most for it, most in LIMITS.items() if it not in missing_limits}
     if "cpus" in limits:
         limits["nano_cpus"] = int(limits.pop("cpus") * 1e9)
-    file_bytes = Command.disk_limit_bytes
+    file_bytes = LocalProgram.disk_limit_bytes
     return {
         "init": True,
         "read_only": True,

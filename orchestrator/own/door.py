@@ -30,12 +30,12 @@ class Door:
 
     def hang_up(self) -> None:
         """End the connections that there are; new ones are let in."""
-        _shut(*self._open.copy())
+        shut(*self._open.copy())
 
     def close(self) -> None:
         """Let nobody in any more."""
         # That ends an accept on Linux, and only there has a machine such an address.
-        _shut(self._listener)
+        shut(self._listener)
         self._thread.join()
         self._listener.close()
         self.hang_up()
@@ -51,24 +51,34 @@ class Door:
                     near.close()
 
     def _join(self, near: socket.socket) -> None:
-        host, _, port = self._relay.rpartition(":")
-        with near, contextlib.suppress(OSError), socket.create_connection((host, int(port))) as far:
-            back = threading.Thread(target=_pass_on, args=(far, near), daemon=True)
+        def carry(source: socket.socket, target: socket.socket) -> None:
+            pass_on(source, target)
+            shut(source, target)
+
+        with near, contextlib.suppress(OSError), dial(self._relay) as far:
+            back = threading.Thread(target=carry, args=(far, near), daemon=True)
             back.start()
-            _pass_on(near, far)
+            carry(near, far)
             back.join()
         self._open.discard(near)
 
 
-def _pass_on(source: socket.socket, target: socket.socket) -> None:
+def dial(address: str) -> socket.socket:
+    """A connection to ``host:port``."""
+    host, _, port = address.rpartition(":")
+    return socket.create_connection((host, int(port)))
+
+
+def pass_on(source: socket.socket, target: socket.socket) -> None:
+    """Send on what comes, without delay, until one of them ends."""
     with contextlib.suppress(OSError):
         target.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         while chunk := source.recv(_CHUNK_BYTES):
             target.sendall(chunk)
-    _shut(source, target)
 
 
-def _shut(*ends: socket.socket) -> None:
+def shut(*ends: socket.socket) -> None:
+    """Wake whoever waits on them, which closing them does not."""
     for end in ends:
         with contextlib.suppress(OSError):
             end.shutdown(socket.SHUT_RDWR)

@@ -2,6 +2,7 @@
 
 A node's codec refuses what no correct peer sends. Here that is what is looked for, so
 all is let through that a line of the log can say, and the checker judges it.
+What no line can say is a ``WireError``.
 """
 
 from typing import Final
@@ -11,6 +12,7 @@ from google.protobuf.message import Message as Protobuf
 from node.codec import NUMBER_LIMIT, Codec, WireError
 from node.log import LineName
 from node.wire import paxos_pb2 as wire
+from node.wire.paxos_pb2_grpc import PaxosStub
 from paxos import protocol
 from paxos.lab.world import ClientAnswer
 
@@ -20,11 +22,7 @@ _NO_LINE: Final = LineName("", 0, 0)
 
 
 def request_of(request: wire.PrepareRequest | wire.AcceptRequest | wire.LearnRequest) -> Request:
-    """Read a request.
-
-    Raises:
-        WireError: no line can say it.
-    """
+    """Read a request."""
     instance = request.instance
     if not 1 <= instance <= NUMBER_LIMIT:
         raise WireError("instance out of range", f"instance {instance} is not from 1 to 2^53 - 1")
@@ -38,11 +36,7 @@ def request_of(request: wire.PrepareRequest | wire.AcceptRequest | wire.LearnReq
 
 
 def learn_of(instance: int, known: wire.LearnRequest | wire.LearnedValue) -> protocol.Learn:
-    """Read what is said to be chosen, in a ``Learn`` or in the answer to a ``Status``.
-
-    Raises:
-        WireError: no line can say it.
-    """
+    """Read what is said to be chosen, in a ``Learn`` or in the answer to a ``Status``."""
     acceptors = tuple(_node(number, least=1) for number in known.acceptors)
     return protocol.Learn(instance, _ballot(known.ballot), text_of(known.value), acceptors)
 
@@ -50,11 +44,7 @@ def learn_of(instance: int, known: wire.LearnRequest | wire.LearnedValue) -> pro
 def reply_of(
     asked: Request, reply: wire.PrepareReply | wire.AcceptReply | wire.LearnReply
 ) -> protocol.Message:
-    """Read a reply. It answers the request of its call, whatever it repeats of that.
-
-    Raises:
-        WireError: no line can say it.
-    """
+    """Read a reply. It answers the request of its call, whatever it repeats of that."""
     instance, ballot = asked.instance, asked.ballot
     if isinstance(reply, wire.LearnReply):
         return protocol.Learned(instance)
@@ -78,9 +68,10 @@ def answer_of(reply: wire.ProposeReply) -> ClientAnswer:
     return ClientAnswer(outcome, reason=reply.reason)
 
 
-def wire_request(request: Request) -> Protobuf:
-    """What carries a request from the owner of its ballot."""
-    return _without_line(Codec(request.ballot.node_id, ()).request(request, _NO_LINE))
+def ask(stub: PaxosStub, request: Request, limit_s: float) -> protocol.Message:
+    """Call as the owner of the request's ballot; the reply, or ``grpc.RpcError``."""
+    sent = _without_line(Codec(request.ballot.node_id, ()).request(request, _NO_LINE))
+    return reply_of(request, getattr(stub, type(request).__name__)(sent, timeout=limit_s))
 
 
 def wire_reply(asked: Request, reply: protocol.Message) -> Protobuf:

@@ -5,19 +5,18 @@ import select
 import socket
 import time
 from collections.abc import Iterator, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Final
 
 from docker.errors import NotFound
 
 from node.wire import paxos_pb2 as pb
-from node.wire import paxos_pb2_grpc
 from orchestrator import engine
 from orchestrator.interrupts import undisturbed
 from orchestrator.lab_error import LabError
 from orchestrator.local import free_ports
 from orchestrator.own.container import WITHOUT_RELAYS, Container
-from orchestrator.own.program import MEMBERS, TimeIsUp, channel, ready
+from orchestrator.own.program import MEMBERS, TimeIsUp, connected
 from orchestrator.own.rack import Rack, abandoned
 from orchestrator.own.report import Result
 from orchestrator.own.trial import Part, Trial
@@ -26,23 +25,23 @@ _CALL_LIMIT_S: Final = 30
 _LOOK_S: Final = 0.05
 
 
+@dataclass
 class Image:
     """A :class:`~orchestrator.own.program.Program` whose nodes are containers."""
 
     world = "docker"
 
-    def __init__(self, rack: Rack, image: str, words: Sequence[str]) -> None:
-        self.rack: Final = rack
-        self._image = image
-        self._words = words
-        self._is_heard: bool | None = None
+    rack: Rack
+    image_id: str
+    words: Sequence[str]
+    _is_heard: bool | None = None
 
     @contextlib.contextmanager
     def node(self, name: str = "n1") -> Iterator[Container]:
         """A node with an empty disk, not started; nothing of it outlives the block."""
         with contextlib.ExitStack() as held:
             slot, port = held.enter_context(self.rack.slot()), next(free_ports(held))
-            node = Container(self.rack, self._image, self._words, name, slot, port)
+            node = Container(self.rack, self.image_id, self.words, name, slot, port)
             yield held.enter_context(contextlib.closing(node))
 
     def guarded(self, part: Part) -> Part:
@@ -65,11 +64,11 @@ class Image:
         """Whether a proposer calls, or does what no firewall explains."""
         with socket.create_server(("127.0.0.1", 0)) as relay, self.node() as node:
             node.start(dict.fromkeys(MEMBERS, f"127.0.0.1:{relay.getsockname()[1]}"))
-            ready(node, trial.deadline)
+            node.await_ready(trial.deadline)
             deadline = time.monotonic() + min(_CALL_LIMIT_S, trial.left_s())
-            with channel(node.address) as way:
+            with connected(node.address) as stub:
                 wish = pb.ProposeRequest(instance=1, value=b"a", timeout_ms=1000 * _CALL_LIMIT_S)
-                asked = paxos_pb2_grpc.PaxosStub(way).Propose.future(wish)
+                asked = stub.Propose.future(wish)
                 while time.monotonic() < deadline:
                     if select.select([relay], [], [], _LOOK_S)[0] or node.ended():
                         return True

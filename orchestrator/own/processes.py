@@ -18,7 +18,8 @@ from typing import Final
 from orchestrator.interrupts import undisturbed
 from orchestrator.local import free_ports
 from orchestrator.own import keeper
-from orchestrator.own.program import MEMBERS, Trouble, contract
+from orchestrator.own.program import MEMBERS, ProgramNode, Trouble, contract
+from orchestrator.own.report import printable
 
 _TAIL_BYTES: Final = 4096
 _TAIL_ROW_COUNT: Final = 8
@@ -28,7 +29,7 @@ _COLOUR: Final = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]")
 
 
 @dataclass(frozen=True)
-class Command:
+class LocalProgram:
     """A program that is run by these words, in the folder that one stands in."""
 
     world = "local"
@@ -40,7 +41,6 @@ class Command:
 
     @contextlib.contextmanager
     def node(self, name: str = "n1") -> Iterator["Processes"]:
-        """A node with an empty disk, not started; nothing of it outlives the block."""
         with contextlib.ExitStack() as held:
             with undisturbed():
                 addresses = (f"127.0.0.1:{port}" for port in free_ports(held))
@@ -49,16 +49,15 @@ class Command:
             yield node
 
 
-class Processes:
-    """A :class:`~orchestrator.own.program.Node` on this machine; any thread may call it."""
+class Processes(ProgramNode):
+    """A node on this machine."""
 
-    def __init__(self, command: Command, name: str, alone: Mapping[str, str]) -> None:
+    def __init__(self, command: LocalProgram, name: str, alone: Mapping[str, str]) -> None:
         self.command = command
         self.name = name
         self.address = alone[name]
         self._alone = alone
-        folder = Path(tempfile.mkdtemp(prefix="paxos-try-")).resolve()
-        self.state_dir = folder / "state"
+        self._folder = folder = Path(tempfile.mkdtemp(prefix="paxos-try-")).resolve()
         self.state_dir.mkdir()
         # What a killed program leaves of its temporary files goes with the node.
         self._temporary = folder / "tmp"
@@ -75,6 +74,10 @@ class Processes:
             start_new_session=True,
         )
 
+    @property
+    def state_dir(self) -> Path:
+        return self._folder / "state"
+
     def start(self, acceptors: Mapping[str, str] | None = None, before: Sequence[str] = ()) -> None:
         """Start it, and don't wait; ``before`` are the words of a program that is to run it."""
         environment = {
@@ -88,7 +91,6 @@ class Processes:
             raise Trouble(f"{self.name} {why}.")
 
     def kill(self) -> None:
-        """SIGKILL for it and all that it started."""
         # From here first: a kill at a reply cannot wait for the keeper to wake up.
         if group := self._group:
             with contextlib.suppress(ProcessLookupError, PermissionError):
@@ -96,23 +98,18 @@ class Processes:
         self._order("kill")
 
     def stop(self) -> None:
-        """SIGTERM."""
         self._order("signal", signal.SIGTERM)
 
     def pause(self) -> None:
-        """SIGSTOP."""
         self._order("signal", signal.SIGSTOP)
 
     def resume(self) -> None:
-        """SIGCONT."""
         self._order("signal", signal.SIGCONT)
 
     def ended(self) -> str | None:
-        """Why it does not run; None while it does."""
         return self._order("look")
 
     def output(self) -> str:
-        """The last rows that it printed."""
         return last_rows(self._tail.read())
 
     def close(self) -> None:
@@ -141,10 +138,7 @@ def last_rows(printed: bytes) -> str:
     """The end of what a program printed, without anything that would steer a terminal."""
     text = _COLOUR.sub("", printed.decode(errors="replace")).expandtabs(4)
     rows = [row[:_ROW_LIMIT_COUNT] for row in text.splitlines() if row.strip()]
-    return "\n".join(
-        "".join(sign if sign.isprintable() else "?" for sign in row)
-        for row in rows[-_TAIL_ROW_COUNT:]
-    )
+    return printable("\n".join(rows[-_TAIL_ROW_COUNT:]))
 
 
 class _Tail:

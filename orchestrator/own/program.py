@@ -1,8 +1,8 @@
 """A stranger's program, as the parts of a trial see it: nodes that start, answer and are killed."""
 
+import contextlib
 import time
-from collections.abc import Mapping
-from contextlib import AbstractContextManager
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Final, Protocol
 
@@ -22,7 +22,7 @@ CHANNEL_OPTIONS: Final = (
 
 _LOOK_S: Final = 0.02
 _ASK_LIMIT_S: Final = 2.0
-SILENCE: Final = (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.DEADLINE_EXCEEDED)
+_SILENCE: Final = (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.DEADLINE_EXCEEDED)
 """How a call ends that the program has not answered."""
 
 
@@ -38,23 +38,19 @@ class TimeIsUp(Trouble):
     """It is slow or it hangs; nobody can tell which, so this accuses nobody."""
 
 
-class Node(Protocol):
-    """One node, through all its starts: address and disk stay the same."""
+class ProgramNode(Protocol):
+    """One node, through all its starts: address and disk stay the same. For any thread."""
 
-    @property
-    def name(self) -> str:
-        """As ``n1``."""
-
-    @property
-    def address(self) -> str:
-        """Where the lab reaches it, ``host:port``; known before its first start."""
+    name: str
+    address: str
+    """Where the lab reaches it, ``host:port``; known before its first start."""
 
     @property
     def state_dir(self) -> Path | None:
         """Its disk, where that is a folder that the lab can read and write."""
 
     def start(self, acceptors: Mapping[str, str] | None = None) -> None:
-        """Start it, and don't wait: :func:`ready` does.
+        """Start it, and don't wait: :meth:`await_ready` does.
 
         Args:
             acceptors: where it reaches each member, itself included. Without them it is
@@ -79,6 +75,28 @@ class Node(Protocol):
     def output(self) -> str:
         """The last rows that it printed, fit for a terminal."""
 
+    def await_ready(self, deadline: float) -> None:
+        """Wait until a call gets any answer; an open port is not enough.
+
+        Raises:
+            Trouble: it has ended.
+            TimeIsUp: ``time.monotonic()`` has passed the deadline.
+        """
+        while not _answers(self.address):
+            if why := self.ended():
+                raise Trouble(f"{self.name} {why} before it answered a call.", self.output())
+            if time.monotonic() > deadline:
+                late = f"The time was up before {self.name} answered a call at PAXOS_LISTEN."
+                raise TimeIsUp(late, self.output())
+            time.sleep(_LOOK_S)
+
+    def await_end(self, limit_s: float) -> str | None:
+        """As :meth:`ended`, once it has, or the time is up."""
+        deadline = time.monotonic() + limit_s
+        while not (why := self.ended()) and time.monotonic() < deadline:
+            time.sleep(_LOOK_S)
+        return why
+
 
 class Program(Protocol):
     """What nodes are made of."""
@@ -87,7 +105,7 @@ class Program(Protocol):
     def world(self) -> str:
         """Where they run: ``local`` or ``docker``."""
 
-    def node(self, name: str = "n1") -> AbstractContextManager[Node]:
+    def node(self, name: str = "n1") -> contextlib.AbstractContextManager[ProgramNode]:
         """A node with an empty disk, not started; nothing of it outlives the block."""
 
 
@@ -104,34 +122,17 @@ def contract(
     }
 
 
-def channel(address: str) -> grpc.Channel:
-    """A channel for one start of a node: it shares no failed connection with an earlier one."""
-    return grpc.insecure_channel(address, CHANNEL_OPTIONS)
-
-
-def ready(node: Node, deadline: float) -> None:
-    """Wait until a call gets any answer; an open port is not enough.
-
-    Raises:
-        Trouble: it has ended.
-        TimeIsUp: ``time.monotonic()`` has passed the deadline.
-    """
-    while not _answers(node.address):
-        if why := node.ended():
-            raise Trouble(f"{node.name} {why} before it answered a call.", node.output())
-        if time.monotonic() > deadline:
-            raise TimeIsUp(
-                f"The time was up before {node.name} answered a call at PAXOS_LISTEN.",
-                node.output(),
-            )
-        time.sleep(_LOOK_S)
+@contextlib.contextmanager
+def connected(address: str) -> Iterator[paxos_pb2_grpc.PaxosStub]:
+    """A stub for one start of a node: it shares no failed connection with an earlier one."""
+    with grpc.insecure_channel(address, CHANNEL_OPTIONS) as channel:
+        yield paxos_pb2_grpc.PaxosStub(channel)
 
 
 def _answers(address: str) -> bool:
-    with channel(address) as way:
+    with connected(address) as stub:
         try:
-            stub = paxos_pb2_grpc.PaxosStub(way)
             stub.Status(paxos_pb2.StatusRequest(instance=1), timeout=_ASK_LIMIT_S)
         except grpc.RpcError as error:
-            return error.code() not in SILENCE
+            return error.code() not in _SILENCE
     return True

@@ -1,16 +1,6 @@
 """A witnessed run that no scenario plays: its lines, its verdict, and its folder.
 
-For an acceptor alone::
-
-    recording = Recording("try-acceptor", "It forgets", {"main": 1}, "n1", acceptors_only=True)
-    recording.witness.exchanged("g1", "n1", accept, accepted)
-    recording.killed()
-    recording.started()
-    recording.witness.exchanged("g1", "n1", prepare, promise)
-    recording.verdict().violations    # each names its instance
-    recording.keep(places)
-
-A cluster that the lab's player drives needs only the :class:`Witness`, and ``collect``.
+A cluster that the lab's player drives needs only the :class:`Witness`, and ``keep_log``.
 """
 
 from collections.abc import Mapping
@@ -50,14 +40,14 @@ class Recording:
         self._node = node
         self._watch = Watch(instances)
         self._watch.begin({member: Start(1, 1) for member in MEMBERS})
-        self.journal: Final = Journal(self._watch.put)
+        self._journal = Journal(self._watch.put)
         self.witness: Final = Witness(
             MEMBERS, self._put, played=set(MEMBERS) - {node}, acceptors_only=acceptors_only
         )
         self._step_count = 0
         # A guest's call is no turning point of the stage, so a heading must tell it.
         self._narrates = acceptors_only and len(instances) == 1
-        self._first = self.journal.write(
+        self._first = self._journal.write(
             "run_started",
             run=name,
             scenario=name,
@@ -76,7 +66,7 @@ class Recording:
     def say(self, heading: str) -> None:
         """Begin a step, for whoever watches the run."""
         self._step_count += 1
-        self.journal.write("step_started", step=self._step_count, say=heading)
+        self._journal.write("step_started", step=self._step_count, say=heading)
 
     def killed(self, fault: str = "kill") -> None:
         """The stranger's process was ended, by ``kill`` or ``power_loss``."""
@@ -113,13 +103,13 @@ class Recording:
     def _fault(self, event: str, fault: str, evidence: str) -> None:
         how = MECHANISMS[self._first["world"]]
         about = {"targets": [self._node], "mechanism": how, "detail": {}, "elapsed_ms": 0}
-        self.journal.write(event, fault=fault, evidence=evidence, **about)
+        self._journal.write(event, fault=fault, evidence=evidence, **about)
 
     @cached_property
     def _logs(self) -> dict[str, list[Line]]:
         self.witness.close()
-        self.journal.write("run_finished", completed=True, reason="")
+        self._journal.write("run_finished", completed=True, reason="")
         lines = [line for member in MEMBERS for line in self._watch.of_node(member)]
         starts = dict.fromkeys(MEMBERS, (1, 1))
-        self.journal.write(**closing_fields(lines, starts, self._first["instances"]))
+        self._journal.write(**closing_fields(lines, starts, self._first["instances"]))
         return {node: self._watch.of_node(node) for node in (*MEMBERS, LAB)}

@@ -27,7 +27,6 @@ from paxos.chance import Chance
 from paxos.events import Line, node_key
 from paxos.faults.gate import Passage
 from paxos.lab.world import ClientAnswer
-from paxos.protocol.kinds import message_kind
 
 _SERVICE: Final = "/paxos.v1.Paxos/"
 _WITNESSED: Final[dict[str, tuple[Any, Any]]] = {
@@ -103,17 +102,17 @@ class Relays:
         self._lives = {node: _Life(node) for node in witness.members}
         self._tasks: set[asyncio.Task[None]] = set()
 
-    async def open(self, node: str, members: tuple[str, ...]) -> dict[str, int]:
-        """Listen for a node that is about to start; the port of its link to each member."""
+    async def open(self, node: str) -> dict[str, str]:
+        """Listen for a node that is about to start; the address of its link to each member."""
         life = self._lives[node] = _Life(node)
-        ports = {}
-        for to in members:
+        addresses = {}
+        for to in self._witness.members:
             handler = _EveryMethod(partial(self._take, life, to))
             server = grpc.aio.server(handlers=[handler], options=_SERVER_OPTIONS)
-            ports[to] = server.add_insecure_port("127.0.0.1:0")
+            addresses[to] = f"127.0.0.1:{server.add_insecure_port('127.0.0.1:0')}"
             await server.start()
             life.servers.append(server)
-        return ports
+        return addresses
 
     async def connect(self, node: str, address: str) -> None:
         """A node serves: from now on it is called."""
@@ -188,7 +187,7 @@ class Relays:
         with self._reading(source):
             request = heard.request_of(_WITNESSED[call.method][0].FromString(call.data))
             if not call.caller.is_over and (flight := self._witness.sent(source, call.to, request)):
-                count = await self.gates[source].admits(_passage(flight))
+                count = await self.gates[source].admits(flight.passage)
                 await asyncio.gather(*(self._exchange(call, request, flight) for _ in range(count)))
 
     async def _exchange(self, call: _Call, request: heard.Request, flight: Flight) -> None:
@@ -204,7 +203,7 @@ class Relays:
                     back = self._witness.replied(entered, reply)
         if back is None:
             self._witness.failed(flight, call.error[0].name)
-        elif await self.gates[flight.source].admits(_passage(back)) and not call.reply.done():
+        elif await self.gates[flight.source].admits(back.passage) and not call.reply.done():
             self._witness.returned(back)
             _answer(call, data)
 
@@ -257,8 +256,7 @@ class Relays:
         return self._witness.wished(to, wish.instance, value, wish.timeout_ms, cause)
 
     def _write(self, node: str, line: Line) -> None:
-        fields = dict(line)
-        self._witness.write(node, fields.pop("event"), **fields)
+        self._witness.write(node, **line)
 
     @contextlib.contextmanager
     def _reading(self, node: str) -> Iterator[None]:
@@ -275,8 +273,3 @@ def _answer(call: _Call, data: bytes | None) -> None:
 
 def _has_news(status: wire.InstanceStatus) -> bool:
     return bool(status.instance and status.learned.value)
-
-
-def _passage(flight: Flight) -> Passage:
-    ends, message = (node_key(flight.source), node_key(flight.to)), flight.message
-    return Passage(*ends, message_kind(message), message.instance, flight.line)

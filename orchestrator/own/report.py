@@ -161,14 +161,14 @@ class Report:
                     tag = "error"
                 why = ET.SubElement(case, tag)
                 why.set("type", result.rule or result.outcome.value)
-                why.set("message", _plain(result.sentence or result.detail))
-                why.text = _plain("\n".join(result.told(width)))
+                why.set("message", printable(result.sentence or result.detail))
+                why.text = printable("\n".join(result.told(width)))
         for count, tag in {"failures": "failure", "errors": "error", "skipped": "skipped"}.items():
             suite.set(count, str(len(suite.findall(f"testcase/{tag}"))))
         ET.indent(suite)
         return bytes(ET.tostring(suite, encoding="utf-8", xml_declaration=True)) + b"\n"
 
 
-def _plain(text: str) -> str:
-    """XML cannot hold every sign that a program can send."""
+def printable(text: str) -> str:
+    """Neither XML nor a terminal can take every sign that a program can send."""
     return "".join(sign if sign.isprintable() or sign == "\n" else "?" for sign in text)

@@ -8,8 +8,7 @@ from typing import Final
 import grpc
 
 from node.wire import paxos_pb2 as pb
-from node.wire import paxos_pb2_grpc
-from orchestrator.own.program import Program, TimeIsUp, Trouble, channel, ready
+from orchestrator.own.program import Program, TimeIsUp, Trouble, connected
 from orchestrator.own.report import Outcome, Result
 
 _PROBE_LIMIT_S: Final = 3.0
@@ -77,9 +76,8 @@ def served(program: Program, deadline: float) -> frozenset[str]:
     found = set(requests)
     with program.node() as node:
         node.start()
-        ready(node, deadline)
-        with channel(node.address) as way:
-            stub = paxos_pb2_grpc.PaxosStub(way)
+        node.await_ready(deadline)
+        with connected(node.address) as stub:
             for call, request in requests.items():
                 try:
                     getattr(stub, call)(request, timeout=_PROBE_LIMIT_S)

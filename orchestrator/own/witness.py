@@ -28,6 +28,7 @@ from orchestrator.cluster import Sink
 from paxos import protocol
 from paxos.events import SCHEMA_VERSION, Line, line_id, logged_value, node_key
 from paxos.events.witnessed import ACCEPTOR, NODE, PLAYED
+from paxos.faults.gate import Passage
 from paxos.lab.world import ClientAnswer
 from paxos.protocol import Ballot, Proposal
 from paxos.recorder import message_fields, message_kind, stored_fields
@@ -48,9 +49,15 @@ class Flight:
     line: str | None
     caller: int
 
+    @property
+    def passage(self) -> Passage:
+        """As a gate sees it."""
+        ends, kind = (node_key(self.source), node_key(self.to)), message_kind(self.message)
+        return Passage(*ends, kind, self.message.instance, self.line)
+
 
 @dataclass(slots=True)
-class _Known:
+class _InstanceView:
     """What the wire has shown of one node in one instance.
 
     Attributes:
@@ -70,7 +77,7 @@ class _Known:
 
 
 @dataclass(slots=True)
-class _Node:
+class _Member:
     """One node, through all its starts; ``entered`` are the calls that it has not answered."""
 
     incarnation: int = 0
@@ -79,7 +86,9 @@ class _Node:
     asks_itself: bool = False
     entered: list[Flight] = field(default_factory=list)
     learned: set[tuple[int, str]] = field(default_factory=set)
-    instances: defaultdict[int, _Known] = field(default_factory=lambda: defaultdict(_Known))
+    instances: defaultdict[int, _InstanceView] = field(
+        default_factory=lambda: defaultdict(_InstanceView)
+    )
 
 
 class Witness:
@@ -104,7 +113,7 @@ class Witness:
         self._played = played
         self._role = ACCEPTOR if acceptors_only else NODE
         self._quorum = protocol.majority(len(members))
-        self._nodes = {node: _Node() for node in members}
+        self._nodes = {node: _Member() for node in members}
         self._lock = threading.RLock()
         self._began_ns = time.time_ns() - time.monotonic_ns()
 
@@ -139,15 +148,14 @@ class Witness:
             own.entered.clear()
             own.is_up = False
 
-    def close(self) -> dict[str, int]:
-        """Write no more; the number of each node's last line, also of one that is down."""
+    def close(self) -> None:
+        """Write no more."""
         with self._lock:
             for own in self._nodes.values():
                 own.entered.clear()
                 own.is_up = False
-            return {node: own.seq for node, own in self._nodes.items()}
 
-    def write(self, node: str, event: str, /, **fields: Any) -> Line | None:
+    def write(self, node: str, /, event: str, **fields: Any) -> Line | None:
         """Any line in a node's name, as those of a gate; none while it is down."""
         with self._lock:
             own = self._nodes.get(node)
@@ -414,7 +422,7 @@ def _acceptor(stated: protocol.Stored) -> Line:
     return {"promised": fields["promised"], "accepted": fields["accepted"]}
 
 
-def _reason(known: _Known, accept: protocol.Accept) -> Line:
+def _reason(known: _InstanceView, accept: protocol.Accept) -> Line:
     """The report that an Accept follows, where that is the highest that came."""
     reports = known.reports.get(accept.ballot, {})
     highest = max(reports, key=lambda pair: pair.ballot, default=None)

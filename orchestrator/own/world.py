@@ -5,7 +5,6 @@ import contextlib
 import re
 import signal
 import threading
-import time
 from collections.abc import Callable, Coroutine, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Final, Protocol, Self, TypeVar, runtime_checkable
@@ -13,7 +12,7 @@ from typing import Any, Final, Protocol, Self, TypeVar, runtime_checkable
 from node.wire import paxos_pb2 as wire
 from orchestrator.clients import at_once
 from orchestrator.interrupts import undisturbed
-from orchestrator.own.program import MECHANISMS, Node, Program, Trouble, ready
+from orchestrator.own.program import MECHANISMS, Program, ProgramNode, Trouble
 from orchestrator.own.relays import Relays
 from orchestrator.own.witness import Witness
 from orchestrator.real_world import WatchedWorld
@@ -28,7 +27,6 @@ from paxos.scenario.verb import DOWN
 
 _Got = TypeVar("_Got")
 _STOP_LIMIT_S: Final = 1.0
-_LOOK_S: Final = 0.02
 _REQUESTS: Final = ("prepare", "accept", "learn")
 
 
@@ -56,7 +54,9 @@ def relayed(program: Program, node_count: int, seed: int, until: float) -> Itera
 class RelayedWorld(WatchedWorld):
     """It has processes and links, and nothing of the nodes' inside."""
 
-    def __init__(self, name: str, nodes: Mapping[str, Node], seed: int, until: float) -> None:
+    def __init__(
+        self, name: str, nodes: Mapping[str, ProgramNode], seed: int, until: float
+    ) -> None:
         super().__init__(Watch({}))
         self.name, self.members = name, tuple(nodes)
         self.watch.begin({node: Start(1, 1) for node in self.members})
@@ -133,14 +133,14 @@ class RelayedWorld(WatchedWorld):
 
     def start(self, nodes: Sequence[str]) -> list[int]:
         def start(name: str) -> int:
-            ports = self._await(self._relays.open(name, self.members))
+            acceptors = self._await(self._relays.open(name))
             incarnation = self.witness.started(name)
-            self._nodes[name].start({to: f"127.0.0.1:{at}" for to, at in ports.items()})
+            self._nodes[name].start(acceptors)
             return incarnation
 
         incarnations = at_once(start, nodes)
         for name in nodes:
-            ready(self._nodes[name], self._until)
+            self._nodes[name].await_ready(self._until)
             self._await(self._relays.connect(name, self._nodes[name].address))
             self._conditions[name] = "running"
         return incarnations
@@ -158,11 +158,8 @@ class RelayedWorld(WatchedWorld):
             tell(node, "")
 
     def wait_exit(self, node: str, limit_s: float) -> Exit | None:
-        until = time.monotonic() + limit_s
-        while not (why := self._nodes[node].ended()):
-            if time.monotonic() > until:
-                return None
-            time.sleep(_LOOK_S)
+        if not (why := self._nodes[node].await_end(limit_s)):
+            return None
         code = re.search(r"exit code (\d+)", why)
         return Exit(int(code[1]) if code else 128 + signal.SIGTERM, why)
 

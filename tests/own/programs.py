@@ -4,7 +4,7 @@ import sys
 import time
 from pathlib import Path
 
-from orchestrator.own.processes import Command
+from orchestrator.own.processes import LocalProgram
 from orchestrator.own.trial import Trial
 from tests.web_node import node_path, without
 
@@ -14,7 +14,7 @@ EXAMPLES = HERE.parents[1] / "examples"
 
 def python(file, *words, **limits):
     """A program in Python."""
-    return Command([sys.executable, str(file), *words], **limits)
+    return LocalProgram([sys.executable, str(file), *words], **limits)
 
 
 def javascript(file, *words):
@@ -22,7 +22,7 @@ def javascript(file, *words):
     packages = EXAMPLES / "node_modules"
     if not packages.is_dir():
         without("the examples' packages are missing: `make examples`")
-    return Command([node_path(), str(file), *words], {"NODE_PATH": str(packages)})
+    return LocalProgram([node_path(), str(file), *words], {"NODE_PATH": str(packages)})
 
 
 def lab_node(*variant):

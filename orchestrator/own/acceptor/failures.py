@@ -5,7 +5,7 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from orchestrator.own.acceptor.hearing import Exchange, Transcript
-from orchestrator.own.acceptor.sequences import Fault, Step, Steps, fault_count
+from orchestrator.own.acceptor.sequences import Crash, Question, Questions, fault_count
 from paxos.events import line_id
 from paxos.protocol import GUESTS, Accept, Accepted, Nack, Prepare, Promise
 
@@ -25,10 +25,10 @@ _WITHOUT_FAULT: Final = {
 }
 _AFTER_FAULT: Final = {"R1": "It forgets what it promised", "R2": "It forgets what it accepted"}
 _WHEN: Final = {
-    Fault.KILL: "when it is killed.",
-    Fault.AT_REPLY: "when it is killed at its reply. Save first, then reply.",
-    Fault.POWER: "when the power is lost. Sync (fsync) before you reply.",
-    Fault.AT_WRITE: "when it is killed as it saves. Write beside the file and rename, or append.",
+    Crash.KILL: "when it is killed.",
+    Crash.AT_REPLY: "when it is killed at its reply. Save first, then reply.",
+    Crash.POWER: "when the power is lost. Sync (fsync) before you reply.",
+    Crash.AT_WRITE: "when it is killed as it saves. Write beside the file and rename, or append.",
 }
 
 
@@ -41,11 +41,11 @@ class Failure:
     played: Transcript
 
     @property
-    def steps(self) -> Steps:
+    def steps(self) -> Questions:
         """What to play to see it again."""
         *first, last = (exchange.step for exchange in self.exchanges)
         if self.rule == RESTART:
-            return (*first, last, Step(Prepare, 2))
+            return (*first, last, Question(Prepare, 2))
         return (*first, replace(last, then=None))
 
     @property
@@ -129,4 +129,4 @@ def _answer(exchange: Exchange) -> str:
         case Nack():
             return "refused"
         case _:
-            return "no reply" if exchange.step.then is Fault.AT_WRITE else exchange.instead
+            return "no reply" if exchange.step.then is Crash.AT_WRITE else exchange.instead

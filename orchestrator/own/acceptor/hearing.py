@@ -6,16 +6,15 @@ import time
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field, replace
-from typing import Any, Final
+from typing import Final
 
 import grpc
 
 from node.codec import WireError
-from node.wire import paxos_pb2 as wire
 from node.wire.paxos_pb2_grpc import PaxosStub
 from orchestrator.own import heard, program
 from orchestrator.own.acceptor import last_frame, power, tracing
-from orchestrator.own.acceptor.sequences import Fault, Step, Steps
+from orchestrator.own.acceptor.sequences import Crash, Question, Questions
 from orchestrator.own.processes import Processes
 from orchestrator.own.recording import Recording
 from orchestrator.own.trial import Trial
@@ -39,7 +38,7 @@ class Exchange:
         lost: the files that a power loss took from.
     """
 
-    step: Step
+    step: Question
     request: protocol.Prepare | protocol.Accept
     reply: protocol.Message | None = None
     line: str | None = None
@@ -72,18 +71,18 @@ class Hearing:
 
     Attributes:
         caller_count: how many instances are asked about at once.
-        nth_write: at which :attr:`Fault.AT_WRITE` strikes.
+        nth_write: at which :attr:`Crash.AT_WRITE` strikes.
     """
 
     trial: Trial
-    node: program.Node
+    node: program.ProgramNode
     ballots: Sequence[protocol.Ballot]
     caller_count: int = 4
     nth_write: int = 1
     _instance_count: int = field(default=0, init=False)
     _is_new: bool = field(default=True, init=False)
 
-    def play(self, sequences: Sequence[Steps]) -> Transcript:
+    def play(self, sequences: Sequence[Questions]) -> Transcript:
         """Play them side by side; one with more than plain kills must be alone."""
         plans = dict(enumerate(sequences, self._instance_count + 1))
         names = {f"sequence-{instance}": instance for instance in plans}
@@ -104,7 +103,7 @@ class Hearing:
                 instance, steps = next(iter(plans.items()))
                 done = len(played.exchanges[instance])
                 self.node.kill()
-                recording.killed("power_loss" if steps[done - 1].then is Fault.POWER else "kill")
+                recording.killed("power_loss" if steps[done - 1].then is Crash.POWER else "kill")
                 if _is_traced(steps[done:]):
                     self._start_traced()
                 else:
@@ -117,7 +116,7 @@ class Hearing:
 
     def _start(self) -> None:
         self.node.start()
-        program.ready(self.node, self.trial.deadline)
+        self.node.await_ready(self.trial.deadline)
 
     def _start_again(self, played: Transcript) -> None:
         try:
@@ -146,9 +145,11 @@ class Hearing:
         node.start(before=tracing.killing(files, self.nth_write))
         # It may write, and so be killed, while it starts.
         with contextlib.suppress(program.Trouble):
-            program.ready(node, self.trial.deadline)
+            node.await_ready(self.trial.deadline)
 
-    def _until_faults(self, played: Transcript, plans: dict[int, Steps]) -> dict[int, Steps]:
+    def _until_faults(
+        self, played: Transcript, plans: dict[int, Questions]
+    ) -> dict[int, Questions]:
         """Play each up to its next fault; those that go on behind it."""
 
         def go_on(instance: int) -> None:
@@ -161,7 +162,7 @@ class Hearing:
                 self._exchange(played.recording, stub, exchange)
                 done.append(exchange)
                 if exchange.reply is None and _is_traced(left):
-                    exchange.step = replace(step, then=Fault.AT_WRITE)
+                    exchange.step = replace(step, then=Crash.AT_WRITE)
                     plans[instance] = (*(one.step for one in done), left[-1])
                 elif exchange.reply is None:
                     played.unanswered.append(instance)
@@ -171,9 +172,8 @@ class Hearing:
         # The channel is closed first, which ends the calls that an interrupt finds waiting.
         with (
             ThreadPoolExecutor(self.caller_count) as pool,
-            program.channel(self.node.address) as way,
+            program.connected(self.node.address) as stub,
         ):
-            stub = PaxosStub(way)
             list(pool.map(go_on, plans) if len(plans) > 1 else map(go_on, plans))
         if played.unanswered:
             self._look_after(played)
@@ -183,9 +183,7 @@ class Hearing:
     def _look_after(self, played: Transcript) -> None:
         """Say so, if it has ended: its connections close a moment before that can be seen."""
         is_cut = any("UNAVAILABLE" in played.exchanges[n][-1].instead for n in played.unanswered)
-        until = time.monotonic() + is_cut * _END_WAIT_S
-        while not (why := self.node.ended()) and time.monotonic() < until:
-            time.sleep(0.02)
+        why = self.node.await_end(_END_WAIT_S if is_cut else 0)
         if why or is_cut:
             why = why or "could not be reached any more"
             raise program.Trouble(f"It {why} while it was asked.", self.node.output())
@@ -196,7 +194,7 @@ class Hearing:
         entered = call and witness.delivered(call)
         assert entered, "guests are always there, and the node is started"
         try:
-            if exchange.step.then in (Fault.AT_REPLY, Fault.POWER):
+            if exchange.step.then in (Crash.AT_REPLY, Crash.POWER):
                 exchange.reply = self._call_and_kill(exchange)
             else:
                 exchange.reply = self._call(stub, request)
@@ -212,31 +210,19 @@ class Hearing:
 
     def _call_and_kill(self, exchange: Exchange) -> protocol.Message:
         with contextlib.ExitStack() as held:
-            disk = self.node.state_dir if exchange.step.then is Fault.POWER else None
+            disk = self.node.state_dir if exchange.step.then is Crash.POWER else None
             supply = held.enter_context(power.Power(disk)) if disk else None
             address = held.enter_context(last_frame.relay(self.node.address, self.node.kill))
-            way = held.enter_context(program.channel(address))
-            reply = self._call(PaxosStub(way), exchange.request)
+            stub = held.enter_context(program.connected(address))
+            reply = self._call(stub, exchange.request)
             exchange.lost = supply.lose() if supply else ()
             return reply
 
-    def _call(
-        self, stub: PaxosStub, request: protocol.Prepare | protocol.Accept
-    ) -> protocol.Message:
-        ballot = wire.Ballot(round=request.ballot.round, node_id=request.ballot.node_id)
-        fields: dict[str, Any] = {
-            "instance": request.instance,
-            "source": ballot.node_id,
-            "ballot": ballot,
-        }
+    def _call(self, stub: PaxosStub, request: heard.Request) -> protocol.Message:
         # No shorter limit tells a slow machine from a program that hangs.
         left_s = self.trial.left_s()
         try:
-            if isinstance(request, protocol.Prepare):
-                promise = stub.Prepare(wire.PrepareRequest(**fields), timeout=left_s)
-                return heard.reply_of(request, promise)
-            accept = wire.AcceptRequest(**fields, value=request.value.encode())
-            return heard.reply_of(request, stub.Accept(accept, timeout=left_s))
+            return heard.ask(stub, request, left_s)
         except grpc.RpcError as error:
             # The other side has the deadline, too, and may end the call in its own way.
             if time.monotonic() < self.trial.deadline - _END_WAIT_S:
@@ -250,5 +236,5 @@ class Hearing:
             ) from error
 
 
-def _is_traced(left: Steps) -> bool:
-    return next((step.then for step in left if step.then), None) is Fault.AT_WRITE
+def _is_traced(left: Questions) -> bool:
+    return next((step.then for step in left if step.then), None) is Crash.AT_WRITE

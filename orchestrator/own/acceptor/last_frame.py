@@ -6,6 +6,8 @@ import threading
 from collections.abc import Callable, Iterator
 from typing import Final
 
+from orchestrator.own.door import dial, pass_on, shut
+
 # Of HTTP/2 (RFC 9113 §4.1): a gRPC reply ends with a frame of headers that ends its stream.
 _HEAD_BYTES: Final = 9
 _HEADERS: Final = 1
@@ -20,40 +22,29 @@ def relay(address: str, at_reply: Callable[[], None]) -> Iterator[str]:
     Raises:
         OSError: nobody listens there.
     """
-    host, _, port = address.rpartition(":")
     is_over = threading.Event()
 
     def serve() -> None:
         while not is_over.is_set():
             with contextlib.suppress(TimeoutError), door.accept()[0] as caller:
                 caller.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-                asking = threading.Thread(target=_requests, args=(caller, node), daemon=True)
+                asking = threading.Thread(target=pass_on, args=(caller, node), daemon=True)
                 asking.start()
                 _replies(node, caller, at_reply)
                 is_over.wait()
-                _shut(caller)
+                shut(caller)
                 asking.join()
 
-    with (
-        socket.create_server(("127.0.0.1", 0)) as door,
-        socket.create_connection((host, int(port))) as node,
-    ):
+    with socket.create_server(("127.0.0.1", 0)) as door, dial(address) as node:
         door.settimeout(_LOOK_S)
-        node.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         serving = threading.Thread(target=serve, daemon=True)
         serving.start()
         try:
             yield f"127.0.0.1:{door.getsockname()[1]}"
         finally:
             is_over.set()
-            _shut(node)
+            shut(node)
             serving.join()
-
-
-def _requests(caller: socket.socket, node: socket.socket) -> None:
-    with contextlib.suppress(OSError):
-        while data := caller.recv(1 << 16):
-            node.sendall(data)
 
 
 def _replies(node: socket.socket, caller: socket.socket, at_reply: Callable[[], None]) -> None:
@@ -65,9 +56,4 @@ def _replies(node: socket.socket, caller: socket.socket, at_reply: Callable[[], 
                 caller.sendall(frame)
                 return
             caller.sendall(frame)
-    _shut(caller)
-
-
-def _shut(connection: socket.socket) -> None:
-    with contextlib.suppress(OSError):
-        connection.shutdown(socket.SHUT_RDWR)
+    shut(caller)

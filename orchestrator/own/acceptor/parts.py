@@ -9,8 +9,8 @@ from typing import Final
 from orchestrator.own.acceptor import failures, power, sequences, tracing
 from orchestrator.own.acceptor.failures import Failure
 from orchestrator.own.acceptor.hearing import Hearing, Silence, Transcript
-from orchestrator.own.acceptor.sequences import PLAIN, TRICKY, Fault, Steps
-from orchestrator.own.processes import Command
+from orchestrator.own.acceptor.sequences import PLAIN, TRICKY, Crash, Questions
+from orchestrator.own.processes import LocalProgram
 from orchestrator.own.program import TimeIsUp, Trouble
 from orchestrator.own.report import Outcome, Result
 from orchestrator.own.trial import Part, Trial
@@ -37,7 +37,7 @@ def killed_at_reply(trial: Trial) -> Result:
     """A race with a program that saves after it has replied, so it is run often."""
     if trial.program.world == "docker":
         return Result(Outcome.NOT_JUDGED, "Docker's kill comes too late for this")
-    kinds = sequences.around(Fault.AT_REPLY)
+    kinds = sequences.around(Crash.AT_REPLY)
     count = 0
     with trial.program.node() as node:
         hearing = Hearing(trial, node, PLAIN)
@@ -56,7 +56,7 @@ def power_lost(trial: Trial) -> Result:
             return Result(Outcome.NOT_JUDGED, "its disk cannot be seen from here")
         if not power.can_be_lost(node.state_dir):
             return Result(Outcome.NOT_JUDGED, "needs Linux 6.5, and TMPDIR on a real disk")
-    kinds = sequences.around(Fault.POWER)
+    kinds = sequences.around(Crash.POWER)
     for steps in kinds:
         if failure := _failure(trial, _played(trial, [steps], PLAIN)):
             return _told(trial, failure, [PLAIN])
@@ -65,7 +65,7 @@ def power_lost(trial: Trial) -> Result:
 
 def killed_at_write(trial: Trial) -> Result:
     """Killed before its first write into a file that holds its word, its second, and so on."""
-    if not isinstance(trial.program, Command) or not tracing.works():
+    if not isinstance(trial.program, LocalProgram) or not tracing.works():
         return Result(Outcome.NOT_JUDGED, "needs strace, and a program on this machine")
     count = 0
     while count < _WRITE_LEAST_COUNT or (count < _WRITE_LIMIT_COUNT and trial.has_time()):
@@ -113,7 +113,7 @@ PARTS: Final = (
 
 
 def _played(
-    trial: Trial, batch: Sequence[Steps], ballots: Sequence[Ballot], **how: int
+    trial: Trial, batch: Sequence[Questions], ballots: Sequence[Ballot], **how: int
 ) -> Transcript:
     with trial.program.node() as node:
         return Hearing(trial, node, ballots, **how).play(batch)
@@ -127,7 +127,7 @@ def _failure(trial: Trial, played: Transcript) -> Failure | None:
     return failure
 
 
-def _side_by_side(trial: Trial, batch: Sequence[Steps]) -> Result | None:
+def _side_by_side(trial: Trial, batch: Sequence[Questions]) -> Result | None:
     failure = _failure(trial, _played(trial, batch, TRICKY))
     if failure and failure.rule == failures.CONTRACT:
         # A program may turn callers away while it is busy.

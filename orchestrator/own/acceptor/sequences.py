@@ -14,7 +14,7 @@ PLAIN: Final = (Ballot(1, 101), Ballot(2, 101), Ballot(3, 101))
 _VALUES: Final = ("apple", "pear", "fig")
 
 
-class Fault(enum.StrEnum):
+class Crash(enum.StrEnum):
     """How a process ends, in the words of a story."""
 
     KILL = "killed"
@@ -24,12 +24,12 @@ class Fault(enum.StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Step:
-    """A request at the ballot of a rank (0 to 2), and the fault that follows it."""
+class Question:
+    """One step: a request at the ballot of a rank (0 to 2), and the fault that follows it."""
 
     call: type[Prepare | Accept]
     rank: int
-    then: Fault | None = None
+    then: Crash | None = None
 
     def request(self, instance: int, ballots: Sequence[Ballot]) -> Prepare | Accept:
         """Each ballot has one value, as with correct proposers."""
@@ -38,26 +38,26 @@ class Step:
         return Accept(instance, ballots[self.rank], _VALUES[self.rank])
 
 
-Steps = tuple[Step, ...]
+Questions = tuple[Question, ...]
 
 OVERWRITING: Final = (
-    Step(Prepare, 0),
-    Step(Accept, 0, Fault.KILL),
-    Step(Prepare, 1),
-    Step(Accept, 1, Fault.AT_WRITE),
-    Step(Prepare, 2),
+    Question(Prepare, 0),
+    Question(Accept, 0, Crash.KILL),
+    Question(Prepare, 1),
+    Question(Accept, 1, Crash.AT_WRITE),
+    Question(Prepare, 2),
 )
 """The kill at a write may come in any request since the start; the last one follows then."""
 
 
-def every(length: int) -> list[Steps]:
+def every(length: int) -> list[Questions]:
     """All sequences of so many requests, with and without a kill between any two.
 
     Those of two requests try every pair of ballots. So of longer ones that differ only in
     which ballots they leave out, one is enough.
     """
-    kinds = itertools.product((Prepare, Accept), range(3), (None, Fault.KILL))
-    steps = list(itertools.starmap(Step, kinds))
+    kinds = itertools.product((Prepare, Accept), range(3), (None, Crash.KILL))
+    steps = list(itertools.starmap(Question, kinds))
     return [
         one
         for one in itertools.product(steps, repeat=length)
@@ -66,16 +66,16 @@ def every(length: int) -> list[Steps]:
     ]
 
 
-def around(fault: Fault) -> list[Steps]:
+def around(fault: Crash) -> list[Questions]:
     """A word is given, the fault comes, the word is asked for: as first write, and as second."""
     return [
-        (Step(Prepare, 1, fault), Step(Prepare, 0)),
-        (Step(Accept, 0, fault), Step(Prepare, 1)),
-        (Step(Prepare, 0), Step(Prepare, 1, fault), Step(Accept, 0)),
-        (Step(Prepare, 0), Step(Accept, 0, fault), Step(Prepare, 1)),
+        (Question(Prepare, 1, fault), Question(Prepare, 0)),
+        (Question(Accept, 0, fault), Question(Prepare, 1)),
+        (Question(Prepare, 0), Question(Prepare, 1, fault), Question(Accept, 0)),
+        (Question(Prepare, 0), Question(Accept, 0, fault), Question(Prepare, 1)),
     ]
 
 
-def fault_count(steps: Steps) -> int:
+def fault_count(steps: Questions) -> int:
     """How often it is started again."""
     return sum(step.then is not None for step in steps)

@@ -9,7 +9,7 @@ from typing import Any, Final
 
 from node.classes import place
 from orchestrator import own_python
-from orchestrator.own.processes import Command, Processes
+from orchestrator.own.processes import LocalProgram, Processes
 from orchestrator.own.program import TimeIsUp, Trouble
 from orchestrator.own.report import Outcome, Result
 from orchestrator.own.trial import troubled
@@ -32,7 +32,7 @@ def play(
     deadline = time.monotonic() + time_s
     words = own_python.command(f"{__package__}.worker", str(path), str(time_s), *parts)
     # A class that walks through a set shall do the same in every trial.
-    with Command(words, own_python.surroundings() | {"PYTHONHASHSEED": "0"}).node() as worker:
+    with LocalProgram(words, own_python.surroundings() | {"PYTHONHASHSEED": "0"}).node() as worker:
         stopped = ""
         for part in parts:
             if stopped:

@@ -23,7 +23,6 @@ from orchestrator.own.witness import Flight, Witness
 from paxos import protocol
 from paxos.events import node_key
 from paxos.lab.world import ClientAnswer
-from paxos.recorder import message_kind
 
 _CALL_LIMIT_COUNT: Final = 300
 """Of one case; a node that retries without a pause gets no more answers, and no more lines."""
@@ -82,9 +81,11 @@ class Acceptors:
             call = self._witness.sent(STRANGER, to, request) if is_open else None
             arrives = call is not None and self._note(to, request)
         back = self._deliver(call) if call and arrives else None
-        if back is None or (self.case.loses_accepted and isinstance(back.message, protocol.Accepted)):
-            if call is not None:
-                self._lose(back or call)
+        if back is None or (
+            self.case.loses_accepted and isinstance(back.message, protocol.Accepted)
+        ):
+            if lost := back or call:
+                self._witness.write(lost.source, **lost.passage.line("message_dropped", "silence"))
             self._over.wait(_SILENCE_S)
             return None
         if isinstance(back.message, protocol.Promise) and to in self.case.late:
@@ -109,18 +110,6 @@ class Acceptors:
                 self._rival(protocol.Ballot(request.ballot.round + 1, 2), "banana", others, others)
         turn = min(self.ballots.index(request.ballot), len(self.case.reached) - 1)
         return to in self.case.reached[turn][is_accept].split()
-
-    def _lose(self, flight: Flight) -> None:
-        self._witness.write(
-            flight.source,
-            "message_dropped",
-            message=flight.line,
-            source=flight.source,
-            to=flight.to,
-            kind=message_kind(flight.message),
-            instance=self.instance,
-            rule="silence",
-        )
 
     def _deliver(self, call: Flight) -> Flight | None:
         request = call.message
@@ -161,7 +150,10 @@ class Acceptors:
         reports = [reply.accepted for reply in replies if isinstance(reply, protocol.Promise)]
         if len(reports) >= _QUORUM:
             highest = max(filter(None, reports), key=lambda pair: pair.ballot, default=None)
-            ask(accepting, protocol.Accept(self.instance, ballot, highest.value if highest else value))
+            ask(
+                accepting,
+                protocol.Accept(self.instance, ballot, highest.value if highest else value),
+            )
         witness.answered(wish, ClientAnswer("unknown", reason="the lab stops it here"))
 
 

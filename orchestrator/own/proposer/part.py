@@ -10,9 +10,8 @@ import grpc
 
 from node.codec import WireError
 from node.wire import paxos_pb2 as wire
-from node.wire import paxos_pb2_grpc
 from orchestrator.own import heard
-from orchestrator.own.program import Node, TimeIsUp, Trouble, channel, ready
+from orchestrator.own.program import ProgramNode, TimeIsUp, Trouble, connected
 from orchestrator.own.proposer.acceptors import Acceptors, serving
 from orchestrator.own.proposer.cases import CASES, STRANGER, Case
 from orchestrator.own.proposer.story import sentence_of, story_of
@@ -51,7 +50,7 @@ def play(trial: Trial, cases: Sequence[Case] = CASES) -> Result:
         for instance in simplest[:_REPEAT_COUNT]:
             alone = _Session(trial, [cases[instance - 1]]).play()
             if again := alone.verdict().violations:
-                return _broken(alone, again[0], "")
+                return _broken(alone, again[0], "the simplest case, repeated alone")
         # A race may not come again. What was seen on the wire proves it all the same.
         first = next(one for one in verdict.violations if one.instance == simplest[0])
         return _broken(
@@ -59,7 +58,7 @@ def play(trial: Trial, cases: Sequence[Case] = CASES) -> Result:
         )
     if session.trouble is not None:
         raise session.trouble
-    for rule in map(verdict.rules.__getitem__, ("R3", "R4", "R7")):
+    for rule in (verdict.rules[name] for name in ("R3", "R4", "R7")):
         if rule.verdict != OK:
             why = rule.reason or verdict.unknown[0].reason
             return Result(Outcome.NOT_JUDGED, f"nothing wrong in {len(cases)} cases, but {why}")
@@ -73,7 +72,7 @@ def _broken(recording: Recording, violation: Violation, detail: str) -> Result:
     sentence = sentence_of(violation)
     return Result(
         Outcome.BROKEN,
-        detail or "the simplest case, repeated alone",
+        detail,
         violation.rule,
         f"With yours as {STRANGER}, and the lab as the others: {sentence}.",
         story_of(recording.lines(), violation),
@@ -113,22 +112,25 @@ class _Session:
         return self.recording
 
     def _live(
-        self, node: Node, cases: list[Acceptors], play_case: Callable[[Node, Acceptors], None]
+        self,
+        node: ProgramNode,
+        cases: list[Acceptors],
+        play_case: Callable[[ProgramNode, Acceptors], None],
     ) -> None:
         """One start of the node, up to its kill."""
         with contextlib.ExitStack() as held:
             addresses = held.enter_context(serving(self._cases, self._nonsense))
-            self._stub = paxos_pb2_grpc.PaxosStub(held.enter_context(channel(node.address)))
+            self._stub = held.enter_context(connected(node.address))
             clients = ThreadPoolExecutor(_AT_ONCE_COUNT)
             held.callback(clients.shutdown, cancel_futures=True)
             # First of all, for that ends every call that still waits.
             held.callback(node.kill)
             held.callback(self._witness.ended, STRANGER)
             node.start(addresses)
-            ready(node, self._trial.deadline)
+            node.await_ready(self._trial.deadline)
             list(clients.map(lambda case: play_case(node, case), cases))
 
-    def _before_kill(self, node: Node, acceptors: Acceptors) -> None:
+    def _before_kill(self, node: ProgramNode, acceptors: Acceptors) -> None:
         acceptors.set_up()
         self._insist(node, acceptors, "cherry")
         if not acceptors.case.is_killed:
@@ -137,11 +139,11 @@ class _Session:
                 # A Learn may follow the client's answer, and no other case leaves it the time.
                 acceptors.has_told.wait(_LEARN_LIMIT_S)
 
-    def _after_kill(self, node: Node, acceptors: Acceptors) -> None:
+    def _after_kill(self, node: ProgramNode, acceptors: Acceptors) -> None:
         acceptors.ballots.clear()
         self._insist(node, acceptors, "date")
 
-    def _insist(self, node: Node, acceptors: Acceptors, value: str) -> None:
+    def _insist(self, node: ProgramNode, acceptors: Acceptors, value: str) -> None:
         """Be its client until it has shown what it does in a case: it need not retry by itself."""
         case = acceptors.case
         ends = max(time.monotonic() + PATIENCE_S, self._trial.share_ends)
@@ -182,11 +184,9 @@ class _Session:
         return answer
 
     def _ask_own(self, request: heard.Request) -> protocol.Message | None:
-        call = getattr(self._stub, type(request).__name__)
         try:
             # No shorter limit: the next request must not overtake this one inside.
-            reply = call(heard.wire_request(request), timeout=self._trial.left_s())
-            return heard.reply_of(request, reply)
+            return heard.ask(self._stub, request, self._trial.left_s())
         except WireError as error:
             self._nonsense[:] = [str(error)]
         except (grpc.RpcError, TimeIsUp):
