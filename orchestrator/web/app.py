@@ -3,9 +3,7 @@
 import asyncio
 import json
 import secrets
-import threading
 from collections.abc import Awaitable, Callable, Mapping, Sequence
-from concurrent.futures import Future
 from functools import partial
 from pathlib import Path
 from typing import Any, Final
@@ -19,20 +17,10 @@ from starlette.responses import JSONResponse, PlainTextResponse, Response
 from starlette.routing import Route
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
-from orchestrator.web import safety
+from orchestrator.web import files, safety
 from orchestrator.web.derived import NAMES, CannotMake, Derived
 from orchestrator.web.desk import STREAM_LIMIT_COUNT, Desk, NoWorld
-from orchestrator.web.files import (
-    PACKED,
-    file_response,
-    find_file,
-    find_run,
-    list_runs,
-    missing,
-    page_files,
-    small_file,
-)
-from orchestrator.web.made import Made
+from orchestrator.web.made import Made, on_thread
 from orchestrator.web.relay import Relay
 from orchestrator.web.shared import SharedWorld
 from orchestrator.web.stream import EventStream
@@ -86,7 +74,7 @@ def create_app(
                 GZipMiddleware,
                 minimum_size=1000,
                 compresslevel=5,
-                exclude_content_types=(*DEFAULT_EXCLUDED_CONTENT_TYPES, *PACKED),
+                exclude_content_types=(*DEFAULT_EXCLUDED_CONTENT_TYPES, *files.PACKED),
             ),
         ],
         exception_handlers={Exception: safety.broken_down},
@@ -121,56 +109,47 @@ class _LastWords:
 
 
 def _page_routes() -> list[Route]:
-    files = page_files()
+    listed = files.page_files()
     catalogue = json.dumps(CATALOGUE, ensure_ascii=False).encode()
 
     async def page_file(request: Request) -> Response:
         # Only what was listed at the start is served, so no path can lead elsewhere.
-        path = files.get(request.path_params["path"] or "index.html")
-        return missing() if path is None else small_file(path)
-
-    def catalogue_json(_request: Request) -> Response:
-        return Response(catalogue, media_type="application/json")
-
-    def verbs_json(_request: Request) -> Response:
-        return JSONResponse(verbs.for_page())
+        path = listed.get(request.path_params["path"] or "index.html")
+        return files.missing() if path is None else files.small_file(path)
 
     return [
-        Route("/verbs.json", verbs_json, methods=["GET"]),
-        Route("/catalogue.json", catalogue_json, methods=["GET"]),
-        Route("/{path:path}", page_file, methods=["GET"]),
+        Route("/verbs.json", lambda _: JSONResponse(verbs.for_page())),
+        Route("/catalogue.json", lambda _: Response(catalogue, media_type="application/json")),
+        Route("/{path:path}", page_file),
     ]
 
 
 def _run_routes(logs: Path) -> list[Route]:
     derived = Derived()
 
-    def runs(_request: Request) -> Response:
-        return JSONResponse({"runs": list_runs(logs)})
-
     def run_file(request: Request) -> Response:
         run, file = request.path_params["run"], request.path_params["file"]
         if file in NAMES:
-            return _derived_file(derived, find_run(logs, run), file)
-        path = find_file(logs, run, file)
-        return missing() if path is None else file_response(path)
+            return _derived_file(derived, files.find_run(logs, run), file)
+        path = files.find_file(logs, run, file)
+        return files.missing() if path is None else files.file_response(path)
 
     return [
-        Route("/runs.json", runs, methods=["GET"]),
-        Route("/runs/{run}/{file}", run_file, methods=["GET"]),
+        Route("/runs.json", lambda _: JSONResponse({"runs": files.list_runs(logs)})),
+        Route("/runs/{run}/{file}", run_file),
     ]
 
 
 def _derived_file(derived: Derived, folder: Path | None, file: str) -> Response:
     if folder is None:
-        return missing()
+        return files.missing()
     try:
         found = derived.find(folder, file)
     except CannotMake as error:
         return PlainTextResponse(f"{safety.sentence(str(error))}\n", status_code=422)
     if isinstance(found, bytes):
         return Response(found, media_type="application/json")
-    return file_response(found)
+    return files.file_response(found)
 
 
 def _live_routes(
@@ -208,8 +187,8 @@ def _live_routes(
 
     terminal = {} if shared is None else shared.answers()
     return [
-        Route("/live.json", live, methods=["GET"]),
-        Route("/live/events", events, methods=["GET"]),
+        Route("/live.json", live),
+        Route("/live/events", events),
         *(post(f"/live/{verb}", partial(ask, verb)) for verb in ("begin", "commands", "end")),
         *(post(f"/terminal/{name}", partial(_apart, do)) for name, do in terminal.items()),
     ]
@@ -219,17 +198,7 @@ async def _apart(
     do: Callable[[Mapping[str, Any]], dict[str, Any]], data: Mapping[str, Any]
 ) -> dict[str, Any]:
     """On a thread of its own: a pool that is full of waits would keep off what ends them."""
-    answer: Future[dict[str, Any]] = Future()
-    answer.set_running_or_notify_cancel()
-
-    def work() -> None:
-        try:
-            answer.set_result(do(data))
-        except Exception as error:  # The root of a task.
-            answer.set_exception(error)
-
-    threading.Thread(target=work, daemon=True).start()
-    return await asyncio.wrap_future(answer)
+    return await asyncio.wrap_future(on_thread(partial(do, data)))
 
 
 def _run_now(desk: Desk) -> dict[str, str]:

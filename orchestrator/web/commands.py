@@ -5,13 +5,14 @@ a scenario; what a scenario's author knows by having written it (is there such
 a fault? is the node down?) is looked up here, and answered in a sentence.
 """
 
+import itertools
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
 from orchestrator.casting import ONLY_VIRTUAL, commanded, is_virtual
-from orchestrator.cluster import Condition, Pair
+from orchestrator.cluster import Condition
 from orchestrator.roster import Roster
 from orchestrator.typed import typed
 from orchestrator.web.safety import Refusal, sentence
@@ -126,9 +127,6 @@ def read_orders(
 ) -> list[Order]:
     """What a command asks for, in order; most ask for one thing.
 
-    Args:
-        data: one step, as plain data.
-
     Raises:
         Refusal: it is none, or not possible now.
     """
@@ -160,8 +158,7 @@ def read_orders(
         case do.Configure(settings) if not settings:
             raise Refusal(400, "To configure is to name a setting, at least one.")
         case _:
-            pass
-    return [order]
+            return [order]
 
 
 def read_wait(data: Mapping[str, Any], situation: Situation) -> Step:
@@ -272,22 +269,14 @@ def _completed(
         content["background"] = True
         wish = content.get("name", content.get("value"))
         # What is no text the reader refuses.
-        if "name" in content and isinstance(wish, str) and wish in situation.operations:
-            raise Refusal(409, f"There is a wish named {wish!r} already: name each once.")
-        content["name"] = _unique(wish, situation.operations)
+        if isinstance(wish, str) and wish in situation.operations:
+            if "name" in content:
+                raise Refusal(409, f"There is a wish named {wish!r} already: name each once.")
+            numbered = (f"{wish} {number}" for number in itertools.count(2))
+            wish = next(one for one in numbered if one not in situation.operations)
+        content["name"] = wish
     found[verb] = content
     return found, new
-
-
-def _unique(name: Any, taken: set[str]) -> Any:
-    if not isinstance(name, str):
-        # The reader says what is wrong with it.
-        return name
-    found, count = name, 1
-    while found in taken:
-        count += 1
-        found = f"{name} {count}"
-    return found
 
 
 def _command(order: Order, action: do.Command, state: ClusterState) -> Order:
@@ -321,7 +310,7 @@ def _cut(order: Order, cut: do.Cut, situation: Situation) -> list[Order]:
         # A new wall takes the place of the old one.
         healed = Step(do.Heal((cut.name,)))
         return [_heal(Order(healed, ()), do.Heal((cut.name,)), situation), order]
-    ends = cut.groups[0] if cut.fault == "isolate" else _link(cut, situation.members)
+    ends = cut.groups[0] if cut.fault == "isolate" else cut.pairs(situation.members)[0]
     name = f"{cut.fault} {'-'.join(ends)}"
     if name in situation.in_force:
         told = "is isolated" if cut.fault == "isolate" else "is cut"
@@ -330,11 +319,6 @@ def _cut(order: Order, cut: do.Cut, situation: Situation) -> list[Order]:
     # A file can have one such cut at a time; a second one is said by rules of the gates.
     alone = all(cut.fault not in fault.file_names for fault in situation.in_force.values())
     return [Order(step, order.file if alone else _as_rules(name, ends))]
-
-
-def _link(cut: do.Cut, members: tuple[str, ...]) -> Pair:
-    (pair,) = cut.pairs(members)
-    return pair
 
 
 def _as_rules(name: str, ends: Sequence[str]) -> tuple[Mapping[str, Any], ...]:

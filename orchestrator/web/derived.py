@@ -5,13 +5,14 @@ when the log is newer. A folder that cannot be written to costs only that it is
 made again each time.
 """
 
-import json
 import os
 import threading
 from contextlib import suppress
 from pathlib import Path
-from typing import Any, Final
+from typing import Final
+from weakref import WeakValueDictionary
 
+from orchestrator.web.files import compact_json
 from paxos.checker import LogFormatError
 
 NAMES: Final = ("why.json", "columns.bin")
@@ -30,14 +31,11 @@ class Derived:
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
-        # By the file: who makes it, and how many wait for that or do it.
-        self._making: dict[Path, tuple[threading.Lock, int]] = {}
+        # A file's lock lives as long as somebody makes the file, or waits for that.
+        self._making: WeakValueDictionary[Path, threading.Lock] = WeakValueDictionary()
 
     def find(self, folder: Path, name: str) -> Path | bytes:
-        """A file of a run, made when it is missing or older than the log.
-
-        Args:
-            name: one of :data:`NAMES`.
+        """One of :data:`NAMES` of a run, made when it is missing or older than the log.
 
         Returns:
             Its path, or its content where it cannot be kept.
@@ -54,18 +52,12 @@ class Derived:
             if used.exists() and not used.is_file():
                 raise CannotMake(f"{used.name} of this run is no plain file")
         with self._lock:
-            making, count = self._making.get(path, (threading.Lock(), 0))
-            self._making[path] = (making, count + 1)
+            making = self._making.setdefault(path, threading.Lock())
         try:
             with making:
                 return _columns(folder) if name == "columns.bin" else _why(path)
         except (LogFormatError, OSError, RecursionError) as error:
             raise CannotMake(f"there is no {name} of this run: {_told(error, folder)}") from error
-        finally:
-            with self._lock:
-                _, count = self._making.pop(path)
-                if count > 1:
-                    self._making[path] = (making, count - 1)
 
 
 def _told(error: Exception, folder: Path) -> str:
@@ -78,13 +70,9 @@ def _told(error: Exception, folder: Path) -> str:
 
 
 def _columns(folder: Path) -> Path:
-    from orchestrator.columns import (  # noqa: PLC0415 - loaded when first asked for
-        ColumnsError,
-        is_current,
-        write_columns,
-    )
+    from orchestrator import columns  # noqa: PLC0415 - loaded when first asked for
 
-    if is_current(folder):
+    if columns.is_current(folder):
         return folder / "columns.bin"
     log = folder / "events.jsonl"
     size = log.stat().st_size if log.exists() else 0
@@ -94,8 +82,8 @@ def _columns(folder: Path) -> Path:
             f"{_COLUMNS_LIMIT_BYTES // 1_000_000} MB"
         )
     try:
-        return write_columns(folder)
-    except ColumnsError as error:
+        return columns.write_columns(folder)
+    except columns.ColumnsError as error:
         raise CannotMake(str(error)) from error
 
 
@@ -113,8 +101,7 @@ def _why(path: Path) -> Path | bytes:
             f"the log has {size // 2_000_000} MB, and reasons are given up to "
             f"{_WHY_LIMIT_BYTES // 1_000_000} MB: ask a shorter run"
         )
-    found: Any = explain_path(*logs)
-    return _keep(path, json.dumps(found, ensure_ascii=False, separators=(",", ":")).encode())
+    return _keep(path, compact_json(explain_path(*logs)))
 
 
 def _is_fresh(path: Path) -> bool:

@@ -29,7 +29,6 @@ STREAM_LIMIT_COUNT: Final = 12
 _QUEUE_LIMIT_COUNT: Final = 16
 _LOOK_EVERY_S: Final = 1.0
 _ASK_AGAIN_S: Final = 2.0
-_NO_RUN: Final = "No live run goes on: begin one first."
 _CLOSING: Final = "The server is ending."
 
 
@@ -191,19 +190,14 @@ class Desk:
         Raises:
             Refusal: it cannot be taken on.
         """
-        do: dict[str, Callable[[], dict[str, Any]]] = {
-            "begin": self._begin,
-            "commands": lambda: self.command(data),
-            "end": self._end,
-        }
+        do = {"begin": self._begin, "commands": lambda: self.command(data), "end": self._end}
         return self._queue(_Job(do[verb]))
 
     def do(self, work: Callable[[], dict[str, Any]]) -> "Future[dict[str, Any]]":
         """As :meth:`ask`, for any work that needs the run that goes on."""
 
         def with_run() -> dict[str, Any]:
-            if self._at_work is None:
-                raise Refusal(409, _NO_RUN)
+            self._need_run()
             return work()
 
         return self._queue(_Job(with_run))
@@ -250,7 +244,6 @@ class Desk:
         """Do what is asked for until :meth:`stop`, or an interrupt."""
         # A full queue has no room for the word to stop.
         while not (self._closing and self._jobs.empty()):
-            job = None
             try:
                 job = self._jobs.get(timeout=_LOOK_EVERY_S)
             except queue.Empty:
@@ -326,20 +319,22 @@ class Desk:
 
     def command(self, data: Mapping[str, Any]) -> dict[str, Any]:
         """Carry out one step, and tell all who listen."""
-        if self._at_work is None:
-            raise Refusal(409, _NO_RUN)
+        at_work = self._need_run()
         try:
-            told = self._at_work.command(data)
+            told = at_work.command(data)
         finally:
             # Also what was done in part has changed it.
-            self._state = self._at_work.state()
+            self._state = at_work.state()
             self.bells.ring()
         return {"sentence": told, "live": self.state()}
 
+    def _need_run(self) -> AtWork:
+        if self._at_work is None:
+            raise Refusal(409, "No live run goes on: begin one first.")
+        return self._at_work
+
     def _end(self) -> dict[str, Any]:
-        at_work = self._at_work
-        if at_work is None:
-            raise Refusal(409, _NO_RUN)
+        at_work = self._need_run()
         # Between letting go of it and its end no interrupt may drop it.
         with undisturbed():
             return self._end_of(at_work)

@@ -131,9 +131,6 @@ class Feed:
         Args:
             after: how many lines the reader has had.
             limit_bytes: no more than this, but always one line where there is one.
-
-        Returns:
-            Whole lines, and how many lines the reader has had with them.
         """
         with self._lock:
             if self._file is None or after >= self.count:

@@ -81,12 +81,7 @@ def find_run(logs: Path, run: str) -> Path | None:
 
 
 def find_file(logs: Path, run: str, file: str) -> Path | None:
-    """The path of a run's file, or ``None`` unless it is a plain file of a plain folder in ``logs``.
-
-    Names are matched against what names of runs and logs look like (no
-    separator, no leading dot), and links are not followed, so that no request
-    leads out of the folder.
-    """
+    """A run's file, or ``None`` unless it is a plain file of a plain folder in ``logs``."""
     folder = find_run(logs, run)
     if folder is None or not _FILE.fullmatch(file):
         return None
@@ -131,6 +126,11 @@ def small_file(path: Path) -> Response:
     except OSError:
         # Gone since it was found.
         return missing()
+
+
+def compact_json(content: object) -> bytes:
+    """As it is sent to the page."""
+    return json.dumps(content, ensure_ascii=False, separators=(",", ":")).encode()
 
 
 def missing(sentence: str = "There is no such file here.") -> Response:

@@ -73,7 +73,6 @@ class LiveRun(Runner):
     """One live run. Implements ``AtWork``.
 
     Args:
-        places: where the run's folder is made.
         cluster: where; closed in the end, with ``clients``.
         bells: rung when there is something new.
 
@@ -131,9 +130,8 @@ class LiveRun(Runner):
         self._world = RealWorld(
             self._cluster, self._clients, self._watch, manual=self._situation.manual
         )
-        scenario = self._notes.played(self._situation.instances)
         instances = self._situation.instances
-        self._played = RealRun(scenario, run, instances, self._world)
+        self._played = RealRun(self._notes.played(instances), run, instances, self._world)
         self._player = self._played.player
         self._faults = self._player.stage.faults
         opened.callback(self._restore_settings, self._played)
@@ -181,11 +179,8 @@ class LiveRun(Runner):
             self.look()
         except LabError as error:
             raise Refusal(503, sentence(f"Nothing was done: {error}")) from error
-        sentences = []
-        for order in read_orders(data, self._situation, self._known):
-            seen = self._seen()
-            sentences.append(self._carry_out(order))
-            self._notes.add(order.file, seen)
+        orders = read_orders(data, self._situation, self._known)
+        sentences = [self._carry_out(order) for order in orders]
         self._notes.name(data)
         return " ".join(sentences)
 
@@ -294,9 +289,7 @@ class LiveRun(Runner):
         """Start a node that must refuse its disk; what it said."""
         if self._hurt_disks().get(node) not in _KEEPS_DOWN:
             raise Refusal(409, f"{node} has nothing to refuse: corrupt or lose its disk first.")
-        order, seen = Order(step, ({"refuses": node},)), self._seen()
-        self._carry_out(order)
-        self._notes.add(order.file, seen)
+        self._carry_out(Order(step, ({"refuses": node},)))
         return sentence(f"{node} refuses its disk: {self._cluster.complaint(node)}")
 
     def wait(self, data: Mapping[str, Any]) -> do.Action:
@@ -325,6 +318,7 @@ class LiveRun(Runner):
     # --- commands -------------------------------------------------------------
 
     def _carry_out(self, order: Order) -> str:
+        seen = self._seen()
         if order.new_instance:
             self._make_instance(order.new_instance)
         before = len(self._watch.of_node(LAB))
@@ -344,6 +338,7 @@ class LiveRun(Runner):
         if self._world.manual and isinstance(action, (do.Propose, do.Deliver, do.Fire)):
             waiting = self._world.hand.messages(action.instance)
             said += f" To be delivered: {'; '.join(waiting) or 'nothing'}."
+        self._notes.add(order.file, seen)
         return said
 
     def _remember(self, order: Order) -> None:
@@ -353,11 +348,8 @@ class LiveRun(Runner):
             case do.Propose(name=name):
                 self._situation.operations.add(name)
             case do.Cut() | do.GateRule() as fault:
-                verbs = [(next(iter(step)), step) for step in order.file]
-                names = [
-                    step[verb]["name"] if isinstance(step[verb], Mapping) else verb
-                    for verb, step in verbs
-                ]
+                said = [next(iter(step.items())) for step in order.file]
+                names = [rule["name"] if isinstance(rule, Mapping) else verb for verb, rule in said]
                 in_force[fault.name] = InForce(fault, tuple(names))
             case do.Heal(names=names):
                 for name in names or tuple(in_force):
@@ -367,9 +359,7 @@ class LiveRun(Runner):
             case do.Command(verb=verb, nodes=nodes) if verb in {"kill", "power_loss", "stop"}:
                 self._armed.difference_update(nodes)
                 self._read_disks(nodes)
-            case do.Failpoint(node=node):
-                self._armed.add(node)
-            case do.DiskFault(node=node, fault="fail_sync"):
+            case do.Failpoint(node=node) | do.DiskFault(node=node, fault="fail_sync"):
                 self._armed.add(node)
             case _:
                 pass

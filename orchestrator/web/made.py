@@ -6,30 +6,42 @@ and the rest of the page works without.
 """
 
 import asyncio
-import json
 import threading
-from collections.abc import Awaitable, Callable
+from collections.abc import Callable
 from concurrent.futures import Future
+from functools import partial
 from pathlib import Path
-from typing import Any
+from typing import Any, TypeVar
 
 from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
 from starlette.routing import Route
 
-from orchestrator.cluster import LabError
-from orchestrator.web.files import TYPES, file_response, missing
+from orchestrator.web.files import TYPES, compact_json, file_response, missing
 
 # Loaded when they are first asked for: the page's address is told sooner.
 # ruff: noqa: PLC0415
 
+_Got = TypeVar("_Got")
+
+
+def on_thread(work: Callable[[], _Got]) -> Future[_Got]:
+    """Begin work on a thread of its own, which a server that is ended does not wait for."""
+    done: Future[_Got] = Future()
+    done.set_running_or_notify_cancel()
+
+    def run() -> None:
+        try:
+            done.set_result(work())
+        except BaseException as error:  # The root of a thread: who waits is told.
+            done.set_exception(error)
+
+    threading.Thread(target=run, daemon=True).start()
+    return done
+
 
 class Kept:
-    """Something that takes seconds to make: made once, on a thread that nobody waits for.
-
-    Args:
-        make: makes it; tried again when it failed.
-    """
+    """Something that takes seconds to make: made once, and again only where that failed."""
 
     def __init__(self, make: Callable[[], Any]) -> None:
         self._make = make
@@ -40,49 +52,29 @@ class Kept:
         """Have it made, unless it is; becomes what was made."""
         with self._lock:
             if self._made is None or (self._made.done() and self._made.exception() is not None):
-                self._made = Future()
-                # A server that is ended does not wait for it.
-                thread = threading.Thread(target=self._run, args=(self._made,), daemon=True)
-                thread.start()
+                self._made = on_thread(self._make)
             return self._made
 
     async def get(self) -> Any:
         """Wait for it; whoever goes away meanwhile spoils it for nobody."""
         return await asyncio.shield(asyncio.wrap_future(self.begin()))
 
-    def _run(self, made: "Future[Any]") -> None:
-        try:
-            made.set_result(self._make())
-        except BaseException as error:  # The root of a thread: who waits is told.
-            made.set_exception(error)
 
+def _listed(name: str) -> bytes:
+    from orchestrator import stories
 
-def _stories() -> bytes:
-    from orchestrator.stories import stories_json
-
-    return _json(stories_json())
-
-
-def _variants() -> bytes:
-    from orchestrator.stories import variants_json
-
-    return _json(variants_json())
-
-
-def _scenarios() -> bytes:
-    from orchestrator.stories import scenarios_json
-
-    return _json(scenarios_json())
+    make = {
+        "stories": stories.stories_json,
+        "variants": stories.variants_json,
+        "scenarios": stories.scenarios_json,
+    }
+    return compact_json(make[name]())
 
 
 def _core() -> bytes:
     from orchestrator.core_archive import core_zip
 
     return core_zip()
-
-
-def _json(content: Any) -> bytes:
-    return json.dumps(content, ensure_ascii=False, separators=(",", ":")).encode()
 
 
 def _story_file(request: Request) -> Response:
@@ -96,10 +88,6 @@ def _story_file(request: Request) -> Response:
     if content is None:
         return missing()
     return Response(content, media_type=TYPES[Path(name).suffix])
-
-
-def _sandbox(_request: Request) -> Response:
-    return JSONResponse(sandbox_state())
 
 
 def _pyodide(request: Request) -> Response:
@@ -132,11 +120,7 @@ def sandbox_state() -> dict[str, Any]:
     """The content of ``sandbox.json``."""
     from orchestrator.pyodide import sandbox_json
 
-    try:
-        found: dict[str, Any] = sandbox_json()
-    except LabError as error:
-        return {"available": False, "why": str(error), "pyodide": None}
-    return found
+    return sandbox_json()
 
 
 class Made:
@@ -144,9 +128,9 @@ class Made:
 
     def __init__(self) -> None:
         self._kept = {
-            "/stories.json": Kept(_stories),
-            "/variants.json": Kept(_variants),
-            "/scenarios.json": Kept(_scenarios),
+            "/stories.json": Kept(partial(_listed, "stories")),
+            "/variants.json": Kept(partial(_listed, "variants")),
+            "/scenarios.json": Kept(partial(_listed, "scenarios")),
             "/core.zip": Kept(_core),
         }
         self._started = Kept(_start_ahead)
@@ -160,19 +144,13 @@ class Made:
     def routes(self) -> list[Route]:
         """What the application answers."""
         return [
-            *(
-                Route(path, self._answer(path, kept), methods=["GET"])
-                for path, kept in self._kept.items()
-            ),
-            Route("/stories/{story}/{file}", _story_file, methods=["GET"]),
-            Route("/sandbox.json", _sandbox, methods=["GET"]),
-            Route("/pyodide/started.bin", _started, methods=["GET"]),
-            Route("/pyodide/{file}", _pyodide, methods=["GET"]),
+            *(Route(path, partial(_kept_file, path, kept)) for path, kept in self._kept.items()),
+            Route("/stories/{story}/{file}", _story_file),
+            Route("/sandbox.json", lambda _: JSONResponse(sandbox_state())),
+            Route("/pyodide/started.bin", _started),
+            Route("/pyodide/{file}", _pyodide),
         ]
 
-    @staticmethod
-    def _answer(path: str, kept: Kept) -> Callable[[Request], Awaitable[Response]]:
-        async def answer(_request: Request) -> Response:
-            return Response(await kept.get(), media_type=TYPES[Path(path).suffix])
 
-        return answer
+async def _kept_file(path: str, kept: Kept, _request: Request) -> Response:
+    return Response(await kept.get(), media_type=TYPES[Path(path).suffix])

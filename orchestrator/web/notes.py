@@ -29,12 +29,7 @@ class Notes:
         self._waits = Waits(members)
 
     def add(self, steps: Iterable[Mapping[str, Any]], seen: Seen) -> None:
-        """Note a command that was carried out.
-
-        Args:
-            steps: as they stand in a file.
-            seen: what had been seen before it was given.
-        """
+        """Note the steps of a command that was carried out, and what had been seen before."""
         own = [dict(step) for step in steps]
         self.steps.extend(self._waits.before(own, seen))
         self.steps.extend(own)

@@ -123,12 +123,7 @@ class SafeHeaders:
 
 
 class KnownHostsOnly:
-    """Refuses who asks for another host, and says what helps.
-
-    Args:
-        app: answers all others.
-        hosts: the names to which it answers.
-    """
+    """Refuses who asks for another host than these, and says what helps."""
 
     def __init__(self, app: ASGIApp, hosts: Sequence[str]) -> None:
         self._app = app

@@ -7,6 +7,7 @@ message that was lost) may be otherwise in the next run, and a step that waits
 for it would fail.
 """
 
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import islice
@@ -58,9 +59,9 @@ class Sight:
 
     def __init__(self) -> None:
         self._line_count = 0
-        self._received: dict[Place, int] = {}
-        self._tries: dict[Place, int] = {}
-        self._held: dict[str, int] = {}
+        self._received: Counter[Place] = Counter()
+        self._tries: Counter[Place] = Counter()
+        self._held: Counter[str] = Counter()
         self._learned: dict[str, frozenset[str]] = {}
 
     def look(
@@ -71,13 +72,7 @@ class Sight:
         *,
         has_rules: bool,
     ) -> Seen:
-        """What there is to be seen now.
-
-        Args:
-            lines: the run's lines so far; always of the same run.
-            cut_off: see :class:`Seen`.
-            has_rules: see :class:`Seen`.
-        """
+        """What there is to be seen now; ``lines`` are always those of the same run."""
         names = {number: name for name, number in lines.instances.items()}
         for line in islice(lines.all, self._line_count, None):
             self._take(line, names)
@@ -100,13 +95,11 @@ class Sight:
     def _take(self, line: Line, names: Mapping[int, str]) -> None:
         match line["event"]:
             case "propose_received":
-                place = line["node"], names[line["instance"]]
-                self._received[place] = self._received.get(place, 0) + 1
+                self._received[line["node"], names[line["instance"]]] += 1
             case "timeout_fired" if line["timer"] == "patience":
-                place = line["node"], names[line["instance"]]
-                self._tries[place] = self._tries.get(place, 0) + 1
+                self._tries[line["node"], names[line["instance"]]] += 1
             case "message_held":
-                self._held[line["rule"]] = self._held.get(line["rule"], 0) + 1
+                self._held[line["rule"]] += 1
             case "value_learned" | "state_recovered":
                 # What ``paxos.scenario.learners`` says, of all instances at once.
                 name, node = names[line["instance"]], {line["node"]}

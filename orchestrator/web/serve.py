@@ -36,16 +36,11 @@ def serve(
     """Serve the page on 127.0.0.1 until Ctrl-C, and print its address first.
 
     A live run that goes on is ended then: its faults are undone, and its
-    folder is written.
+    folder is written. The other arguments are those of :func:`create_app`.
 
     Args:
-        logs: the folder with the folders of the runs. It need not exist yet.
         port: where to listen; 0 lets the system choose.
-        desk: where the live run is, if there can be one.
         tell: prints the address, which holds the token of this start.
-        host_names: other names than its own by which it may be asked.
-        shared: answers terminals.
-        relay: answers for a keeper's live run.
 
     Raises:
         PageError: the port cannot be had, or the page's files are missing.

@@ -8,14 +8,14 @@ read, its cursor stands still and nothing is kept for it.
 import asyncio
 import contextlib
 import json
-from collections.abc import Mapping
-from typing import Any, Final
+from typing import Final
 
 from starlette.responses import Response
 from starlette.types import Receive, Scope, Send
 
 from orchestrator.web.desk import Desk, Live
 from orchestrator.web.feed import Bell
+from orchestrator.web.files import compact_json
 
 BATCH_S: Final = 0.016
 HEARTBEAT_S: Final = 10.0
@@ -76,12 +76,10 @@ class EventStream(Response):
             began = clock()
             # Asked for before the rest is sent: all that came before the end is sent, too.
             ended = self._live.ended
-            data = self._news()
-            while data:
+            while data := self._news():
                 await send({"type": "http.response.body", "body": data, "more_body": True})
                 await asyncio.sleep(max(0.0, began + BATCH_S - clock()))
                 began = clock()
-                data = self._news()
             if ended is not None:
                 last = message("ended", json.dumps(ended, ensure_ascii=False).encode())
                 await send({"type": "http.response.body", "body": last, "more_body": True})
@@ -96,21 +94,19 @@ class EventStream(Response):
         parts: list[bytes] = []
         state = self._desk.state_of(self._live)
         # Counts change with every line: they are no news by themselves.
-        self._tell(parts, "live", state, {**state, "line_count": 0})
+        if self._is_news("live", compact_json({**state, "line_count": 0})):
+            parts.append(message("live", compact_json(state)))
         lines, self._after = self._live.feed.read(self._after)
         if lines:
             parts.append(message("lines", lines.removesuffix(b"\n"), self._after))
         for name, content in self._live.judged.items():
-            self._tell(parts, name, content, content)
+            if self._is_news(name, content):
+                parts.append(message(name, content))
         return b"".join(parts)
 
-    def _tell(
-        self, parts: list[bytes], name: str, content: Mapping[str, Any] | bytes, key: Any
-    ) -> None:
-        told = key if isinstance(key, bytes) else _json(key)
-        if self._told.get(name) != told:
-            self._told[name] = told
-            parts.append(message(name, content if isinstance(content, bytes) else _json(content)))
+    def _is_news(self, name: str, content: bytes) -> bool:
+        before, self._told[name] = self._told.get(name), content
+        return content != before
 
 
 def message(event: str, data: bytes, cursor: int | None = None) -> bytes:
@@ -123,10 +119,6 @@ def message(event: str, data: bytes, cursor: int | None = None) -> bytes:
     numbered = b"" if cursor is None else b"id: %d\n" % cursor
     rows = data.replace(b"\n", b"\ndata: ")
     return b"event: %s\n%sdata: %s\n\n" % (event.encode(), numbered, rows)
-
-
-def _json(content: Mapping[str, Any]) -> bytes:
-    return json.dumps(content, ensure_ascii=False, separators=(",", ":")).encode()
 
 
 async def _gone(receive: Receive) -> None:

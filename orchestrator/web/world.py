@@ -4,10 +4,10 @@ The containers of ``make up``; or local processes, or containers, that are made
 for it: these have disks that may be hurt.
 """
 
-from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
-from orchestrator.cluster import LabError, Unsafe
+from orchestrator.cluster import Cluster, LabError, Unsafe
+from orchestrator.layout import DEFAULT_NODE_COUNT
 from orchestrator.places import Places
 from orchestrator.terminal.holder import Holder
 from orchestrator.typed import typed
@@ -21,15 +21,14 @@ if TYPE_CHECKING:
 # What is slow to load is loaded when a run begins.
 # ruff: noqa: PLC0415
 
-_USUAL_COUNT: Final = 5
 _INSTEAD: Final = typed("`make up` starts one, `make web WORLD=local` takes local processes")
+_NO_ENGINE: Final = f"No Docker engine answers: start it ({_INSTEAD})"
 
 
 class LabWorld:
     """Containers that are up, or local processes where these are asked for. Implements ``World``.
 
     Args:
-        places: where state and logs are kept.
         world: ``docker``, ``local``, or ``None`` for containers where there are some.
         node_count: how many nodes; ``None`` for 5, or as many as are up.
         disk_faults: containers are made for each run, so that their disks may be
@@ -71,34 +70,33 @@ class LabWorld:
 
     def offer(self) -> Offer:
         """What there is."""
+        count = self._count or DEFAULT_NODE_COUNT
         if self._world == "local":
-            count = self._count or _USUAL_COUNT
             why = f"A live run starts {count} local processes, and ends them."
-            return Offer(True, why, "local", _members(count))
-        if self._disk_faults:
-            return self._offer_made()
-        try:
-            count = self._up()
-        except LabError as error:
-            return Offer(False, typed(f"{error}.".replace("..", ".")))
-        why = f"A cluster of {count} containers is up."
-        return Offer(True, why, "docker", _members(count))
+        elif self._disk_faults:
+            if not engine_answers():
+                return Offer(False, f"{_NO_ENGINE}.")
+            why = (
+                f"A live run starts {count} containers whose disks may be hurt, and removes them. "
+                "That takes a while."
+            )
+        else:
+            try:
+                count = self._up()
+            except LabError as error:
+                return Offer(False, typed(f"{error}.".replace("..", ".")))
+            why = f"A cluster of {count} containers is up."
+        members = tuple(f"n{number}" for number in range(1, count + 1))
+        return Offer(True, why, "local" if self._world == "local" else "docker", members)
 
     def begin(self, bells: Bells) -> "LiveRun":
         """Begin a live run."""
-        if self._world == "local":
-            return self._begin_local(bells)
-        return self._begin_made(bells) if self._disk_faults else self._begin_docker(bells)
+        from orchestrator.clients import Clients
+        from orchestrator.web.live_run import LiveRun
 
-    def _offer_made(self) -> Offer:
-        if not engine_answers():
-            return Offer(False, f"No Docker engine answers: start it ({_INSTEAD}).")
-        count = self._count or _USUAL_COUNT
-        why = (
-            f"A live run starts {count} containers whose disks may be hurt, and removes them. "
-            "That takes a while."
-        )
-        return Offer(True, why, "docker", _members(count))
+        cluster = self._cluster()
+        kind = {"hurts_disks": bool(self._unsafe), "manual": self._unsafe.manual}
+        return LiveRun(self._places, cluster, Clients(cluster), bells, **kind)
 
     def _up(self) -> int:
         """How many nodes the cluster has that is up.
@@ -107,59 +105,27 @@ class LabWorld:
             LabError: none is, or none of the size that is wanted.
         """
         if not engine_answers():
-            raise LabError(f"No Docker engine answers: start it ({_INSTEAD})")
-        found: Sequence[int] = clusters_up()
-        fitting = [count for count in found if self._count in {None, count}]
+            raise LabError(_NO_ENGINE)
+        fitting = [count for count in clusters_up() if self._count in {None, count}]
         if not fitting:
             sized = "" if self._count is None else f"{self._count} "
             raise LabError(f"No cluster of {sized}containers is up: {_INSTEAD}")
-        return _USUAL_COUNT if _USUAL_COUNT in fitting else fitting[0]
+        return DEFAULT_NODE_COUNT if DEFAULT_NODE_COUNT in fitting else fitting[0]
 
-    def _begin_local(self, bells: Bells) -> "LiveRun":
-        from orchestrator.clients import Clients
+    def _cluster(self) -> Cluster:
+        count = self._count or DEFAULT_NODE_COUNT
+        if self._world != "local":
+            from orchestrator.web.own_containers import MadeContainers, OwnContainers
+
+            if self._disk_faults:
+                return MadeContainers(self._places, count, self._unsafe)
+            return OwnContainers(self._places, self._up())
         from orchestrator.local import LocalCluster
-        from orchestrator.web.live_run import LiveRun
 
-        unsafe = self._unsafe
-        count = self._count or _USUAL_COUNT
-        cluster = LocalCluster(self._places, count, unsafe, port_base=self._port_base)
+        cluster = LocalCluster(self._places, count, self._unsafe, port_base=self._port_base)
         try:
             cluster.open()
         except BaseException:
             cluster.close()
             raise
-        return LiveRun(
-            self._places,
-            cluster,
-            Clients(cluster),
-            bells,
-            hurts_disks=bool(unsafe),
-            manual=unsafe.manual,
-        )
-
-    def _begin_docker(self, bells: Bells) -> "LiveRun":
-        from orchestrator.clients import Clients
-        from orchestrator.web.live_run import LiveRun
-        from orchestrator.web.own_containers import OwnContainers
-
-        cluster = OwnContainers(self._places, self._up())
-        return LiveRun(self._places, cluster, Clients(cluster), bells, hurts_disks=False)
-
-    def _begin_made(self, bells: Bells) -> "LiveRun":
-        from orchestrator.clients import Clients
-        from orchestrator.web.live_run import LiveRun
-        from orchestrator.web.own_containers import MadeContainers
-
-        cluster = MadeContainers(self._places, self._count or _USUAL_COUNT, self._unsafe)
-        return LiveRun(
-            self._places,
-            cluster,
-            Clients(cluster),
-            bells,
-            hurts_disks=True,
-            manual=self._unsafe.manual,
-        )
-
-
-def _members(count: int) -> tuple[str, ...]:
-    return tuple(f"n{number}" for number in range(1, count + 1))
+        return cluster
