@@ -7,7 +7,7 @@ lines of a run, which may be many, go beside it as bytes, once and uncopied.
 
 import json
 from collections.abc import Callable, Mapping
-from typing import Any, Final
+from typing import Any
 
 from paxos.sandbox.logs import judge
 from paxos.sandbox.recipe import SandboxError, Stories, quoted
@@ -23,7 +23,6 @@ def answer(request: str, stories: Stories | None = None) -> tuple[str, bytes]:
     """Answer one request.
 
     Args:
-        request: JSON.
         stories: the scenarios; those of the archive where none are given.
 
     Returns:
@@ -32,8 +31,7 @@ def answer(request: str, stories: Stories | None = None) -> tuple[str, bytes]:
     known = bundled_stories() if stories is None else stories
     lines = b""
     try:
-        asked = json.loads(request)
-        result, lines = _verb(asked)(asked, known)
+        result, lines = _done(json.loads(request), known)
         told: dict[str, Any] = {"ok": True, "result": result}
     except SandboxError as error:
         told = {"ok": False, "error": _sentence(str(error))}
@@ -45,11 +43,18 @@ def answer(request: str, stories: Stories | None = None) -> tuple[str, bytes]:
     return json.dumps(told, ensure_ascii=False, separators=(",", ":")), lines
 
 
-def _verb(asked: object) -> Callable[[Mapping[str, Any], Stories], Answered]:
+def _done(asked: Any, stories: Stories) -> Answered:
+    verbs: dict[str, Callable[[], Answered]] = {
+        "run": lambda: run(asked.get("recipe"), stories),
+        "judge": lambda: (judge(_text(asked, "jsonl"), asked.get("run")), b""),
+        "whatif": lambda: (whatif(asked, stories), b""),
+        "variants": lambda: (variants(), b""),
+        "repair": lambda: (repair(_text(asked, "variant"), _text(asked, "source"), stories), b""),
+    }
     verb = asked.get("do") if isinstance(asked, dict) else None
-    if not isinstance(verb, str) or verb not in _VERBS:
-        raise SandboxError(f"the sandbox does {', '.join(_VERBS)}, not {quoted(verb)}")
-    return _VERBS[verb]
+    if not isinstance(verb, str) or verb not in verbs:
+        raise SandboxError(f"the sandbox does {', '.join(verbs)}, not {quoted(verb)}")
+    return verbs[verb]()
 
 
 def _sentence(text: str) -> str:
@@ -57,37 +62,8 @@ def _sentence(text: str) -> str:
     return text if text.endswith((".", "?", "!")) else f"{text}."
 
 
-def _run(asked: Mapping[str, Any], stories: Stories) -> Answered:
-    return run(asked.get("recipe"), stories)
-
-
-def _judge(asked: Mapping[str, Any], _stories: Stories) -> Answered:
-    return judge(_text(asked, "jsonl"), asked.get("run")), b""
-
-
-def _repair(asked: Mapping[str, Any], stories: Stories) -> Answered:
-    return repair(_text(asked, "variant"), _text(asked, "source"), stories), b""
-
-
-def _whatif(asked: Mapping[str, Any], stories: Stories) -> Answered:
-    return whatif(asked, stories), b""
-
-
-def _variants(_asked: Mapping[str, Any], _stories: Stories) -> Answered:
-    return variants(), b""
-
-
 def _text(asked: Mapping[str, Any], name: str) -> str:
     text = asked.get(name)
     if not isinstance(text, str):
         raise SandboxError(f"{name} must be a text")
     return text
-
-
-_VERBS: Final[dict[str, Callable[[Mapping[str, Any], Stories], Answered]]] = {
-    "run": _run,
-    "judge": _judge,
-    "whatif": _whatif,
-    "variants": _variants,
-    "repair": _repair,
-}

@@ -21,9 +21,6 @@ _LINES_ONLY: Final = (do.Wait, do.Await, do.Learned, do.Exits)
 def as_scenario(play: Play, stories: Stories) -> tuple[dict[str, Any] | None, str]:
     """The recipe of a run as a scenario.
 
-    Args:
-        stories: the scenarios that the recipe may have begun with.
-
     Returns:
         The scenario's plain data, or ``None`` where none can do this; and a
         sentence that says why there is none, or why it is not exact.

@@ -12,6 +12,7 @@ import __future__
 import ast
 import inspect
 import sys
+import traceback
 from collections.abc import Callable
 from dataclasses import fields, replace
 from enum import StrEnum
@@ -71,17 +72,11 @@ def repaired_parts(variant: Variant, source: str) -> Parts:
 
 def told(error: BaseException) -> str:
     """What went wrong in an edited handler, with its line there."""
-    line = None
-    trace = error.__traceback__
-    while trace is not None:
-        if trace.tb_frame.f_code.co_filename == FILE:
-            line = trace.tb_lineno
-        trace = trace.tb_next
-    where = "Your handler fails" if line is None else f"line {line} of your handler fails"
+    frames = traceback.walk_tb(error.__traceback__)
+    lines = [line for frame, line in frames if frame.f_code.co_filename == FILE]
+    where = f"line {lines[-1]} of your handler fails" if lines else "Your handler fails"
     text = " ".join(str(error).split())
-    return (
-        f"{where}: {type(error).__name__}: {text}" if text else f"{where}: {type(error).__name__}"
-    )
+    return ": ".join(filter(None, (where, type(error).__name__, text)))
 
 
 def _pieces(variant: Variant) -> dict[str, Any]:
@@ -179,16 +174,15 @@ def _edited_settings(variant: Variant, source: str) -> dict[str, Any]:
         raise SandboxError(f"write {names} as it stands there, a setting a line") from error
     for node in tree.body:
         match node:
-            case ast.Assign([ast.Name(name)], ast.Constant(value)) if name in found:
-                pass
-            case ast.Assign([ast.Name(name)], ast.Name(value)) if name in found:
-                pass
+            case ast.Assign([ast.Name(name)], ast.Constant(value) | ast.Name(value)) if (
+                name in found
+            ):
+                found[name] = _setting(name, value, node.lineno)
             case _:
                 raise SandboxError(
                     f"line {node.lineno}: {variant.name} changes {names} and nothing else; "
                     "write it as it stands there"
                 )
-        found[name] = _setting(name, value, node.lineno)
     return found
 
 

@@ -12,16 +12,15 @@ from paxos.events import Line, closing_fields
 from paxos.lab.errors import NotPossible, StepFailed
 from paxos.lab.run import Player
 from paxos.lab.script import LONGEST_WAIT_S
+from paxos.lab.world import MS, SECOND
 from paxos.sandbox.possible import Possible
-from paxos.sandbox.recipe import Command, OnMessage, Recipe
+from paxos.sandbox.recipe import OnMessage, Recipe, RecipeCommand
 from paxos.sandbox.takeover import take_over
-from paxos.sandbox.world import Cut, CutWorld, Full, SandboxWorld
+from paxos.sandbox.world import CutWorld, Full, SandboxWorld, ScenarioCut
 from paxos.scenario import Step
 from paxos.scenario import model as do
 from paxos.simulator.node import EXIT_STATE_REFUSED, Node
 
-_MS: Final = 1_000_000
-_S: Final = 1_000_000_000
 PARTITION: Final = "partition"
 NAME: Final = "sandbox"
 """What a run without a scenario is called."""
@@ -183,7 +182,7 @@ class Play(Player):
             self.told.is_closed = True
             self.stage.faults.undo_all()
             self.finish(self.failure)
-        except Cut:
+        except ScenarioCut:
             if self.failure is not None:
                 self.told.inexact = "It is not exact: a step of its scenario came to no end."
         finally:
@@ -198,7 +197,7 @@ class Play(Player):
         before = world.wait_count
         try:
             self.stage.carry_out(number, step)
-        except Cut:
+        except ScenarioCut:
             told.cut_step = number - 1
             told.cut_nodes = self._virtual.done_to
             if world.wait_count > before:
@@ -208,7 +207,7 @@ class Play(Player):
 
     # --- commands ---------------------------------------------------------------------
 
-    def _give(self, number: int, command: Command) -> bool:
+    def _give(self, number: int, command: RecipeCommand) -> bool:
         before = self.world.log_count
         self.given.append(before)
         self.acted.append(before)
@@ -233,6 +232,11 @@ class Play(Player):
             self._acts = True
             self.acted[number] = self.world.log_count
 
+    def _note_link_only(self, lack: str) -> None:
+        """Note the first thing that no scenario can say."""
+        if not self.told.link_only:
+            self.told.link_only = f"A scenario {lack}, so this recipe is a link only."
+
     def _take_over(self, number: int) -> None:
         if self.world.manual:
             # The scenario before it was by hand, and has come to its end with this.
@@ -243,9 +247,7 @@ class Play(Player):
         say = "From here on every message and every timer waits for a hand."
         self.world.tell({"event": "step_started", "step": number + 1, "say": say})
         take_over(self.world, self.world.remembering, self.stage.faults)
-        self.told.link_only = self.told.link_only or (
-            "A scenario is by hand from its beginning or not at all, so this recipe is a link only."
-        )
+        self._note_link_only("is by hand from its beginning or not at all")
 
     def _on_message(self, number: int, on_message: OnMessage) -> None:
         self.world.tick()
@@ -256,9 +258,7 @@ class Play(Player):
             # A player's clock must go the same, and a step that waits lets as much pass.
             self._note_wait()
             raise
-        self.told.link_only = self.told.link_only or (
-            "A scenario has no word for one message in flight, so this recipe is a link only."
-        )
+        self._note_link_only("has no word for one message in flight")
 
     def _do(self, number: int, step: Step, data: Mapping[str, Any]) -> None:
         action = self._possible.spelt_out(step.action)
@@ -289,15 +289,9 @@ class Play(Player):
             self._known_down -= set(action.nodes)
             self._known_down |= self._down() & set(action.nodes)
         if getattr(action, "instance", None) in self._of_rows:
-            self.told.link_only = self.told.link_only or (
-                "A scenario has no name for one instance of a row that is measured, "
-                "so this recipe is a link only."
-            )
+            self._note_link_only("has no name for one instance of a row that is measured")
         if isinstance(action, do.Cut) and action.name != action.fault:
-            self.told.link_only = self.told.link_only or (
-                f"A scenario has no name for a second {action.fault} beside the first, "
-                f"so this recipe is a link only."
-            )
+            self._note_link_only(f"has no name for a second {action.fault} beside the first")
 
     def _end_partition(self, number: int) -> None:
         """A new wall is instead of the one before it."""
@@ -323,7 +317,7 @@ class Play(Player):
         world = self.world
         world.tick()
         began_ns = world.now_ns
-        until_ns = began_ns + self.recipe.most_ms * _MS
+        until_ns = began_ns + self.recipe.most_ms * MS
         self._look()
         while self._virtual.go_on(until_ns):
             self._look()
@@ -339,17 +333,15 @@ class Play(Player):
         for name in sorted(self._down() - self._known_down):
             node = self._node(name)
             assert node.exit is not None, f"{name} has ended"
-            exits = do.Exits(name, node.exit[0])
+            exits = {"node": name, "code": node.exit[0]}
             self.stage.faults.await_exit(name, 0.0)
-            self.told.done.append(
-                {"exits": {"node": name, "code": exits.code}, "limit_s": LONGEST_WAIT_S}
-            )
+            self.told.done.append({"exits": exits, "limit_s": LONGEST_WAIT_S})
             self._known_down.add(name)
             self.world.tick()
 
     def _note_wait(self, began_ns: int | None = None) -> None:
         line = self.world.lines[-1]
-        if began_ns is not None and line["at_ns"] - began_ns > LONGEST_WAIT_S * _S:
+        if began_ns is not None and line["at_ns"] - began_ns > LONGEST_WAIT_S * SECOND:
             self.told.inexact = self.told.inexact or (
                 f"A scenario waits for at most {LONGEST_WAIT_S} seconds, and this run for longer."
             )

@@ -5,24 +5,14 @@ is checked before anything runs; whatever is wrong is said in a sentence.
 """
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from typing import Any, Final
 
 from paxos.lab.script import AtLine, Cue, rows_of
 from paxos.parts import parts_of
-from paxos.scenario import (
-    Names,
-    Path,
-    Scenario,
-    ScenarioError,
-    Step,
-    dotted,
-    parse,
-    read_step,
-    verbs,
-)
+from paxos.scenario import Names, Scenario, ScenarioError, Step, parse, read_step, verbs
 from paxos.scenario import model as do
-from paxos.scenario.reading import DataNode, Fields
+from paxos.scenario.reading import DataNode, Fields, Path, dotted
 from paxos.scenario.steps import read_settings
 from paxos.scenario.verb import Place
 from paxos.simulator.parts import CORRECT, Parts
@@ -58,8 +48,7 @@ Where a scenario is by hand from its beginning it only ends that scenario.
 """
 
 Stories = Mapping[str, Any]
-"""Scenarios as plain data, by name (``partition``, ``broken/number-reused-shortest``)."""
-
+"""What a recipe may begin with: scenarios as plain data, by name (``broken/number-reused``)."""
 
 RunReport = Mapping[str, Any]
 """What :func:`paxos.sandbox.running.run` tells of a run."""
@@ -92,7 +81,7 @@ class OnMessage:
 
 
 @dataclass(frozen=True, slots=True)
-class Command:
+class RecipeCommand:
     """Something to do once the log has so many lines.
 
     Attributes:
@@ -106,6 +95,9 @@ class Command:
     steps: tuple[tuple[Step, Mapping[str, Any]], ...] = ()
     on_message: OnMessage | None = None
     takes_over: bool = False
+
+
+Command = RecipeCommand  # Its released name.
 
 
 @dataclass(frozen=True, slots=True)
@@ -126,10 +118,10 @@ class Recipe:
     manual: bool
     instances: tuple[str, ...]
     settings: tuple[tuple[str, Any], ...] = ()
-    commands: tuple[Command, ...] = ()
+    commands: tuple[RecipeCommand, ...] = ()
     story: str | None = None
     scenario: Scenario | None = None
-    parts: Parts = field(default=CORRECT)
+    parts: Parts = CORRECT
     most_lines: int = DEFAULT_LINES
     most_ms: int = DEFAULT_MS
 
@@ -143,17 +135,13 @@ class Recipe:
         """The names of the instances of each row that the scenario measures."""
         return rows_of(self.scenario)
 
-    def script(self) -> list[Cue[Command]]:
+    def script(self) -> list[Cue[RecipeCommand]]:
         """Its commands, each at its line."""
         return [Cue(one, AtLine(one.after, self.most_ms)) for one in self.commands]
 
 
 def read_recipe(data: object, stories: Stories) -> Recipe:
-    """Read and check a recipe.
-
-    Args:
-        data: the recipe in plain data, as ``docs/sandbox.md`` describes it.
-        stories: the scenarios that it may name.
+    """Read and check a recipe in plain data, as ``docs/sandbox.md`` describes it.
 
     Raises:
         SandboxError: the first thing that is wrong, with its place.
@@ -162,7 +150,8 @@ def read_recipe(data: object, stories: Stories) -> Recipe:
     try:
         return _read(DataNode(data), stories)
     except ScenarioError as error:
-        raise SandboxError(_told(error)) from error
+        place = dotted(error.path) if error.path else "the recipe"
+        raise SandboxError(f"{place}: {error.reason}") from error
 
 
 def kept(recipe: Mapping[str, Any], told: RunReport, at: int) -> list[dict[str, Any]]:
@@ -189,13 +178,7 @@ def kept(recipe: Mapping[str, Any], told: RunReport, at: int) -> list[dict[str, 
 def forked(
     recipe: Mapping[str, Any], told: RunReport, at: int, step: Mapping[str, Any]
 ) -> dict[str, Any]:
-    """The recipe of a fork: what was done up to a line, then one thing more.
-
-    Args:
-        recipe: whose run is forked, in plain data.
-        told: what its run tells, as for :func:`kept`.
-        at: how many lines of its log stay.
-    """
+    """The recipe of a fork: what is :func:`kept` up to a line, then one thing more."""
     commands = [*kept(recipe, told, at), {"after": at, "do": dict(step)}]
     return {**recipe, "commands": commands}
 
@@ -203,11 +186,9 @@ def forked(
 def rewound(
     recipe: Mapping[str, Any], told: RunReport, at: int, *, is_manual: bool
 ) -> dict[str, Any]:
-    """The recipe of a run up to a line; from there on everything waits for a hand.
+    """The recipe that is :func:`kept` up to a line; from there on everything waits for a hand.
 
     Args:
-        told: what its run tells, as for :func:`kept`.
-        at: how many lines of its log stay.
         is_manual: whether everything waits from the beginning.
     """
     commands = kept(recipe, told, at)
@@ -217,12 +198,6 @@ def rewound(
     if goes_on or not waits:
         commands.append({"after": at, "do": {BY_HAND: True}})
     return {**recipe, "commands": commands}
-
-
-def _told(error: ScenarioError) -> str:
-    if not error.path:
-        return f"the recipe: {error.reason}"
-    return f"{dotted(error.path)}: {error.reason}"
 
 
 def _measure(data: object) -> None:
@@ -262,7 +237,8 @@ def _read(node: DataNode, stories: Stories) -> Recipe:
         "limits",
         "commands",
     )
-    _version(fields["v"])
+    if (version := fields["v"].data) != VERSION or isinstance(version, bool):
+        raise fields["v"].error(f"this page reads recipes of version {VERSION}, not {version!r}")
     node_count = fields["nodes"].whole(1, MOST_NODES)
     variant = _text_or_none(fields, "variant")
     manual = fields.truth("manual", default=False)
@@ -303,11 +279,6 @@ def _read(node: DataNode, stories: Stories) -> Recipe:
     )
 
 
-def _version(node: DataNode) -> None:
-    if node.data != VERSION or isinstance(node.data, bool):
-        raise node.error(f"this page reads recipes of version {VERSION}, not {node.data!r}")
-
-
 def _text_or_none(fields: Fields, name: str) -> str | None:
     return None if fields.data.get(name) is None else fields[name].text()
 
@@ -339,7 +310,7 @@ def _limits(fields: Fields) -> tuple[int, int]:
     )
 
 
-def _commands(fields: Fields, names: Names, scenario: Scenario | None) -> tuple[Command, ...]:
+def _commands(fields: Fields, names: Names, scenario: Scenario | None) -> tuple[RecipeCommand, ...]:
     if "commands" not in fields:
         return ()
     entries = list(fields["commands"].items())
@@ -347,7 +318,7 @@ def _commands(fields: Fields, names: Names, scenario: Scenario | None) -> tuple[
         raise fields["commands"].error(
             f"a recipe has at most {MOST_COMMANDS} commands, not {len(entries)}"
         )
-    found: list[Command] = []
+    found: list[RecipeCommand] = []
     steps = () if scenario is None else scenario.steps
     operations = {step.action.name for step in steps if isinstance(step.action, do.Propose)}
     for entry in entries:
@@ -381,7 +352,7 @@ def _named(
     return replace(step, action=replace(action, name=name, background=True)), {"propose": told}
 
 
-def _command(entry: DataNode, names: Names, *, ends_story: bool) -> Command:
+def _command(entry: DataNode, names: Names, *, ends_story: bool) -> RecipeCommand:
     fields = entry.fields("after", "do")
     after = fields["after"].whole(0, MOST_LINES)
     node = fields["do"]
@@ -393,16 +364,16 @@ def _command(entry: DataNode, names: Names, *, ends_story: bool) -> Command:
         if verb == BY_HAND:
             return _takes_over(node, after, names, ends_story=ends_story)
         if verb in MESSAGE_VERBS:
-            return Command(after, on_message=_on_message(node, verb, names))
+            return RecipeCommand(after, on_message=_on_message(node, verb, names))
         if verb in verbs.VERBS and verbs.VERBS[verb].stands_for:
             ways = [{way: data[verb]} for way in verbs.VERBS[verb].stands_for]
-            return Command(after, tuple((_step(way, node.path, names), way) for way in ways))
+            return RecipeCommand(after, tuple((_step(way, node.path, names), way) for way in ways))
     for verb in data:
         if verb in WAITS:
             raise node.error(f"a recipe has commands only, and {verb} waits for something")
         if verb in verbs.VERBS and Place.RECIPE not in verbs.VERBS[verb].places:
             raise node.error(f"a recipe cannot {verb}")
-    return Command(after, ((_step(data, node.path, names), data),))
+    return RecipeCommand(after, ((_step(data, node.path, names), data),))
 
 
 def _step(data: Mapping[str, Any], path: Path, names: Names) -> Step:
@@ -413,12 +384,12 @@ def _step(data: Mapping[str, Any], path: Path, names: Names) -> Step:
         raise ScenarioError((*path, *within), error.reason) from error
 
 
-def _takes_over(node: DataNode, after: int, names: Names, *, ends_story: bool) -> Command:
+def _takes_over(node: DataNode, after: int, names: Names, *, ends_story: bool) -> RecipeCommand:
     if node.fields(BY_HAND)[BY_HAND].data is not True:
         raise node.error(f"it is written `{BY_HAND}: true`")
     if names.manual and not ends_story:
         raise node.error("every message and every timer waits for a hand already")
-    return Command(after, takes_over=True)
+    return RecipeCommand(after, takes_over=True)
 
 
 def _on_message(node: DataNode, verb: str, names: Names) -> OnMessage:

@@ -7,12 +7,12 @@ asked whether a value can still be chosen.
 """
 
 from collections.abc import Mapping
-from dataclasses import fields, replace
+from dataclasses import asdict, replace
 from typing import Any, Final
 
 from paxos.checker import merge
 from paxos.events import encode
-from paxos.explorer import Explored, Model, explore
+from paxos.explorer import Model, explore
 from paxos.judging import verdict_and_why
 from paxos.parts import accused_of
 from paxos.sandbox.handler import repaired_parts, told
@@ -113,20 +113,15 @@ def _explored(variant: Variant, parts: Parts) -> dict[str, Any] | None:
     if size is None or variant.keeping is not KEEPING:
         # The explorer's disk is a model of its own, in which no edit of real storage shows.
         return None
-    bounds = {field.name: getattr(size, field.name) for field in fields(size)}
-    model = Model(**bounds, whole_steps=True)
+    model = Model(**asdict(size), whole_steps=True)
     found = explore(model, accused_of(parts), engine="plain", limit=STATES)
     return {
         "bounds": found.model.bounds,
         "distinct": found.distinct,
         "complete": found.complete,
         "broken": [name for name, verdict in found.verdicts.items() if verdict == "broken"],
-        "chosen": _chosen(found),
+        "chosen": found.verdicts.get("chosen", "unknown"),
     }
-
-
-def _chosen(found: Explored) -> str:
-    return found.verdicts.get("chosen", "unknown")
 
 
 def _sown(variant: Variant, parts: Parts) -> dict[str, Any]:
@@ -151,19 +146,21 @@ def _judged(
     never = model is not None and model["chosen"] == "never"
     can_choose = None if seeds is None else bool(seeds["chosen"]) and not never
     repaired = False
+    gone = "The recorded counterexample breaks no rule any more"
+    if counterexample is None:
+        gone = "There is no recorded counterexample"
     if violation is not None:
         sentence = f"The counterexample still breaks {violation['rule']}: {violation['text']}"
     elif model is not None and model["broken"]:
         broken = " and ".join(model["broken"])
-        gone = _gone(counterexample)
         sentence = f"{gone}, but with {model['bounds']} some schedule breaks {broken}"
     elif not can_choose:
         sentence = "No rule is broken, for no value can be chosen any more: that is no repair"
     elif seeds is not None and seeds["found"] is not None:
-        sentence = f"{_gone(counterexample)}, but seed {seeds['seed']} breaks {seeds['found']}"
+        sentence = f"{gone}, but seed {seeds['seed']} breaks {seeds['found']}"
     else:
         repaired = True
-        sentence = _success(counterexample, model, seeds)
+        sentence = _success(gone, model, seeds)
     return {
         "variant": name,
         "repaired": repaired,
@@ -183,18 +180,8 @@ def _judged(
     }
 
 
-def _gone(counterexample: Mapping[str, Any] | None) -> str:
-    if counterexample is None:
-        return "There is no recorded counterexample"
-    return "The recorded counterexample breaks no rule any more"
-
-
-def _success(
-    counterexample: Mapping[str, Any] | None,
-    model: Mapping[str, Any] | None,
-    seeds: Mapping[str, Any] | None,
-) -> str:
-    parts = [_gone(counterexample)]
+def _success(gone: str, model: Mapping[str, Any] | None, seeds: Mapping[str, Any] | None) -> str:
+    parts = [gone]
     if model is not None:
         states = f"{model['distinct']:,} states"
         parts.append(

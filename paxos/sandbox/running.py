@@ -14,6 +14,7 @@ from paxos.sandbox.logs import table_of
 from paxos.sandbox.play import LINES, REST, TIME, Play
 from paxos.sandbox.recipe import VERSION, Recipe, Stories, forked, read_recipe
 from paxos.scenario import model as do
+from paxos.scenario.verbs import verb_of
 
 WAITS: Final = "waits"
 
@@ -29,9 +30,6 @@ _STOPPED: Final = {
 
 def run(recipe: object, stories: Stories) -> tuple[dict[str, Any], bytes]:
     """Play a recipe, and judge what happened.
-
-    Args:
-        stories: the scenarios that it may begin with.
 
     Returns:
         What ``docs/sandbox.md`` lists, but for the lines; and those, merged, in
@@ -79,16 +77,7 @@ def run(recipe: object, stories: Stories) -> tuple[dict[str, Any], bytes]:
 def fork(
     recipe: Mapping[str, Any], at: int, step: Mapping[str, Any], stories: Stories
 ) -> dict[str, Any]:
-    """The recipe of a fork: what a run shows up to a line, then one thing more.
-
-    Args:
-        recipe: whose run is forked, in plain data. It is played, to see what it shows.
-        at: how many lines of its log stay.
-        stories: the scenarios that it may begin with.
-
-    Raises:
-        SandboxError: the recipe cannot be read.
-    """
+    """As :func:`paxos.sandbox.fork`, among these stories."""
     play = played(read_recipe(recipe, stories))
     return forked(recipe, commanded(play, merge(play.lines)), at, step)
 
@@ -140,7 +129,7 @@ def _faults(play: Play) -> list[Mapping[str, str]]:
         {"name": name, "verb": cut.fault, "text": _shape(cut)} for name, cut in faults.cuts.items()
     ]
     rules = [
-        {"name": name, "verb": _verb(rule), "text": do.gate_text(rule)}
+        {"name": name, "verb": verb_of(rule).name, "text": do.gate_text(rule)}
         for name, rule in faults.rules.items()
     ]
     return [*cuts, *rules]
@@ -151,7 +140,3 @@ def _shape(cut: do.Cut) -> str:
         # Each group is one end of the cable and all whom both still reach.
         return "-".join(group[0] for group in cut.groups)
     return " | ".join(", ".join(group) for group in cut.groups)
-
-
-def _verb(rule: do.GateRule) -> str:
-    return "cut_one_way" if rule.action == "cut" else rule.action

@@ -6,6 +6,7 @@ its end, as a process would; nothing else happens of its own accord.
 
 import heapq
 from collections import deque
+from collections.abc import Callable
 from typing import Any
 
 from paxos.lab.errors import NotPossible
@@ -16,7 +17,8 @@ from paxos.simulator.node import Node
 from paxos.simulator.steps import Given
 from paxos.simulator.world import World
 
-Entry = tuple[int, int, Any, tuple[Any, ...]]
+Entry = tuple[int, int, Callable[..., None], tuple[Any, ...]]
+"""Something on a world's agenda: when, its number, what, and with what."""
 
 
 class RememberingNetwork(Network):
@@ -33,11 +35,7 @@ class RememberingNetwork(Network):
         super().transmit(sender, given, to, name)
 
     def remembered(self, arrived: set[str]) -> list[Sent]:
-        """Every message that was sent, those that have arrived marked as delivered.
-
-        Args:
-            arrived: the names of messages that a node has received.
-        """
+        """Every message that was sent; those whose names have ``arrived`` are delivered."""
         return [Sent(one.given, one.to, one.name, one.name in arrived) for one in self._all]
 
 

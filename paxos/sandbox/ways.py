@@ -12,17 +12,10 @@ from typing import Any, Final
 from paxos.checker import check_lines
 from paxos.events import line_id
 from paxos.explorer import ALWAYS
+from paxos.sandbox import recipe as recipes
 from paxos.sandbox.logs import table_of
 from paxos.sandbox.play import Play
-from paxos.sandbox.recipe import (
-    MOST_COMMANDS,
-    MOST_LINES,
-    VERSION,
-    WAITS,
-    SandboxError,
-    Stories,
-    read_recipe,
-)
+from paxos.sandbox.recipe import SandboxError, Stories, read_recipe
 from paxos.sandbox.running import played
 
 SEED: Final = 7
@@ -55,7 +48,6 @@ UNDER_WAY: Final = (
 )
 BY_ITSELF: Final = "what is under way at this line breaks a rule before a hand can act. Look at the lines behind it"
 
-Step = Mapping[str, Any]
 _OF_AN_INSTANCE: Final = frozenset({"propose", "deliver", "fire", "failpoint"})
 
 
@@ -86,7 +78,6 @@ def as_branch(
         begun: the recipe of the run that was asked about, up to the moment and by hand
             from there on; ``None`` for a log.
         after: up to how many lines it is that run.
-        stories: the scenarios that it may begin with.
 
     Returns:
         The way, or ``None`` and a sentence that says why there is none.
@@ -103,8 +94,8 @@ def as_branch(
         asked = _gone_on(found, begun, stories)
         first = len(begun["commands"])
     count = len(asked["commands"])
-    if count > MOST_COMMANDS:
-        return None, _TOO_LONG.format(MOST_COMMANDS, count)
+    if count > recipes.MOST_COMMANDS:
+        return None, _TOO_LONG.format(recipes.MOST_COMMANDS, count)
     try:
         way = _gone(asked, first, after, rule, found["instance"], stories)
     except SandboxError as error:
@@ -120,7 +111,7 @@ def as_branch(
 def _of_its_own(scenario: Mapping[str, Any]) -> dict[str, Any]:
     """A scenario that is played by hand, as a recipe."""
     return {
-        "v": VERSION,
+        "v": recipes.VERSION,
         "seed": SEED,
         "nodes": scenario["nodes"],
         "variant": scenario.get("variant"),
@@ -143,15 +134,15 @@ def _gone_on(
     return {**begun, "commands": [*begun["commands"], *_commands(steps, name)]}
 
 
-def _commands(steps: Sequence[Step], instance: str | None) -> Iterator[dict[str, Any]]:
+def _commands(steps: Sequence[Mapping[str, Any]], instance: str | None) -> Iterator[dict[str, Any]]:
     """Steps as commands, each once all has happened that the ones before it brought about."""
     for step in steps:
         verb, content = next(iter(step.items()))
-        if verb in WAITS:
+        if verb in recipes.WAITS:
             continue
         if instance is not None and verb in _OF_AN_INSTANCE:
             content = {**content, "instance": instance}
-        yield {"after": MOST_LINES, "do": {verb: content}}
+        yield {"after": recipes.MOST_LINES, "do": {verb: content}}
 
 
 def _gone(
@@ -162,8 +153,7 @@ def _gone(
     Args:
         first: the number of the way's first command.
         after: how many lines it shares with the run that was asked about.
-        instance: the number of the instance in which it is to.
-        stories: the scenarios that it may begin with.
+        instance: the number of the instance in which it is to break ``rule``.
     """
     play = played(read_recipe(asked, stories))
     commands = [

@@ -29,7 +29,6 @@ def whatif(request: Mapping[str, Any], stories: Stories | None = None) -> dict[s
         request: ``recipe``, or ``jsonl`` and maybe ``run`` (the content of its
             ``run.json``); ``at``, a line's name or number; maybe ``instance``,
             ``ballots``, ``crashes``, ``disk_faults`` and ``limit``.
-        stories: the scenarios that a recipe may begin with.
 
     Returns:
         As ``paxos.whatif.whatif``; and where it can go wrong, ``branch``: the
@@ -72,10 +71,9 @@ def _explored(
 ) -> dict[str, Any]:
     try:
         accused = accused_of(parts_of(variant_of(lines, table)))
-        found: dict[str, Any] = explore_from(lines, at, run=table, accused=accused, **bounds)
+        return explore_from(lines, at, run=table, accused=accused, **bounds)
     except (UnknownVariant, WhatIfError) as error:
         raise SandboxError(str(error)) from error
-    return found
 
 
 def _branch(

@@ -7,10 +7,10 @@ from typing import Any, Final
 
 from paxos.faults.gate import Passage
 from paxos.lab.errors import NotPossible
-from paxos.lab.world import Exit
+from paxos.lab.world import MS, Exit
 from paxos.protocol import Received
 from paxos.sandbox.recipe import OnMessage, Recipe
-from paxos.sandbox.takeover import RememberingNetwork
+from paxos.sandbox.takeover import Entry, RememberingNetwork
 from paxos.simulator.network import Network
 from paxos.simulator.node import Node
 from paxos.simulator.stage import Stage
@@ -18,7 +18,6 @@ from paxos.simulator.steps import Given
 from paxos.simulator.virtual import VirtualWorld
 from paxos.simulator.world import World
 
-_MS: Final = 1_000_000
 _TICK_NS: Final = 1_000
 _EVENTS_A_LINE: Final = 20
 """An event that writes no line costs time, too: so many of them count as one line."""
@@ -28,11 +27,8 @@ _SETTLE_S: Final = 15.0
 BY_HAND: Final = "by hand"
 """Stands where a line of a gate names its rule, when it was the sandbox's own doing."""
 
-Entry = tuple[int, int, Callable[..., None], tuple[Any, ...]]
-"""Something on a world's agenda: when, its number, what, and with what."""
 
-
-class Cut(Exception):
+class ScenarioCut(Exception):
     """The scenario goes no further: the log has as many lines as the first command wants."""
 
 
@@ -42,9 +38,6 @@ class Full(Exception):
 
 class SandboxWorld(World):
     """A world with a limit, which a scenario's waiting can be cut at a line.
-
-    Args:
-        recipe: what is to run in it.
 
     Attributes:
         first: how many lines there were before the run's first.
@@ -96,11 +89,11 @@ class SandboxWorld(World):
         may come first in the merged log.
 
         Raises:
-            Cut: the scenario that waits for it goes no further.
+            ScenarioCut: the scenario that waits for it goes no further.
             Full: the log may have no more lines.
         """
         if self.is_cut and self.now_ns < until_ns:
-            raise Cut
+            raise ScenarioCut
         self._left -= 1
         if self.log_count >= self._most_lines or self._left < 0:
             raise Full
@@ -128,7 +121,7 @@ class SandboxWorld(World):
         """Let the microsecond pass that lies before every step of a scenario.
 
         Raises:
-            Cut: the scenario goes no further. What is left of the microsecond passes
+            ScenarioCut: the scenario goes no further. What is left of the microsecond passes
                 with the next :meth:`tick`, as it would with the step.
         """
         until_ns = self._owed_ns = self.now_ns + _TICK_NS
@@ -176,7 +169,7 @@ class SandboxWorld(World):
                 self.network._lost(name)
             case "delay_message":
                 self._note("message_delayed", node, given, name, delay_ms=command.delay_ms)
-                self.push(first[0] + command.delay_ms * _MS, first[2], first[3])
+                self.push(first[0] + command.delay_ms * MS, first[2], first[3])
             case "duplicate_message":
                 self._note("message_duplicated", node, given, name, copies=1)
                 self.push(first[0] + self.latency_ns(), first[2], first[3])
@@ -222,7 +215,7 @@ class CutWorld(VirtualWorld):
         self.done_to = ()
         for name in nodes:
             if self.done_to and self._sandbox.is_cut_between:
-                raise Cut
+                raise ScenarioCut
             yield [name]
             self.done_to += (name,)
 
@@ -235,4 +228,6 @@ class CutWorld(VirtualWorld):
         self._sandbox.uncut(super().settle, node, max(limit_s, _SETTLE_S))
 
 
-SandboxStage = Stage  # Its released name.
+# Their released names.
+Cut = ScenarioCut
+SandboxStage = Stage
