@@ -104,7 +104,7 @@ def _up_local(places: Places, count: int, port_base: int | None) -> None:
 
     was_up = holder.keeper_of(places, "local", count) is not None
     with waiting(f"Starting {count} processes ..."):
-        keeper = holder.keep(places, holder.Plan("local", count, port_base or PORT_BASE))
+        keeper = holder.keep(places, holder.KeeperPlan("local", count, port_base or PORT_BASE))
     base, orders = keeper.port_base or PORT_BASE, keeper.look()["standing"]
     standing.tell(
         f"The cluster is up{' already' if was_up else ''}. {keeper.state()['why']}",
@@ -121,7 +121,7 @@ def _up_unsafe(places: Places, world: str, count: int, flag: str) -> None:
 
     base = (layout_of(count).settings.port_base or PORT_BASE) if world == "local" else None
     with waiting(f"Starting {count} nodes ..."):
-        keeper = holder.keep(places, holder.Plan(world, count, base, unsafe=flag))
+        keeper = holder.keep(places, holder.KeeperPlan(world, count, base, unsafe=flag))
     standing.tell(f"{keeper.state()['why']} Their disks are made for this run alone.")
     by_hand = {"paxos-lab deliver prepare n1 n2 --ballot 1.n1": "hand over a message"}
     _tell_verbs(

@@ -13,11 +13,12 @@ from typing import Any, Final
 
 import click
 
+from orchestrator import json_text
 from orchestrator.lab_error import LabError
 from orchestrator.layout import DEFAULT_NODE_COUNT
 from orchestrator.options import JSON, NODES, REAL_WORLD
 from orchestrator.places import Places
-from orchestrator.terminal.holder import Holder, Plan, holders, keep
+from orchestrator.terminal.holder import Holder, KeeperPlan, holders, keep
 from orchestrator.terminal.standing import tell
 from orchestrator.typed import typed
 from orchestrator.waiting import waiting
@@ -219,7 +220,7 @@ def _finish(answer: dict[str, Any], *, as_json: bool) -> None:
     code, sentence = answer.get("exit_code", 2), answer["sentence"]
     if as_json:
         told = {**answer, "ok": code == 0, "sentence": typed(sentence), "exit_code": code}
-        print(json.dumps(told, ensure_ascii=False, indent=1))
+        print(json_text.indented(told))
     elif code == 2:
         raise LabError(sentence)
     else:
@@ -244,4 +245,4 @@ def _holder(places: Places, world: str | None, node_count: int | None) -> Holder
             "`make up WORLD=local` starts local processes, `make up` containers"
         )
     count = DEFAULT_NODE_COUNT if DEFAULT_NODE_COUNT in counts else counts[0]
-    return keep(places, Plan("docker", count))
+    return keep(places, KeeperPlan("docker", count))

@@ -31,7 +31,7 @@ _GREETING_LIMIT_S: Final = 20.0
 
 
 @dataclass(frozen=True, slots=True)
-class Plan:
+class KeeperPlan:
     """What a keeper is to hold.
 
     Attributes:
@@ -50,7 +50,7 @@ class Plan:
 
 @dataclass(frozen=True, slots=True)
 class Holder:
-    """What a note says; ``port`` is the holder's own, ``port_base`` that of its :class:`Plan`."""
+    """What a note says; ``port`` is the holder's own, ``port_base`` that of its :class:`KeeperPlan`."""
 
     run: str
     world: str
@@ -191,7 +191,7 @@ def _tell_gone(places: Places, note: bytes) -> None:
         )
 
 
-def keep(places: Places, plan: Plan) -> Holder:
+def keep(places: Places, plan: KeeperPlan) -> Holder:
     """The keeper of a cluster, which is started unless somebody else was first.
 
     Raises:
@@ -221,12 +221,12 @@ def drop_empty(path: Path) -> None:
             path.unlink()
 
 
-def complaints_of(places: Places, plan: Plan | Holder) -> Path:
+def complaints_of(places: Places, plan: KeeperPlan | Holder) -> Path:
     """Where a keeper's standard error goes."""
     return _folder(places) / f"{plan.world}-{plan.node_count}.stderr"
 
 
-def _start(places: Places, plan: Plan) -> None:
+def _start(places: Places, plan: KeeperPlan) -> None:
     complaints = complaints_of(places, plan)
     with complaints.open("wb") as errors:
         process = subprocess.Popen(

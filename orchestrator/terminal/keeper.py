@@ -13,7 +13,7 @@ from typing import Any
 from orchestrator.lab_error import LabError
 from orchestrator.leftovers import clear_leftovers
 from orchestrator.places import Places
-from orchestrator.terminal.holder import READY, Plan, complaints_of, drop_empty
+from orchestrator.terminal.holder import READY, KeeperPlan, complaints_of, drop_empty
 from orchestrator.web.desk import Desk
 from orchestrator.web.safety import Refusal
 from orchestrator.web.serve import serve
@@ -21,7 +21,7 @@ from orchestrator.web.shared import SharedWorld
 from orchestrator.web.world import LabWorld
 
 
-def main(plan: Plan) -> None:
+def main(plan: KeeperPlan) -> None:
     """Hold a live run until it is ended, or SIGTERM; standard output says how it began."""
     # It was for this Python alone: Compose 1 is another, and breaks on the lab's libraries.
     os.environ.pop("PYTHONPATH", None)
@@ -54,4 +54,4 @@ def main(plan: Plan) -> None:
 
 
 if __name__ == "__main__":
-    main(Plan(**json.loads(sys.argv[1])))
+    main(KeeperPlan(**json.loads(sys.argv[1])))

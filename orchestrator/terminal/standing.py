@@ -10,7 +10,7 @@ import click
 
 from orchestrator.lab_error import LabError
 from orchestrator.places import Places
-from orchestrator.terminal.holder import Holder, Plan, keep, keeper_of
+from orchestrator.terminal.holder import Holder, KeeperPlan, keep, keeper_of
 from orchestrator.typed import typed
 from orchestrator.waiting import waiting
 from orchestrator.wrapping import text_width, wrapped
@@ -90,7 +90,7 @@ def _need_consent(keeper: Holder, orders: list[str]) -> None:
 
 def _give_back(places: Places, keeper: Holder) -> None:
     try:
-        keep(places, Plan(keeper.world, keeper.node_count, keeper.port_base))
+        keep(places, KeeperPlan(keeper.world, keeper.node_count, keeper.port_base))
     except LabError as error:
         # It must not take the place of the verdict of what was played meanwhile.
         tell(f"The {keeper.cluster} could not be started again: {error}.", aside=True)

@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Final
 from weakref import WeakValueDictionary
 
-from orchestrator.web.files import compact_json
+from orchestrator import json_text
 from paxos.checker import LogFormatError
 
 NAMES: Final = ("why.json", "columns.bin")
@@ -101,7 +101,7 @@ def _why(path: Path) -> Path | bytes:
             f"the log has {size // 2_000_000} MB, and reasons are given up to "
             f"{_WHY_LIMIT_BYTES // 1_000_000} MB: ask a shorter run"
         )
-    return _keep(path, compact_json(explain_path(*logs)))
+    return _keep(path, json_text.compact(explain_path(*logs)))
 
 
 def _is_fresh(path: Path) -> bool:

@@ -5,7 +5,6 @@ followed, and of the page only what was listed at the start is served: no
 request leads anywhere else on this machine.
 """
 
-import json
 import re
 import stat
 from collections.abc import Mapping
@@ -14,6 +13,7 @@ from typing import Any, Final
 
 from starlette.responses import FileResponse, PlainTextResponse, Response
 
+from orchestrator import json_text
 from orchestrator.places import PROJECT
 from orchestrator.runs import is_partly_judged
 
@@ -128,11 +128,6 @@ def small_file(path: Path) -> Response:
         return missing()
 
 
-def compact_json(content: object) -> bytes:
-    """As it is sent to the page."""
-    return json.dumps(content, ensure_ascii=False, separators=(",", ":")).encode()
-
-
 def missing(sentence: str = "There is no such file here.") -> Response:
     """The answer to what is not there."""
     return PlainTextResponse(f"{sentence}\n", status_code=404)
@@ -175,15 +170,8 @@ def _size(path: Path) -> int:
 
 def _summary(path: Path) -> Mapping[str, Any]:
     """A small JSON object, or an empty one where there is none that can be read."""
-    try:
-        if path.stat().st_size > _SUMMARY_LIMIT_BYTES:
-            return {}
-        content = json.loads(path.read_bytes())
-    except (OSError, ValueError, RecursionError):
-        # A run that is being written, or damaged: the list shows its name, and
-        # opening it says what is wrong.
-        return {}
-    return content if isinstance(content, dict) else {}
+    # Of a run that is being written, or damaged, the list shows the name; opening it says more.
+    return json_text.object_in(path) if _size(path) <= _SUMMARY_LIMIT_BYTES else {}
 
 
 def _text(fields: Mapping[str, Any], name: str) -> str:

@@ -6,7 +6,6 @@ same way, and in the end the same folder. Used by the lab's thread alone, but fo
 """
 
 import contextlib
-import json
 import shutil
 import sys
 import time
@@ -16,6 +15,7 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Any, Final
 
+from orchestrator import json_text
 from orchestrator.clients import Clients, NodeSilent, at_once
 from orchestrator.cluster import Cluster, Condition, Follower, LabError
 from orchestrator.collect import collect, new_run_name
@@ -440,7 +440,7 @@ class LiveRun(Runner):
 
     def _write_table(self) -> None:
         """So that the folder of a lab that is killed can be opened, too."""
-        table = json.dumps(self._table(), ensure_ascii=False, indent=1) + "\n"
+        table = json_text.indented(self._table()) + "\n"
         fresh = self._folder / ".run.json"
         with contextlib.suppress(OSError):
             fresh.write_text(table, encoding="utf-8")

@@ -17,7 +17,8 @@ from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
 from starlette.routing import Route
 
-from orchestrator.web.files import TYPES, compact_json, file_response, missing
+from orchestrator import json_text
+from orchestrator.web.files import TYPES, file_response, missing
 
 # Loaded when they are first asked for: the page's address is told sooner.
 # ruff: noqa: PLC0415
@@ -68,7 +69,7 @@ def _listed(name: str) -> bytes:
         "variants": stories.variants_json,
         "scenarios": stories.scenarios_json,
     }
-    return compact_json(make[name]())
+    return json_text.compact(make[name]())
 
 
 def _core() -> bytes:

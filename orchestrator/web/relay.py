@@ -15,7 +15,7 @@ from starlette.requests import Request
 from starlette.responses import Response, StreamingResponse
 
 from orchestrator.lab_error import LabError
-from orchestrator.terminal.holder import Holder, Plan, holders, keep
+from orchestrator.terminal.holder import Holder, KeeperPlan, holders, keep
 from orchestrator.terminal.standing import as_seen_here
 from orchestrator.typed import typed
 from orchestrator.web.feed import BATCH_BYTES
@@ -84,7 +84,7 @@ class Relay:
             count = self._shared.world.containers_up()
             if count is None:
                 return None
-            self._begun = keep(self._shared.places, Plan("docker", count, lender=os.getpid()))
+            self._begun = keep(self._shared.places, KeeperPlan("docker", count, lender=os.getpid()))
             state, run = self._begun.state(), self._begun.run
         except LabError as error:
             raise Refusal(503, sentence(f"No live run can be begun: {error}")) from error

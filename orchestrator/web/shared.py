@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
 from orchestrator.places import Places
-from orchestrator.terminal.holder import Holder, Plan, noted
+from orchestrator.terminal.holder import Holder, KeeperPlan, noted
 from orchestrator.web.desk import AtWork, Desk, Offer
 from orchestrator.web.feed import Bells
 from orchestrator.web.safety import Refusal, sentence
@@ -41,7 +41,7 @@ class SharedWorld:
     _run: "LiveRun"
     _note: Path
 
-    def __init__(self, places: Places, world: LabWorld, plan: Plan | None = None) -> None:
+    def __init__(self, places: Places, world: LabWorld, plan: KeeperPlan | None = None) -> None:
         self.places, self.world, self.plan = places, world, plan
         self.desk = Desk(self)
         self.address = (0, "")

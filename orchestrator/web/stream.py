@@ -13,9 +13,9 @@ from typing import Final
 from starlette.responses import Response
 from starlette.types import Receive, Scope, Send
 
+from orchestrator import json_text
 from orchestrator.web.desk import Desk, Live
 from orchestrator.web.feed import Bell
-from orchestrator.web.files import compact_json
 
 BATCH_S: Final = 0.016
 HEARTBEAT_S: Final = 10.0
@@ -94,8 +94,8 @@ class EventStream(Response):
         parts: list[bytes] = []
         state = self._desk.state_of(self._live)
         # Counts change with every line: they are no news by themselves.
-        if self._is_news("live", compact_json({**state, "line_count": 0})):
-            parts.append(message("live", compact_json(state)))
+        if self._is_news("live", json_text.compact({**state, "line_count": 0})):
+            parts.append(message("live", json_text.compact(state)))
         lines, self._after = self._live.feed.read(self._after)
         if lines:
             parts.append(message("lines", lines.removesuffix(b"\n"), self._after))
