@@ -1,8 +1,9 @@
 """Lines, as they come, to a log: sorted to their writers, and cut to what the manifest names."""
 
 from array import array
-from collections.abc import Mapping
-from operator import lt
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping
+from operator import itemgetter, lt
 from pathlib import Path
 from sys import intern
 from typing import Final
@@ -18,6 +19,7 @@ from paxos.events import Line, LogFormatError, line_id
 # So many lines of each file are compared with the merged log, and ever fewer of the later ones.
 _SAMPLED_COUNT: Final = 256
 _NOBODY: Final[Mapping[str, str]] = {}
+_NUMBERS: Final = itemgetter("incarnation", "seq")
 _INTERNED: Final = ("node", "event", "ballot", "source", "to")
 
 
@@ -35,6 +37,7 @@ class Collector:
         self._manifest = self._log.manifest
         self._first = self._manifest.first_lines()
         self._used = used
+        self._kept: defaultdict[str, list[Line]] = defaultdict(list)
         instances = self._manifest.instances
         # Lines of no instance are used too.
         self._judged = None if instances is None else {None, *instances}
@@ -47,6 +50,9 @@ class Collector:
         Raises:
             LogFormatError: the text says which line is none, and why.
         """
+        self.take(self._lines_in(path))
+
+    def _lines_in(self, path: Path) -> Iterator[Line]:
         owner = NODE_FILE.fullmatch(path.name)
         homes, strangers = self.clues.homes, self._log.strangers
         samples = self.clues.samples.setdefault(path, [])
@@ -75,41 +81,41 @@ class Collector:
             for name in _INTERNED:
                 if isinstance(line.get(name), str):
                     line[name] = intern(line[name])
-            self.take(line)
+            yield line
 
     def _take_torn(self, path: Path, owner: str) -> None:
         self._log.torn[owner] = f"the last line of {path.name} is torn"
 
-    def take(self, line: Line) -> None:
-        """Take a line that is of this format."""
-        node, event, judged = line["node"], line["event"], self._judged
-        if judged is not None:
-            instance = line.get("instance")
-            if type(instance) is int and instance not in judged:
-                self.clues.others.setdefault(node, array("Q")).append(key_of(line))
-                self._other_instances.add(instance)
-        if node in self._first and key_of(line) < self._first[node]:
-            self._leave_out(line)
-            return
-        log = self._log
-        log.line_count += 1
-        try:
-            span = log.spans[node][line["incarnation"]]
-        except KeyError:
-            span = log.spans.setdefault(node, {})[line["incarnation"]] = Span()
-        span.numbers.append(line["seq"])
-        if "identity" in line:
-            self.clues.identities.setdefault(node, str(line["identity"]))
-        if (
-            event in self._used
-            and ("record" not in line or line["record"] == "acceptor")
-            and (judged is None or line.get("instance") in judged)
-        ):
-            log.lines.setdefault(node, []).append(line)
-        elif event == CLOSED:
-            self.clues.closing = line
-        elif node == ORCHESTRATOR and event in self._used:
-            self._look_for_instance(line)
+    def take(self, lines: Iterable[Line]) -> None:
+        """Take lines that are of this format."""
+        log, first, used, judged = self._log, self._first, self._used, self._judged
+        for line in lines:
+            node, event = line["node"], line["event"]
+            if judged is not None:
+                instance = line.get("instance")
+                if type(instance) is int and instance not in judged:
+                    self.clues.others.setdefault(node, array("Q")).append(key_of(line))
+                    self._other_instances.add(instance)
+            if first and node in first and key_of(line) < first[node]:
+                self._leave_out(line)
+                continue
+            try:
+                span = log.spans[node][line["incarnation"]]
+            except KeyError:
+                span = log.spans.setdefault(node, {})[line["incarnation"]] = Span()
+            span.numbers.append(line["seq"])
+            if "identity" in line:
+                self.clues.identities.setdefault(node, str(line["identity"]))
+            if (
+                event in used
+                and ("record" not in line or line["record"] == "acceptor")
+                and (judged is None or line.get("instance") in judged)
+            ):
+                self._kept[node].append(line)
+            elif event == CLOSED:
+                self.clues.closing = line
+            elif node == ORCHESTRATOR and event in used:
+                self._look_for_instance(line)
 
     def _leave_out(self, line: Line) -> None:
         """A line from before the run; one of its own instances is not from before."""
@@ -139,15 +145,19 @@ class Collector:
         log.other_line_count = sum(len(set(keys)) for keys in self.clues.others.values())
         log.other_instance_count = len(self._other_instances)
         began: list[Line] = []
-        for line in log.lines.get(ORCHESTRATOR, ()):
+        for line in self._kept.get(ORCHESTRATOR, ()):
             if line["event"] == STARTED and line not in began:
                 began.append(line)
         log.runs = tuple(line["run"] for line in began)
-        for node, lines in log.lines.items():
-            log.lines[node] = self._distinct(node, lines)
+        log.lines = dict(self._kept)
+        for node, lines in self._kept.items():
+            first, *later = log.spans[node].values()
+            if later or not first.is_unbroken:
+                log.lines[node] = self._distinct(node, lines)
         for spans in log.spans.values():
             for span in spans.values():
                 span.numbers = array("Q", sorted(span.numbers))
+                log.line_count += len(span.numbers)
         if self._manifest.is_final:
             for node, pieces in self._manifest.pieces.items():
                 if pieces and node in log.spans:
@@ -184,7 +194,7 @@ class Collector:
 
     def _distinct(self, node: str, lines: list[Line]) -> list[Line]:
         """In order and without repeats; two different lines of one name are a clash."""
-        keys = list(map(key_of, lines))
+        keys = list(map(_NUMBERS, lines))
         if all(map(lt, keys, keys[1:])):
             return lines
         lines.sort(key=key_of)

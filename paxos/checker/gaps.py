@@ -83,7 +83,7 @@ class Gaps:
         self._silence_hides = silence_hides
         self.silent: list[tuple[str, Key, str]] = []
         self.doubts: list[Doubt] = []
-        self.witnessed: Final = witnessed(order.lines)
+        self.witnessed: Final = witnessed(order.of_event("node_started"))
         self.members: Final = self._find_members()
         self.nodes: dict[str, NodeLog] = self._node_logs()
         self._look_for_gaps()
@@ -92,12 +92,11 @@ class Gaps:
     def voteless(self) -> dict[str, Line | None]:
         """The recovered nodes, each with its first start without a vote; ``None`` if before the log."""
         found: dict[str, Line | None] = {}
-        for node, own in self.nodes.items():
-            if self._log.run is not None and self._log.run.begins_without_vote(node):
-                found[node] = None
-            for line in own.lines:
-                if line["event"] == "node_started" and not line.get("votes", True):
-                    found.setdefault(node, line)
+        if (run := self._log.run) is not None:
+            found = dict.fromkeys(filter(run.begins_without_vote, self.nodes))
+        for line in self._order.of_event("node_started"):
+            if not line.get("votes", True) and line["node"] in self.nodes:
+                found.setdefault(line["node"], line)
         return found
 
     def was_seen_by_runner(self, line: Line) -> bool:
@@ -110,12 +109,11 @@ class Gaps:
         clusters: dict[str, str] = {}
         if self._log.run is not None and self._manifest.is_final:
             said[self._log.run.members] = "run.json"
-        for line in self._order.lines:
+        for line in self._order.of_events("node_started", "run_started"):
+            name = line_id(line)
+            said.setdefault(tuple(line["members"]), name)
             if line["event"] == "node_started":
-                said.setdefault(tuple(line["members"]), line_id(line))
-                clusters.setdefault(line["cluster"], line_id(line))
-            elif line["event"] == "run_started":
-                said.setdefault(tuple(line["members"]), line_id(line))
+                clusters.setdefault(line["cluster"], name)
         if not said:
             self._doubt(_QUORUM_RULES, "no line says who the members are")
             return ()
@@ -197,8 +195,7 @@ class Gaps:
                 self.nodes[node].gaps.append((START, reason))
         begins = self._manifest.first_lines()
         quoted: set[str] = set()
-        for line in self._order.caused:
-            node, key = named(line["cause"])
+        for line, (node, key) in self._order.causes:
             if node in self.nodes and node not in quoted and key < begins.get(node, START):
                 quoted.add(node)
                 reason = (
@@ -246,8 +243,7 @@ class Gaps:
     def _quoted(self) -> dict[str, set[int]]:
         """The incarnations of each node of which some line quotes a line."""
         found: dict[str, set[int]] = {}
-        for line in self._order.caused:
-            node, key = named(line["cause"])
+        for _, (node, key) in self._order.causes:
             found.setdefault(node, set()).add(incarnation_of(key))
         return found
 
@@ -331,8 +327,7 @@ class Gaps:
             for incarnation, span in self._log.spans.get(node, {}).items()
         }
         seen: dict[str, dict[int, Line]] = {}
-        for line in self._order.caused:
-            node, key = named(line["cause"])
+        for line, (node, key) in self._order.causes:
             incarnation = incarnation_of(key)
             if key > ends.get((node, incarnation), key) and (
                 not self._manifest.is_in_log or self.was_seen_by_runner(line)

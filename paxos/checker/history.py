@@ -8,7 +8,7 @@ from bisect import bisect_left
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from functools import cached_property, lru_cache
-from typing import Final
+from typing import Final, final
 
 from paxos.checker.gaps import ALL_RULES as ALL_RULES  # noqa: PLC0414 - it was released here
 from paxos.checker.gaps import Doubt, Gaps, NodeLog
@@ -16,6 +16,7 @@ from paxos.checker.log import ORCHESTRATOR, Log
 from paxos.checker.order import START, Order, key_of, named
 from paxos.checker.table import Bookends
 from paxos.events import Line, ballot_key, logged_value, show
+from paxos.events.lines import LONG_VALUE_BYTES
 from paxos.events.rules import OWN_CLASSES
 from paxos.events.witnessed import PLAYED
 
@@ -28,8 +29,13 @@ _ACCEPTOR: Final = frozenset(
     {"prepare_received", "accept_received", "promise_sent", "accepted_sent", "nack_sent"}
 )
 _PROPOSER: Final = frozenset({"prepare_sent", "promise_received", "accept_sent", "nack_received"})
+_OF_THE_DISK: Final = frozenset(
+    {"node_started", "node_ready", "state_recovered", "state_persisted"}
+)
 _LEARNT: Final = frozenset({"value_learned", "propose_answered", "propose_completed"})
 _WISHES: Final = frozenset({"propose_received", "propose_invoked"})
+_SURELY_SHORT: Final = LONG_VALUE_BYTES // 4
+"""So many characters are no long value, whichever they are."""
 _FIRST_GUEST: Final = 101
 _HEARSAY: Final = frozenset({"accepted_received", "learn_received"})
 
@@ -48,6 +54,8 @@ def is_guest(ballot: BallotKey) -> bool:
 def value_key(value: str | Line) -> ValueKey:
     """A value in the form by which values are compared: long ones by their digest."""
     if isinstance(value, str):
+        if len(value) <= _SURELY_SHORT:
+            return value
         logged = logged_value(value)
         if isinstance(logged, str):
             return logged
@@ -76,6 +84,7 @@ def quoted(value: str | Line) -> str:
     return show("value", value)
 
 
+@final
 @dataclass(frozen=True, slots=True)
 class Durable:
     """What a line proves to be on an acceptor's disk.
@@ -194,7 +203,8 @@ class History:
     def held_to_the_paper(self) -> frozenset[str]:
         """The nodes whose acceptors are not the lab's: strangers' programs, and their classes."""
         is_own = (self.run is not None and self.run.variant == OWN_CLASSES) or any(
-            line["variant"] == OWN_CLASSES for line in self.order.lines if "variant" in line
+            line.get("variant") == OWN_CLASSES
+            for line in self.order.of_events("node_started", "run_started")
         )
         return frozenset(self.nodes if is_own else self.witnessed)
 
@@ -212,7 +222,7 @@ class History:
         """Whether a node still has its vote at one of its steps. No later start gives it back."""
         if node not in self.voteless:
             return True
-        since, line = self.voteless[node], step.line if isinstance(step, Durable) else step
+        since, line = self.voteless[node], step.line if type(step) is Durable else step
         at = line["incarnation_read" if line["event"] == "disk_read" else "incarnation"]
         return since is not None and at < since["incarnation"]
 
@@ -228,7 +238,7 @@ class History:
     def tells_requests(self) -> bool:
         """Whether its nodes log what they are asked: another program's may not."""
         return any(
-            not isinstance(step, Durable) and step["event"].endswith("_received")
+            type(step) is not Durable and step["event"].endswith("_received")
             for instance in self.instances.values()
             for steps in instance.acceptors.values()
             for step in steps
@@ -327,7 +337,11 @@ class History:
         recovered: set[int] = set()
         for line in own.lines:
             event = line["event"]
-            if event == "node_started":
+            if event not in _OF_THE_DISK:
+                if "instance" in line:
+                    met.add(line["instance"])
+                    self._take(line)
+            elif event == "node_started":
                 recovered.clear()
             elif event == "node_ready":
                 # Only a list without a missing line says what is not in it.
@@ -349,9 +363,6 @@ class History:
                     line["instance"],
                     Durable(line, line.get("promised", "0.n0"), line.get("accepted")),
                 )
-            elif "instance" in line:
-                met.add(line["instance"])
-                self._take(line)
 
     def _take(self, line: Line) -> None:
         instance = self.instances.get(line["instance"]) or self._instance(line["instance"])
@@ -408,7 +419,7 @@ class History:
     def _find_acceptances(self, instance: InstanceHistory) -> None:
         for node, steps in instance.acceptors.items():
             for step in steps:
-                if isinstance(step, Durable):
+                if type(step) is Durable:
                     if step.accepted is None:
                         continue
                     pair, line = pair_of(step.accepted), step.line

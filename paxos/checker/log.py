@@ -36,12 +36,20 @@ class Span:
 
     def holes(self, first: int) -> Iterator[tuple[int, int]]:
         """The stretches that are missing from ``first`` on, up to the last that is there."""
+        if self.is_unbroken and self.numbers[0] <= first:
+            return
         expected = first
         for number in self.numbers:
             if number > expected:
                 yield expected, number - 1
             if number >= expected:
                 expected = number + 1
+
+    @property
+    def is_unbroken(self) -> bool:
+        """Whether there are some, and each is one more than that before it."""
+        numbers = self.numbers.tolist()
+        return bool(numbers) and numbers == [*range(numbers[0], numbers[0] + len(numbers))]
 
     @property
     def last(self) -> int:

@@ -18,6 +18,7 @@ from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from functools import lru_cache
+from itertools import chain, count
 from operator import itemgetter
 from typing import Final
 
@@ -111,27 +112,28 @@ def _by_time(writers: dict[str, list[Line]]) -> list[Line] | None:
     for line in lines:
         node = line["node"]
         to_come[node].pop()
-        if "cause" in line or "message" in line or "of" in line:
-            for other, key in _dependencies(line):
-                rest = to_come.get(other)
-                if rest and other != node and key_of(rest[-1]) <= key:
-                    return None
+        if "message" in line or "of" in line:
+            needed = _dependencies(line)
+        elif "cause" in line:
+            needed = [named(line["cause"])]
+        else:
+            continue
+        for other, key in needed:
+            rest = to_come.get(other)
+            if rest and other != node and key_of(rest[-1]) <= key:
+                return None
     return lines
 
 
 def _dependencies(line: Line) -> list[tuple[str, Key]]:
     """What a line names that must stand before it: up to this key of this other writer."""
-    found = []
-    cause = line.get("cause")
-    if cause is not None:
-        found.append(named(cause))
+    found = [] if (cause := line.get("cause")) is None else [named(cause)]
     # A gate's line names the message that it holds: of another node, if a reply.
-    message = line.get("message")
-    if message is not None:
+    if (message := line.get("message")) is not None:
         found.append(named(message))
     if line["event"] == "disk_read":
         found.append((line["of"], key_at(line["incarnation_read"] + 1, 0)))
-    if line["node"] == _LAB:
+    if "behind" in line and line["node"] == _LAB:
         found.extend(_read_by(line))
     return found
 
@@ -289,52 +291,49 @@ class Order:
 
     Attributes:
         lines: all lines, merged.
-        caused: those of them that name a cause.
+        causes: those of them that name a cause, each with its writer and key.
     """
 
     def __init__(self, writers: dict[str, list[Line]]) -> None:
         self.lines: Final = _merged(writers)
-        self.caused: Final = [line for line in self.lines if "cause" in line]
+        self.causes: Final = [(one, named(one["cause"])) for one in self.lines if "cause" in one]
         self._by_event: defaultdict[str, list[Line]] = defaultdict(list)
         for line in self.lines:
             self._by_event[line["event"]].append(line)
-        self._place = {id(line): place for place, line in enumerate(self.lines)}
-        self._index: dict[str, int] = {node: index for index, node in enumerate(writers)}
-        # Per writer: the keys at which its clock changed, and the clocks from there on.
-        self._changes: dict[str, tuple[list[Key], list[tuple[Key, ...]]]] = {
-            node: ([], []) for node in writers
+        self._place = dict(zip(map(id, self.lines), count()))
+        # A sender of whom there is no line has a place in the clocks, too.
+        everyone = dict.fromkeys([*writers, *[sender for _, (sender, _) in self.causes]])
+        self._index = dict(zip(everyone, count()))
+        # Per writer: the keys at which its clock changed; the clock before the first, and from each.
+        self._changes: dict[str, tuple[list[Key], list[list[Key]]]] = {
+            node: ([], [[START] * len(everyone)]) for node in everyone
         }
         self._run_clocks()
 
     def _run_clocks(self) -> None:
-        for line in self.caused:
-            sender, sent = named(line["cause"])
-            node = line["node"]
-            if sender == node:
+        places = range(len(self._index))
+        for line, (sender, sent) in self.causes:
+            if sender == line["node"]:
                 continue
-            index = self._index.setdefault(sender, len(self._index))
-            keys, clocks = self._changes[node]
-            known = list(clocks[-1]) if clocks else []
-            if len(known) < len(self._index):
-                known += [START] * (len(self._index) - len(known))
-            for place, key in enumerate(self._clock(sender, sent)):
-                if key > known[place]:  # noqa: PLR1730 - max() takes five times as long
-                    known[place] = key
-            known[index] = max(known[index], sent)
+            keys, clocks = self._changes[sender]
+            theirs = clocks[bisect_right(keys, sent)]
+            keys, clocks = self._changes[line["node"]]
+            known = clocks[-1].copy()
+            for place in places:
+                if theirs[place] > known[place]:  # noqa: PLR1730 - max() takes five times as long
+                    known[place] = theirs[place]
+            if sent > known[place := self._index[sender]]:
+                known[place] = sent
             keys.append(key_of(line))
-            clocks.append(tuple(known))
-
-    def _clock(self, node: str, key: Key) -> tuple[Key, ...]:
-        """What a writer had heard of the others by one of its lines, that line included."""
-        if node not in self._changes:
-            return ()
-        keys, clocks = self._changes[node]
-        at = bisect_right(keys, key)
-        return clocks[at - 1] if at else ()
+            clocks.append(known)
 
     def of_event(self, event: str) -> list[Line]:
         """The lines of one event, merged."""
         return self._by_event.get(event, [])
+
+    def of_events(self, *events: str) -> list[Line]:
+        """The lines of several, merged."""
+        return sorted(chain(*map(self.of_event, events)), key=self.place)
 
     def place(self, line: Line) -> int:
         """Where a line stands in the merged sequence."""
@@ -348,9 +347,11 @@ class Order:
         """The last line of ``node`` that a writer had heard of by one of its own lines."""
         if writer == node:
             return key
-        clock = self._clock(writer, key)
-        index = self._index.get(node, len(clock))
-        return clock[index] if index < len(clock) else START
+        try:
+            keys, clocks = self._changes[writer]
+            return clocks[bisect_right(keys, key)][self._index[node]]
+        except KeyError:
+            return START
 
     def before(self, earlier: Line, later: Line) -> bool:
         """Whether one line happened before another, or is it."""

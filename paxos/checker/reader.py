@@ -28,6 +28,8 @@ from paxos.events import (
 # Client operations in a form of their own; they are lines of the orchestrator too.
 HISTORY: Final = "history.jsonl"
 
+_BOOKENDS: Final = frozenset({STARTED, CLOSED})
+
 USED: Final = frozenset(
     {
         "node_started",
@@ -130,13 +132,18 @@ def collect(
         LogFormatError: one of them is no line of this format.
     """
     known = list(lines)
-    collector = Collector(run or run_told(known), USED.union(also))
-    for number, line in enumerate(known, 1):
+    telling = [line for line in known if line["event"] in _BOOKENDS] if trusted else known
+    collector = Collector(run or run_told(telling), USED.union(also))
+    collector.take(known if trusted else _checked(known))
+    return collector.finish(())
+
+
+def _checked(lines: Iterable[Line]) -> Iterator[Line]:
+    for number, line in enumerate(lines, 1):
         try:
-            collector.take(line if trusted else checked_line(line))
+            yield checked_line(line)
         except ValueError as error:
             raise LogFormatError(f"line {number} of those given: {error}") from error
-    return collector.finish(())
 
 
 def decoded(given: Iterable[Line | str | bytes] | bytes) -> Iterator[Line]:
@@ -145,10 +152,16 @@ def decoded(given: Iterable[Line | str | bytes] | bytes) -> Iterator[Line]:
     Raises:
         LogFormatError: a text is no line of this format.
     """
+    if isinstance(given, list) and set(map(type, given)) == {dict}:
+        return iter(given)
+    return _decoded(given)
+
+
+def _decoded(given: Iterable[Line | str | bytes] | bytes) -> Iterator[Line]:
     if isinstance(given, str):
         given = given.split("\n")
     for number, line in enumerate(given.split(b"\n") if isinstance(given, bytes) else given, 1):
-        if type(line) is dict or not isinstance(line, (str, bytes)):
+        if not isinstance(line, str | bytes):
             yield line
             continue
         raw = line.encode(errors="surrogatepass") if isinstance(line, str) else line
@@ -247,7 +260,7 @@ def load_run(files: Sequence[Path]) -> Run | None:
 
 
 def _run_told_in(files: Iterable[Path]) -> Run | None:
-    return run_told(_lines_with(files, (STARTED.encode(), CLOSED.encode())))
+    return run_told(_lines_with(files, [event.encode() for event in _BOOKENDS]))
 
 
 def _why_no_json(error: Exception) -> str:

@@ -4,6 +4,7 @@ import hashlib
 import json
 import re
 from collections.abc import Callable
+from functools import lru_cache
 from importlib import resources
 from typing import Any, Final
 
@@ -159,6 +160,7 @@ def logged_value(value: str) -> str | dict[str, Any]:
     return {"bytes": len(data), "sha256": hashlib.sha256(data).hexdigest()}
 
 
+@lru_cache(maxsize=256)
 def node_key(name: str) -> int:
     """The integer behind a node's name, by which nodes are ordered: n5 is 5, g1 is 101.
 

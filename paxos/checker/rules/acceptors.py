@@ -53,11 +53,11 @@ def promise_kept(history: History, tell: Tell | None = None) -> Findings:
         unsaid: tuple[Durable, Line] | None = None
         is_stranger = node in history.held_to_the_paper
         for line in lines_of(steps, *_REPLIES) if is_stranger else steps:
-            if not history.votes_at(node, line):
+            if history.voteless and not history.votes_at(node, line):
                 if _judge_voteless(found, instance, node, line) and tell is None:
                     break
                 continue
-            if isinstance(line, Durable):
+            if type(line) is Durable:
                 is_first = disk is None and not history.had_nothing_before(node, line.line)
                 if unsaid is None and highest is not None and not is_first:
                     is_below = _is_below(history, held, line, highest)
@@ -94,7 +94,7 @@ def _judge_voteless(
     found: Findings, instance: InstanceHistory, node: str, step: Line | Durable
 ) -> bool:
     """Whether a step of a recovered node is a vote, by disk or by word."""
-    if not isinstance(step, Durable):
+    if type(step) is not Durable:
         if step["event"] not in {"promise_sent", "accepted_sent"}:
             return False
         found.voted(instance, node, step, f"sent {reply_name(step)} at {step['ballot']}")
@@ -147,7 +147,7 @@ def honest_promise(history: History, tell: Tell | None = None) -> Findings:
         # The values accepted at the highest ballot, with the line that proves each.
         accepted: dict[ValueKey, Line] = {}
         for step in steps:
-            if isinstance(step, Durable):
+            if type(step) is Durable:
                 pair, line = step.accepted, step.line
             elif step["event"] == "accepted_sent":
                 pair, line = step, step
@@ -180,7 +180,7 @@ def _judge_stranger(
     said: dict[Pair, Line] = {}
     guessed: dict[Pair, Line] = {}
     for step in steps:
-        if isinstance(step, Durable):
+        if type(step) is Durable:
             if step.accepted is not None:
                 guessed.setdefault(pair_of(step.accepted), step.line)
         elif step["event"] == "accepted_sent":

@@ -163,7 +163,8 @@ def _judge_chosen(found: Findings, instance: InstanceHistory, line: Line) -> _Wr
         trial = Findings(found.rule, history)
         before: list[str] = []
         seen: dict[str, Line] = {}
-        for node in history.members:
+        # Mostly those that have accepted are enough.
+        for node in sorted(history.members, key=by_node.__contains__, reverse=True):
             if not_accepted_before(trial, instance, line, node, by_node.get(node)) is None:
                 before.append(node)
                 if node in by_node:

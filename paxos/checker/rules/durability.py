@@ -48,7 +48,7 @@ def reply_was_durable(history: History, tell: Tell | None = None) -> Findings:
         requested: set[Pair] = set()
         replied = NO_BALLOT
         for at, step in enumerate(steps):
-            if isinstance(step, Durable):
+            if type(step) is Durable:
                 if step.is_recovery:
                     pairs.clear()
                 disk = step
@@ -126,7 +126,7 @@ def _not_on_disk(
 def _written_later(steps: Iterable[Line | Durable], reply: Line) -> Line | None:
     """The record that came too late, if it came in the same incarnation."""
     for step in steps:
-        if isinstance(step, Durable):
+        if type(step) is Durable:
             if step.is_recovery:
                 return None
             if reply["event"] == "promise_sent":
@@ -152,7 +152,7 @@ def disk_is_honest(history: History, tell: Tell | None = None) -> Findings:
         ballots: dict[BallotKey, Line] = {}
         requested: set[Pair] = set()
         for step in steps:
-            if not isinstance(step, Durable):
+            if type(step) is not Durable:
                 if step["event"] in {"prepare_received", "accept_received"}:
                     ballots.setdefault(order_of(step["ballot"]), step)
                 if step["event"] == "accept_received":

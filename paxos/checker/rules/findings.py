@@ -156,7 +156,7 @@ def acceptors_of(
 def lines_of(steps: Iterable[Line | Durable], *events: str) -> Iterator[Line]:
     """The lines of these events among an acceptor's or a learner's steps."""
     for step in steps:
-        if not isinstance(step, Durable) and step["event"] in events:
+        if type(step) is not Durable and step["event"] in events:
             yield step
 
 

@@ -127,7 +127,6 @@ def validity(history: History, tell: Tell | None = None) -> Findings:
 
 def _judge_origin(found: Findings, instance: InstanceHistory, key: ValueKey) -> None:
     history, order = found.history, found.history.order
-    value = quoted(shown_value(key))
     acceptances = [
         line
         for (_, accepted), by_node in instance.acceptances.items()
@@ -149,6 +148,7 @@ def _judge_origin(found: Findings, instance: InstanceHistory, key: ValueKey) -> 
             if found.tell is not None:
                 found.told(instance, first, Wished(wish, shown_value(key)))
             return
+    value = quoted(shown_value(key))
     guest = next((line for line in requests if is_guest(order_of(line["ballot"]))), None)
     if guest is not None:
         owner = guest["ballot"].rpartition(".")[2]

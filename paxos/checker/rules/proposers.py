@@ -1,6 +1,8 @@
 """R3 and R4: what a proposer asks for, and what its Promises let it ask for."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from operator import itemgetter
+from typing import Final
 
 from paxos.checker.facts import Begun, Justified, Outbid, Tell
 from paxos.checker.history import (
@@ -19,6 +21,8 @@ from paxos.checker.history import (
 from paxos.checker.order import named
 from paxos.checker.rules.findings import NO_BALLOT, Findings, judges, lines_of
 from paxos.events import Line, line_id, show
+
+_PROMISED: Final = itemgetter("instance", "ballot", "accepted")
 
 
 @judges("R3")
@@ -122,7 +126,7 @@ def _judge_begins(
                 f"again {again} ({line_id(line)})",
                 [earlier],
             )
-        elif _owner(line) != node:
+        elif earlier is line and _owner(line) != node:
             reported.add(ballot)
             found.broken(
                 instance,
@@ -160,7 +164,7 @@ def _judge_senders(
     for steps in instance.acceptors.values():
         for line in lines_of(steps, "prepare_received", "accept_received"):
             source, ballot = line["source"], line["ballot"]
-            if _owner(line) == source or order_of(ballot) in uses.get(source, ()):
+            if order_of(ballot) in uses.get(source, ()) or _owner(line) == source:
                 continue
             known = first.setdefault((source, ballot), line)
             first[source, ballot] = min(known, line, key=found.history.order.place)
@@ -311,7 +315,7 @@ def _is_genuine(history: History, instance: InstanceHistory, received: Line) -> 
 def _is_same_promise(sent: Line, received: Line) -> bool:
     if sent["event"] != "promise_sent" or sent["to"] != received["node"]:
         return False
-    return all(sent[name] == received[name] for name in ("instance", "ballot", "accepted"))
+    return bool(_PROMISED(sent) == _PROMISED(received))
 
 
 def _unsent_requests(
