@@ -5,7 +5,7 @@ from dataclasses import dataclass
 
 from node.log import LineName
 from paxos import protocol
-from paxos.protocol.kinds import message_kind
+from paxos.protocol.kinds import input_kind, instance_of
 
 
 def mark_done(end: asyncio.Future[None]) -> None:
@@ -50,21 +50,9 @@ class Arrival:
     @property
     def instance(self) -> int:
         """The instance that it is for."""
-        if isinstance(self.given, protocol.Received):
-            return self.given.message.instance
-        return self.given.instance
+        return instance_of(self.given)
 
     @property
     def kind(self) -> str:
         """The input's name, as failpoints know it."""
-        match self.given:
-            case protocol.Received(_, message):
-                return message_kind(message)
-            case protocol.ProposeRequested():
-                return "propose"
-            case protocol.TimeoutFired():
-                return "timeout"
-            case protocol.LinkUp():
-                return "link_up"
-            case protocol.Started():
-                return "started"
+        return input_kind(self.given)

@@ -213,16 +213,8 @@ class Node:
         if not self._recovered.votes:
             started["votes"] = False
         log.write(started)
-        torn = self._recovered.torn
-        if torn is not None:
-            log.write(
-                {
-                    "event": "tail_cut",
-                    "segment": torn.segment,
-                    "number": torn.number,
-                    "bytes": torn.byte_count,
-                }
-            )
+        if self._recovered.torn is not None:
+            log.write(self._recovered.torn.line())
         # What a broken variant makes of the disk is what it goes on with.
         instances = {
             number: self._roles.recover(stored)

@@ -94,4 +94,5 @@ def _world(seed: int, *, keeps_log: bool) -> World:
     for node, value in _RIVALS:
         world.propose(2, node, value)
     world.run(_UNTIL_MS)
+    world.close()
     return world

@@ -1,6 +1,7 @@
 """Chance: the published generator, without a bias, the same on every Python."""
 
 from collections import Counter
+from copy import copy
 
 import pytest
 from hypothesis import given
@@ -26,6 +27,17 @@ def test_it_is_splitmix64(seed: int, words: list[int]) -> None:
     """The first words of the reference implementation, so that a seed means the same everywhere."""
     chance = Chance(seed)
     assert [chance.word() for _ in words] == words
+
+
+@given(st.integers(0, 2**64 - 1))
+def test_words_that_are_mixed_at_once_are_those_mixed_one_by_one(seed: int) -> None:
+    """No lane spills into its neighbour, and no word is lost between two draws."""
+    chance = Chance(seed)
+    for step in range(1, 100):
+        word = (seed + step * 0x9E3779B97F4A7C15) % 2**64
+        word = (word ^ word >> 30) * 0xBF58476D1CE4E5B9 % 2**64
+        word = (word ^ word >> 27) * 0x94D049BB133111EB % 2**64
+        assert copy(chance).word() == chance.word() == word ^ word >> 31
 
 
 def test_seeds_are_taken_modulo_two_to_the_64() -> None:

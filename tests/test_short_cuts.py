@@ -3,6 +3,7 @@
 import dataclasses
 import gc
 import weakref
+from array import array
 
 import pytest
 from hypothesis import given
@@ -10,6 +11,7 @@ from hypothesis import strategies as st
 
 from paxos import protocol
 from paxos.checker import order
+from paxos.checker.log import Span
 from paxos.protocol.copying import replace
 from paxos.simulator import World
 from paxos.simulator.fuzz import rare_collections
@@ -78,6 +80,31 @@ def test_dead_worlds_are_collected_soon():
         run_done()
         assert world() is None
     assert gc.get_threshold() == before
+
+
+def test_a_closed_world_keeps_its_log_and_needs_no_collector():
+    """Also in the middle of a run, with messages and timers on its agenda."""
+    with rare_collections():
+        world = World(1)
+        world.propose(1, 1, "apple")
+        world.run(3)
+        assert world.next_ns() is not None
+        log = world.log()
+        parts = [weakref.ref(part) for part in (world, world.network, world.nodes[1].disk)]
+        world.close()
+        world.close()
+        assert world.log() == log
+        del world
+        assert [part() for part in parts] == [None] * 3
+
+
+@pytest.mark.parametrize(
+    ("numbers", "holes"),
+    [([1, 2, 3], []), ([2, 3], [(1, 1)]), ([1, 1, 3], [(2, 2)]), ([1, 2, 2], []), ([], [])],
+)
+def test_a_doubled_line_does_not_hide_a_missing_one(numbers, holes):
+    """Though there are as many numbers then as in an unbroken span."""
+    assert list(Span(array("Q", numbers)).holes(1)) == holes
 
 
 def test_longer_segments_are_fewer_and_read_alike():

@@ -11,6 +11,7 @@ from collections.abc import Mapping
 from typing import Final, get_args
 
 from paxos.protocol.ballot import Ballot, NodeId, Proposal
+from paxos.protocol.effects import Input, LinkUp, ProposeRequested, Received, Started, TimeoutFired
 from paxos.protocol.messages import Message
 
 KINDS: Final[Mapping[str, type[Message]]] = {
@@ -50,11 +51,27 @@ FIELDS: Final[Mapping[str, Mapping[str, str]]] = {
 """What each kind carries besides its instance: the type of every field, by its name."""
 
 _NAMES: Final = {kind: name for name, kind in KINDS.items()}
+_INPUTS: Final = {
+    ProposeRequested: "propose",
+    TimeoutFired: "timeout",
+    LinkUp: "link_up",
+    Started: "started",
+}
 
 
 def message_kind(message: Message) -> str:
     """The lower-case name of a message, as in ``prepare_sent`` and in the gate's rules."""
     return _NAMES[type(message)]
+
+
+def input_kind(given: Input) -> str:
+    """The name of an input, as failpoints know it; of a message, the message's."""
+    return message_kind(given.message) if isinstance(given, Received) else _INPUTS[type(given)]
+
+
+def instance_of(given: Input) -> int:
+    """The instance that an input is for."""
+    return given.message.instance if isinstance(given, Received) else given.instance
 
 
 def answers(reply: Message, request: Message) -> bool:

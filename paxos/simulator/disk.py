@@ -1,7 +1,6 @@
 """The disk of a simulated node: the real storage code over files in memory."""
 
 from collections.abc import Callable, Mapping, Sequence
-from copy import copy
 from functools import lru_cache
 from typing import Final
 
@@ -11,6 +10,7 @@ from paxos.storage import KEEPING, Keeping, Recovered, Storage, StorageError, re
 from paxos.storage.damage import corrupt, emptied
 from paxos.storage.formatting import first_line
 from paxos.storage.records import Entry, FormatRecord, derived_identity, encode_line
+from paxos.storage.recovery import SoundDirectory, read_disk
 from paxos.storage.segments import make_segment, segment_name
 from paxos.storage.virtual import Verb, VirtualFiles
 
@@ -58,12 +58,11 @@ class _Remembering(Storage):
 @lru_cache(maxsize=256)
 def _first_open(
     node_id: NodeId, members: tuple[NodeId, ...]
-) -> tuple[tuple[tuple[str, bytes], ...], Storage, Recovered]:
+) -> tuple[tuple[tuple[str, bytes], ...], SoundDirectory, Recovered]:
     """What the first start of a node makes of its disk: always the same, as with every handler."""
     files = VirtualFiles(dict(_formatted(KEEPING, node_id, members)))
-    storage, recovered = KEEPING.open(files, CLUSTER, node_id, members)
-    storage.__class__ = _Remembering
-    return tuple((name, files.read(name)) for name in files.names()), storage, recovered
+    _, recovered = KEEPING.open(files, CLUSTER, node_id, members)
+    return tuple((name, files.read(name)) for name in files.names()), read_disk(files), recovered
 
 
 class SimulatedDisk:
@@ -123,9 +122,7 @@ class SimulatedDisk:
         """The first start, as it was computed once for all worlds of this process."""
         contents, opened, recovered = _first_open(self._node_id, self._members)
         self._files = VirtualFiles(dict(contents), self._name)
-        storage = copy(opened)
-        storage._files = self._files
-        return storage, recovered
+        return _Remembering(self._files, opened), recovered
 
     def read(self) -> Recovered:
         """What it holds.

@@ -52,7 +52,7 @@ _LAST_TIMEOUT_MS: Final = 60_000
 _THRESHOLDS: Final = (30_000, 2, 1_000_000)
 _RUNS_A_YOUNG_COLLECTION: Final = 2
 _RUNS_A_COLLECTION: Final = 50
-_MOST_RUNS_A_COLLECTION: Final = 500
+_MOST_RUNS_A_COLLECTION: Final = 5_000
 
 SOMETIMES: Final = (
     "a value was chosen",
@@ -226,9 +226,9 @@ def run_plan(plan: Plan, parts: Parts = CORRECT) -> Outcome:
         rule = verdict.violations[0].rule
     elif settled_s is None and run.must_decide:
         rule = LIVENESS
-    return Outcome(
-        plan, rule, verdict, _seen(world, verdict), world.lines, tuple(run.steps), settled_s
-    )
+    seen = _seen(world, verdict)
+    world.close()
+    return Outcome(plan, rule, verdict, seen, world.lines, tuple(run.steps), settled_s)
 
 
 class _Run(Player):

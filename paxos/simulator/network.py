@@ -92,31 +92,26 @@ class Network:
             self._lost(name)
 
     def _travel(self, source: NodeId, given: Given, to: NodeId, name: str) -> None:
-        if source == to:
-            self._depart(given, to, name, _TO_SELF_NS)
-            return
         world = self._world
-        conditions = world.conditions
-        if (source, to) in self._cut or (
+        node, conditions = world.nodes[to], world.conditions
+        # A connection does not outlive the process at its end.
+        arrival = node, node.incarnation, given, name
+        if source == to:
+            world.push(world.now_ns + _TO_SELF_NS, self._arrive, arrival)
+        elif (self._cut and (source, to) in self._cut) or (
             conditions.loss_percent and world.chance.percent(conditions.loss_percent)
         ):
             self._lost(name)
-            return
-        if conditions.duplicate_percent and world.chance.percent(conditions.duplicate_percent):
-            self._depart(given, to, name, world.latency_ns())
-        self._depart(given, to, name, world.latency_ns())
-
-    def _depart(self, given: Given, to: NodeId, name: str, after_ns: int) -> None:
-        world = self._world
-        node = world.nodes[to]
-        # A connection does not outlive the process at its end.
-        world.push(world.now_ns + after_ns, self._arrive, (node, node.incarnation, given, name))
+        else:
+            if conditions.duplicate_percent and world.chance.percent(conditions.duplicate_percent):
+                world.push(world.now_ns + world.latency_ns(), self._arrive, arrival)
+            world.push(world.now_ns + world.latency_ns(), self._arrive, arrival)
 
     def _arrive(self, node: Node, incarnation: int, given: Given, name: str) -> None:
         if (
             not node.up
             or node.incarnation != incarnation
-            or (given.source, node.node_id) in self._cut
+            or (self._cut and (given.source, node.node_id) in self._cut)
         ):
             self._lost(name)
         elif self._flat and given.is_reply:

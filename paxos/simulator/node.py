@@ -2,6 +2,7 @@
 
 from collections import deque
 from collections.abc import Callable, Mapping
+from functools import cache, lru_cache
 from typing import Any, Final, Protocol
 
 from paxos import protocol
@@ -21,6 +22,8 @@ EXIT_STOPPED: Final = 0
 EXIT_STATE_REFUSED: Final = 3
 EXIT_DISK_FAILED: Final = 4
 EXIT_KILLED: Final = 137
+
+_shown: Final = lru_cache(maxsize=1)(protocol.Settings.shown)
 
 
 class Transport(Protocol):
@@ -149,7 +152,7 @@ class Node:
             step = before.steps.get(given)
             if step is None:
                 step = steps.TABLE.step(before, given)
-            self.write(step.line, cause)
+            self._stamp(step.line, "cause", cause)
             self.states[number] = step.after
             self.busy = True
             self._carry_out(step, 0, cause)
@@ -158,32 +161,24 @@ class Node:
 
     def _carry_out(self, step: steps.Step, at: int, cause: str | None) -> None:
         """Carry out the effects from ``at`` on; a sync takes its time and the rest waits for it."""
-        world = self.world
-        for place in range(at, len(step.acts)):
-            act = step.acts[place]
-            kind = type(act)
-            if kind is steps.SendAct:
-                self.write(act.line)
-                world.network.transmit(self, act.given, act.to, f"{self.prefix}{self.seq}")  # type: ignore[union-attr]
-                if self.armed and self._dies_sending(step, place):
+        for act in step.acts[at:]:
+            if type(act) is steps.SendAct or type(act) is steps.PassAct:
+                self._stamp(act.line)
+                self.world.network.transmit(self, act.given, act.to, f"{self.prefix}{self.seq}")
+                if self.armed and type(act) is steps.SendAct and self._dies_sending(step, at):
                     return
-            elif kind is steps.PersistAct:
-                if self._persist(step, place, cause):
+            elif type(act) is steps.PersistAct:
+                if self._persist(step, at, cause):
                     return
-            elif kind is steps.SetTimerAct:
-                self._set_timer(act)  # type: ignore[arg-type]
-            elif type(act) is steps.PassAct:
-                self.write(act.line)
-                world.network.transmit(self, act.given, act.to, f"{self.prefix}{self.seq}")
-            elif kind is steps.AnswerAct:
-                self.write(act.line)
-                world.answered(self, act.answer)  # type: ignore[union-attr]
-            else:
-                self.write(act.line)
-                self._timers.pop(act.key, None)  # type: ignore[union-attr]
-        self._finish(cause)
-
-    def _finish(self, cause: str | None) -> None:
+            elif type(act) is steps.SetTimerAct:
+                self._set_timer(act)
+            elif type(act) is steps.CancelTimerAct:
+                self._stamp(act.line)
+                self._timers.pop(act.key, None)
+            elif type(act) is steps.AnswerAct:
+                self._stamp(act.line)
+                self.world.answered(self, act.answer)
+            at += 1
         self.busy = False
         if cause is not None and self.world.network.awaited:
             self.world.network.received(cause)
@@ -197,7 +192,7 @@ class Node:
         storage = self._storage
         assert storage is not None, "only a node that is up carries out effects"
         if not act.sync:
-            self.write(act.line)
+            self._stamp(act.line)
             try:
                 storage.append(act.records)
             except StorageError as error:
@@ -223,16 +218,16 @@ class Node:
         except StorageError as error:
             self._fail(error)
             return
-        self.write({**step.acts[place].line, "number": number})
+        self._stamp(step.acts[place].line, "number", number)
         if self.armed and self._dies_at(Failpoint.AFTER_SYNC, step):
             return
         self._carry_out(step, place + 1, cause)
-        if not self.busy:
+        if self._inbox:
             self.work()
 
     def _set_timer(self, act: steps.SetTimerAct) -> None:
         after_ms = self.world.chance.between(act.least_ms, act.most_ms)
-        self.write({**act.line, "after_ms": after_ms})
+        self._stamp(act.line, "after_ms", after_ms)
         self._timer_count += 1
         number = self._timers[act.key] = self._timer_count
         if not self.world.manual:
@@ -275,22 +270,14 @@ class Node:
             {
                 "event": "node_started",
                 "cluster": CLUSTER,
-                "members": [protocol.node_name(member) for member in world.members],
-                "settings": world.settings.shown(),
+                "members": [*map(protocol.node_name, world.members)],
+                "settings": _shown(world.settings).copy(),
                 "variant": world.variant,
                 **({} if self.votes else {"votes": False}),
             }
         )
         if recovered.torn is not None:
-            torn = recovered.torn
-            self.write(
-                {
-                    "event": "tail_cut",
-                    "segment": torn.segment,
-                    "number": torn.number,
-                    "bytes": torn.byte_count,
-                }
-            )
+            self.write(recovered.torn.line())
         for number, on_disk in sorted(recovered.instances.items()):
             stored = world.roles.recover(on_disk)
             self.write(recovered_line(number, stored))
@@ -427,24 +414,20 @@ class Node:
     def link_lost(self, peer: protocol.NodeId) -> None:
         """The link to a peer is gone."""
         if self.up:
-            self.write(
-                {"event": "link_down", "peer": protocol.node_name(peer), "reason": "no answer"}
-            )
+            self._stamp(_about("link_down", "peer", peer), "reason", "no answer")
 
     def link_found(self, peer: protocol.NodeId) -> str:
         """A link came up: tell what the peer missed; the line that asks it what was missed here."""
-        self.write({"event": "link_up", "peer": protocol.node_name(peer)})
+        self._stamp(_about("link_up", "peer", peer))
         for number in sorted(self.states):
             if not self.states[number].settled:
                 self.give(steps.TABLE.given(protocol.LinkUp(number, peer)))
-        self.write({"event": "status_sent", "to": protocol.node_name(peer)})
+        self._stamp(_about("status_sent", "to", peer))
         return f"{self.prefix}{self.seq}"
 
     def answer_all(self, source: protocol.NodeId, learned: set[int], question: str) -> None:
         """Answer a question about all instances: what is learned here and not there."""
-        self.write(
-            {"event": "status_received", "source": protocol.node_name(source), "cause": question}
-        )
+        self._stamp(_about("status_received", "source", source), "cause", question)
         for number, state in sorted(self.states.items()):
             if number not in learned and state.learned:
                 self.give(
@@ -453,19 +436,25 @@ class Node:
 
     def write(self, fields: Line, cause: str | None = None) -> None:
         """Write a line of this node; its name is then ``prefix`` and ``seq``."""
+        self._stamp(steps.BLANK | fields, "cause", cause)
+
+    def _stamp(self, form: Line, name: str = "", field: object = None) -> None:
+        """Write a line that has a blank header, with one more field unless that is ``None``."""
         self.seq += 1
         world = self.world
         world.line_count += 1
-        if not world.keeps_log:
-            return
-        line = {
-            "v": 1,
-            "node": self.name,
-            "incarnation": self.incarnation,
-            "seq": self.seq,
-            "at_ns": world.now_ns,
-            **fields,
-        }
-        if cause is not None:
-            line["cause"] = cause
-        world.lines.append(line)
+        if world.keeps_log:
+            line = form.copy()
+            line["node"] = self.name
+            line["incarnation"] = self.incarnation
+            line["seq"] = self.seq
+            line["at_ns"] = world.now_ns
+            if field is not None:
+                line[name] = field
+            world.lines.append(line)
+
+
+@cache
+def _about(event: str, name: str, peer: protocol.NodeId) -> Line:
+    """The form of a line that tells nothing but a peer: each start makes six for each."""
+    return steps.BLANK | {"event": event, name: protocol.node_name(peer)}

@@ -14,12 +14,15 @@ from dataclasses import dataclass
 from typing import Final
 
 from paxos import protocol
-from paxos.events import Line
-from paxos.protocol.kinds import REPLIES, message_kind
+from paxos.events import HEADER, SCHEMA_VERSION, Line
+from paxos.protocol.kinds import REPLIES, input_kind, instance_of
 from paxos.recorder import record
 
 STATE_LIMIT: Final = 5_000
 """How many states are kept; with one more all are forgotten, and met anew."""
+
+BLANK: Final[Line] = dict.fromkeys(HEADER) | {"v": SCHEMA_VERSION}
+"""A header to be filled in. Each line here has one: a copy is cheaper than a new line."""
 
 
 class Given:
@@ -40,23 +43,12 @@ class Given:
         self.source: protocol.NodeId = 0
         self.is_reply = False
         self.timer: tuple[int, protocol.Timer, int] | None = None
-        match given:
-            case protocol.Received(source, message, answer):
-                self.instance = message.instance
-                self.kind = message_kind(message)
-                self.source = source
-                self.is_reply = self.kind in REPLIES or (
-                    isinstance(message, protocol.Learn) and answer
-                )
-            case protocol.ProposeRequested(instance):
-                self.instance, self.kind = instance, "propose"
-            case protocol.TimeoutFired(instance, timer, token):
-                self.instance, self.kind = instance, "timeout"
-                self.timer = instance, timer, token
-            case protocol.LinkUp(instance):
-                self.instance, self.kind = instance, "link_up"
-            case protocol.Started(instance):
-                self.instance, self.kind = instance, "started"
+        self.instance, self.kind = instance_of(given), input_kind(given)
+        if isinstance(given, protocol.Received):
+            self.source = given.source
+            self.is_reply = self.kind in REPLIES or (self.kind == "learn" and given.answer)
+        elif isinstance(given, protocol.TimeoutFired):
+            self.timer = given.instance, given.timer, given.token
 
 
 @dataclass(slots=True, eq=False)
@@ -122,7 +114,7 @@ class Step:
     """What the core made of one input.
 
     Attributes:
-        line: the input's, without header and cause.
+        line: the input's, without its cause.
         acts: the effects, in order.
     """
 
@@ -206,12 +198,12 @@ class StepCache:
         )
         node = before.instance.config.node_id
         acts = [
-            self._act(effect, line, node, answers=answers, is_last=sends[-1:] == [place])
+            self._act(effect, BLANK | line, node, answers=answers, is_last=sends[-1:] == [place])
             for place, (effect, line) in enumerate(zip(effects, recorded.effects, strict=True))
             # An Ignore has no line and asks for nothing.
             if line is not None
         ]
-        return Step(recorded.given, self.state(after), tuple(acts), given)
+        return Step(BLANK | recorded.given, self.state(after), tuple(acts), given)
 
     def _act(
         self,

@@ -28,8 +28,6 @@ from paxos.storage import KEEPING, Keeping, StorageError
 
 _MS: Final = 1_000_000
 
-assert SCHEMA_VERSION == 1, "Node.write puts the version of the schema on every line"
-
 __all__ = ["CLUSTER", "World"]
 
 
@@ -223,6 +221,21 @@ class World:
         """How long the next message travels."""
         conditions = self.conditions
         return self.chance.between(conditions.latency_least_us, conditions.latency_most_us) * 1_000
+
+    def close(self) -> None:
+        """Let go of nodes, disks and agenda; only the log is of use afterwards.
+
+        Nobody has to. But the parts of a world refer to each other, so that only
+        the collector would free them, later and at a higher price.
+        """
+        if not self.nodes:
+            return
+        for node in self.nodes.values():
+            del node.gate, node.world
+        self.nodes.clear()
+        self._agenda.clear()
+        self.on_answer = self.on_end = None
+        del self.network
 
     # --- what one can see -----------------------------------------------------------
 

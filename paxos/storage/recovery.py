@@ -42,6 +42,11 @@ class Torn:
     number: int
     byte_count: int
 
+    def line(self) -> dict[str, object]:
+        """That event, without its header."""
+        place = {"segment": self.segment, "number": self.number}
+        return {"event": "tail_cut", **place, "bytes": self.byte_count}
+
 
 @dataclass(frozen=True, slots=True)
 class Recovered:

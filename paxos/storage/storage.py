@@ -1,10 +1,11 @@
 """Writing: a directory is opened at each start, and only appended to."""
 
-from collections.abc import Collection, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Callable, Collection, Sequence
+from dataclasses import replace
+from typing import TypeVar, TypeVarTuple
 
 from paxos.protocol import NodeId, Record, node_name
-from paxos.storage.errors import SEE_TO_IT, ForeignDirectory, StorageFailed
+from paxos.storage.errors import SEE_TO_IT, ForeignDirectory, StorageError, StorageFailed
 from paxos.storage.files import Files
 from paxos.storage.formatting import format_directory as format_directory  # noqa: PLC0414 - programs find it here, too
 from paxos.storage.records import (
@@ -19,6 +20,9 @@ from paxos.storage.segments import (
     make_segment,
     segment_name,
 )
+
+_Arguments = TypeVarTuple("_Arguments")
+_Result = TypeVar("_Result")
 
 
 class Storage:
@@ -62,19 +66,20 @@ class Storage:
             StorageFailed: the write failed, or something did before. The
                 process must end.
         """
-        lines = self._encode(records)
-        size = sum(map(len, lines))
-        with self._single_try():
-            # A batch is never split: it goes where there is room for all of it.
-            if self._end + size + RESERVE_BYTES > self._byte_count:
-                # The seal takes a number, so each of these may grow by a digit,
-                # and its mark becomes that number.
-                growth = 1 if self._synced is None else 1 + len(str(self._record_count))
-                self._next_segment(size + growth * len(lines))
-                lines = self._encode(records)
-            first = self._record_count + 1
-            self._write(lines)
-        return list(range(first, first + len(lines)))
+        return self._once(self._append, records, self._encode(records))
+
+    def _append(self, records: Sequence[Record], lines: list[bytes]) -> list[int]:
+        data, count = b"".join(lines), len(lines)
+        # A batch is never split: it goes where there is room for all of it.
+        if self._end + len(data) + RESERVE_BYTES > self._byte_count:
+            # The seal takes a number, so each of these may grow by a digit,
+            # and its mark becomes that number.
+            growth = 1 if self._synced is None else 1 + len(str(self._record_count))
+            self._next_segment(len(data) + growth * count)
+            data = b"".join(self._encode(records))
+        first = self._record_count + 1
+        self._write(data, count)
+        return [*range(first, first + count)]
 
     def sync(self) -> None:
         """Return once all that was appended is durable. Only then may anyone be told of it.
@@ -83,8 +88,7 @@ class Storage:
             StorageFailed: the sync failed, or something did before. The
                 process must end.
         """
-        with self._single_try():
-            self._files.sync(self._name)
+        self._once(self._files.sync, self._name)
         self._move_mark()
 
     def _move_mark(self) -> None:
@@ -97,15 +101,14 @@ class Storage:
             encode_line(number, entry, self._synced) for number, entry in enumerate(entries, first)
         ]
 
-    def _write(self, lines: Sequence[bytes]) -> None:
-        data = b"".join(lines)
+    def _write(self, data: bytes, record_count: int) -> None:
         assert self._end + len(data) <= self._byte_count - 2, (
             "a record must not lengthen its segment"
         )
         if data:
             self._files.write(self._name, self._end, data)
         self._end += len(data)
-        self._record_count += len(lines)
+        self._record_count += record_count
 
     def _next_segment(self, size: int) -> None:
         """Go on in a new segment with room for ``size`` bytes.
@@ -117,35 +120,26 @@ class Storage:
         """
         name = segment_name(self._index + 1)
         byte_count = make_segment(self._files, name, b"", max(size, self.segment_room_bytes))
-        self._write(self._encode([SealedRecord(name)]))
+        self._write(self._encode([SealedRecord(name)])[0], 1)
         self._files.sync(self._name)
         self._move_mark()
         self._index, self._name = self._index + 1, name
         self._end, self._byte_count = 0, byte_count
 
-    def _single_try(self) -> "_SingleTry":
-        return _SingleTry(self)
-
-
-@dataclass(slots=True)
-class _SingleTry:
-    """Around a write or a sync. A class, because a generator costs more than a simulated write."""
-
-    storage: Storage
-
-    def __enter__(self) -> None:
-        storage = self.storage
-        if storage._failure is not None:
-            raise StorageFailed(f"{storage._files}: {storage._failure}; {SEE_TO_IT}.")
+    def _once(self, action: Callable[[*_Arguments], _Result], *arguments: *_Arguments) -> _Result:
+        """Write or sync, unless that has ever failed."""
+        if self._failure is not None:
+            raise StorageFailed(f"{self._files}: {self._failure}; {SEE_TO_IT}.")
         # Also when it ends in another way than by an error of the disk, an
         # interrupt say: how much was done is unknown then.
-        storage._failure = "an earlier write or sync did not end well"
-
-    def __exit__(self, _kind: object, error: BaseException | None, _trace: object) -> None:
-        if error is not None:
-            with located(self.storage._files):
-                raise error
-        self.storage._failure = None
+        self._failure = "an earlier write or sync did not end well"
+        try:
+            result = action(*arguments)
+        except (OSError, StorageError):
+            with located(self._files):
+                raise
+        self._failure = None
+        return result
 
 
 def open_storage(

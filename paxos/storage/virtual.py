@@ -39,11 +39,12 @@ class Killed(Exception):
 
 
 class _File:
-    """The content of a file: as it is read, on disk, and the writes in between."""
+    """The content of a file as it is read, and the writes that are on disk or on their way."""
 
     def __init__(self, content: bytes = b"") -> None:
         self.cached = bytearray(content)
-        self.durable = bytearray(content)
+        # Only a power loss asks what they come to.
+        self.synced = [(0, bytes(content))]
         self.unsynced: list[tuple[int, bytes]] = []
 
     def write(self, offset: int, data: bytes) -> None:
@@ -51,17 +52,19 @@ class _File:
         self.unsynced.append((offset, data))
 
     def sync(self) -> None:
-        for offset, data in self.unsynced:
-            _overwrite(self.durable, offset, data)
+        self.synced += self.unsynced
         self.unsynced.clear()
 
     def lose_power(self, keep: Callable[[int], int]) -> None:
         kept = keep(sum(len(data) for _, data in self.unsynced)) if self.unsynced else 0
         for offset, data in self.unsynced:
-            _overwrite(self.durable, offset, data[:kept])
+            self.synced.append((offset, data[:kept]))
             kept -= min(kept, len(data))
         self.unsynced.clear()
-        self.cached[:] = self.durable
+        self.cached.clear()
+        for offset, data in self.synced:
+            _overwrite(self.cached, offset, data)
+        self.synced = [(0, bytes(self.cached))]
 
 
 def _overwrite(content: bytearray, offset: int, data: bytes) -> None:
@@ -103,7 +106,7 @@ class VirtualFiles:
         count, error = self._begin(Verb.WRITE, len(data))
         if name not in self._names:
             self._link(None, name, _File())
-        self._names[name].write(offset, data[:count])
+        self._names[name].write(offset, data[:count] if error else data)
         if error:
             raise error
 
@@ -111,9 +114,9 @@ class VirtualFiles:
         """Make a file's content durable."""
         _, error = self._begin(Verb.SYNC)
         file = self._file(name)
-        if isinstance(error, OSError):
-            file.unsynced.clear()
         if error:
+            if isinstance(error, OSError):
+                file.unsynced.clear()
             raise error
         file.sync()
 
