@@ -1,7 +1,7 @@
 """What goes into the driver, and what comes back to whoever asked."""
 
 import asyncio
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from node.log import LineName
 from paxos import protocol
@@ -46,11 +46,10 @@ class Arrival:
     cause: LineName | None = None
     reply: asyncio.Future[Reply] | None = None
     left: asyncio.Future[None] | None = None
+    instance: int = field(init=False)
 
-    @property
-    def instance(self) -> int:
-        """The instance that it is for."""
-        return instance_of(self.given)
+    def __post_init__(self) -> None:
+        self.instance = instance_of(self.given)
 
     @property
     def kind(self) -> str:

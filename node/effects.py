@@ -11,7 +11,7 @@ and leaves in a later turn of the loop.
 import asyncio
 from collections.abc import Callable
 from dataclasses import dataclass, field
-from typing import Protocol
+from typing import Final, Protocol
 
 from node.arrivals import Arrival, Reply
 from node.disk import DiskThread
@@ -21,6 +21,8 @@ from paxos import protocol
 from paxos.chance import Chance
 from paxos.events import Line
 from paxos.protocol.kinds import answers
+
+_SAYINGS: Final = (protocol.Send, protocol.Answer)
 
 
 class Transport(Protocol):
@@ -74,13 +76,8 @@ class Step:
     leaving: list[tuple[protocol.NodeId, asyncio.Future[None]]] = field(default_factory=list)
 
     @property
-    def finished(self) -> bool:
-        """Whether all effects are carried out."""
-        return self.done == len(self.effects)
-
-    @property
     def next(self) -> protocol.Effect:
-        """The first that is not."""
+        """The first effect that is not carried out."""
         return self.effects[self.done]
 
 
@@ -129,22 +126,21 @@ class Effects:
         """Carry out what comes before the sync; collect the records."""
         written: list[Write] = []
         for step in steps:
-            while not step.finished:
-                effect = step.next
+            for effect in step.effects[step.done :]:
                 if isinstance(effect, protocol.Persist):
                     written.append(self._collect(step, effect))
                     if effect.sync:
                         break
-                elif self._waits_for_sync(step):
+                elif isinstance(effect, _SAYINGS) and self._waits_for_sync(step):
                     break
                 else:
                     self._perform(step)
         self.log.flush()
         return written
 
-    def _waits_for_sync(self, step: Step) -> bool:
+    def _waits_for_sync(self, _step: Step) -> bool:
         """Nothing is said before the batch is durable, even by a step that writes nothing."""
-        return isinstance(step.next, protocol.Send | protocol.Answer)
+        return True
 
     def _collect(self, step: Step, persist: protocol.Persist) -> Write:
         line = step.lines[step.done]
@@ -166,8 +162,8 @@ class Effects:
 
     def _up_to_record(self, step: Step) -> bool:
         """Carry out what comes after the sync, up to a further record; whether that was all."""
-        while not step.finished:
-            if isinstance(step.next, protocol.Persist):
+        for effect in step.effects[step.done :]:
+            if isinstance(effect, protocol.Persist):
                 return False
             self._perform(step)
         self._conclude(step)
@@ -182,33 +178,28 @@ class Effects:
 
     def _perform(self, step: Step) -> None:
         """Carry out the next effect, its line first."""
-        effect, line = step.next, step.lines[step.done]
+        effect, line = step.effects[step.done], step.lines[step.done]
         step.done += 1
-        match effect:
-            case protocol.Send(to, message):
-                assert line is not None, f"a message without a line: {message}"
-                ended = self._send(step.arrival, to, message, self.log.gather(line))
-                if ended is not None:
-                    step.leaving.append((to, ended))
-            case protocol.SetTimer():
-                assert line is not None, f"a timer without a line: {effect}"
-                after_ms = self.chance.between(effect.least_ms, effect.most_ms)
-                self.log.gather({**line, "after_ms": after_ms})
-                self.timers.set((effect.instance, effect.timer, effect.token), after_ms)
-            case protocol.CancelTimer(instance, timer, token):
-                assert line is not None, f"a timer without a line: {effect}"
-                self.log.gather(line)
-                self.timers.cancel((instance, timer, token))
-            case protocol.Answer():
-                assert line is not None, f"an answer without a line: {effect}"
-                self.log.gather(line)
-                self.answer(effect)
-            case protocol.Pass():
-                assert line is not None, f"a wish without a line: {effect}"
-                assert self.voters is not None, "it goes to a voter that could be reached"
-                self.voters.pass_on(effect, self.log.gather(line))
-            case protocol.Persist() | protocol.Ignore():
-                assert not isinstance(effect, protocol.Persist), "records go by way of the disk"
+        if line is None:
+            assert isinstance(effect, protocol.Ignore), f"an effect without a line: {effect}"
+            return
+        if isinstance(effect, protocol.SetTimer):
+            line["after_ms"] = self.chance.between(effect.least_ms, effect.most_ms)
+        self.log.gather(line)
+        if isinstance(effect, protocol.Send):
+            ended = self._send(step.arrival, effect.to, effect.message, self.log.last)
+            if ended is not None:
+                step.leaving.append((effect.to, ended))
+        elif isinstance(effect, protocol.SetTimer):
+            self.timers.set((effect.instance, effect.timer, effect.token), line["after_ms"])
+        elif isinstance(effect, protocol.CancelTimer):
+            self.timers.cancel((effect.instance, effect.timer, effect.token))
+        elif isinstance(effect, protocol.Answer):
+            self.answer(effect)
+        else:
+            assert isinstance(effect, protocol.Pass), "records go by way of the disk"
+            assert self.voters is not None, "it goes to a voter that could be reached"
+            self.voters.pass_on(effect, self.log.last)
 
     def _send(
         self, arrival: Arrival, to: protocol.NodeId, message: protocol.Message, line: LineName

@@ -41,7 +41,7 @@ class FailingEffects(Effects):
     # --- a broken variant's early messages ------------------------------------
 
     def _waits_for_sync(self, step: Step) -> bool:
-        return super()._waits_for_sync(step) and not _record_follows(step)
+        return not _record_follows(step)
 
     async def _up_to_sync(self, steps: list[Step]) -> list[Write]:
         sent_counts = [len(step.leaving) for step in steps]

@@ -108,10 +108,15 @@ class Log:
         assert not self._ended, f"a line behind the last one: {line}"
         self.flush()
         self._lines.line(line)
+        return self.last
+
+    @property
+    def last(self) -> LineName:
+        """The name of the last line, written or gathered."""
         return LineName(self.node, self.incarnation, self.seq)
 
-    def gather(self, line: Line) -> LineName:
-        """Number a line and keep it for the next write; return its name.
+    def gather(self, line: Line) -> None:
+        """Number a line and keep it for the next write.
 
         You must call :meth:`flush` before the disk, a peer or a client can
         learn of what the line tells, or of its name.
@@ -125,7 +130,6 @@ class Log:
             # The reference writes it (an integer beyond 64 bits), or says what is wrong.
             data = encode(whole)
         self._gathered.append(data)
-        return LineName(self.node, self.incarnation, self.seq)
 
     def flush(self) -> None:
         """Write the lines that are gathered, if any.

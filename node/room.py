@@ -57,19 +57,10 @@ class Room:
 
 def value_of(given: protocol.Input) -> str:
     """The value that an input brings; empty for none."""
-    match given:
-        case (
-            protocol.ProposeRequested(value=value)
-            | protocol.Received(
-                message=protocol.Accept(value=value)
-                | protocol.Accepted(value=value)
-                | protocol.Learn(value=value)
-            )
-            | protocol.Received(message=protocol.Promise(accepted=protocol.Proposal(value=value)))
-        ):
-            return value
-        case _:
-            return ""
+    holder: object = getattr(given, "message", given)
+    if isinstance(holder, protocol.Promise):
+        holder = holder.accepted
+    return getattr(holder, "value", "")
 
 
 def sharing(given: protocol.Input, instance: protocol.Instance) -> protocol.Input:
@@ -99,12 +90,9 @@ def _weight(instance: protocol.Instance) -> int:
 
 def _values(instance: protocol.Instance) -> set[str]:
     proposer, learner = instance.proposer, instance.learner
-    holders = (
-        instance.acceptor.accepted,
-        learner.learned,
-        proposer.pushing,
-        *proposer.wishes,
-        *(report.accepted for report in proposer.promises),
-        *(tally.proposal for tally in learner.tallies),
-    )
+    holders = [instance.acceptor.accepted, learner.learned, proposer.pushing, *proposer.wishes]
+    if proposer.promises:
+        holders += [report.accepted for report in proposer.promises]
+    if learner.tallies:
+        holders += [tally.proposal for tally in learner.tallies]
     return {holder.value for holder in holders if holder is not None}

@@ -17,6 +17,8 @@ from paxos.events.messages import CARRIED, NO_PAIR
 from paxos.protocol.kinds import FIELDS, KINDS
 from paxos.protocol.kinds import message_kind as message_kind  # noqa: PLC0414 - released here
 
+_COUNTED: Final = (protocol.Promise, protocol.Accepted, protocol.Nack)
+
 
 @dataclass(frozen=True, slots=True)
 class Recorded:
@@ -86,15 +88,16 @@ def carried_by(message: protocol.Message) -> dict[str, str]:
 
 def _input_line(given: protocol.Input, before: protocol.Instance, after: protocol.Instance) -> Line:
     match given:
-        case protocol.Received(source, message, answer):
+        case protocol.Received():
+            message = given.message
             line = {
                 "event": f"{message_kind(message)}_received",
                 "instance": message.instance,
-                "source": protocol.node_name(source),
+                "source": protocol.node_name(given.source),
                 **message_fields(message),
                 **_counted(message, after),
             }
-            if answer:
+            if given.answer:
                 line["answer"] = True
             return line
         case protocol.ProposeRequested(instance, request, value, timeout_ms):
@@ -130,6 +133,8 @@ def message_fields(message: protocol.Message) -> Line:
 
 def _counted(message: protocol.Message, after: protocol.Instance) -> Line:
     """How far a quorum has come with this reply: what a meter shows."""
+    if not isinstance(message, _COUNTED):
+        return {}
     proposer, quorum = after.proposer, after.config.quorum
     match message:
         case protocol.Promise(_, ballot) if ballot == proposer.ballot:
@@ -172,23 +177,17 @@ def _effect_line(
     effect: protocol.Effect, given: protocol.Input, after: protocol.Instance
 ) -> Line | None:
     match effect:
-        case protocol.Send(to, message):
-            return _sent_line(to, message, given, after)
-        case protocol.Persist(written):
-            return _persist_line(written)
-        case protocol.SetTimer(instance, timer, token):
+        case protocol.Send():
+            return _sent_line(effect.to, effect.message, given, after)
+        case protocol.Persist():
+            return _persist_line(effect.record)
+        case protocol.SetTimer() | protocol.CancelTimer():
+            is_set = isinstance(effect, protocol.SetTimer)
             return {
-                "event": "timer_set",
-                "instance": instance,
-                "timer": str(timer),
-                "token": token,
-            }
-        case protocol.CancelTimer(instance, timer, token):
-            return {
-                "event": "timer_cancelled",
-                "instance": instance,
-                "timer": str(timer),
-                "token": token,
+                "event": "timer_set" if is_set else "timer_cancelled",
+                "instance": effect.instance,
+                "timer": str(effect.timer),
+                "token": effect.token,
             }
         case protocol.Answer(instance, request, outcome, wanted, learned, reason):
             return {

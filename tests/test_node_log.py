@@ -39,7 +39,8 @@ def lines(draw):
 def test_a_gathered_line_has_the_bytes_of_the_reference(line):
     """Whatever a field holds: wide integers, control characters, floats in free fields."""
     log = Log(2, 3, writes := Writes(), now_ns=lambda: 7)
-    assert str(log.gather(line)) == "n2/3/1"
+    log.gather(line)
+    assert str(log.last) == "n2/3/1"
     log.flush()
     head = {"v": SCHEMA_VERSION, "node": "n2", "incarnation": 3, "seq": 1, "at_ns": 7}
     assert writes == [encode(line | head)]

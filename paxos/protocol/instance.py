@@ -181,8 +181,8 @@ class Instance:
 
     def _dispatch(self, given: Input) -> tuple["Instance", list[Effect]]:
         match given:
-            case Received(source, message, answer):
-                return self._on_message(source, message, answer=answer)
+            case Received():
+                return self._on_message(given.source, given.message, answer=given.answer)
             case ProposeRequested():
                 return self._on_propose(given)
             case TimeoutFired():
