@@ -64,7 +64,7 @@ class Asked:
 
 
 @dataclass(frozen=True, slots=True)
-class Wish:
+class ProposeCall:
     """A client's ``Propose``."""
 
     instance: int
@@ -137,7 +137,9 @@ class Codec:
             case wire.LearnRequest():
                 return Asked(source, self._learn(instance, request), cause)
 
-    def wish(self, request: wire.ProposeRequest, default_timeout_ms: int, most_ms: int) -> Wish:
+    def wish(
+        self, request: wire.ProposeRequest, default_timeout_ms: int, most_ms: int
+    ) -> ProposeCall:
         """Read a client's wish.
 
         Args:
@@ -157,7 +159,7 @@ class Codec:
                 "timeout too long",
                 f"timeout_ms is {request.timeout_ms}; a client waits {most_ms} at most",
             )
-        return Wish(_instance(request.instance), _value(request.value), timeout_ms, cause)
+        return ProposeCall(_instance(request.instance), _value(request.value), timeout_ms, cause)
 
     def question(self, request: wire.StatusRequest) -> Question:
         """Read a ``Status`` request.
@@ -546,3 +548,6 @@ def _learned_out(known: protocol.Learn | protocol.LearnedRecord) -> wire.Learned
         value=known.value.encode(),
         acceptors=known.acceptors,
     )
+
+
+Wish = ProposeCall  # Released under this name.

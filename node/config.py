@@ -42,11 +42,10 @@ def _setting(
     parse: Callable[[str], Any],
     about: str,
     *,
-    unit: str = "",
     default: Any = dataclasses.MISSING,
-    shown: str | None = None,
+    bounds: tuple[int, int] | None = None,
 ) -> Any:
-    metadata = {"parse": parse, "about": about, "unit": unit, "shown": shown}
+    metadata = {"parse": parse, "about": about, "bounds": bounds}
     return dataclasses.field(default=default, metadata=metadata)
 
 
@@ -59,8 +58,8 @@ def _count(least: int, most: int) -> Callable[[str], int]:
     return parse
 
 
-def _number(about: str, unit: str, default: int, least: int, most: int) -> Any:
-    return _setting(_count(least, most), about, unit=unit, default=default)
+def _number(about: str, default: int, least: int, most: int) -> Any:
+    return _setting(_count(least, most), about, default=default, bounds=(least, most))
 
 
 def _text(pattern: str, form: str) -> Callable[[str], str]:
@@ -146,6 +145,10 @@ def _yes_or_no(text: str) -> bool:
     return text == "yes"
 
 
+def _switch(about: str, *, default: bool = False) -> Any:
+    return _setting(_yes_or_no, about, default=default)
+
+
 def _scheme(text: str) -> NumberScheme:
     try:
         return NumberScheme(text)
@@ -193,7 +196,7 @@ class Config:
         "A file that is touched while the node serves; on tmpfs, best.",
         default="",
     )
-    health_interval_ms: int = _number("How often it is touched.", "ms", 500, 10, 60_000)
+    health_interval_ms: int = _number("How often it is touched.", 500, 10, 60_000)
     seed: int | None = _setting(
         _count(0, 2**64 - 1),
         "Decides chance (jitter, drops); without it the operating system does.",
@@ -209,72 +212,47 @@ class Config:
         "Runs the roles of this Python file, under the name of `--unsafe-variant`. Not for data.",
         default="",
     )
-    unsafe_manual: bool = _setting(
-        _yes_or_no,
+    unsafe_manual: bool = _switch(
         "Lets no message and no timer move by itself: the orchestrator hands over each. "
-        "Who can inject can forge. Not for data.",
-        default=False,
-        shown="no",
+        "Who can inject can forge. Not for data."
     )
-    unsafe_faults: bool = _setting(
-        _yes_or_no,
-        "Lets the orchestrator make the disk fail. Not for data.",
-        default=False,
-        shown="no",
-    )
+    unsafe_faults: bool = _switch("Lets the orchestrator make the disk fail. Not for data.")
 
     propose_timeout_ms: int = _number(
-        "How long a client waits that doesn't say how long.", "ms", 10_000, 1, 3_600_000
+        "How long a client waits that doesn't say how long.", 10_000, 1, 3_600_000
     )
     propose_timeout_most_ms: int = _number(
-        "The longest that a client may wait.", "ms", 600_000, 1, 3_600_000
+        "The longest that a client may wait.", 600_000, 1, 3_600_000
     )
-    call_timeout_ms: int = _number("The deadline of a call to a peer.", "ms", 1_000, 10, 600_000)
+    call_timeout_ms: int = _number("The deadline of a call to a peer.", 1_000, 10, 600_000)
     stop_grace_ms: int = _number(
-        "How long a stop waits for replies that are on their way.",
-        "ms",
-        500,
-        0,
-        60_000,
+        "How long a stop waits for replies that are on their way.", 500, 0, 60_000
     )
     reconnect_least_ms: int = _number(
-        "The first wait before a lost connection is tried again.",
-        "ms",
-        100,
-        10,
-        60_000,
+        "The first wait before a lost connection is tried again.", 100, 10, 60_000
     )
-    reconnect_most_ms: int = _number("The longest such wait.", "ms", 500, 10, 60_000)
+    reconnect_most_ms: int = _number("The longest such wait.", 500, 10, 60_000)
     connect_timeout_ms: int = _number(
-        "How long one attempt to connect may take.", "ms", 2_000, 2_000, 600_000
+        "How long one attempt to connect may take.", 2_000, 2_000, 600_000
     )
     keepalive_time_ms: int = _number(
-        "How long a silent connection is trusted.", "ms", 1_000, 500, 600_000
+        "How long a silent connection is trusted.", 1_000, 500, 600_000
     )
     keepalive_timeout_ms: int = _number(
-        "How long its peer has to answer a ping.", "ms", 1_000, 10, 600_000
+        "How long its peer has to answer a ping.", 1_000, 10, 600_000
     )
     refusal_interval_ms: int = _number(
-        "How far apart lines about refusals of one kind are.",
-        "ms",
-        5_000,
-        10,
-        600_000,
+        "How far apart lines about refusals of one kind are.", 5_000, 10, 600_000
     )
 
     queue_limit_count: int = _number(
-        "How many requests may wait for the driver.", "", 4_096, 1, 1_000_000
+        "How many requests may wait for the driver.", 4_096, 1, 1_000_000
     )
-    batch_limit_count: int = _number(
-        "How many instances share one sync at most.", "", 128, 1, 100_000
-    )
-    propose_limit_count: int = _number(
-        "How many clients may wait at once.", "", 1_024, 1, 1_000_000
-    )
-    call_limit_count: int = _number("How many calls are served at once.", "", 4_096, 1, 1_000_000)
+    batch_limit_count: int = _number("How many instances share one sync at most.", 128, 1, 100_000)
+    propose_limit_count: int = _number("How many clients may wait at once.", 1_024, 1, 1_000_000)
+    call_limit_count: int = _number("How many calls are served at once.", 4_096, 1, 1_000_000)
     instance_limit_count: int = _number(
         "How many instances the node remembers; no new one is begun beyond.",
-        "",
         100_000,
         1,
         100_000_000,
@@ -282,48 +260,23 @@ class Config:
     state_limit_bytes: int = _number(
         "How much memory instances may take before new ones are refused; open ones get a "
         "quarter more.",
-        "bytes",
         268_435_456,
         1_048_576,
         2**40,
     )
     message_limit_bytes: int = _number(
-        "The largest message that is read.",
-        "bytes",
-        4_194_304,
-        1_048_576,
-        268_435_456,
+        "The largest message that is read.", 4_194_304, 1_048_576, 268_435_456
     )
-    status_limit_count: int = _number(
-        "How many instances a page of Status holds.", "", 100, 1, 10_000
-    )
+    status_limit_count: int = _number("How many instances a page of Status holds.", 100, 1, 10_000)
     status_limit_bytes: int = _number(
-        "How many bytes of values end a page of Status.",
-        "bytes",
-        524_288,
-        1,
-        134_217_728,
+        "How many bytes of values end a page of Status.", 524_288, 1, 134_217_728
     )
     held_limit_count: int = _number(
-        "How many messages the gate holds; further ones are dropped.",
-        "",
-        10_000,
-        1,
-        1_000_000,
+        "How many messages the gate holds; further ones are dropped.", 10_000, 1, 1_000_000
     )
-    rule_limit_count: int = _number(
-        "How many rules the gate takes.",
-        "",
-        1_000,
-        1,
-        100_000,
-    )
+    rule_limit_count: int = _number("How many rules the gate takes.", 1_000, 1, 100_000)
     settings_limit_count: int = _number(
-        "How many ranges of instances may have settings of their own.",
-        "",
-        10_000,
-        1,
-        1_000_000,
+        "How many ranges of instances may have settings of their own.", 10_000, 1, 1_000_000
     )
 
     number_scheme: NumberScheme = _setting(  # noqa: RUF009 - it is a field
@@ -332,55 +285,37 @@ class Config:
         default=_CORE.scheme,
     )
     patience_ms: int = _number(
-        "How long a proposer waits for a quorum in either phase.",
-        "ms",
-        _CORE.patience_ms,
-        1,
-        600_000,
+        "How long a proposer waits for a quorum in either phase.", _CORE.patience_ms, 1, 600_000
     )
-    backoff: bool = _setting(
-        _yes_or_no,
-        "Whether a proposer waits before it tries again.",
-        default=_CORE.backoff,
-        shown="yes",
+    backoff: bool = _switch(
+        "Whether a proposer waits before it tries again.", default=_CORE.backoff
     )
     backoff_base_ms: int = _number(
         "The longest wait before its second attempt; doubles with every further one.",
-        "ms",
         _CORE.backoff_base_ms,
         0,
         600_000,
     )
-    backoff_most_ms: int = _number(
-        "Where the doubling ends.", "ms", _CORE.backoff_most_ms, 0, 600_000
-    )
+    backoff_most_ms: int = _number("Where the doubling ends.", _CORE.backoff_most_ms, 0, 600_000)
     attempt_limit_count: int = _number(
         "How many ballots it begins once no client waits any more.",
-        "",
         _CORE.attempt_limit,
         1,
         1_000_000,
     )
     learn_interval_ms: int = _number(
         "How often a peer is told again, and how soon a node first asks.",
-        "ms",
         _CORE.learn_interval_ms,
         1,
         600_000,
     )
     learn_timeout_ms: int = _number(
         "After how long a node that can't find out starts a ballot of its own.",
-        "ms",
         _CORE.learn_timeout_ms,
         1,
         600_000,
     )
-    own_ballots: bool = _setting(
-        _yes_or_no,
-        "Whether it does so.",
-        default=_CORE.own_ballots,
-        shown="yes",
-    )
+    own_ballots: bool = _switch("Whether it does so.", default=_CORE.own_ballots)
 
     def with_core(self, changed: Mapping[str, Any]) -> "Config":
         """The same with some of the core's settings changed, by the core's names."""
@@ -398,6 +333,10 @@ class Config:
             if isinstance(getattr(self, field.name), int | bool | NumberScheme)
             and field.name != "node"
         }
+
+
+BOUNDS: Final = {field.name: field.metadata["bounds"] for field in dataclasses.fields(Config)}
+"""The least and the most of each setting; ``None`` for one that is no number."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -426,15 +365,14 @@ def setting_docs() -> list[SettingDoc]:
     for field in dataclasses.fields(Config):
         if field.default is dataclasses.MISSING:
             default = "must be given"
-        elif field.metadata["shown"] is not None:
-            default = field.metadata["shown"]
+        elif isinstance(field.default, bool):
+            default = "yes" if field.default else "no"
         elif field.default in ("", None, ()):
             default = "none"
         else:
             default = str(field.default)
-        docs.append(
-            SettingDoc(field.name, field.metadata["unit"], default, field.metadata["about"])
-        )
+        unit = next((unit for unit in ("ms", "bytes") if field.name.endswith(f"_{unit}")), "")
+        docs.append(SettingDoc(field.name, unit, default, field.metadata["about"]))
     return docs
 
 

@@ -13,7 +13,7 @@ import grpc
 
 from node.callers import closed_to
 from node.codec import NUMBER_LIMIT, WireError
-from node.config import Config
+from node.config import BOUNDS, Config
 from node.driver import Driver
 from node.failpoints import Failpoints
 from node.files import RealFiles
@@ -22,7 +22,7 @@ from node.hand import Hand
 from node.log import Log
 from node.peers import Links, Peer
 from node.refusals import Refused
-from node.services import Behaviour, Context
+from node.services import Behaviour, Context, behaviours_of
 from node.stream import CallFailed
 from node.wire import control_pb2 as wire
 from node.wire import paxos_pb2
@@ -31,14 +31,15 @@ from paxos.faults.failpoints import Armed
 from paxos.faults.gate import KINDS, PROBE, SHARED, Action, Passage, Rule
 from paxos.protocol import GUESTS, NodeId, NumberScheme
 from paxos.protocol.config import CORE_NAMES, PUBLIC_NAMES
+from paxos.protocol.kinds import OTHER_INPUTS
 
 CONTROL: Final = wire.DESCRIPTOR.services_by_name["Control"]
 
-INPUT_KINDS: Final = KINDS - {PROBE} | {"propose", "timeout", "link_up", "started"}
+INPUT_KINDS: Final = KINDS - {PROBE} | {*OTHER_INPUTS.values()}
 """The inputs whose records a failpoint may mean."""
 
 DURATION_LIMIT_MS: Final = 600_000
-"""The longest delay, back-off or patience that can be asked for."""
+"""The longest delay or probe that can be asked for."""
 
 COPIES_LIMIT_COUNT: Final = 9
 """How many times more a rule may let a message pass."""
@@ -46,8 +47,7 @@ COPIES_LIMIT_COUNT: Final = 9
 IDENTITY_LIMIT_COUNT: Final = 64
 """How many characters a run's identity may have."""
 
-ATTEMPT_LIMIT_COUNT: Final = 1_000_000
-"""The highest limit of attempts that can be asked for."""
+ATTEMPT_LIMIT_COUNT: Final = BOUNDS["attempt_limit_count"][1]  # Released under this name.
 
 _FAILPOINTS: Final = {getattr(wire.ArmFailpointRequest, point.name): point for point in Failpoint}
 _ACTIONS: Final = {getattr(wire.GateRule, action.name): action for action in Action}
@@ -57,7 +57,6 @@ class ControlService:
     """The behaviours of the Control service.
 
     Args:
-        config: who this is, and the limits.
         log: takes ``settings_changed``; knows the last line.
         peers: called by ``Probe``.
         files: may be made to fail.
@@ -90,24 +89,10 @@ class ControlService:
 
     def behaviours(self) -> dict[str, Behaviour]:
         """What each method does."""
-        methods: dict[str, Behaviour] = {
-            "Info": self.info,
-            "SetGate": self.set_gate,
-            "Held": self.held,
-            "Release": self.release,
-            "ArmFailpoint": self.arm_failpoint,
-            "DisarmFailpoints": self.disarm_failpoints,
-            "LosePower": self.lose_power,
-            "Configure": self.configure,
-            "Probe": self.probe,
-            "Shutdown": self.shutdown,
-            "FailDisk": self.fail_disk,
-            "Settle": self.settle,
-            "Deliver": self.deliver,
-            "Fire": self.fire,
+        return {
+            name: closed_to(self._config.control_refuses, behaviour)
+            for name, behaviour in behaviours_of(self, CONTROL).items()
         }
-        peers = self._config.control_refuses
-        return {name: closed_to(peers, behaviour) for name, behaviour in methods.items()}
 
     async def info(self, request: wire.InfoRequest, _context: Context) -> wire.InfoReply:
         """Who this is, and what is in force."""
@@ -388,19 +373,8 @@ class ControlService:
                 f"last_instance of rule {name!r}",
             )
         _check_measures(rule, action)
-        return Rule(
-            name,
-            action,
-            rule.source,
-            rule.to,
-            tuple(rule.kinds),
-            rule.first_instance,
-            rule.last_instance,
-            rule.percent,
-            rule.delay_ms,
-            rule.delay_most_ms,
-            rule.copies,
-        )
+        given = {field.name: getattr(rule, field.name) for field in dataclasses.fields(Rule)}
+        return Rule(**given | {"action": action, "kinds": tuple(rule.kinds)})
 
 
 def _check_measures(rule: wire.GateRule, action: Action) -> None:
@@ -443,29 +417,13 @@ def _changes(settings: wire.Settings) -> dict[str, Any]:
     changes: dict[str, Any] = {}
     for field, value in settings.ListFields():
         name = CORE_NAMES[field.name]
-        match field.name:
-            case "number_scheme":
-                if value not in list(NumberScheme):
-                    raise WireError(
-                        "bad settings",
-                        f"number_scheme is {value!r}; known are {', '.join(NumberScheme)}",
-                    )
-                changes[name] = NumberScheme(value)
-            case "backoff" | "own_ballots":
-                changes[name] = value
-            case "attempt_limit_count":
-                if not 1 <= value <= ATTEMPT_LIMIT_COUNT:
-                    raise WireError(
-                        "bad settings",
-                        f"{field.name} is {value}: it must be 1 to {ATTEMPT_LIMIT_COUNT}",
-                    )
-                changes[name] = value
-            case _:
-                least_ms = 0 if field.name.startswith("backoff") else 1
-                if not least_ms <= value <= DURATION_LIMIT_MS:
-                    raise WireError(
-                        "bad settings",
-                        f"{field.name} is {value}: it must be {least_ms} to {DURATION_LIMIT_MS}",
-                    )
-                changes[name] = value
+        if name == "scheme" and value not in list(NumberScheme):
+            known = ", ".join(NumberScheme)
+            raise WireError("bad settings", f"{field.name} is {value!r}; known are {known}")
+        least, most = BOUNDS[field.name] or (value, value)
+        if not least <= value <= most:
+            raise WireError(
+                "bad settings", f"{field.name} is {value}: it must be {least} to {most}"
+            )
+        changes[name] = NumberScheme(value) if name == "scheme" else value
     return changes

@@ -33,7 +33,7 @@ from typing import Final
 from node import failing
 from node.arrivals import Arrival, Reply
 from node.disk import DiskThread
-from node.effects import Step, Transport, Voters
+from node.effects import OpenStep, Transport, Voters
 from node.failpoints import Failpoints
 from node.log import LineName, Log
 from node.room import Room, sharing, value_of
@@ -335,7 +335,7 @@ class Driver:
         accepted = None if known is None else known.acceptor.accepted
         return max(len(value_of(arrival.given)), 0 if accepted is None else len(accepted.value))
 
-    def _step(self, arrival: Arrival) -> Step | None:
+    def _step(self, arrival: Arrival) -> OpenStep | None:
         """Give an input to the core; ``None`` where there is no room for what would come of it."""
         number = arrival.instance
         known = self.instances.get(number)
@@ -357,7 +357,7 @@ class Driver:
         cause = None if arrival.cause is None else str(arrival.cause)
         recorded = record(given, before, effects, after, cause)
         self._log.gather(recorded.given)
-        return Step(arrival, effects, recorded.effects)
+        return OpenStep(arrival, effects, recorded.effects)
 
     def _turn_away(self, arrival: Arrival, refusal: Reply) -> None:
         """The core is pure, so a step that is not adopted never was: its message counts as lost."""

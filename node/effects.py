@@ -62,7 +62,7 @@ class Voters(Protocol):
 
 
 @dataclass(slots=True, eq=False)
-class Step:
+class OpenStep:
     """What the core made of one input; the first ``done`` effects are carried out.
 
     ``leaving`` are addressee and end of the messages among them, where there is an end to
@@ -85,7 +85,7 @@ class Step:
 class Write:
     """A record on its way to the disk."""
 
-    step: Step
+    step: OpenStep
     persist: protocol.Persist
     line: Line
 
@@ -108,7 +108,7 @@ class Effects:
     voters: Voters | None
     answer: Callable[[protocol.Answer], None]
 
-    async def carry_out(self, steps: list[Step]) -> None:
+    async def carry_out(self, steps: list[OpenStep]) -> None:
         """Carry out all effects of a batch; its records share one sync."""
         # The correct core's lists hold their records ahead of every Send, and
         # one turn of this loop does it all.
@@ -122,7 +122,7 @@ class Effects:
             steps = [step for step in steps if not self._up_to_record(step)]
             self.log.flush()
 
-    async def _up_to_sync(self, steps: list[Step]) -> list[Write]:
+    async def _up_to_sync(self, steps: list[OpenStep]) -> list[Write]:
         """Carry out what comes before the sync; collect the records."""
         written: list[Write] = []
         for step in steps:
@@ -138,11 +138,11 @@ class Effects:
         self.log.flush()
         return written
 
-    def _waits_for_sync(self, _step: Step) -> bool:
+    def _waits_for_sync(self, _step: OpenStep) -> bool:
         """Nothing is said before the batch is durable, even by a step that writes nothing."""
         return True
 
-    def _collect(self, step: Step, persist: protocol.Persist) -> Write:
+    def _collect(self, step: OpenStep, persist: protocol.Persist) -> Write:
         line = step.lines[step.done]
         assert line is not None, f"a record without a line: {persist}"
         if not persist.sync:
@@ -160,7 +160,7 @@ class Effects:
             if one.persist.sync:
                 self.log.gather({**one.line, "number": number})
 
-    def _up_to_record(self, step: Step) -> bool:
+    def _up_to_record(self, step: OpenStep) -> bool:
         """Carry out what comes after the sync, up to a further record; whether that was all."""
         for effect in step.effects[step.done :]:
             if isinstance(effect, protocol.Persist):
@@ -169,14 +169,14 @@ class Effects:
         self._conclude(step)
         return True
 
-    def _conclude(self, step: Step) -> None:
+    def _conclude(self, step: OpenStep) -> None:
         """Whoever asked and got no answer is told why."""
         reply = step.arrival.reply
         if reply is not None and not reply.done():
             reasons = [e.reason for e in step.effects if isinstance(e, protocol.Ignore)]
             reply.set_result(Reply(None, None, "; ".join(reasons)))
 
-    def _perform(self, step: Step) -> None:
+    def _perform(self, step: OpenStep) -> None:
         """Carry out the next effect, its line first."""
         effect, line = step.effects[step.done], step.lines[step.done]
         step.done += 1

@@ -10,16 +10,11 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from node.arrivals import Arrival
-from node.effects import Effects, Step, Write
+from node.effects import Effects, OpenStep, Write
 from node.failpoints import Failpoints
 from paxos.events.failpoints import Failpoint
 from paxos.faults.failpoints import Armed
-from paxos.protocol import (
-    Answer,
-    NodeId,
-    Persist,
-    Send,
-)
+from paxos.protocol import Answer, NodeId, Persist, Send
 from paxos.protocol.kinds import message_kind
 
 EARLY_LIMIT_S: Final = 1.0
@@ -40,10 +35,10 @@ class FailingEffects(Effects):
 
     # --- a broken variant's early messages ------------------------------------
 
-    def _waits_for_sync(self, step: Step) -> bool:
+    def _waits_for_sync(self, step: OpenStep) -> bool:
         return not _record_follows(step)
 
-    async def _up_to_sync(self, steps: list[Step]) -> list[Write]:
+    async def _up_to_sync(self, steps: list[OpenStep]) -> list[Write]:
         sent_counts = [len(step.leaving) for step in steps]
         written = await super()._up_to_sync(steps)
         # What was sent ahead of its record must really be out before the write: that is the bug.
@@ -71,7 +66,7 @@ class FailingEffects(Effects):
         await super()._to_disk(written)
         await self._strike_if_due(Failpoint.AFTER_SYNC, synced)
 
-    def _up_to_record(self, step: Step) -> bool:
+    def _up_to_record(self, step: OpenStep) -> bool:
         between = self._sends_before_dying(step)
         if between is None:
             return super()._up_to_record(step)
@@ -85,7 +80,7 @@ class FailingEffects(Effects):
                 return True
         return False
 
-    def _conclude(self, step: Step) -> None:
+    def _conclude(self, step: OpenStep) -> None:
         due = self._due(Failpoint.AFTER_REPLY, [step.arrival])
         if due is not None and _has_replied(step):
             self._die_after(due[0], step, [end for _, end in step.leaving])
@@ -107,7 +102,7 @@ class FailingEffects(Effects):
             await self.transport.settled()
             self.failpoints.strike(*due)
 
-    def _sends_before_dying(self, step: Step) -> tuple[str, Armed] | None:
+    def _sends_before_dying(self, step: OpenStep) -> tuple[str, Armed] | None:
         """The kind of message between two of which the process must end, if it must."""
         if not self.failpoints.armed:
             return None
@@ -122,19 +117,19 @@ class FailingEffects(Effects):
                 return kind, armed
         return None
 
-    def _die_after(self, armed: Armed, step: Step, ends: list[asyncio.Future[None]]) -> None:
+    def _die_after(self, armed: Armed, step: OpenStep, ends: list[asyncio.Future[None]]) -> None:
         # The loop goes on meanwhile: a message may be to this very node.
         self.dying = True
         number = step.arrival.instance
         asyncio.gather(*ends).add_done_callback(lambda _: self.failpoints.strike(armed, number))
 
 
-def _record_follows(step: Step) -> bool:
+def _record_follows(step: OpenStep) -> bool:
     """Whether a record that must be synced is still to be written."""
     return any(isinstance(effect, Persist) and effect.sync for effect in step.effects[step.done :])
 
 
-def _has_replied(step: Step) -> bool:
+def _has_replied(step: OpenStep) -> bool:
     """Whether it sends or answers something, and all of that is on its way."""
     told = [isinstance(effect, Send | Answer) for effect in step.effects]
     return any(told) and not any(told[step.done :])

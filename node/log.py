@@ -77,7 +77,6 @@ class Log:
     """The lines of one incarnation.
 
     Args:
-        incarnation: which start of it this is.
         output: takes the bytes of each line.
         now_ns: wall time; for people, no rule uses it.
     """

@@ -243,7 +243,6 @@ class Carrier:
     Implements :class:`node.effects.Transport` and :class:`node.effects.Voters`.
 
     Args:
-        codec: reads and writes what goes over the wire.
         log: takes ``call_failed``.
     """
 

@@ -12,7 +12,6 @@ class Refused(Exception):
     """A request that is not carried out; the text tells its sender why.
 
     Attributes:
-        status: the gRPC status that it gets.
         rule: a short name of the rule; there are few, whatever is sent.
         told: whether the log has told of it already, or need not.
     """

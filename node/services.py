@@ -5,6 +5,7 @@ drives: see ``node/driver.py``.
 """
 
 import asyncio
+import re
 from collections.abc import Awaitable, Callable, Mapping
 from typing import Any, Final, TypeVar
 
@@ -30,6 +31,14 @@ Behaviour = Callable[[Any, Context], Awaitable[Protobuf]]
 Parsed = TypeVar("Parsed", bound=Protobuf)
 
 PAXOS: Final = wire.DESCRIPTOR.services_by_name["Paxos"]
+
+
+def behaviours_of(servicer: object, service: ServiceDescriptor) -> dict[str, Behaviour]:
+    """For each method that ``proto/`` names, the servicer's: ``SetGate`` is ``set_gate``."""
+    return {
+        name: getattr(servicer, re.sub(r"\B([A-Z])", r"_\1", name).lower())
+        for name in service.methods_by_name
+    }
 
 
 def handlers(
@@ -138,13 +147,7 @@ class PaxosService:
 
     def behaviours(self) -> dict[str, Behaviour]:
         """What each method does."""
-        return {
-            "Prepare": self.prepare,
-            "Accept": self.accept,
-            "Learn": self.learn,
-            "Propose": self.propose,
-            "Status": self.status,
-        }
+        return behaviours_of(self, PAXOS)
 
     async def prepare(self, request: wire.PrepareRequest, context: Context) -> wire.PrepareReply:
         """Phase 1."""

@@ -4,11 +4,7 @@ import asyncio
 from collections.abc import Callable
 
 from node.arrivals import Arrival
-from paxos.protocol import (
-    NodeId,
-    TimeoutFired,
-    Timer,
-)
+from paxos.protocol import NodeId, TimeoutFired, Timer
 
 TimerKey = tuple[int, Timer, int]
 """Instance, timer and token."""

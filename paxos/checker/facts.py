@@ -146,8 +146,6 @@ class Fact:
 
     Attributes:
         rule: its short name.
-        instance: the number of the instance.
-        found: what.
     """
 
     rule: str

@@ -170,7 +170,6 @@ class History:
     """A run as the rules see it.
 
     Attributes:
-        log: the lines that it is made of.
         members, voteless, nodes, doubts, silent, witnessed: as :class:`Gaps` finds them.
         quorum: how many members it takes, or 0 when they are not known.
         instances: those that are judged, by number.

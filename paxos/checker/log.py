@@ -17,13 +17,8 @@ from typing import Final
 from paxos.checker.manifest import Manifest
 from paxos.checker.order import Key, key_of
 from paxos.checker.sources import raw_lines
-from paxos.checker.table import (
-    Run,
-)
-from paxos.events import (
-    Line,
-    line_id,
-)
+from paxos.checker.table import Run
+from paxos.events import Line, line_id
 
 ORCHESTRATOR: Final = "orchestrator"
 

@@ -6,9 +6,7 @@ from typing import Any, Final
 
 from paxos import events
 from paxos.checker.log import ORCHESTRATOR
-from paxos.checker.table import (
-    TOO_LARGE,
-)
+from paxos.checker.table import TOO_LARGE
 from paxos.events.lines import KINDS
 
 _NAMES: Final = ("cause", "message", "ballot", "promised", "reported_ballot")

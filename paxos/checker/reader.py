@@ -12,18 +12,8 @@ from paxos.checker.log import Span as Span  # noqa: PLC0414 - it was released he
 from paxos.checker.parsing import checked_line
 from paxos.checker.sources import GZ, MERGED, NODE_FILE, plain_name, raw_lines
 from paxos.checker.strangers import find_strangers
-from paxos.checker.table import (
-    CLOSED,
-    STARTED,
-    TABLE,
-    Run,
-    run_told,
-)
-from paxos.events import (
-    Line,
-    LogFormatError,
-    decode,
-)
+from paxos.checker.table import CLOSED, STARTED, TABLE, Run, run_told
+from paxos.events import Line, LogFormatError, decode
 
 # Client operations in a form of their own; they are lines of the orchestrator too.
 HISTORY: Final = "history.jsonl"

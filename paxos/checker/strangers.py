@@ -15,17 +15,8 @@ from paxos.checker.log import ORCHESTRATOR, Log, Span
 from paxos.checker.order import Key, incarnation_of, key_at, name_at
 from paxos.checker.quotes import compare_quotes
 from paxos.checker.sources import GZ, MERGED, NODE_FILE, plain_name, raw_lines
-from paxos.checker.table import (
-    STARTED,
-    TABLE,
-    VIRTUAL,
-    Piece,
-    ends_told,
-)
-from paxos.events import (
-    Line,
-    line_id,
-)
+from paxos.checker.table import STARTED, TABLE, VIRTUAL, Piece, ends_told
+from paxos.events import Line, line_id
 
 
 @dataclass(slots=True)

@@ -21,7 +21,7 @@ from paxos.checker.reader import collect, decoded, load
 from paxos.checker.rules import RULES, Violation
 from paxos.checker.sight import why_not_judged
 from paxos.checker.table import Run
-from paxos.events import Line, line_id, show
+from paxos.events import Line, line_id, node_key, show
 from paxos.events.witnessed import NOT_JUDGED
 
 OK: Final = "ok"
@@ -285,7 +285,7 @@ class Verdict:
             if chosen is None:
                 rows.append(f"{label}: no value is chosen")
                 continue
-            acceptors = show("acceptors", sorted(chosen.acceptances, key=_node_order))
+            acceptors = show("acceptors", sorted(chosen.acceptances, key=node_key))
             rows.append(
                 _wrapped(
                     f"{label}: {show('value', chosen.value)} is chosen at {chosen.ballot}, "
@@ -507,7 +507,7 @@ def _chosen_json(chosen: Chosen | None, name: str | None) -> dict[str, Any] | No
     told = {
         "value": chosen.value,
         "ballot": chosen.ballot,
-        "acceptors": sorted(chosen.acceptances, key=_node_order),
+        "acceptors": sorted(chosen.acceptances, key=node_key),
         "line": line_id(chosen.moment),
         "at_ns": chosen.moment["at_ns"],
     }
@@ -562,7 +562,3 @@ def _wrapped(text: str, width: int, indent: str = "") -> str:
 
 def _counted(count: int, what: str) -> str:
     return f"{count:,} {what}{'s' * (count != 1)}"
-
-
-def _node_order(node: str) -> tuple[int, str]:
-    return len(node), node

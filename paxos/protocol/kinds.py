@@ -51,12 +51,13 @@ FIELDS: Final[Mapping[str, Mapping[str, str]]] = {
 """What each kind carries besides its instance: the type of every field, by its name."""
 
 _NAMES: Final = {kind: name for name, kind in KINDS.items()}
-_INPUTS: Final = {
+OTHER_INPUTS: Final = {
     ProposeRequested: "propose",
     TimeoutFired: "timeout",
     LinkUp: "link_up",
     Started: "started",
 }
+"""The names of the inputs that are no messages."""
 
 
 def message_kind(message: Message) -> str:
@@ -66,7 +67,7 @@ def message_kind(message: Message) -> str:
 
 def input_kind(given: Input) -> str:
     """The name of an input, as failpoints know it; of a message, the message's."""
-    return message_kind(given.message) if isinstance(given, Received) else _INPUTS[type(given)]
+    return message_kind(given.message) if isinstance(given, Received) else OTHER_INPUTS[type(given)]
 
 
 def instance_of(given: Input) -> int:

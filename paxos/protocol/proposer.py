@@ -10,14 +10,7 @@ every number that it has met.
 from dataclasses import dataclass
 from enum import StrEnum
 
-from paxos.protocol.ballot import (
-    Ballot,
-    NodeId,
-    Proposal,
-    RangeExhausted,
-    next_round,
-    node_name,
-)
+from paxos.protocol.ballot import Ballot, NodeId, Proposal, RangeExhausted, next_round, node_name
 from paxos.protocol.config import Config
 from paxos.protocol.copying import replace
 from paxos.protocol.effects import (

@@ -159,7 +159,7 @@ class Node:
 
     # --- effects --------------------------------------------------------------
 
-    def _carry_out(self, step: steps.Step, at: int, cause: str | None) -> None:
+    def _carry_out(self, step: steps.CachedStep, at: int, cause: str | None) -> None:
         """Carry out the effects from ``at`` on; a sync takes its time and the rest waits for it."""
         for act in step.acts[at:]:
             if type(act) is steps.SendAct or type(act) is steps.PassAct:
@@ -185,7 +185,7 @@ class Node:
         if self.stopping and self.up:
             self._stop()
 
-    def _persist(self, step: steps.Step, place: int, cause: str | None) -> bool:
+    def _persist(self, step: steps.CachedStep, place: int, cause: str | None) -> bool:
         """Write a record; whether the rest has to wait, or there is none."""
         act = step.acts[place]
         assert isinstance(act, steps.PersistAct), "only a record is written"
@@ -210,7 +210,7 @@ class Node:
         self.later(self.world.sync_ns(), self._synced, (step, place, number, cause))
         return True
 
-    def _synced(self, step: steps.Step, place: int, number: int, cause: str | None) -> None:
+    def _synced(self, step: steps.CachedStep, place: int, number: int, cause: str | None) -> None:
         storage = self._storage
         assert storage is not None, "a node that is down syncs nothing"
         try:
@@ -332,13 +332,13 @@ class Node:
         self.armed.append(armed)
         self.write(armed.armed_line(SIMULATED_WORDS))
 
-    def _dies_at(self, point: Failpoint, step: steps.Step) -> bool:
+    def _dies_at(self, point: Failpoint, step: steps.CachedStep) -> bool:
         armed = due(self.armed, point, step.given.instance, step.given.kind)
         if armed is not None:
             self._strike(armed, step.given.instance)
         return armed is not None
 
-    def _dies_sending(self, step: steps.Step, place: int) -> bool:
+    def _dies_sending(self, step: steps.CachedStep, place: int) -> bool:
         """Whether the process ends behind this message: at once, or when it has arrived."""
         act = step.acts[place]
         assert isinstance(act, steps.SendAct), "only a message is sent"

@@ -110,7 +110,7 @@ Act = SendAct | PersistAct | SetTimerAct | CancelTimerAct | AnswerAct | PassAct
 
 
 @dataclass(slots=True, eq=False)
-class Step:
+class CachedStep:
     """What the core made of one input.
 
     Attributes:
@@ -131,7 +131,7 @@ class State:
 
     def __init__(self, instance: protocol.Instance) -> None:
         self.instance = instance
-        self.steps: dict[Given, Step] = {}
+        self.steps: dict[Given, CachedStep] = {}
         self.settled = instance.settled
         self.learned = instance.learner.learned is not None
 
@@ -182,14 +182,14 @@ class StepCache:
             found = self._givens[given] = Given(given)
         return found
 
-    def step(self, before: State, given: Given) -> Step:
+    def step(self, before: State, given: Given) -> CachedStep:
         """What the core makes of an input."""
         step = before.steps.get(given)
         if step is None:
             step = before.steps[given] = self._compute(before, given)
         return step
 
-    def _compute(self, before: State, given: Given) -> Step:
+    def _compute(self, before: State, given: Given) -> CachedStep:
         after, effects = before.instance.step(given.input)
         recorded = record(given.input, before.instance, effects, after)
         sends = [place for place, effect in enumerate(effects) if isinstance(effect, protocol.Send)]
@@ -203,7 +203,7 @@ class StepCache:
             # An Ignore has no line and asks for nothing.
             if line is not None
         ]
-        return Step(BLANK | recorded.given, self.state(after), tuple(acts), given)
+        return CachedStep(BLANK | recorded.given, self.state(after), tuple(acts), given)
 
     def _act(
         self,
@@ -238,4 +238,4 @@ TABLE: Final = StepCache()
 """That of this process: what one world has met is ready for the next."""
 
 
-Table = StepCache  # Released under this name.
+Step, Table = CachedStep, StepCache  # Released under these names.

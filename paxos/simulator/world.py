@@ -36,7 +36,6 @@ class World:
 
     Args:
         settings: of every instance, until they are changed.
-        conditions: what network and disk are like.
         roles: what plays the roles; a broken variant's, maybe.
         keeping: how state is kept; a broken variant's, maybe.
         variant: the name of what is broken, for the log.

@@ -8,18 +8,9 @@ from paxos.protocol import NodeId, Record, node_name
 from paxos.storage.errors import SEE_TO_IT, ForeignDirectory, StorageError, StorageFailed
 from paxos.storage.files import Files
 from paxos.storage.formatting import format_directory as format_directory  # noqa: PLC0414 - programs find it here, too
-from paxos.storage.records import (
-    Entry,
-    IncarnationRecord,
-    SealedRecord,
-    encode_line,
-)
+from paxos.storage.records import Entry, IncarnationRecord, SealedRecord, encode_line
 from paxos.storage.recovery import Recovered, SoundDirectory, located, read_disk
-from paxos.storage.segments import (
-    RESERVE_BYTES,
-    make_segment,
-    segment_name,
-)
+from paxos.storage.segments import RESERVE_BYTES, make_segment, segment_name
 
 _Arguments = TypeVarTuple("_Arguments")
 _Result = TypeVar("_Result")

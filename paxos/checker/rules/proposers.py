@@ -20,7 +20,7 @@ from paxos.checker.history import (
 )
 from paxos.checker.order import named
 from paxos.checker.rules.findings import NO_BALLOT, Findings, judges, lines_of
-from paxos.events import Line, line_id, show
+from paxos.events import Line, line_id, node_key, show
 
 _PROMISED: Final = itemgetter("instance", "ballot", "accepted")
 
@@ -371,7 +371,7 @@ def _unjustified(
     """Why no quorum among these acceptors' Promises justifies a value; ``None`` if one does."""
     quorum = history.quorum
     if len(reports) < quorum:
-        who = show("have", sorted(reports, key=_node_order))
+        who = show("have", sorted(reports, key=node_key))
         return f"it had Promises of that ballot from {who}, and a quorum is {quorum}"
     wanted = value_key(value)
     pairs = _reported_pairs(reports)
@@ -385,7 +385,7 @@ def _unjustified(
         return f"{silent} Promises reported no value, and no client proposed that one"
     ballot, key = max(pairs, key=lambda pair: pair[0])
     return (
-        f"the highest pair that the Promises of {show('have', sorted(reports, key=_node_order))} "
+        f"the highest pair that the Promises of {show('have', sorted(reports, key=node_key))} "
         f"reported is {quoted(shown_value(key))} at {ballot_name(ballot)}"
     )
 
@@ -418,11 +418,7 @@ def _justified(history: History, node: str, sender: str, promises: Iterable[Line
     for pair in sorted(_reported_pairs(reports), key=lambda pair: pair[0], reverse=True):
         supporters = _who_reported_at_most(reports, pair[0])
         if len(supporters) >= history.quorum:
-            allowed[pair] = tuple(sorted(supporters, key=_node_order))
-    silent = sorted(_who_reported_at_most(reports, NO_BALLOT), key=_node_order)
+            allowed[pair] = tuple(sorted(supporters, key=node_key))
+    silent = sorted(_who_reported_at_most(reports, NO_BALLOT), key=node_key)
     free = tuple(silent) if len(silent) >= history.quorum else ()
     return Justified(node, by_sender, allowed, free)
-
-
-def _node_order(node: str) -> tuple[int, str]:
-    return len(node), node
