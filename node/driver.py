@@ -46,6 +46,13 @@ EARLY_LIMIT_S: Final = failing.EARLY_LIMIT_S  # Released under this name.
 
 BATCH_LIMIT_CHARACTERS: Final = 1024 * 1024
 """A batch ends once its values are so long: it makes one segment, which a start holds whole."""
+CALM_COUNT: Final = 3
+"""So many instances one client keeps unsettled: peers confirm a decision during the next ones."""
+CROWD_COUNT: Final = 4
+"""Where so many clients wait, more are likely to be at the door."""
+DOOR_S: Final = 0.001
+DOOR_LIMIT_COUNT: Final = 16
+"""For them a batch waits ``DOOR_S``, and again if one came, so many times at most."""
 
 
 class Driver:
@@ -108,7 +115,7 @@ class Driver:
         self._shrunk = asyncio.Event()
         self._resting = asyncio.Event()
         self._stopping = False
-        self._request_count = 0
+        self._request_count = self._let_in_count = 0
         self._requests: dict[int, asyncio.Future[protocol.Answer | Reply | None]] = {}
 
     # --- what goes in ---------------------------------------------------------
@@ -228,6 +235,11 @@ class Driver:
             await self._shrunk.wait()
 
     @property
+    def is_calm(self) -> bool:
+        """Whether no more is under way than one client brings about."""
+        return len(self._unsettled) <= CALM_COUNT
+
+    @property
     def waiting_client_count(self) -> int:
         """How many clients have no answer yet."""
         return len(self._requests)
@@ -297,6 +309,8 @@ class Driver:
             if batch:
                 steps = [step for step in map(self._step, batch) if step is not None]
                 await self._effects.carry_out(steps)
+                if len(self._requests) >= CROWD_COUNT:
+                    await self._let_clients_in()
             elif not self._queues:
                 self._wake.clear()
                 if not self._effects.dying:
@@ -308,6 +322,18 @@ class Driver:
         """Take no further batch."""
         self._stopping = True
         self._wake.set()
+
+    async def _let_clients_in(self) -> None:
+        """Leave the loop to new calls while they keep coming.
+
+        grpc.aio admits one in a turn of the loop. Were a batch made in each turn,
+        a crowd would wait outside, and every decision have syncs of its own.
+        """
+        for _ in range(DOOR_LIMIT_COUNT):
+            if self._let_in_count == self._request_count:
+                return
+            self._let_in_count = self._request_count
+            await asyncio.sleep(DOOR_S)
 
     def _take_batch(self) -> list[Arrival]:
         batch: list[Arrival] = []

@@ -131,7 +131,7 @@ class Node:
         self._log = Log(config.node, recovered.incarnation, Output(STANDARD_OUTPUT))
         self._tasks = Tasks(self._log)
         loop.set_exception_handler(self._tasks.on_loop_error)
-        self._disk = DiskThread(storage)
+        self._disk = DiskThread(storage, lambda: self._driver.is_calm)
         self._gate = Gate(self._log.write, chance, config.held_limit_count)
         self._files = files
         self._failpoints = Failpoints(self._log.write, self._log.write_last, files)
@@ -151,7 +151,7 @@ class Node:
             self._tasks,
         )
         self._hand = Hand(config.node, config.members) if config.unsafe_manual else None
-        self._driver = Driver(
+        self._driver: Driver = Driver(
             config.node,
             config.members,
             config.core(),

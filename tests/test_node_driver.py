@@ -11,7 +11,7 @@ import pytest
 
 from node.arrivals import Arrival, Reply
 from node.disk import DiskThread
-from node.driver import Driver
+from node.driver import CALM_COUNT, Driver
 from node.failpoints import Failpoints
 from node.files import RealFiles
 from node.log import LineName, Log, Output
@@ -421,3 +421,40 @@ def test_an_error_of_the_disk_ends_the_driver(tmp_path: Path) -> None:
         asked.cancel()
 
     asyncio.run(run())
+
+
+def test_a_crowd_that_comes_one_by_one_shares_syncs(tmp_path, monkeypatch):
+    """So grpc.aio lets calls in. And one that never ends holds nobody up for ever."""
+    monkeypatch.setattr("node.driver.DOOR_S", 0)
+    sizes = []
+
+    async def sync(records):
+        sizes.append(len(records))
+        await asyncio.sleep(0)
+        return [0] * len(records)
+
+    async def play(bench):
+        bench.disk.append_durably = sync
+        clients = []
+        for instance in range(1, 81):
+            clients.append(asyncio.create_task(bench.driver.propose(instance, "a", 60_000, None)))
+            await asyncio.sleep(0)
+        assert sizes[0] == 1, "the first waits for nobody"
+        assert sizes[-3:] == [16] * 3
+
+    drive(tmp_path, play, settings=replace(SETTINGS, patience_ms=60_000, learn_interval_ms=60_000))
+
+
+def test_a_node_is_calm_while_few_instances_are_unsettled(tmp_path):
+    """However many it has learned."""
+
+    async def play(bench):
+        for instance in range(1, CALM_COUNT + 2):
+            assert bench.driver.is_calm
+            bench.disk.let_sync_return()
+            await bench.ask(prepare(1, instance))
+        assert not bench.driver.is_calm
+        await bench.ask(Learn(1, Ballot(1, GUEST), "apple", (2, 3)))
+        assert bench.driver.is_calm
+
+    drive(tmp_path, play)

@@ -4,12 +4,14 @@ import asyncio
 import queue
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
+from types import SimpleNamespace
 
 import grpc
 import pytest
 
 from node import outbox
 from node.codec import IDENTITY_KEY, VALUE_LIMIT_BYTES
+from node.stream import Stream
 from node.wire import control_pb2, paxos_pb2_grpc, peers_pb2_grpc
 from node.wire import paxos_pb2 as wire
 from node.wire.peers_pb2 import Batch, Parcel, Receipt, Refusal
@@ -228,6 +230,21 @@ def test_each_request_has_its_deadline(tmp_path):
         for instance in (1, 2):
             failed = node.wait_for("call_failed", to="n2", kind="prepare", instance=instance)
             assert failed["status"] == "DEADLINE_EXCEEDED"
+
+
+def test_a_request_for_a_full_outbox_fails_at_once():
+    """Those before it go on waiting."""
+
+    async def play():
+        stream, ends = Stream(None, SimpleNamespace(call_timeout_ms=600_000), ""), asyncio.Queue()
+        box = stream._outbox = outbox.Outbox()
+        while not box.full:
+            stream.ask("accept", accept(b"a" * VALUE_LIMIT_BYTES).accept, ends.put_nowait)
+        stream.ask("prepare", prepare(1).prepare, ends.put_nowait)
+        assert str(await asyncio.wait_for(ends.get(), PATIENCE_S)) == "RESOURCE_EXHAUSTED"
+        assert ends.empty()
+
+    asyncio.run(play())
 
 
 def test_a_full_outbox_leaves_in_batches_that_any_node_reads():

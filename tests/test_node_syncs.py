@@ -1,0 +1,75 @@
+"""Where a node waits for its disk: on the loop, or on a thread."""
+
+import asyncio
+import threading
+from types import SimpleNamespace
+
+import pytest
+
+from node.disk import QUICK_COUNT, QUICK_S, DiskThread
+from paxos.protocol import RoundRecord
+from paxos.storage import KEEPING, StorageFailed, read_storage
+from paxos.storage.virtual import Verb, VirtualFiles
+
+
+class Watched(VirtualFiles):
+    """A disk with a clock that only its syncs move."""
+
+    now_s = sync_s = 0.0
+    is_calm = True
+
+    def sync(self, name):
+        """Note the thread."""
+        self.on_loop = threading.current_thread() is threading.main_thread()
+        self.now_s += self.sync_s
+        super().sync(name)
+
+    def persist(self, count=1, round_=1):
+        """For each of some records, whether it was synced on the loop."""
+        record = RoundRecord(1, round_)
+        return [
+            asyncio.run(self.disk.append_durably([record])) and self.on_loop for _ in range(count)
+        ]
+
+
+@pytest.fixture
+def quick(monkeypatch):
+    """A disk that has just shown to be quick, on the thread."""
+    files = Watched()
+    monkeypatch.setattr("node.disk.time", SimpleNamespace(monotonic=lambda: files.now_s))
+    KEEPING.format(files, "c", 1, (1,))
+    files.disk = DiskThread(KEEPING.open(files, "c", 1, (1,))[0], lambda: files.is_calm)
+    assert not any(files.persist(QUICK_COUNT))
+    yield files
+    files.disk.close()
+
+
+def test_a_calm_node_syncs_a_quick_disk_on_the_loop(quick):
+    """And that is as durable."""
+    assert quick.persist(round_=7) == [True]
+    quick.power_loss()
+    assert read_storage(quick).instances[1].round == 7
+
+
+def test_a_busy_node_keeps_its_loop_free(quick):
+    """It has the next batch to gather."""
+    quick.is_calm = False
+    assert quick.persist() == [False]
+
+
+def test_a_slow_disk_holds_the_loop_once(quick):
+    """Then it must show anew that it is quick, and by syncs."""
+    quick.sync_s = 2 * QUICK_S
+    assert quick.persist(3) == [True, False, False]
+    quick.sync_s = 0
+    asyncio.run(quick.disk.append([RoundRecord(1, 1)]))
+    assert quick.persist(QUICK_COUNT + 1) == [False] * QUICK_COUNT + [True]
+
+
+def test_a_failed_sync_is_final_on_the_loop_too(quick):
+    """It is not tried again, there or on the thread."""
+    quick.fail(Verb.SYNC)
+    for quick.is_calm in (True, False):
+        with pytest.raises(StorageFailed):
+            quick.persist()
+        assert quick.on_loop
