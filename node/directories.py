@@ -7,6 +7,8 @@ from pathlib import Path
 from typing import Any
 
 from node.files import RealFiles, sync_folder
+from node.survey import READ_ATTEMPT_COUNT as READ_ATTEMPT_COUNT  # noqa: PLC0414 - released here
+from node.survey import READ_PAUSE_S as READ_PAUSE_S  # noqa: PLC0414 - released here
 from node.survey import Health, Survey, read_steadily, survey
 from paxos.protocol import NodeId, node_name
 from paxos.recorder import stored_fields

@@ -205,6 +205,10 @@ def _await_healthy(api: docker.APIClient, names: Sequence[str]) -> None:
         time.sleep(_LOOK_EVERY_S)
 
 
+def take_down(node_counts: Sequence[int], say: Say) -> removal.Belongings:
+    """:func:`removal.take_down` as it was released: for the home that the environment names."""
+    return removal.take_down(Places.from_environment(), node_counts, say)
+
+
 # Their released place.
-Belongings, everything = removal.Belongings, removal.everything
-remove, take_down = removal.remove, removal.take_down
+Belongings, everything, remove = removal.Belongings, removal.everything, removal.remove

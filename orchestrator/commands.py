@@ -11,6 +11,7 @@ from orchestrator.cluster import LabError, Unsafe
 from orchestrator.interrupts import interruptible
 from orchestrator.json_text import indented
 from orchestrator.listing import broken_names
+from orchestrator.listing import print_scenarios as print_scenarios  # noqa: PLC0414 - released here
 from orchestrator.parts import new_seed
 from orchestrator.places import Places
 from orchestrator.play import BRIEF, SCREEN, Session, counts_for, show_end

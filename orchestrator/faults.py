@@ -9,7 +9,7 @@ from orchestrator.journal import Journal
 from orchestrator.watch import Watch
 from paxos.lab import faults, world
 
-KILLED, REFUSED = world.KILLED, world.REFUSED
+KILLED, REFUSED, POWER_LIMIT_S = world.KILLED, world.REFUSED, real_world.POWER_LIMIT_S
 SERVE_LIMIT_S, write_disk_read = real_world.SERVE_LIMIT_S, real_world.write_disk_read
 
 

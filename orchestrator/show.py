@@ -124,7 +124,12 @@ def show_digest(console: Console, digest: Digest, *, counts_rest: bool) -> None:
 
 
 def show_closing(
-    console: Console, scenario: Scenario, result: Result, *, in_full: bool, with_notice: bool = True
+    console: Console,
+    scenario: Scenario,
+    result: Result,
+    *,
+    in_full: bool = False,
+    with_notice: bool = True,
 ) -> None:
     """What was expected, all of it or what was not met; the figures, and what to notice."""
     findings = result.findings if in_full else result.unmet

@@ -10,11 +10,12 @@ from pathlib import Path
 import pytest
 
 from orchestrator.cluster import LabError, Unsafe
-from orchestrator.clusters import UnsafeDockerCluster, bring_up, take_down
+from orchestrator.clusters import UnsafeDockerCluster, bring_up
 from orchestrator.docker_world import DockerCluster
 from orchestrator.engine import connect
 from orchestrator.engine_place import engine_address, other_machine
 from orchestrator.places import Places
+from orchestrator.removal import take_down
 from orchestrator.worlds import clusters_up, engine_answers
 from tests.pretended import pretended_engine
 

@@ -1,6 +1,8 @@
 """A program that was written against the last release works with this one."""
 
+from inspect import signature
 from pathlib import Path
+from pkgutil import resolve_name
 from typing import Any
 
 import pytest
@@ -265,3 +267,17 @@ class TestWriting:
         with pytest.raises(SystemExit, match="make down is gone"):
             write_interface.main()
         assert record.read_text(encoding="utf-8") == before
+
+
+@pytest.mark.parametrize(
+    ("name", "argument_count", "keywords"),
+    [
+        ("orchestrator.clusters:take_down", 2, []),
+        ("orchestrator.commands:print_scenarios", 0, ["as_json"]),
+        ("orchestrator.show:show_closing", 3, []),
+        ("paxos.checker.rules.durability:recovery_is_honest", 1, []),
+    ],
+)
+def test_a_function_that_has_moved_takes_its_released_call(name, argument_count, keywords):
+    """These are in no ``__all__``, so the record does not know them."""
+    assert signature(resolve_name(name)).bind(*range(argument_count), **dict.fromkeys(keywords))

@@ -171,3 +171,6 @@ def _gone(
         for one in verdict.violations
     )
     return Way(recipe, after, play, breaks, refused)
+
+
+Step = Mapping[str, Any]  # Released under this name.

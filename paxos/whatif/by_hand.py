@@ -142,3 +142,6 @@ def _text(value: object, line: Line) -> str:
     if not isinstance(value, str):
         raise NotByHand(f"a long value is known by its digest alone ({line_id(line)})")
     return value
+
+
+Step = StepData  # Released under this name.

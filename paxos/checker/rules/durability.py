@@ -260,3 +260,6 @@ def _judge_recovery(
 def _state(promised: str, accepted: Line | None) -> str:
     promise = "no promise" if order_of(promised) == NO_BALLOT else f"the promise {promised}"
     return f"{promise} and {proposal_text(accepted) if accepted else 'no accepted value'}"
+
+
+recovery_is_honest = disk_is_honest  # Released under this name.
