@@ -150,14 +150,15 @@ class Collector:
                 began.append(line)
         log.runs = tuple(line["run"] for line in began)
         log.lines = dict(self._kept)
-        for node, lines in self._kept.items():
-            first, *later = log.spans[node].values()
-            if later or not first.is_unbroken:
-                log.lines[node] = self._distinct(node, lines)
-        for spans in log.spans.values():
+        for node, spans in log.spans.items():
+            log.line_count += sum(len(span.numbers) for span in spans.values())
+            first, *later = spans.values()
+            if first.is_unbroken and not later:
+                continue
             for span in spans.values():
                 span.numbers = array("Q", sorted(span.numbers))
-                log.line_count += len(span.numbers)
+            if node in log.lines:
+                log.lines[node] = self._distinct(node, log.lines[node])
         if self._manifest.is_final:
             for node, pieces in self._manifest.pieces.items():
                 if pieces and node in log.spans:

@@ -327,7 +327,10 @@ class Gaps:
             for incarnation, span in self._log.spans.get(node, {}).items()
         }
         seen: dict[str, dict[int, Line]] = {}
+        first_ends = {node: end for (node, _), end in sorted(ends.items(), reverse=True)}
         for line, (node, key) in self._order.causes:
+            if key <= first_ends.get(node, key):
+                continue
             incarnation = incarnation_of(key)
             if key > ends.get((node, incarnation), key) and (
                 not self._manifest.is_in_log or self.was_seen_by_runner(line)

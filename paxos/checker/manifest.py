@@ -48,7 +48,7 @@ class Manifest:
     def of(cls, run: Run | None) -> "Manifest":
         """The manifest of a run, in whichever form it spoke."""
         if run is None:
-            return cls()
+            return _UNSAID
         begins = {node: pieces[0] for node, pieces in run.pieces.items() if pieces}
         begun, lines = cls(frozenset(run.instances.values()), begins), run.told
         if lines is None:
@@ -74,11 +74,12 @@ class Manifest:
 
     def due(self, node: str, found: Collection[int]) -> dict[int, Piece]:
         """The lines that must be there, by incarnation, of a node of which some were found."""
-        # Incarnations that the runner never met are in the file only.
-        pieces = {number: Piece(number, 1, None) for number in sorted(found)}
         first = self.first_piece(node)
-        if first.incarnation in found:
-            pieces[first.incarnation] = first
+        # Incarnations that the runner never met are in the file only.
+        pieces = {
+            number: first if number == first.incarnation else Piece(number, 1, None)
+            for number in sorted(found)
+        }
         return pieces | {piece.incarnation: piece for piece in self.pieces.get(node, ())}
 
     def last_named(self, node: str, last: Piece) -> Key | None:
@@ -88,3 +89,6 @@ class Manifest:
             # A start behind the run's end shows how the last incarnation ended.
             return key_at(named[-1].incarnation + 1, 0)
         return None if last.last is None else key_at(last.incarnation, last.last)
+
+
+_UNSAID: Final = Manifest()

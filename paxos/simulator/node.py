@@ -142,16 +142,11 @@ class Node:
     def work(self) -> None:
         """Take the next inputs, unless the node is at work, paused or down."""
         inbox = self._inbox
-        world = self.world
         while inbox and self.up and not self.busy and not self.paused:
             given, cause = inbox.popleft()
             number = given.instance
-            before = self.states.get(number)
-            if before is None:
-                before = world.unheard_of(number, self.node_id)
-            step = before.steps.get(given)
-            if step is None:
-                step = steps.TABLE.step(before, given)
+            before = self.states.get(number) or self.world.unheard_of(number, self.node_id)
+            step = before.steps.get(given) or steps.TABLE.step(before, given)
             self._stamp(step.line, "cause", cause)
             self.states[number] = step.after
             self.busy = True
@@ -161,7 +156,7 @@ class Node:
 
     def _carry_out(self, step: steps.CachedStep, at: int, cause: str | None) -> None:
         """Carry out the effects from ``at`` on; a sync takes its time and the rest waits for it."""
-        for act in step.acts[at:]:
+        for act in step.acts[at:] if at else step.acts:
             if type(act) is steps.SendAct or type(act) is steps.PassAct:
                 self._stamp(act.line)
                 self.world.network.transmit(self, act.given, act.to, f"{self.prefix}{self.seq}")
