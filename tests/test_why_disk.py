@@ -2,6 +2,9 @@
 
 from typing import Any
 
+from paxos.checker import explain
+from paxos.parts import parts_of
+from paxos.simulator.fuzz import run_seed
 from tests.sandbox_recipes import played
 
 
@@ -25,3 +28,10 @@ def test_a_node_that_was_started_has_it_back() -> None:
     """The same record, read by the node itself."""
     (found,) = recovered(PROPOSE, {"kill": "n3"}, {"start": "n3"})
     assert found.startswith("n3 has back what it had made durable (n3/1/")
+
+
+def test_a_promise_that_a_node_without_a_vote_recovers_is_explained() -> None:
+    """It breaks R1 at a line that is neither a reply nor a write."""
+    lines = run_seed(3, parts_of("promises-copied"), recovers=True).lines
+    told = [why for why in explain(lines)["whys"] if "and its vote" in why["sentence"]]
+    assert ("R1", "recovered") in {(why["rule"], why["kind"]) for why in told}

@@ -92,6 +92,8 @@ _KIND_OF_EVENT: Final = {
     "accept_sent": "accept",
     "accept_received": "accept",
     "state_persisted": "accepted",
+    "state_recovered": "recovered",
+    "disk_read": "recovered",
 }
 _MESSAGE_NAMES: Final = {
     "prepare_received": "Prepare",
