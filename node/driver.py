@@ -236,7 +236,7 @@ class Driver:
 
     @property
     def is_calm(self) -> bool:
-        """Whether no more is under way than one client brings about."""
+        """Whether as few instances are unsettled as with one client in a whole cluster."""
         return len(self._unsettled) <= CALM_COUNT
 
     @property

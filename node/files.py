@@ -223,7 +223,7 @@ class RealFiles:
         self._unsynced = Unsynced(folder)
         self._sync_fails = False
         self._tears = False
-        # A power loss comes from another thread than that of the disk, and
+        # A power loss may come from another thread than that of the disk, and
         # meets no write or sync half-way. It is never let go again.
         self._busy = threading.Lock()
 

@@ -1,5 +1,6 @@
 """Texts in rows: what one copies from a terminal, a command or a path, stays in one piece."""
 
+import os
 import re
 import shutil
 import sys
@@ -26,7 +27,9 @@ def text_width() -> int:
 
 
 def _terminal_width() -> int:
-    return min(MOST_WIDTH, shutil.get_terminal_size().columns)
+    # Where standard output is redirected, the terminal is that of the errors.
+    fallback = os.get_terminal_size(2) if os.isatty(2) else (WIDTH, 0)
+    return min(MOST_WIDTH, shutil.get_terminal_size(fallback).columns or WIDTH)
 
 
 def wrapped(text: str, width: int, first: str = "", later: str | None = None) -> list[str]:

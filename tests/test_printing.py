@@ -5,6 +5,7 @@ import os
 import signal
 import subprocess
 import sys
+import termios
 from pathlib import Path
 from typing import Final, NoReturn
 
@@ -219,3 +220,16 @@ def test_an_error_fits_a_terminal(monkeypatch, place):
     assert rows[0].startswith("error: there is no scenario 'zzz'")
     assert rows[-1].endswith("file)")
     assert max(map(len, rows)) <= 80 if errors.isatty() else len(rows) == 1
+
+
+def test_an_error_fits_its_terminal_while_the_output_is_redirected(monkeypatch):
+    """As in `paxos-lab … > file`."""
+    monkeypatch.delenv("COLUMNS", raising=False)
+    ours, theirs = os.openpty()
+    with open(ours, "rb", buffering=0) as screen, open(theirs, "wb") as errors:
+        termios.tcsetwinsize(theirs, (24, 40))
+        command = [sys.executable, "-m", "orchestrator", "scenario", "zzz"]
+        subprocess.run(
+            command, stdout=subprocess.DEVNULL, stderr=errors, env=os.environ, check=False
+        )
+        assert 20 < len(screen.readline().rstrip()) <= 40

@@ -98,6 +98,14 @@ def test_a_closed_world_keeps_its_log_and_needs_no_collector():
         assert [part() for part in parts] == [None] * 3
 
 
+def test_a_closed_world_gives_no_verdict():
+    """Without its disks it would be another."""
+    world = World(1)
+    world.close()
+    with pytest.raises(ValueError, match="ask for the verdict first"):
+        world.verdict()
+
+
 @pytest.mark.parametrize(
     ("numbers", "holes"),
     [([1, 2, 3], []), ([2, 3], [(1, 1)]), ([1, 1, 3], [(2, 2)]), ([1, 2, 2], []), ([], [])],

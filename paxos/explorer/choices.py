@@ -157,7 +157,12 @@ def find_choices(
         proposers: those that may act: the beginners, and whoever has a ballot
             under way. One that has learned is to be left out.
     """
-    return _Search(acceptors, proposers, bounds).run(watch)
+    search = _Search(acceptors, proposers, bounds)
+    try:
+        return search.run(watch)
+    finally:
+        # Its caches refer to it, so that all its tables would wait for the collector.
+        vars(search).clear()
 
 
 class _Search:

@@ -257,6 +257,8 @@ class World:
         """
         if not self.keeps_log:
             raise ValueError("there are no lines to judge: make the World with keeps_log=True")
+        if not self.nodes:
+            raise ValueError("the disks of a closed World are gone: ask for the verdict first")
         count, seq = len(self.lines), self._seq
         try:
             self.read_disks()
