@@ -226,7 +226,7 @@ def test_an_error_fits_its_terminal_while_the_output_is_redirected(monkeypatch):
     """As in `paxos-lab … > file`."""
     monkeypatch.delenv("COLUMNS", raising=False)
     ours, theirs = os.openpty()
-    with open(ours, "rb", buffering=0) as screen, open(theirs, "wb") as errors:
+    with os.fdopen(ours, "rb", buffering=0) as screen, os.fdopen(theirs, "wb") as errors:
         termios.tcsetwinsize(theirs, (24, 40))
         command = [sys.executable, "-m", "orchestrator", "scenario", "zzz"]
         subprocess.run(
