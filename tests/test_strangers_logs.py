@@ -10,7 +10,6 @@ import pytest
 from click.testing import CliRunner
 from starlette.types import ASGIApp, Message, Scope
 
-import orchestrator.web.app
 from orchestrator.__main__ import app as command_line
 from orchestrator.cluster import LabError
 from orchestrator.columns import ColumnsError, encode_columns
@@ -404,7 +403,7 @@ class TestServer:
         def fails(_logs: Path) -> list[Any]:
             raise RuntimeError("a secret")
 
-        monkeypatch.setattr(orchestrator.web.app, "list_runs", fails)
+        monkeypatch.setattr("orchestrator.web.files.list_runs", fails)
         app = create_app(logs)
         status, headers, body = answered(app, "/runs.json")
         assert status == 500
