@@ -45,16 +45,16 @@ scenarios: setup ## Run all scenarios (WORLD=docker|local|sim, SEED= for sim)
 
 .PHONY: web
 web: setup ## Serve the page on 127.0.0.1 (PORT= WORLD=docker|local NODES= DISK_FAULTS=1)
-	@[ -d web/pyodide/node_modules ] || $(PY) -m orchestrator.pyodide || true
+	@[ -d web/pyodide/node_modules ] || $(PY) -m orchestrator.web.assets.pyodide || true
 	@$(LAB) web $(port) $(world) $(nodes) $(disk_faults)
 
 .PHONY: pyodide
 pyodide: setup ## Fetch Python for the page's sandbox, and check it (needs npm)
-	@$(PY) -m orchestrator.pyodide
+	@$(PY) -m orchestrator.web.assets.pyodide
 
 .PHONY: site
 site: setup ## Make the page a folder that any web server can publish (OUT=site RUNS=)
-	@$(PY) -m orchestrator.pyodide || true
+	@$(PY) -m orchestrator.web.assets.pyodide || true
 	@$(LAB) site $(if $(OUT),--out '$(OUT)') $(foreach run,$(RUNS),--run '$(run)')
 
 .PHONY: check
@@ -127,7 +127,7 @@ bench-explorer: setup-dev ## Measure the explorer beside TLC (needs Java)
 
 .PHONY: test
 test: setup-dev ## Run all tests (CI=true fails what would be skipped; PYTEST_ARGS=)
-	@[ ! -d web/pyodide/node_modules ] || $(PY) -m orchestrator.pyodide || true
+	@[ ! -d web/pyodide/node_modules ] || $(PY) -m orchestrator.web.assets.pyodide || true
 	@$(paced) $(PYTEST_ARGS)
 
 .PHONY: test-quick

@@ -1,5 +1,5 @@
 # A cluster of 5 nodes.  Written by `make compose`; edit
-# orchestrator/compose.py or compose_frame.yml instead.
+# orchestrator/backends/docker/compose_file.py or compose_frame.yml instead.
 #
 # `make up NODES=5` builds the image and starts it; by hand it is
 # `docker-compose -p paxos-lab-5 up --detach`.  The project's name must be given,

@@ -24,10 +24,10 @@ from node.config import (
     parse_node,
     read_config,
 )
-from node.directories import format_all, format_one, make_ready, read_directory
-from node.ending import EXIT_BUG, EXIT_CONFIGURATION, EXIT_STATE_REFUSED
-from node.replacement import INCARNATION_LIMIT, replace_disk
-from node.survey import survey
+from node.runtime.shutdown import EXIT_BUG, EXIT_CONFIGURATION, EXIT_STATE_REFUSED
+from node.state.formatting import format_all, format_one, make_ready, read_directory
+from node.state.inspection import survey
+from node.state.recovery import INCARNATION_LIMIT, replace_disk
 from paxos.protocol import NodeId
 from paxos.storage import StorageError
 from paxos.storage.errors import advised

@@ -18,24 +18,24 @@ from grpc_health.v1 import health, health_pb2
 from grpc_health.v1.health_pb2_grpc import add_HealthServicer_to_server
 from grpc_reflection.v1alpha import reflection
 
-from node.catchup import Catchup
 from node.codec import Codec
 from node.config import Address, BadConfiguration, Config
-from node.control import CONTROL, ControlService
-from node.directories import names_of
-from node.disk import DiskThread
-from node.driver import Driver
-from node.ending import EXIT_STOPPED, Tasks
-from node.exchange import PeersService
-from node.failpoints import Failpoints
-from node.files import RealFiles
-from node.gate import Gate
-from node.hand import Hand
 from node.log import STANDARD_OUTPUT, Log, Output
-from node.peers import Carrier, Links, Peer
-from node.refusals import Refusals
-from node.room import Room
-from node.services import PAXOS, PaxosService, handlers
+from node.rpc.catchup import Catchup
+from node.rpc.control_service import CONTROL, ControlService
+from node.rpc.manual_transport import Hand
+from node.rpc.message_filter import Gate
+from node.rpc.paxos_service import PAXOS, PaxosService, handlers
+from node.rpc.peer_client import Carrier, Links, Peer
+from node.rpc.peers_service import PeersService
+from node.rpc.rejections import Refusals
+from node.runtime.driver import Driver
+from node.runtime.failpoints import Failpoints
+from node.runtime.memory_limit import Room
+from node.runtime.shutdown import EXIT_STOPPED, Tasks
+from node.state.files import RealFiles
+from node.state.formatting import names_of
+from node.state.io_thread import DiskThread
 from node.unsafe import CORRECT, NodeParts
 from paxos.chance import Chance
 from paxos.events import Line

@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Final
 
-from node import classes
+from node import custom_roles
 from node.config import BadConfiguration, Config
 from paxos.protocol import ROLES, Roles
 from paxos.storage import KEEPING, Keeping
@@ -68,8 +68,8 @@ def _load_classes(config: Config) -> NodeParts:
     # What they print must not get into the log, which is written to the descriptor itself.
     sys.stdout = sys.stderr
     try:
-        return NodeParts(Roles(**classes.load(Path(config.unsafe_classes).resolve())))
-    except classes.BadClass as error:
+        return NodeParts(Roles(**custom_roles.load(Path(config.unsafe_classes).resolve())))
+    except custom_roles.BadClass as error:
         raise BadConfiguration(f"PAXOS_UNSAFE_CLASSES: {error}") from error
 
 

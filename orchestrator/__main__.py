@@ -1,12 +1,12 @@
 """Where ``paxos-lab`` begins: next to nothing is loaded before Ctrl-C is quiet."""
 
-from orchestrator.loading import Loading
+from orchestrator.utils.startup import Loading
 
 
 def main(arguments: tuple[str, ...] | list[str] | None = None) -> None:
     """Run the command line, and end with its exit code."""
     with Loading():
-        from orchestrator.command_line import run  # noqa: PLC0415 - it is what takes time
+        from orchestrator.cli.main import run  # noqa: PLC0415 - it is what takes time
     run(arguments)
 
 
@@ -15,7 +15,7 @@ def __getattr__(name: str) -> object:
     # To import anything from here, Python itself asks for names like __path__.
     if name.startswith("__"):
         raise AttributeError(name)
-    from orchestrator import command_line  # noqa: PLC0415 - as above
+    from orchestrator.cli import main as command_line  # noqa: PLC0415 - as above
 
     return getattr(command_line, name)
 

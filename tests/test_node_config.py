@@ -167,7 +167,7 @@ def test_what_is_told_of_the_settings_names_no_place() -> None:
 
 def test_the_documented_exit_codes_are_the_exit_codes() -> None:
     """docs/settings.md lists each of node.ending."""
-    source = (ROOT / "node" / "ending.py").read_text(encoding="utf-8")
+    source = (ROOT / "node" / "runtime" / "shutdown.py").read_text(encoding="utf-8")
     codes = re.findall(r"^EXIT_[A-Z_]+: Final = ([0-9]+)", source, flags=re.MULTILINE)
     text = (ROOT / "docs" / "settings.md").read_text(encoding="utf-8")
     assert re.findall(r"^\| ([0-9]+) \|", text, flags=re.MULTILINE) == [*codes, "137"]

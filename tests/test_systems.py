@@ -93,7 +93,7 @@ class TestSync:
             for path in sorted((root / package).rglob("*.py"))
             if re.search(r"\bos\.f(data)?sync\b", path.read_text(encoding="utf-8"))
         ]
-        assert calling == ["node/durable.py"]
+        assert calling == ["node/state/fsync.py"]
 
 
 class TestProcesses:

@@ -17,13 +17,13 @@ from starlette.responses import JSONResponse, PlainTextResponse, Response
 from starlette.routing import Route
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
-from orchestrator.web import files, safety
+from orchestrator.web import files, security
 from orchestrator.web.derived import NAMES, CannotMake, Derived
-from orchestrator.web.desk import STREAM_LIMIT_COUNT, Desk, NoWorld
-from orchestrator.web.made import Made, on_thread
-from orchestrator.web.relay import Relay
-from orchestrator.web.shared import SharedWorld
-from orchestrator.web.stream import EventStream
+from orchestrator.web.generated import Made, on_thread
+from orchestrator.web.live.controller import STREAM_LIMIT_COUNT, Desk, NoWorld
+from orchestrator.web.live.proxy import Relay
+from orchestrator.web.live.sse import EventStream
+from orchestrator.web.live.terminal_api import SharedWorld
 from paxos.events.lines import CATALOGUE
 from paxos.scenario import verbs
 
@@ -65,10 +65,10 @@ def create_app(
             *_page_routes(),
         ],
         middleware=[
-            Middleware(safety.SafeHeaders),
+            Middleware(security.SafeHeaders),
             Middleware(_LastWords, desk=desk),
-            Middleware(safety.KnownHostsOnly, hosts=(*safety.HOSTS, *host_names)),
-            Middleware(safety.OwnSiteOnly),
+            Middleware(security.KnownHostsOnly, hosts=(*security.HOSTS, *host_names)),
+            Middleware(security.OwnSiteOnly),
             # Of a range it leaves the bytes as they are.
             Middleware(
                 GZipMiddleware,
@@ -77,7 +77,7 @@ def create_app(
                 exclude_content_types=(*DEFAULT_EXCLUDED_CONTENT_TYPES, *files.PACKED),
             ),
         ],
-        exception_handlers={Exception: safety.broken_down},
+        exception_handlers={Exception: security.broken_down},
     )
     app.state.desk = desk
     app.state.made = made
@@ -146,7 +146,7 @@ def _derived_file(derived: Derived, folder: Path | None, file: str) -> Response:
     try:
         found = derived.find(folder, file)
     except CannotMake as error:
-        return PlainTextResponse(f"{safety.sentence(str(error))}\n", status_code=422)
+        return PlainTextResponse(f"{security.sentence(str(error))}\n", status_code=422)
     if isinstance(found, bytes):
         return Response(found, media_type="application/json")
     return files.file_response(found)
@@ -169,7 +169,7 @@ def _live_routes(
     async def events(request: Request) -> Response:
         try:
             return await relayed(request) or _stream(desk, request)
-        except safety.Refusal as refused:
+        except security.Refusal as refused:
             return PlainTextResponse(f"{refused.sentence}\n", status_code=refused.status)
 
     async def ask(verb: str, data: Mapping[str, Any]) -> dict[str, Any]:
@@ -178,10 +178,10 @@ def _live_routes(
     def post(path: str, do: _Work) -> Route:
         async def answer(request: Request) -> Response:
             try:
-                data = await safety.read_command(request, token, host_names)
-                return await relayed(request, data) or safety.said(200, **await do(data))
-            except safety.Refusal as refused:
-                return safety.said(refused.status, sentence=refused.sentence, **_run_now(desk))
+                data = await security.read_command(request, token, host_names)
+                return await relayed(request, data) or security.said(200, **await do(data))
+            except security.Refusal as refused:
+                return security.said(refused.status, sentence=refused.sentence, **_run_now(desk))
 
         return Route(path, answer, methods=["POST"])
 
@@ -214,14 +214,18 @@ def _stream(desk: Desk, request: Request) -> EventStream:
     """
     live = desk.live
     if live is None:
-        raise safety.Refusal(409, "No live run goes on.")
+        raise security.Refusal(409, "No live run goes on.")
     if request.query_params.get("epoch", live.feed.epoch) != live.feed.epoch:
-        raise safety.Refusal(409, "Another live run has begun meanwhile: open it from its start.")
+        raise security.Refusal(409, "Another live run has begun meanwhile: open it from its start.")
     # The browser's own word for where it was cut off wins over the address.
     given = request.headers.get("last-event-id") or request.query_params.get("after", "0")
     known = given.isascii() and given.isdigit() and len(given) <= _CURSOR_DIGITS
     if not known or int(given) > live.feed.count:
-        raise safety.Refusal(409, f"The cursor must be a number of lines up to {live.feed.count}.")
+        raise security.Refusal(
+            409, f"The cursor must be a number of lines up to {live.feed.count}."
+        )
     if len(desk.bells) >= STREAM_LIMIT_COUNT:
-        raise safety.Refusal(503, f"{STREAM_LIMIT_COUNT} pages listen already: close one of them.")
+        raise security.Refusal(
+            503, f"{STREAM_LIMIT_COUNT} pages listen already: close one of them."
+        )
     return EventStream(desk, live, int(given))

@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Final
 from weakref import WeakValueDictionary
 
-from orchestrator import json_text
+from orchestrator.utils import json_io
 from paxos.checker import LogFormatError
 
 NAMES: Final = ("why.json", "columns.bin")
@@ -70,9 +70,9 @@ def _told(error: Exception, folder: Path) -> str:
 
 
 def _columns(folder: Path) -> Path:
-    from orchestrator import columns  # noqa: PLC0415 - loaded when first asked for
+    from orchestrator.results.index import file  # noqa: PLC0415 - loaded when first asked for
 
-    if columns.is_current(folder):
+    if file.is_current(folder):
         return folder / "columns.bin"
     log = folder / "events.jsonl"
     size = log.stat().st_size if log.exists() else 0
@@ -82,8 +82,8 @@ def _columns(folder: Path) -> Path:
             f"{_COLUMNS_LIMIT_BYTES // 1_000_000} MB"
         )
     try:
-        return columns.write_columns(folder)
-    except columns.ColumnsError as error:
+        return file.write_columns(folder)
+    except file.ColumnsError as error:
         raise CannotMake(str(error)) from error
 
 
@@ -101,7 +101,7 @@ def _why(path: Path) -> Path | bytes:
             f"the log has {size // 2_000_000} MB, and reasons are given up to "
             f"{_WHY_LIMIT_BYTES // 1_000_000} MB: ask a shorter run"
         )
-    return _keep(path, json_text.compact(explain_path(*logs)))
+    return _keep(path, json_io.compact(explain_path(*logs)))
 
 
 def _is_fresh(path: Path) -> bool:

@@ -13,9 +13,9 @@ from typing import Any, Final
 
 from starlette.responses import FileResponse, PlainTextResponse, Response
 
-from orchestrator import json_text
-from orchestrator.places import PROJECT
-from orchestrator.runs import is_partly_judged
+from orchestrator.results.store import is_partly_judged
+from orchestrator.utils import json_io
+from orchestrator.utils.paths import PROJECT
 
 PAGE: Final = PROJECT / "web"
 
@@ -171,7 +171,7 @@ def _size(path: Path) -> int:
 def _summary(path: Path) -> Mapping[str, Any]:
     """A small JSON object, or an empty one where there is none that can be read."""
     # Of a run that is being written, or damaged, the list shows the name; opening it says more.
-    return json_text.object_in(path) if _size(path) <= _SUMMARY_LIMIT_BYTES else {}
+    return json_io.object_in(path) if _size(path) <= _SUMMARY_LIMIT_BYTES else {}
 
 
 def _text(fields: Mapping[str, Any], name: str) -> str:

@@ -11,12 +11,12 @@ from typing import Final
 import uvicorn
 from starlette.applications import Starlette
 
-from orchestrator.interrupts import interruptible_once, undisturbed
+from orchestrator.utils.signals import interruptible_once, undisturbed
 from orchestrator.web.app import create_app
-from orchestrator.web.desk import Desk
 from orchestrator.web.files import PageError
-from orchestrator.web.relay import Relay
-from orchestrator.web.shared import SharedWorld
+from orchestrator.web.live.controller import Desk
+from orchestrator.web.live.proxy import Relay
+from orchestrator.web.live.terminal_api import SharedWorld
 
 _END_LIMIT_S: Final = 10.0
 _TOKEN_BYTES: Final = 24

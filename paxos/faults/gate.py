@@ -1,6 +1,6 @@
 """What the rules of a gate make of a message: lost, held, delayed, repeated, overtaken.
 
-All deciding is here. The waiting is done by ``node/gate.py`` in real time and
+All deciding is here. The waiting is done by ``node/rpc/message_filter.py`` in real time and
 by ``paxos/simulator/gate.py`` in virtual time. A seed's log depends on the
 order in which chance is asked.
 """

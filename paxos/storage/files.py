@@ -1,7 +1,7 @@
 """The one directory that a node keeps its state in, as storage sees it.
 
 Everything of :mod:`paxos.storage` runs over this protocol, so the same code
-meets a real disk (``node/files.py``), a virtual one that loses what it may
+meets a real disk (``node/state/files.py``), a virtual one that loses what it may
 lose (:mod:`paxos.storage.virtual`), and those that lie (``paxos.variants``).
 """
 

@@ -7,7 +7,7 @@
 // written. Where the times of a log are at odds with that, clocks are moved, each
 // as a whole and no further than it takes; all other times stay as they are.
 //
-// orchestrator/column_clocks.py is its twin: change them together.
+// orchestrator/results/index/clocks.py is its twin: change them together.
 
 /** @import {Table} from "./columns.js" */
 

@@ -6,7 +6,7 @@
 // zero; that text, padded with spaces to a multiple of 8; then the arrays, each
 // beginning at a multiple of 8. All numbers are little-endian. The text names
 // every array with its type, count and place behind the text, and holds what is
-// small: names, values, walls. orchestrator/columns.py writes the same bytes.
+// small: names, values, walls. orchestrator/results/index/file.py writes the same bytes.
 
 const MAGIC = "PXLCOL01";
 /** As an end: it has not ended in this log. */

@@ -4,7 +4,7 @@
 // cluster.js; all write into one draft.
 //
 // It is the quick twin of folding the log with the reducer and looking at what
-// each line changed: tests hold it to that. orchestrator/columns.py writes the
+// each line changed: tests hold it to that. orchestrator/results/index/file.py writes the
 // same columns, byte for byte, in parts of the same names: change them together.
 
 /** @import {Catalogue, Line} from "./types.d.ts" */

@@ -1,0 +1,1 @@
+"""A node's gRPC services and its connections to its peers."""

@@ -1,0 +1,429 @@
+"""The Control service: how the orchestrator steers this node.
+
+It is served on the control address only. Whoever it answers can kill the node.
+"""
+
+import asyncio
+import dataclasses
+import time
+from collections.abc import Callable, Mapping
+from typing import Any, Final
+
+import grpc
+
+from node.codec import NUMBER_LIMIT, WireError
+from node.config import BOUNDS, Config
+from node.log import Log
+from node.rpc.deny_list import closed_to
+from node.rpc.manual_transport import Hand
+from node.rpc.message_filter import Gate, wire_rule
+from node.rpc.paxos_service import Behaviour, Context, behaviours_of
+from node.rpc.peer_client import Links, Peer
+from node.rpc.rejections import Refused
+from node.rpc.stream import CallFailed
+from node.runtime.driver import Driver
+from node.runtime.failpoints import Failpoints
+from node.state.files import RealFiles
+from node.wire import control_pb2 as wire
+from node.wire import paxos_pb2
+from paxos.events.failpoints import Failpoint
+from paxos.faults.failpoints import Armed
+from paxos.faults.gate import KINDS, PROBE, SHARED, Action, Passage, Rule
+from paxos.protocol import GUESTS, NodeId, NumberScheme
+from paxos.protocol.config import CORE_NAMES, PUBLIC_NAMES
+from paxos.protocol.kinds import OTHER_INPUTS
+
+CONTROL: Final = wire.DESCRIPTOR.services_by_name["Control"]
+
+INPUT_KINDS: Final = KINDS - {PROBE} | {*OTHER_INPUTS.values()}
+"""The inputs whose records a failpoint may mean."""
+
+DURATION_LIMIT_MS: Final = 600_000
+"""The longest delay or probe that can be asked for."""
+
+COPIES_LIMIT_COUNT: Final = 9
+"""How many times more a rule may let a message pass."""
+
+IDENTITY_LIMIT_COUNT: Final = 64
+"""How many characters a run's identity may have."""
+
+ATTEMPT_LIMIT_COUNT: Final = BOUNDS["attempt_limit_count"][1]  # Released under this name.
+
+_FAILPOINTS: Final = {getattr(wire.ArmFailpointRequest, point.name): point for point in Failpoint}
+_ACTIONS: Final = {getattr(wire.GateRule, action.name): action for action in Action}
+
+
+class ControlService:
+    """The behaviours of the Control service.
+
+    Args:
+        log: takes ``settings_changed``; knows the last line.
+        peers: called by ``Probe``.
+        files: may be made to fail.
+        hand: in manual mode, what messages and timers wait in.
+    """
+
+    def __init__(
+        self,
+        config: Config,
+        log: Log,
+        driver: Driver,
+        gate: Gate,
+        links: Links,
+        peers: Mapping[NodeId, Peer],
+        failpoints: Failpoints,
+        files: RealFiles,
+        hand: Hand | None,
+        stop: Callable[[str], None],
+    ) -> None:
+        self._config = config
+        self._log = log
+        self._driver = driver
+        self._gate = gate
+        self._links = links
+        self._peers = peers
+        self._failpoints = failpoints
+        self._files = files
+        self._by_hand = hand
+        self._stop = stop
+
+    def behaviours(self) -> dict[str, Behaviour]:
+        """What each method does."""
+        return {
+            name: closed_to(self._config.control_refuses, behaviour)
+            for name, behaviour in behaviours_of(self, CONTROL).items()
+        }
+
+    async def info(self, request: wire.InfoRequest, _context: Context) -> wire.InfoReply:
+        """Who this is, and what is in force."""
+        below = request.below_instance or NUMBER_LIMIT + 1
+        return wire.InfoReply(
+            node_id=self._config.node,
+            cluster=self._config.cluster,
+            members=self._config.members,
+            incarnation=self._log.incarnation,
+            seq=self._log.seq,
+            highest_instance=self._driver.highest_below(below),
+            links_up=self._links.up(),
+            gate=[wire_rule(rule) for rule in self._gate.rules],
+            failpoints=[armed.failpoint.name for armed in self._failpoints.armed],
+            variant=self._config.unsafe_variant,
+            settings=wire.Settings(**self._driver.settings.shown()),
+            peer_incarnations={number: peer.incarnation for number, peer in self._peers.items()},
+        )
+
+    async def set_gate(self, request: wire.SetGateRequest, _context: Context) -> wire.SetGateReply:
+        """Replace all rules."""
+        limit_count = self._config.rule_limit_count
+        if len(request.rules) > limit_count:
+            raise WireError(
+                "too many rules",
+                f"{len(request.rules)} rules are given; {limit_count} are allowed",
+            )
+        rules = [self._rule(rule) for rule in request.rules]
+        names = [rule.name for rule in rules]
+        for name in names:
+            if names.count(name) > 1:
+                raise WireError("bad rule", f"two rules are named {name!r}")
+        if len(request.identity) > IDENTITY_LIMIT_COUNT:
+            raise WireError("bad identity", f"it has more than {IDENTITY_LIMIT_COUNT} characters")
+        self._gate.set_rules(rules, request.identity)
+        seq = self._log.seq
+        self._links.look_again()
+        return wire.SetGateReply(seq=seq)
+
+    async def held(self, _request: wire.HeldRequest, _context: Context) -> wire.HeldReply:
+        """What waits at the gate."""
+        return wire.HeldReply(
+            messages=[
+                wire.HeldMessage(
+                    line=held.passage.message or "",
+                    source=held.passage.source,
+                    to=held.passage.to,
+                    kind=held.passage.kind,
+                    instance=held.passage.instance,
+                    rule=held.rule,
+                    number=held.number,
+                )
+                for held in self._gate.held()
+            ]
+        )
+
+    async def release(self, request: wire.ReleaseRequest, _context: Context) -> wire.ReleaseReply:
+        """Let held messages go on."""
+        if bool(request.numbers) == bool(request.rule):
+            raise WireError("bad release", "name either the numbers of held messages or one rule")
+        held = {message.number: message for message in self._gate.held()}
+        numbers = list(request.numbers) or [
+            number for number, message in held.items() if message.rule == request.rule
+        ]
+        if len(set(numbers)) != len(numbers):
+            raise WireError("bad release", "a message is named twice")
+        for number in numbers:
+            if number not in held:
+                raise Refused(
+                    grpc.StatusCode.NOT_FOUND,
+                    "not held",
+                    f"no message {number} is held: nothing was released",
+                )
+        self._gate.release(numbers)
+        return wire.ReleaseReply(released=len(numbers))
+
+    async def arm_failpoint(
+        self, request: wire.ArmFailpointRequest, _context: Context
+    ) -> wire.ArmFailpointReply:
+        """Arm a failpoint, for once."""
+        failpoint = _FAILPOINTS.get(request.failpoint)
+        if failpoint is None:
+            raise WireError("bad failpoint", f"no failpoint is {request.failpoint}")
+        kinds = KINDS if failpoint is Failpoint.BETWEEN_SENDS else INPUT_KINDS
+        if request.kind and request.kind not in kinds:
+            raise WireError(
+                "bad failpoint",
+                f"kind is {request.kind!r}; known are {', '.join(sorted(kinds))}",
+            )
+        if request.instance > NUMBER_LIMIT:
+            raise WireError("bad failpoint", "instance is above 2^53 - 1")
+        self._failpoints.arm(Armed(failpoint, request.instance, request.kind, request.power))
+        return wire.ArmFailpointReply()
+
+    async def disarm_failpoints(
+        self, _request: wire.DisarmFailpointsRequest, _context: Context
+    ) -> wire.DisarmFailpointsReply:
+        """Disarm all."""
+        self._failpoints.disarm()
+        return wire.DisarmFailpointsReply()
+
+    async def lose_power(
+        self, _request: wire.LosePowerRequest, _context: Context
+    ) -> wire.LosePowerReply:
+        """Undo what was not synced, and end."""
+        self._failpoints.lose_power()
+
+    async def configure(
+        self, request: wire.ConfigureRequest, _context: Context
+    ) -> wire.ConfigureReply:
+        """Settings for a range of instances."""
+        first, last = request.first_instance, request.last_instance
+        _check_range(first, last, "first_instance", "last_instance")
+        if request.restore:
+            self._restore(request)
+            return wire.ConfigureReply()
+        if self._driver.own_settings_count >= self._config.settings_limit_count:
+            raise Refused(
+                grpc.StatusCode.RESOURCE_EXHAUSTED,
+                "too many ranges",
+                f"{self._config.settings_limit_count} ranges have settings already",
+            )
+        changes = _changes(request.settings)
+        changed = dataclasses.replace(self._driver.settings_of(first), **changes)
+        if changed.backoff_base_ms > changed.backoff_most_ms:
+            raise WireError("bad settings", "backoff_base_ms must not be more than backoff_most_ms")
+        self._driver.configure(
+            first, last, lambda settings: dataclasses.replace(settings, **changes)
+        )
+        self._tell_settings(first, last, changes)
+        return wire.ConfigureReply()
+
+    def _restore(self, request: wire.ConfigureRequest) -> None:
+        if request.settings.ListFields():
+            raise WireError("bad settings", "restore takes settings back, and these give some")
+        first, last = request.first_instance, request.last_instance
+        if self._driver.restore(first, last):
+            self._tell_settings(first, last, dataclasses.asdict(self._driver.settings))
+
+    def _tell_settings(self, first: int, last: int, settings: Mapping[str, Any]) -> None:
+        self._log.write(
+            {
+                "event": "settings_changed",
+                "first_instance": first,
+                "last_instance": last,
+                "settings": {PUBLIC_NAMES[name]: value for name, value in settings.items()},
+            }
+        )
+
+    async def probe(self, request: wire.ProbeRequest, _context: Context) -> wire.ProbeReply:
+        """One call to a peer, through the gate both ways."""
+        peer = self._peers.get(request.to)
+        if peer is None:
+            raise WireError("unknown node", f"to is {request.to}, which is no peer")
+        if not 1 <= request.timeout_ms <= DURATION_LIMIT_MS:
+            raise WireError(
+                "bad timeout",
+                f"timeout_ms is {request.timeout_ms}: it must be 1 to {DURATION_LIMIT_MS}",
+            )
+        began = time.monotonic()
+        status = await self._probe(peer, request.timeout_ms)
+        return wire.ProbeReply(
+            answered=status == "OK",
+            status=status,
+            elapsed_us=int((time.monotonic() - began) * 1_000_000),
+        )
+
+    async def shutdown(
+        self, _request: wire.ShutdownRequest, _context: Context
+    ) -> wire.ShutdownReply:
+        """End the process once the batch in hand is finished."""
+        self._stop("asked to by the control service")
+        return wire.ShutdownReply()
+
+    # --- on nodes that are marked unsafe --------------------------------------
+
+    async def fail_disk(
+        self, request: wire.FailDiskRequest, _context: Context
+    ) -> wire.FailDiskReply:
+        """Let the disk fail once."""
+        if not self._config.unsafe_faults:
+            raise Refused(
+                grpc.StatusCode.FAILED_PRECONDITION,
+                "not unsafe",
+                "this node was not started with PAXOS_UNSAFE_FAULTS: its disk doesn't fail "
+                "on command",
+            )
+        match request.fault:
+            case wire.FailDiskRequest.FAIL_SYNC:
+                self._files.fail_sync()
+            case wire.FailDiskRequest.TEAR:
+                self._files.tear()
+            case fault:
+                raise WireError("bad fault", f"no fault of a disk is {fault}")
+        return wire.FailDiskReply()
+
+    async def settle(self, request: wire.SettleRequest, _context: Context) -> wire.SettleReply:
+        """Hand over what was sent."""
+        messages, at_rest = await self._hand.settle(request.taken)
+        return wire.SettleReply(
+            incarnation=self._log.incarnation,
+            messages=messages,
+            timers=self._hand.timers,
+            at_rest=at_rest,
+        )
+
+    async def deliver(self, request: wire.DeliverRequest, _context: Context) -> wire.DeliverReply:
+        """Give a message to the core."""
+        self._hand.deliver(request.message)
+        return wire.DeliverReply()
+
+    async def fire(self, request: wire.FireRequest, _context: Context) -> wire.FireReply:
+        """Let a timer run out."""
+        self._hand.fire(request.timer.instance, request.timer.timer, request.timer.token)
+        return wire.FireReply()
+
+    @property
+    def _hand(self) -> Hand:
+        if self._by_hand is None:
+            raise Refused(
+                grpc.StatusCode.FAILED_PRECONDITION,
+                "not unsafe",
+                "this node was not started with PAXOS_UNSAFE_MANUAL: it sends and receives "
+                "by itself",
+            )
+        return self._by_hand
+
+    # --- the parts ------------------------------------------------------------
+
+    async def _probe(self, peer: Peer, timeout_ms: int) -> str:
+        """How the call ended; a probe that the gate holds doesn't wait to be released."""
+        me = self._config.node
+        rule = await self._lost(me, peer.node_id, timeout_ms)
+        if rule is None:
+            # Any client's question will do: it is answered from memory.
+            question = paxos_pb2.StatusRequest(instance=NUMBER_LIMIT)
+            try:
+                await peer.call(question, timeout_ms)
+            except CallFailed as error:
+                return str(error)
+            rule = await self._lost(peer.node_id, me, timeout_ms)
+        return "OK" if rule is None else rule
+
+    async def _lost(self, source: NodeId, to: NodeId, timeout_ms: int) -> str | None:
+        passage = Passage(source, to, PROBE, 0, None)
+        for rule in self._gate.rules:
+            if rule.action is Action.HOLD and rule.fits(passage):
+                return f"held by the gate's rule {rule.name}"
+        try:
+            async with asyncio.timeout(timeout_ms / 1000):
+                admitted = await self._gate.admits(passage)
+        except TimeoutError:
+            return "delayed by the gate for longer than the time-out"
+        return None if admitted else "lost by a rule of the gate"
+
+    def _rule(self, rule: wire.GateRule) -> Rule:
+        action = _ACTIONS.get(rule.action)
+        name = rule.name
+        if not name or not name.isprintable() or len(name) > 64:
+            raise WireError("bad rule", "a rule needs a printable name of 1 to 64 characters")
+        if action is None:
+            raise WireError("bad rule", f"rule {name!r} has no action that is known")
+        for node in (rule.source, rule.to):
+            if node and node not in self._config.members and node not in GUESTS:
+                raise WireError("bad rule", f"rule {name!r} names {node}, no node")
+        strange = sorted(set(rule.kinds) - KINDS)
+        if strange:
+            raise WireError(
+                "bad rule",
+                f"rule {name!r} names the kind {strange[0]!r}; known are "
+                f"{', '.join(sorted(KINDS))}",
+            )
+        if rule.first_instance or rule.last_instance:
+            _check_range(
+                rule.first_instance,
+                rule.last_instance,
+                f"first_instance of rule {name!r}",
+                f"last_instance of rule {name!r}",
+            )
+        _check_measures(rule, action)
+        given = {field.name: getattr(rule, field.name) for field in dataclasses.fields(Rule)}
+        return Rule(**given | {"action": action, "kinds": tuple(rule.kinds)})
+
+
+def _check_measures(rule: wire.GateRule, action: Action) -> None:
+    """Whether the numbers of a rule are such that its action can be done."""
+    name = rule.name
+    if action in SHARED and not 1 <= rule.percent <= 100:
+        raise WireError(
+            "bad rule", f"rule {name!r} {action}s {rule.percent} %: it must be 1 to 100"
+        )
+    if action is Action.DELAY and not rule.delay_ms <= rule.delay_most_ms <= DURATION_LIMIT_MS:
+        raise WireError(
+            "bad rule",
+            f"rule {name!r} delays by {rule.delay_ms} to {rule.delay_most_ms} ms: the "
+            f"second must not be less than the first, nor more than {DURATION_LIMIT_MS}",
+        )
+    if action is Action.REORDER and not 1 <= rule.delay_most_ms <= DURATION_LIMIT_MS:
+        raise WireError(
+            "bad rule",
+            f"rule {name!r} lets messages wait {rule.delay_most_ms} ms to be overtaken: "
+            f"it must be 1 to {DURATION_LIMIT_MS}",
+        )
+    if action is Action.DUPLICATE and not 1 <= rule.copies <= COPIES_LIMIT_COUNT:
+        raise WireError(
+            "bad rule",
+            f"rule {name!r} makes {rule.copies} copies: it must be 1 to {COPIES_LIMIT_COUNT}",
+        )
+
+
+def _check_range(first: int, last: int, first_name: str, last_name: str) -> None:
+    if not 1 <= first <= last <= NUMBER_LIMIT:
+        raise WireError(
+            "impossible range",
+            f"{first_name} is {first} and {last_name} {last}: a range begins at 1 or later "
+            "and doesn't end before it begins",
+        )
+
+
+def _changes(settings: wire.Settings) -> dict[str, Any]:
+    """The settings that are given, under the core's names."""
+    changes: dict[str, Any] = {}
+    for field, value in settings.ListFields():
+        name = CORE_NAMES[field.name]
+        if name == "scheme" and value not in list(NumberScheme):
+            known = ", ".join(NumberScheme)
+            raise WireError("bad settings", f"{field.name} is {value!r}; known are {known}")
+        least, most = BOUNDS[field.name] or (value, value)
+        if not least <= value <= most:
+            raise WireError(
+                "bad settings", f"{field.name} is {value}: it must be {least} to {most}"
+            )
+        changes[name] = NumberScheme(value) if name == "scheme" else value
+    return changes

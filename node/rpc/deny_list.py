@@ -1,0 +1,39 @@
+"""Whom a service does not answer, by the address that a call comes from."""
+
+from collections.abc import Sequence
+from ipaddress import IPv4Network, IPv6Address, IPv6Network, ip_address
+from typing import Any
+from urllib.parse import unquote
+
+import grpc
+from google.protobuf.message import Message as Protobuf
+
+from node.rpc.paxos_service import Behaviour, Context
+from node.rpc.rejections import Refused
+
+
+def closed_to(networks: Sequence[IPv4Network | IPv6Network], behaviour: Behaviour) -> Behaviour:
+    """The same behaviour for all but those who call from these networks."""
+
+    async def guarded(request: Any, context: Context) -> Protobuf:
+        if is_within(context.peer(), networks):
+            raise Refused(
+                grpc.StatusCode.PERMISSION_DENIED,
+                "not the lab",
+                f"control answers the lab, and {unquote(context.peer())} is a peer's address",
+            )
+        return await behaviour(request, context)
+
+    return guarded if networks else behaviour
+
+
+def is_within(caller: str, networks: Sequence[IPv4Network | IPv6Network]) -> bool:
+    """Whether a caller, as gRPC names it (``ipv4:10.213.59.2:41000``), may be in one of these."""
+    host = unquote(caller).partition(":")[2].rpartition(":")[0].strip("[]")
+    try:
+        address = ip_address(host)
+    except ValueError:
+        return True
+    if isinstance(address, IPv6Address):
+        address = address.ipv4_mapped or address
+    return any(address in network for network in networks)

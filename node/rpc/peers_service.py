@@ -1,0 +1,216 @@
+"""The service ``Peers``: the streams that other members open to this node.
+
+A parcel is admitted, answered and refused as its call is (``node/rpc/paxos_service.py``).
+The other end is ``node/rpc/stream.py``.
+"""
+
+import asyncio
+import contextlib
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from functools import partial
+from typing import Any, Final
+
+import grpc
+
+from node.codec import Codec, WireError
+from node.config import Config
+from node.rpc import paxos_service
+from node.rpc.outbox import STREAM_ENDED, Outbox
+from node.rpc.rejections import Refusals, Refused
+from node.rpc.stream import REPLY_FIELDS
+from node.runtime.driver import Driver
+from node.runtime.inputs import Arrival, Reply, mark_done
+from node.runtime.shutdown import Tasks
+from node.wire.peers_pb2 import DESCRIPTOR, Batch, Parcel, Refusal
+from paxos.protocol import NodeId, Received, node_name
+
+PEERS: Final = DESCRIPTOR.services_by_name["Peers"]
+
+
+@dataclass(eq=False)
+class _Caller:
+    """One stream.
+
+    Attributes:
+        owed_count: how many of its requests are not answered yet.
+        receipts: that it was asked for, by the number of the request.
+        refused: what it ends with, if that is an error.
+    """
+
+    source: NodeId
+    outbox: Outbox = field(default_factory=Outbox)
+    owed_count: int = 0
+    receipts: dict[int, asyncio.Future[None]] = field(default_factory=dict)
+    is_ending: bool = False
+    refused: WireError | None = None
+
+    def answer(self, parcel: Parcel, *, may_wait: bool = False) -> None:
+        self.outbox.put(parcel, may_wait=may_wait)
+        self.owed_count -= 1
+        if self.is_ending:
+            self.end()
+
+    def end(self) -> None:
+        """End it once all that was asked is answered."""
+        self.is_ending = True
+        if not self.owed_count:
+            self.outbox.close()
+
+
+@dataclass(eq=False)
+class PeersService:
+    """``Exchange``.
+
+    Attributes:
+        needs_receipts: whether a failpoint or a broken variant may wait for a reply to be
+            out. That a write has returned does not say so; only the peer can.
+    """
+
+    config: Config
+    paxos: paxos_service.PaxosService
+    driver: Driver
+    refusals: Refusals
+    tasks: Tasks
+    needs_receipts: Callable[[], bool]
+    _callers: dict[NodeId, _Caller] = field(default_factory=dict, init=False)
+    _closed: bool = field(default=False, init=False)
+
+    def handler(self) -> grpc.GenericRpcHandler:
+        """What a server needs to serve it."""
+        method: Any = grpc.stream_stream_rpc_method_handler(
+            self._exchange, response_serializer=Batch.SerializeToString
+        )
+        return grpc.method_handlers_generic_handler(PEERS.full_name, {"Exchange": method})
+
+    def close(self) -> None:
+        """End all streams: a server that stops would wait for them."""
+        self._closed = True
+        for caller in self._callers.values():
+            caller.end()
+
+    async def _exchange(self, _batches: object, context: paxos_service.Context) -> None:
+        try:
+            with contextlib.suppress(*STREAM_ENDED):
+                await self._serve(context)
+        except (Refused, WireError) as error:
+            refused = paxos_service.refusal_of(error)
+            self.refusals.note("Exchange", refused)
+            await context.abort(refused.status, str(refused))
+        except Exception as error:  # A task root: gRPC would only log it and go on.
+            self.tasks.end_for(error)
+
+    async def _serve(self, context: paxos_service.Context) -> None:
+        self.paxos.check_cluster(context)
+        first = await _read(context)
+        if first is None or self._closed:
+            return
+        if first.source not in dict(self.config.peers):
+            raise WireError(
+                "unknown node",
+                f"source is {first.source}: only a peer of this node opens a stream; "
+                f"all others call {paxos_service.PAXOS.full_name}",
+            )
+        # Behind a cable that was pulled, nothing else tells that the older one is dead.
+        if older := self._callers.get(first.source):
+            older.end()
+        caller = self._callers[first.source] = _Caller(first.source)
+        await context.write(Batch())
+        reading = self.tasks.begin(self._read_all(caller, first, context))
+        try:
+            await caller.outbox.write_all(context.write)
+        finally:
+            reading.cancel()
+            for left in caller.receipts.values():
+                mark_done(left)
+        if caller.refused is not None:
+            raise caller.refused
+
+    async def _read_all(
+        self, caller: _Caller, batch: Batch | None, context: paxos_service.Context
+    ) -> None:
+        try:
+            while batch is not None and not caller.is_ending:
+                for parcel in batch.parcels:
+                    self._take(caller, parcel)
+                # What is not read holds back the peer's writes.
+                await caller.outbox.room()
+                await self.driver.room_in_queue()
+                batch = await _read(context)
+        except WireError as error:
+            caller.refused = error
+        caller.end()
+
+    def _take(self, caller: _Caller, parcel: Parcel) -> None:
+        kind = parcel.WhichOneof("what") or "nothing"
+        if kind == "receipt":
+            if left := caller.receipts.get(parcel.number):
+                mark_done(left)
+            return
+        caller.owed_count += 1
+        if caller.receipts:
+            # A node that is to die after its reply must not take the request that follows it.
+            last = next(reversed(caller.receipts.values()))
+            last.add_done_callback(lambda _: self._ask(caller, kind, parcel))
+        else:
+            self._ask(caller, kind, parcel)
+
+    def _ask(self, caller: _Caller, kind: str, parcel: Parcel) -> None:
+        try:
+            asked = self.paxos.admitted(_request(caller.source, kind, parcel))
+        except (Refused, WireError) as error:
+            self._refuse(caller, kind, parcel.number, paxos_service.refusal_of(error))
+            return
+        loop = asyncio.get_running_loop()
+        reply, left = loop.create_future(), loop.create_future()
+        reply.add_done_callback(partial(self._reply, caller, kind, parcel.number, left))
+        self.driver.put(Arrival(Received(asked.source, asked.message), asked.cause, reply, left))
+
+    def _reply(
+        self,
+        caller: _Caller,
+        kind: str,
+        number: int,
+        left: asyncio.Future[None],
+        replied: asyncio.Future[Reply],
+    ) -> None:
+        reply = replied.result()
+        if reply.message is None:
+            self._refuse(caller, kind, number, self.paxos.unanswered(reply))
+            return
+        name = REPLY_FIELDS[kind]  # Also that of the codec's method.
+        parcel = Parcel(number=number, **{name: getattr(Codec, name)(reply.message, reply.line)})
+        if self.needs_receipts():
+            parcel.wants_receipt = True
+            caller.receipts[number] = left
+            left.add_done_callback(lambda _: caller.receipts.pop(number, None))
+            left.get_loop().call_later(self.config.call_timeout_ms / 1000, mark_done, left)
+        else:
+            mark_done(left)
+        caller.answer(parcel, may_wait=kind == "learn" and not parcel.wants_receipt)
+
+    def _refuse(self, caller: _Caller, kind: str, number: int, refused: Refused) -> None:
+        self.refusals.note(kind.capitalize() if kind in REPLY_FIELDS else "Exchange", refused)
+        refusal = Refusal(status=refused.status.value[0], reason=str(refused))
+        caller.answer(Parcel(number=number, refusal=refusal))
+
+
+async def _read(context: paxos_service.Context) -> Batch | None:
+    """The next batch; ``None`` at the end."""
+    try:
+        data = await context.read()
+    except STREAM_ENDED:
+        return None
+    return paxos_service.parsed(Batch, data) if isinstance(data, bytes) else None
+
+
+def _request(source: NodeId, kind: str, parcel: Parcel) -> Any:
+    if kind not in REPLY_FIELDS:
+        raise WireError("no request", f"the parcel holds {kind}, and no request")
+    request = getattr(parcel, kind)
+    if request.source != source:
+        raise WireError(
+            "another source",
+            f"source is {request.source}: this stream carries those of {node_name(source)} only",
+        )
+    return request

@@ -1,0 +1,1 @@
+"""The driver that feeds inputs to the protocol core and carries out its effects."""

@@ -1,0 +1,135 @@
+"""What failpoints and broken variants change in the order of ``node/runtime/effects.py``.
+
+A failpoint ends the process between two effects. A broken variant may send
+ahead of its record. With the correct core and nothing armed, every method here
+does just what the one that it overrides does.
+"""
+
+import asyncio
+from dataclasses import dataclass, field
+from typing import Final
+
+from node.runtime.effects import Effects, OpenStep, Write
+from node.runtime.failpoints import Failpoints
+from node.runtime.inputs import Arrival
+from paxos.events.failpoints import Failpoint
+from paxos.faults.failpoints import Armed
+from paxos.protocol import Answer, NodeId, Persist, Send
+from paxos.protocol.kinds import message_kind
+
+EARLY_LIMIT_S: Final = 1.0
+"""How long a broken variant's early messages may take to leave before its write begins."""
+
+
+@dataclass(eq=False)
+class FailingEffects(Effects):
+    """Carries out effects, and fails where it is told to.
+
+    Attributes:
+        dying: whether a failpoint is due and only waits for messages to have left.
+    """
+
+    node_id: NodeId
+    failpoints: Failpoints
+    dying: bool = field(default=False, init=False)
+
+    # --- a broken variant's early messages ------------------------------------
+
+    def _waits_for_sync(self, step: OpenStep) -> bool:
+        return not _record_follows(step)
+
+    async def _up_to_sync(self, steps: list[OpenStep]) -> list[Write]:
+        sent_counts = [len(step.leaving) for step in steps]
+        written = await super()._up_to_sync(steps)
+        # What was sent ahead of its record must really be out before the write: that is the bug.
+        early = [
+            end
+            for step, count in zip(steps, sent_counts, strict=True)
+            for to, end in step.leaving[count:]
+            if to != self.node_id
+        ]
+        if early:
+            await asyncio.wait(early, timeout=EARLY_LIMIT_S)
+        if self.failpoints.armed:
+            early_repliers = [step.arrival for step in steps if _has_replied(step)]
+            await self._strike_if_due(Failpoint.AFTER_REPLY, early_repliers)
+        return written
+
+    # --- failpoints, in the order in which a step passes them -------------------
+
+    async def _to_disk(self, written: list[Write]) -> None:
+        synced = [one.step.arrival for one in written if one.persist.sync]
+        await self._strike_if_due(Failpoint.BEFORE_WRITE, synced)
+        if self._due(Failpoint.BEFORE_SYNC, synced) is not None:
+            await self.disk.append([one.persist.record for one in written])
+            await self._strike_if_due(Failpoint.BEFORE_SYNC, synced)
+        await super()._to_disk(written)
+        await self._strike_if_due(Failpoint.AFTER_SYNC, synced)
+
+    def _up_to_record(self, step: OpenStep) -> bool:
+        between = self._sends_before_dying(step)
+        if between is None:
+            return super()._up_to_record(step)
+        kind, armed = between
+        while not isinstance(effect := step.next, Persist):
+            sent_count = len(step.leaving)
+            self._perform(step)
+            if isinstance(effect, Send) and message_kind(effect.message) == kind:
+                assert len(step.leaving) > sent_count, "a message between nodes has an end"
+                self._die_after(armed, step, [step.leaving[-1][1]])
+                return True
+        return False
+
+    def _conclude(self, step: OpenStep) -> None:
+        due = self._due(Failpoint.AFTER_REPLY, [step.arrival])
+        if due is not None and _has_replied(step):
+            self._die_after(due[0], step, [end for _, end in step.leaving])
+        super()._conclude(step)
+
+    def _due(self, failpoint: Failpoint, arrivals: list[Arrival]) -> tuple[Armed, int] | None:
+        if not self.failpoints.armed:
+            return None
+        for arrival in arrivals:
+            armed = self.failpoints.due(failpoint, arrival.instance, arrival.kind)
+            if armed is not None:
+                return armed, arrival.instance
+        return None
+
+    async def _strike_if_due(self, failpoint: Failpoint, arrivals: list[Arrival]) -> None:
+        due = self._due(failpoint, arrivals)
+        if due is not None:
+            self.log.flush()
+            await self.transport.settled()
+            self.failpoints.strike(*due)
+
+    def _sends_before_dying(self, step: OpenStep) -> tuple[str, Armed] | None:
+        """The kind of message between two of which the process must end, if it must."""
+        if not self.failpoints.armed:
+            return None
+        kinds = [
+            message_kind(effect.message)
+            for effect in step.effects[step.done :]
+            if isinstance(effect, Send)
+        ]
+        for kind in kinds:
+            armed = self.failpoints.due(Failpoint.BETWEEN_SENDS, step.arrival.instance, kind)
+            if armed is not None and kinds.count(kind) > 1:
+                return kind, armed
+        return None
+
+    def _die_after(self, armed: Armed, step: OpenStep, ends: list[asyncio.Future[None]]) -> None:
+        # The loop goes on meanwhile: a message may be to this very node.
+        self.dying = True
+        number = step.arrival.instance
+        asyncio.gather(*ends).add_done_callback(lambda _: self.failpoints.strike(armed, number))
+
+
+def _record_follows(step: OpenStep) -> bool:
+    """Whether a record that must be synced is still to be written."""
+    return any(isinstance(effect, Persist) and effect.sync for effect in step.effects[step.done :])
+
+
+def _has_replied(step: OpenStep) -> bool:
+    """Whether it sends or answers something, and all of that is on its way."""
+    told = [isinstance(effect, Send | Answer) for effect in step.effects]
+    return any(told) and not any(told[step.done :])

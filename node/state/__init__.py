@@ -1,0 +1,1 @@
+"""A node's state directory: file access, syncing, formatting, inspection and recovery."""

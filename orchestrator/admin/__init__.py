@@ -1,0 +1,1 @@
+"""Inspection and recovery of a long-lived cluster."""

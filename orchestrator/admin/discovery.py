@@ -1,0 +1,174 @@
+"""Looking at a cluster without touching it: which one, and through what."""
+
+import contextlib
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+from typing import Any, Final
+
+import docker
+from docker.errors import APIError
+
+from orchestrator.admin.live_client import Holder, keeper_of
+from orchestrator.backends.base import SAFE, Unsafe
+from orchestrator.backends.docker import engine
+from orchestrator.backends.docker.images import NODE_IMAGE
+from orchestrator.backends.local.cluster import LocalCluster
+from orchestrator.backends.membership import NO_CONTAINER
+from orchestrator.backends.selection import engine_answers
+from orchestrator.backends.topology import DEFAULT_NODE_COUNT, NODE_COUNTS, Layout
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import Places
+from paxos.events import node_key
+
+NO_PROCESS: Final = "no process"
+IN_A_RUN: Final = "in a run"
+
+
+@dataclass(frozen=True, slots=True)
+class FoundCluster:
+    """A cluster that was found.
+
+    Attributes:
+        world: ``docker`` or ``local``.
+        why: a sentence that says why this one.
+        keeper: who holds a live run on it in the background.
+    """
+
+    world: str
+    node_count: int
+    why: str
+    keeper: Holder | None = None
+
+    @property
+    def unsafe(self) -> Unsafe:
+        """What makes its nodes unfit for data, if anything does."""
+        return Unsafe.live(self.keeper.unsafe if self.keeper else "")
+
+    def local(self, places: Places) -> LocalCluster:
+        """Its local processes, to be looked at."""
+        base = self.keeper.port_base if self.keeper else None
+        return LocalCluster(places, self.node_count, self.unsafe, port_base=base)
+
+
+def find(places: Places, world: str | None, node_count: int | None) -> FoundCluster:
+    """The cluster that is meant: one that has a keeper, else docker where there is one, else local.
+
+    Raises:
+        LabError: there is none.
+    """
+    if keeper := keeper_of(places, world, node_count):
+        what = "docker" if keeper.world == "docker" else "local processes"
+        why = f"World: {what}, {keeper.node_count} nodes."
+        return FoundCluster(keeper.world, keeper.node_count, why, keeper)
+    # Five first, for that is what everything takes when nothing is said.
+    all_counts = sorted(NODE_COUNTS, key=lambda count: (count != DEFAULT_NODE_COUNT, count))
+    counts = all_counts if node_count is None else [node_count]
+    if world != "local" and (world == "docker" or engine_answers()):
+        for count in _in_docker(counts):
+            return FoundCluster("docker", count, f"World: docker, {count} nodes.")
+        if world == "docker":
+            raise LabError("there is no cluster of containers: `make up` makes one")
+    for count in counts:
+        if any((places.state / "local" / str(count)).glob("n*/segment-*")):
+            return FoundCluster("local", count, f"World: local processes, {count} nodes.")
+    size = "" if node_count is None else f" of {node_count} nodes"
+    raise LabError(
+        f"there is no cluster{size}, and none has left its disks: "
+        "`make demo` runs local processes, `make up` containers"
+    )
+
+
+def _in_docker(counts: Sequence[int]) -> list[int]:
+    """The sizes of which there is something, those that run first."""
+    with engine.connect() as api:
+        running, left = [], []
+        for layout in map(engine.layout_of, counts):
+            there = engine.containers_of(api, layout).values()
+            if any(container["State"] in {"running", "paused"} for container in there):
+                running.append(layout.node_count)
+            elif there or engine.volumes_of(api, layout):
+                left.append(layout.node_count)
+    return running + left
+
+
+@dataclass(slots=True)
+class Inside:
+    """The containers and volumes of one cluster, as they are: half up, down, frozen or whole.
+
+    Attributes:
+        containers: what the engine says of each node's container, if it has one.
+    """
+
+    api: docker.APIClient
+    layout: Layout
+    members: tuple[str, ...]
+    containers: dict[str, dict[str, Any]] = field(default_factory=dict)
+
+    def condition(self, node: str) -> str:
+        """How a node is: as :class:`Condition` says, or that it has no container."""
+        if node not in self.containers:
+            return NO_CONTAINER
+        return engine.condition_of(self.containers[node]["State"])
+
+    @property
+    def removed(self) -> list[str]:
+        """The nodes that have no container."""
+        return [node for node in self.members if node not in self.containers]
+
+    @property
+    def runs(self) -> bool:
+        """Whether any node has a container, so that the cluster can be asked."""
+        return bool(self.containers)
+
+    @contextlib.contextmanager
+    def reader(self, node: str) -> Iterator[tuple[str, str] | None]:
+        """Where the disk of a node can be copied from: a container, and a folder in it.
+
+        The disk of a node without a container is looked at through one that
+        never runs; the engine hands out its volumes all the same.
+        """
+        if node in self.containers:
+            yield self.layout.container_name(node_key(node)), "/state"
+            return
+        volume = self.layout.volume_name(node_key(node))
+        if volume not in engine.volumes_of(self.api, self.layout):
+            yield None
+            return
+        name = f"{self.layout.project}_reader-{node}"
+        with engine.doing(f"looking into the volume {volume}"):
+            self._remove_reader(name)
+            self.api.create_container(
+                NODE_IMAGE,
+                command=["read", "/state"],
+                name=name,
+                labels={engine.LABEL: "1", engine.COUNT_LABEL: str(self.layout.node_count)},
+                host_config=self.api.create_host_config(
+                    binds={volume: {"bind": "/state", "mode": "ro"}}, network_mode="none"
+                ),
+            )
+        try:
+            yield name, "/state"
+        finally:
+            self._remove_reader(name)
+
+    def _remove_reader(self, name: str) -> None:
+        with contextlib.suppress(APIError):
+            self.api.remove_container(name, force=True)
+
+
+@contextlib.contextmanager
+def inside(node_count: int, unsafe: Unsafe = SAFE) -> Iterator[Inside]:
+    """Look at a cluster of containers.
+
+    Raises:
+        LabError: the engine does not answer.
+    """
+    layout = engine.unsafe_layout_of(node_count, unsafe) if unsafe else engine.layout_of(node_count)
+    with engine.connect() as api:
+        there = engine.containers_of(api, layout)
+        found = Inside(api, layout, layout.members)
+        for node in layout.members:
+            name = layout.container_name(node_key(node))
+            if name in there:
+                found.containers[node] = engine.inspect(api, name)
+        yield found

@@ -1,0 +1,98 @@
+"""A live run that stands: ended for good, or for as long as another run needs its cluster."""
+
+import contextlib
+import shlex
+import sys
+from collections.abc import Iterable, Iterator, Mapping
+from typing import Any
+
+import click
+
+from orchestrator.admin.live_client import Holder, KeeperPlan, keep, keeper_of
+from orchestrator.console.spinner import waiting
+from orchestrator.utils.command_hints import typed
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import Places
+from orchestrator.utils.wrapping import text_width, wrapped
+
+
+def tell(*sentences: str, aside: bool = False) -> None:
+    """Print each as a paragraph; ``aside``: where a program that reads JSON doesn't meet it."""
+    for sentence in sentences:
+        click.echo("\n".join(wrapped(typed(sentence), text_width())), err=aside)
+
+
+def end(places: Places, holder: Holder, *, aside: bool = False) -> int:
+    """End a live run, and tell its verdict; the exit code of ``down``.
+
+    A run in which nothing happened has the verdict unknown, which is no failure of its end.
+
+    Raises:
+        LabError: it goes on.
+    """
+    with waiting("Ending the live run, and judging it ..."):
+        ended = holder.ask("/live/end")
+    if not ended["ok"] and "run" in ended:
+        # A refusal names the run only while that goes on.
+        raise LabError("another command is ending the live run, or too many wait: try again soon")
+    tell(as_seen_here(places, holder, ended), aside=aside)
+    code = int(ended.get("exit_code", 2))
+    if code in {1, 3}:
+        folder = shlex.quote(Places.shown(places.logs / holder.run))
+        tell(f"`paxos-lab check {folder}` says more.", aside=aside)
+    return 0 if code == 3 else code
+
+
+def as_seen_here(places: Places, holder: Holder, ended: Mapping[str, Any]) -> str:
+    """The sentence about a run's end, in which a keeper names its folder from the lab's home."""
+    folder = Places.shown(places.logs / holder.run)
+    return str(ended["sentence"]).replace(f" logs/{holder.run}", f" {folder}")
+
+
+@contextlib.contextmanager
+def borrowed(
+    places: Places, clusters: Iterable[tuple[str, int]], *, but_for: str = ""
+) -> Iterator[None]:
+    """Have clusters, by world and size, free of keepers; a local one is up again afterwards.
+
+    Args:
+        but_for: a node that may be down, for it is to be brought back.
+
+    Raises:
+        LabError: orders stand there, and nobody agreed that they end.
+    """
+    real = [one for one in dict.fromkeys(clusters) if one[0] != "sim"]
+    keepers = [found for one in real if (found := keeper_of(places, *one)) and not found.unsafe]
+    for keeper in keepers:
+        orders = [one for one in keeper.look()["standing"] if one != f"{but_for} is down"]
+        if orders:
+            _need_consent(keeper, orders)
+    with contextlib.ExitStack() as afterwards:
+        for keeper in keepers:
+            tell(f"The live run on {keeper.cluster} makes way.", aside=True)
+            end(places, keeper, aside=True)
+            if keeper.world == "local":
+                afterwards.callback(_give_back, places, keeper)
+        yield
+
+
+def _need_consent(keeper: Holder, orders: list[str]) -> None:
+    stands = f"was ordered by hand stands on the {keeper.cluster}: {'; '.join(orders)}"
+    if sys.stdin.isatty() and sys.stderr.isatty():
+        tell(f"What {stands}.", aside=True)
+        if click.confirm("Undo it, and go on?", err=True):
+            return
+    raise LabError(
+        f"what {stands}. Nothing was done: undo it (`paxos-lab heal`, `start all`, `resume all`), "
+        "or end it all with `make down`"
+    )
+
+
+def _give_back(places: Places, keeper: Holder) -> None:
+    try:
+        keep(places, KeeperPlan(keeper.world, keeper.node_count, keeper.port_base))
+    except LabError as error:
+        # It must not take the place of the verdict of what was played meanwhile.
+        tell(f"The {keeper.cluster} could not be started again: {error}.", aside=True)
+    else:
+        tell(f"The {keeper.cluster} are up again.", aside=True)

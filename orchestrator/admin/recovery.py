@@ -1,0 +1,129 @@
+"""Bringing back a node whose disk is lost, damaged or foreign, in either world."""
+
+import contextlib
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+import docker
+
+from node.state.files import RealFiles
+from node.state.inspection import survey
+from node.state.recovery import need_replacement, replace_disk
+from orchestrator.admin.discovery import FoundCluster
+from orchestrator.backends.docker.cluster import DockerCluster, disk_folder, own
+from orchestrator.backends.docker.engine import connect, containers_of, doing, layout_of
+from orchestrator.backends.docker.images import Say, build_images
+from orchestrator.backends.docker.provision import make_disks_ready, start_cluster
+from orchestrator.backends.docker.teardown import stop_nodes
+from orchestrator.backends.docker.volumes import replace_volume, survey_volumes
+from orchestrator.backends.incarnations import highest_in, highest_in_files, logs_of_runs
+from orchestrator.backends.local.cluster import LocalCluster
+from orchestrator.backends.membership import Roster
+from orchestrator.backends.readiness import running
+from orchestrator.backends.rpc import Clients, NodeSilent
+from orchestrator.backends.topology import Layout
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import PROJECT, Places
+from paxos.events import node_key
+from paxos.storage import StorageError
+from paxos.storage.damage import starts_of
+
+
+@dataclass(frozen=True, slots=True)
+class Recovery:
+    """What was done.
+
+    Attributes:
+        incarnation: of the node's first start with its new disk.
+        kept: where the old one is; empty if nothing was left of it.
+    """
+
+    incarnation: int
+    kept: str
+    roster: Roster
+
+
+def recover(places: Places, found: FoundCluster, node: str, say: Say) -> Recovery:
+    """Give a node a disk without a vote; a cluster of containers is up afterwards.
+
+    Raises:
+        LabError: the cluster is another's or in use, the disk is sound, or too few
+            voters would be left.
+    """
+    with _about(found, node):
+        of_world = _of_docker if found.world == "docker" else _of_local
+        return of_world(places, found.node_count, node, say)
+
+
+def need_cause(places: Places, found: FoundCluster, node: str) -> None:
+    """Refuse what :func:`recover` would, before a live run is ended for it."""
+    with _about(found, node):
+        if found.world == "local":
+            disks = survey(*LocalCluster(places, found.node_count).disks)
+        else:
+            layout = layout_of(found.node_count)
+            with connect() as api:
+                disks = survey_volumes(api, layout, layout.image)
+        need_replacement(disks, node_key(node))
+
+
+@contextlib.contextmanager
+def _about(found: FoundCluster, node: str) -> Iterator[None]:
+    count = found.node_count
+    if node not in (f"n{number}" for number in range(1, count + 1)):
+        raise LabError(f"there is no node {node!r}: this cluster has n1 to n{count}")
+    try:
+        yield
+    except StorageError as error:
+        raise LabError(
+            f"{error}. `make status WORLD={found.world} NODES={count}` says what follows"
+        ) from error
+
+
+def _of_local(places: Places, count: int, node: str, say: Say) -> Recovery:
+    with contextlib.closing(LocalCluster(places, count)) as cluster:
+        cluster.own()
+        need_replacement(survey(*cluster.disks), node_key(node))
+        folder = cluster.disks[0]
+        say(f"looking for the starts of {node} in all logs")
+        logs = [*folder.glob("n*.log*"), *logs_of_runs(places.logs, "local", count)]
+        done = replace_disk(*cluster.disks, node_key(node), highest_in_files(node, logs))
+        kept = done.aside and Places.shown(folder / node / done.aside)
+        return Recovery(done.incarnation, kept, Roster.of("local", survey(*cluster.disks)))
+
+
+def _of_docker(places: Places, count: int, node: str, say: Say) -> Recovery:
+    layout, number = layout_of(count), node_key(node)
+    with own(places, layout), connect() as api:
+        build_images(PROJECT, say, [layout.target])
+        need_replacement(survey_volumes(api, layout, layout.image), number)
+        # It may still run, on what it had read before the damage.
+        stop_nodes(api, layout, [number])
+        say(f"looking for the starts of {node} in all logs, and asking its peers")
+        above = max(_known_of_container(api, places, layout, node))
+        # Compose makes a volume that is gone, so that it knows it for its own.
+        make_disks_ready(api, layout)
+        done = replace_volume(api, layout, number, above)
+        say(f"{node} has a new disk")
+        kept = done.aside and f"{done.aside}/ of the volume {layout.volume_name(number)}"
+        return Recovery(done.incarnation, kept, start_cluster(api, places, layout, say))
+
+
+def _known_of_container(
+    api: docker.APIClient, places: Places, layout: Layout, node: str
+) -> Iterator[int]:
+    """The highest incarnation of a node by each that may know one."""
+    yield highest_in_files(node, logs_of_runs(places.logs, "docker", layout.node_count))
+    copy = disk_folder(places, layout) / node
+    if copy.is_dir():
+        yield starts_of(RealFiles(copy))
+    names = containers_of(api, layout).keys() & map(layout.container_name, layout.node_ids)
+    for name in names:
+        with doing(f"reading the lines of {name}"):
+            yield highest_in(node, api.logs(name, stderr=False, stream=True, follow=False))
+    if names:
+        cluster = DockerCluster(places, layout.node_count, only_look=True)
+        with contextlib.closing(cluster), contextlib.closing(Clients(cluster)) as clients:
+            for peer in running(cluster):
+                with contextlib.suppress(NodeSilent):
+                    yield clients.info(peer).peer_incarnations.get(node_key(node), 0)

@@ -1,0 +1,266 @@
+"""How nodes and links are, and which faults are in force."""
+
+import contextlib
+from collections.abc import Iterable, Iterator
+from typing import Any
+
+from rich.console import Console
+from rich.text import Text
+
+from node.state.inspection import survey
+from node.wire import control_pb2
+from orchestrator.admin.discovery import IN_A_RUN, NO_PROCESS, FoundCluster, Inside, inside
+from orchestrator.backends.base import Cluster, Condition, Pair
+from orchestrator.backends.docker.cluster import DockerCluster
+from orchestrator.backends.docker.networks import DockerCables
+from orchestrator.backends.docker.volumes import survey_volumes
+from orchestrator.backends.membership import Roster
+from orchestrator.backends.rpc import Clients, NodeSilent, at_once
+from orchestrator.backends.state_directory import read_state_directory
+from orchestrator.console.report import new_table, paragraph, show_table
+from orchestrator.utils.command_hints import typed
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.locks import in_use
+from orchestrator.utils.paths import Places
+from paxos.events import node_key
+
+_OUT = "stays out"
+_STYLES = {
+    _OUT: "red",
+    Condition.RUNNING: "green",
+    Condition.PAUSED: "magenta",
+    Condition.EXITED: "red",
+}
+
+
+def read_status(places: Places, found: FoundCluster) -> dict[str, Any]:
+    """Nodes, links, faults, and who stays out, ready for JSON.
+
+    Raises:
+        LabError: the engine does not answer.
+    """
+    if found.keeper is None:
+        return _of_docker(places, found) if found.world == "docker" else _of_local(places, found)
+    seen = found.keeper.look()
+    live = {"run": found.keeper.run, "standing": seen["standing"]}
+    if found.world == "docker":
+        return {**_of_docker(places, found), **live}
+    cluster = found.local(places)
+    nodes = [
+        {
+            "node": node,
+            "condition": seen["conditions"].get(node, NO_PROCESS),
+            "exit_code": seen["exit_codes"].get(node),
+        }
+        for node in cluster.members
+    ]
+    roster = Roster.of("local", survey(*cluster.disks))
+    return {**_of_running(cluster, cluster.disks[1], nodes, roster, []), **live}
+
+
+def _of_local(places: Places, found: FoundCluster) -> dict[str, Any]:
+    """Without a keeper local nodes live as long as their run: there are disks alone."""
+    folder = found.local(places).disks[0]
+    condition = IN_A_RUN if in_use(folder) else NO_PROCESS
+    nodes = []
+    for number in range(1, found.node_count + 1):
+        node: dict[str, Any] = {"node": f"n{number}", "condition": condition}
+        with contextlib.suppress(LabError):
+            disk = read_state_directory(folder / f"n{number}")
+            node["incarnation"] = disk["incarnation"]
+            node["highest_instance"] = max((i["instance"] for i in disk["instances"]), default=0)
+        nodes.append(node)
+    roster = Roster.of("local", survey(*found.local(places).disks))
+    return {"world": "local", **_at_rest(nodes, roster)}
+
+
+def _at_rest(nodes: list[dict[str, Any]], roster: Roster) -> dict[str, Any]:
+    links: dict[str, list[str]] = {"ready": [], "missing": []}
+    return {"nodes": nodes, "links": links, "faults": [], **_of_roster(roster)}
+
+
+def _of_roster(roster: Roster) -> dict[str, Any]:
+    return {**roster.as_json(), "remarks": [typed(told) for told in roster.sentences()]}
+
+
+def _of_docker(places: Places, found: FoundCluster) -> dict[str, Any]:
+    with inside(found.node_count, found.unsafe) as cluster:
+        nodes = [_outside(cluster, node) for node in cluster.members]
+        name = cluster.layout.project
+        if not cluster.runs:
+            disks = survey_volumes(cluster.api, cluster.layout, cluster.layout.image)
+            roster = Roster.of("docker", disks)
+            return {"world": "docker", "cluster": name, **_at_rest(nodes, roster)}
+        unplugged = DockerCables(cluster.api, cluster.layout, cluster.removed).unplugged()
+    with contextlib.closing(
+        DockerCluster(places, found.node_count, only_look=True, layout=cluster.layout)
+    ) as asked:
+        return _of_running(asked, name, nodes, asked.muster(), unplugged)
+
+
+def _of_running(
+    cluster: Cluster,
+    name: str,
+    nodes: list[dict[str, Any]],
+    roster: Roster,
+    unplugged: Iterable[Pair],
+) -> dict[str, Any]:
+    infos = _ask(cluster, nodes)
+    up = {node: {f"n{peer}" for peer in info.links_up} for node, info in infos.items()}
+    pairs = [(one, other) for one in up for other in up if node_key(one) < node_key(other)]
+    ready = [pair for pair in pairs if pair[1] in up[pair[0]] and pair[0] in up[pair[1]]]
+    return {
+        "world": cluster.world,
+        "cluster": name,
+        "nodes": nodes,
+        "links": {
+            "ready": ["-".join(pair) for pair in ready],
+            "missing": ["-".join(pair) for pair in pairs if pair not in ready],
+        },
+        "faults": [
+            *({"fault": "unplugged", "cable": "-".join(pair)} for pair in unplugged),
+            *_of_conditions([node for node in nodes if node["node"] not in roster.out]),
+            *_of_gates(infos),
+        ],
+        **_of_roster(roster),
+    }
+
+
+def _outside(cluster: Inside, node: str) -> dict[str, Any]:
+    found: dict[str, Any] = {"node": node, "condition": str(cluster.condition(node))}
+    if node in cluster.containers:
+        state = cluster.containers[node]["State"]
+        found["health"] = state.get("Health", {}).get("Status")
+        found["exit_code"] = None if state["Running"] else state["ExitCode"]
+    return found
+
+
+def _ask(cluster: Cluster, nodes: list[dict[str, Any]]) -> dict[str, control_pb2.InfoReply]:
+    infos: dict[str, control_pb2.InfoReply] = {}
+    with contextlib.closing(Clients(cluster)) as clients:
+
+        def ask(node: dict[str, Any]) -> None:
+            name = node["node"]
+            places_of = cluster.endpoints(name)
+            node["paxos"], node["control"] = places_of.paxos, places_of.control
+            if node["condition"] != Condition.RUNNING:
+                return
+            try:
+                info = clients.info(name)
+            except NodeSilent as silent:
+                node["remark"] = str(silent)
+                return
+            infos[name] = info
+            node["incarnation"] = info.incarnation
+            node["highest_instance"] = info.highest_instance
+            node["links_up"] = [f"n{peer}" for peer in sorted(info.links_up)]
+            node["failpoints"] = list(info.failpoints)
+
+        at_once(ask, nodes)
+    return infos
+
+
+def _of_conditions(nodes: list[dict[str, Any]]) -> Iterator[dict[str, Any]]:
+    for node in nodes:
+        if node["condition"] == Condition.PAUSED:
+            yield {"fault": "paused", "node": node["node"]}
+        if node["condition"] == Condition.EXITED:
+            yield {"fault": "down", "node": node["node"], "exit_code": node["exit_code"]}
+        for failpoint in node.get("failpoints", ()):
+            yield {"fault": "failpoint", "node": node["node"], "point": failpoint.lower()}
+
+
+def _of_gates(infos: dict[str, control_pb2.InfoReply]) -> Iterator[dict[str, Any]]:
+    at: dict[tuple[str, str], list[str]] = {}
+    for node, info in infos.items():
+        for rule in info.gate:
+            at.setdefault((rule.name, rule_in_words(rule)), []).append(node)
+    for (name, words), nodes in at.items():
+        yield {"fault": "gate", "rule": name, "does": words, "at": nodes}
+
+
+def rule_in_words(rule: control_pb2.GateRule) -> str:
+    """A rule of a gate: ``hold accept from n1``."""
+    text = control_pb2.GateRule.Action.Name(rule.action).lower()
+    if rule.percent:
+        text += f" {rule.percent} % of"
+    text += " " + (" and ".join(rule.kinds) or "everything")
+    if rule.source:
+        text += f" from n{rule.source}"
+    if rule.to:
+        text += f" to n{rule.to}"
+    if rule.delay_most_ms:
+        text += f" by {rule.delay_ms} to {rule.delay_most_ms} ms"
+    if rule.first_instance:
+        text += f" of instance {rule.first_instance}"
+        if rule.last_instance != rule.first_instance:
+            text += f" to {rule.last_instance}"
+    return text
+
+
+def show_status(console: Console, status: dict[str, Any]) -> None:
+    """Print the nodes, the links and the faults."""
+    table = new_table("", "condition", "incarnation", "highest instance", "links ready", "ports")
+    out = {absent["node"] for absent in status["out"]}
+    for node in status["nodes"]:
+        is_up = node["condition"] in {Condition.RUNNING, Condition.PAUSED}
+        is_out = node["node"] in out and not is_up
+        table.add_row(*_row({"node": node["node"], "condition": _OUT} if is_out else node))
+    show_table(console, table)
+    for remark in status["remarks"]:
+        paragraph(console, remark, "yellow")
+    if status["world"] == "local" and "run" not in status:
+        paragraph(
+            console,
+            "Local nodes live only as long as the run that started them; "
+            "what stands here is on their disks. `make up WORLD=local` starts some that stay.",
+        )
+        return
+    links = status["links"]
+    count = len(links["ready"]) + len(links["missing"])
+    missing = f"; not ready: {', '.join(links['missing'])}" if links["missing"] else ""
+    paragraph(console, f"Links: {len(links['ready'])} of {count} are ready{missing}.")
+    if not status["faults"]:
+        paragraph(console, "Faults: none.")
+    # A wall is a dozen rules of the gates, and one order.
+    orders = status.get("standing")
+    for told in orders or map(_fault_in_words, status["faults"]):
+        paragraph(console, f"{'In force' if orders else 'Fault'}: {told}.", "yellow")
+    if "run" in status:
+        paragraph(console, f"The live run {status['run']} goes on until `make down`.")
+    for node in status["nodes"]:
+        if "remark" in node:
+            paragraph(console, f"{node['node']}: {node['remark']}.", "red")
+
+
+def _row(node: dict[str, Any]) -> list[Text]:
+    condition = node["condition"]
+    told = condition
+    if node.get("health") not in {None, "healthy"} and condition == Condition.RUNNING:
+        told += f", {node['health']}"
+    if node.get("exit_code") is not None:
+        told += f" ({node['exit_code']})"
+    links = node.get("links_up")
+    ports = [node[kind].partition(":")[2] for kind in ("paxos", "control") if kind in node]
+    cells = [
+        str(node.get("incarnation", "-")),
+        str(node.get("highest_instance", "-")),
+        "-" if links is None else " ".join(links) or "none",
+        " ".join(ports) or "-",
+    ]
+    return [Text(node["node"]), Text(told, _STYLES.get(condition, "")), *map(Text, cells)]
+
+
+def _fault_in_words(fault: dict[str, Any]) -> str:
+    match fault["fault"]:
+        case "unplugged":
+            return f"the cable {fault['cable']} is unplugged"
+        case "paused":
+            return f"{fault['node']} is paused"
+        case "down":
+            return f"{fault['node']} is down, exit code {fault['exit_code']}"
+        case "failpoint":
+            return f"{fault['node']} will kill itself at the failpoint {fault['point']}"
+        case _:
+            at = ", ".join(fault["at"])
+            return f"the gates of {at} {fault['does']} ({fault['rule']})"

@@ -1,0 +1,1 @@
+"""Backends that start and stop real nodes: local processes and Docker containers."""

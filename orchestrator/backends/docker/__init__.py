@@ -1,0 +1,1 @@
+"""The backend that runs each node in a Docker container."""

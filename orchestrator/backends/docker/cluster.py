@@ -1,0 +1,435 @@
+"""The world of containers: real networks, real volumes, driven over the Docker SDK."""
+
+import contextlib
+import io
+import shutil
+import signal
+import socket
+import tarfile
+import tempfile
+from collections.abc import Callable, Sequence
+from datetime import datetime
+from pathlib import Path
+from typing import IO, Any, Final
+
+import docker
+import requests
+from docker.errors import APIError
+
+from node.state.files import LOCK
+from orchestrator.backends.base import Cables, Condition, Endpoints, Sink
+from orchestrator.backends.docker import engine
+from orchestrator.backends.docker.context import engine_address, other_machine
+from orchestrator.backends.docker.logs import ContainerFollower
+from orchestrator.backends.docker.networks import DockerCables
+from orchestrator.backends.docker.ownership import need_own
+from orchestrator.backends.docker.volumes import survey_volumes
+from orchestrator.backends.membership import Roster
+from orchestrator.backends.rpc import Clients, NodeSilent, at_once
+from orchestrator.backends.state_directory import read_state_directory
+from orchestrator.backends.topology import CONTROL_PORT, DEFAULT_PROJECT, PAXOS_PORT, Layout
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.locks import own_folder
+from orchestrator.utils.paths import Places
+from paxos.events import node_key
+from paxos.lab.world import Exit
+
+STATE_FOLDER: Final = "/state"
+"""Where a node's container has its volume."""
+
+NODE_USER: Final = 10_001
+"""Whom the files of a node belong to, in its container."""
+
+_END_LIMIT_S: Final = 10.0
+_REACH_LIMIT_S: Final = 5.0
+_COPY_COUNT: Final = 3
+_CONFLICT: Final = 409
+
+
+def clusters_up() -> list[int]:
+    """The sizes of the clusters that are up: one node at least runs."""
+    if other_machine(engine_address()) is not None:
+        # None that one could play on from here.
+        return []
+    with engine.connect() as api:
+        return [layout.node_count for layout in engine.all_layouts() if _is_up(api, layout)]
+
+
+def clusters_there() -> list[int]:
+    """The sizes of the clusters that can be played on: a node that has ended is started."""
+    with engine.connect() as api:
+        return [layout.node_count for layout in engine.all_layouts() if _states(api, layout)]
+
+
+def _is_up(api: docker.APIClient, layout: Layout) -> bool:
+    return not _states(api, layout).isdisjoint({"running", "paused"})
+
+
+def _states(api: docker.APIClient, layout: Layout) -> set[str]:
+    """How the nodes' containers are."""
+    found = engine.containers_of(api, layout)
+    names = [layout.container_name(number) for number in layout.node_ids]
+    return {found[name]["State"] for name in names if name in found}
+
+
+class DockerCluster:
+    """The containers of one cluster, which `make up` has made. Implements ``Cluster``.
+
+    Args:
+        places: where the lock is kept, so that no two runs hurt one cluster.
+        only_look: take no lock; for those that change nothing.
+        layout: its names and addresses; those of `make up` if ``None``.
+
+    Raises:
+        LabError: there is no such cluster, another run uses it, or it can't be
+            asked from here.
+    """
+
+    world = "docker"
+    outlives_run = True
+    process_mechanism = "docker"
+
+    def __init__(
+        self,
+        places: Places,
+        node_count: int,
+        *,
+        only_look: bool = False,
+        layout: Layout | None = None,
+    ) -> None:
+        self._layout = layout or engine.layout_of(node_count)
+        self.members = self._layout.members
+        self.roster = Roster(self.world, self.members)
+        self.state_place = (
+            f"the volumes {self._layout.volume_name(1)} to {self._layout.volume_name(node_count)}"
+        )
+        self._lock = None if only_look else own(places, self._layout)
+        try:
+            self._api = engine.connect()
+            self._removed = self._find_removed()
+            self._endpoints = {node: self._endpoints_of(node) for node in self.members}
+            if not only_look:
+                self._need_answer()
+        except LabError:
+            self._give_up_lock()
+            raise
+        self.cables: Cables | None = DockerCables(self._api, self._layout, self._removed)
+
+    def muster(self) -> Roster:
+        """Ask the nodes, or where one does not answer the volumes, which takes longer."""
+        # Unsafe nodes are to meet whatever was done to their disks.
+        if not self._layout.unsafe:
+            self.roster = self._by_nodes() or self._by_volumes()
+        return self.roster
+
+    def _by_nodes(self) -> Roster | None:
+        if set(at_once(self.condition, self.members)) != {Condition.RUNNING}:
+            return None
+        with contextlib.closing(Clients(self)) as clients:
+            try:
+                said = dict(zip(self.members, at_once(clients.greet, self.members), strict=True))
+            except NodeSilent:
+                return None
+        if len({reply.identity for reply in said.values()}) > 1:
+            return None
+        voteless = tuple(node for node, reply in said.items() if reply.never_votes)
+        return Roster(self.world, self.members, voteless=voteless)
+
+    def _by_volumes(self) -> Roster:
+        # The nodes' own image: its name may have passed to another checkout's.
+        node = next(node for node in self.members if node not in self._removed)
+        image = engine.inspect(self._api, self._container(node), node)["Image"]
+        return Roster.of(self.world, survey_volumes(self._api, self._layout, image), self._removed)
+
+    def endpoints(self, node: str) -> Endpoints:
+        """Where a node is asked: at the ports that its container publishes."""
+        return self._endpoints[node]
+
+    def condition(self, node: str) -> Condition:
+        """How a node's container is now."""
+        return engine.condition_of(self._state(node))
+
+    def kill(self, node: str) -> Exit:
+        """SIGKILL, and wait for the end."""
+        return self._end(node, "SIGKILL", "end")
+
+    def stop(self, node: str) -> Exit:
+        """SIGTERM, and wait for the end."""
+        return self._end(node, "SIGTERM", "stop")
+
+    def start(self, nodes: Sequence[str]) -> None:
+        """Start containers that have ended."""
+        at_once(self._start, nodes)
+
+    def _start(self, node: str) -> None:
+        with engine.doing(f"starting {node}"):
+            self._api.start(self._container(node))
+
+    def pause(self, node: str) -> str:
+        """Freeze a container, and ask the engine whether it is frozen."""
+        with engine.doing(f"pausing {node}"):
+            self._api.pause(self._container(node))
+        return self._confirm(node, Condition.PAUSED, "docker pause, Docker shows it paused")
+
+    def resume(self, node: str) -> str:
+        """Let a container go on, and ask the engine whether it does."""
+        with engine.doing(f"resuming {node}"):
+            self._api.unpause(self._container(node))
+        return self._confirm(node, Condition.RUNNING, "docker unpause, Docker shows it running")
+
+    def wait_exit(self, node: str, limit_s: float) -> Exit | None:
+        """Wait until the container has ended."""
+        with engine.doing(f"waiting for the end of {node}"):
+            try:
+                # Whole seconds would be rounded by the SDK; requests takes parts of one.
+                answer = self._api.wait(self._container(node), timeout=max(0.05, limit_s))  # type: ignore[arg-type]
+            except (requests.ReadTimeout, requests.ConnectionError) as error:
+                # requests calls a read that timed out now the one and now the other.
+                if "timed out" in str(error):
+                    return None
+                raise
+        code = int(answer["StatusCode"])
+        return Exit(code, self._reason(node, code))
+
+    def complaint(self, node: str) -> str:
+        """The end of its standard error since its last start."""
+        with contextlib.suppress(LabError), engine.doing(f"reading what {node} has said"):
+            since = datetime.fromisoformat(self._state(node)["StartedAt"][:19] + "+00:00")
+            data = self._api.logs(
+                self._container(node), stdout=False, stderr=True, since=since.timestamp()
+            )
+            return data.decode("utf-8", errors="replace").strip()[-500:]
+        return ""
+
+    def follow(self, sink: Sink) -> ContainerFollower:
+        """Bring every line that is written from now on."""
+        return ContainerFollower(
+            self._api, {node: self._container(node) for node in self.roster.present}, sink
+        )
+
+    def read_disk(self, node: str) -> dict[str, Any]:
+        """What the volume of a node holds."""
+        with tempfile.TemporaryDirectory(prefix="paxos-lab-") as folder:
+            place = Path(folder) / node
+            return copy_steadily(self._api, self._container(node), STATE_FOLDER, place)
+
+    def hurt_disk(self, node: str, hurt: Callable[[Path], str]) -> str:
+        """Do something to the volume of a node that is down, by way of a copy."""
+        if self.condition(node) is not Condition.EXITED:
+            raise LabError(f"{node} runs: what is done to its disk is for a node that is down")
+        with tempfile.TemporaryDirectory(prefix="paxos-lab-") as folder:
+            place = Path(folder) / node
+            copy_state(self._api, self._container(node), STATE_FOLDER, place)
+            names = {path.name for path in place.iterdir()}
+            done = hurt(place)
+            gone = names - {path.name for path in place.iterdir()}
+            if gone:
+                self._remove_from_volume(node, sorted(gone))
+            write_state(self._api, self._container(node), STATE_FOLDER, place)
+        return done
+
+    def _remove_from_volume(self, node: str, names: Sequence[str]) -> None:
+        """Remove files by a process of the node's image; the engine itself never removes any."""
+        with engine.doing(f"removing {', '.join(names)} from the volume of {node}"):
+            image = self._api.inspect_container(self._container(node))["Image"]
+            volume = self._layout.volume_name(node_key(node))
+            made = self._api.create_container(
+                image,
+                entrypoint=["rm", "--"],
+                command=[f"{STATE_FOLDER}/{name}" for name in names],
+                user=f"{NODE_USER}:{NODE_USER}",
+                host_config=self._api.create_host_config(
+                    binds=[f"{volume}:{STATE_FOLDER}"], network_mode="none"
+                ),
+            )
+            try:
+                self._api.start(made)
+                code = int(self._api.wait(made)["StatusCode"])
+            finally:
+                self._api.remove_container(made, force=True)
+        if code != 0:
+            raise LabError(f"removing files from the volume of {node} ended with code {code}")
+
+    def close(self) -> None:
+        """Let go of the cluster, which runs on."""
+        self._api.close()
+        self._give_up_lock()
+
+    def _container(self, node: str) -> str:
+        return self._layout.container_name(node_key(node))
+
+    def _state(self, node: str) -> dict[str, Any]:
+        if node in self._removed:
+            return {"Running": False, "Paused": False}
+        return dict(engine.inspect(self._api, self._container(node), node)["State"])
+
+    def _end(self, node: str, name: str, verb: str) -> Exit:
+        try:
+            with engine.doing(f"sending {name} to {node}"):
+                self._api.kill(self._container(node), name)
+        except LabError as error:
+            # One that has just ended by itself is what was wanted.
+            cause = error.__cause__
+            conflict = isinstance(cause, APIError) and cause.status_code == _CONFLICT
+            if not conflict or self.condition(node) is not Condition.EXITED:
+                raise
+        exit_ = self.wait_exit(node, _END_LIMIT_S)
+        if exit_ is None:
+            raise LabError(f"{node} did not {verb} within {_END_LIMIT_S:g} s after {name}")
+        return exit_
+
+    def _reason(self, node: str, code: int) -> str:
+        if self._state(node)["OOMKilled"]:
+            return "SIGKILL of the kernel: it used up its memory limit"
+        with contextlib.suppress(ValueError):
+            return signal.Signals(code - 128).name
+        return "it ended by itself"
+
+    def _confirm(self, node: str, wanted: Condition, evidence: str) -> str:
+        found = self.condition(node)
+        if found is not wanted:
+            raise LabError(f"{node} is {found} and not {wanted}")
+        return evidence
+
+    def _find_removed(self) -> list[str]:
+        there = engine.containers_of(self._api, self._layout)
+        missing = [node for node in self.members if self._container(node) not in there]
+        if len(missing) == len(self.members):
+            raise LabError(
+                f"the cluster {self._layout.project} has no container for {', '.join(missing)}: "
+                f"`make up NODES={self._layout.node_count}` makes what is missing"
+            )
+        return missing
+
+    def _need_answer(self) -> None:
+        for node in self.members:
+            state = self._state(node)
+            serves = state.get("Health", {}).get("Status") == "healthy"
+            if serves and engine.condition_of(state) is Condition.RUNNING:
+                need_answer(node, self._endpoints[node].control)
+                return
+
+    def _endpoints_of(self, node: str) -> Endpoints:
+        if node in self._removed:
+            ports = self._layout.paxos_port, self._layout.control_port
+            return Endpoints(*(f"127.0.0.1:{port(node_key(node))}" for port in ports))
+        bindings = engine.inspect(self._api, self._container(node))["HostConfig"]["PortBindings"]
+
+        def published(port: int) -> str:
+            place = bindings[f"{port}/tcp"][0]
+            return f"{place['HostIp']}:{place['HostPort']}"
+
+        return Endpoints(published(PAXOS_PORT), published(CONTROL_PORT))
+
+    def _give_up_lock(self) -> None:
+        if self._lock is not None:
+            self._lock.close()
+
+
+def need_answer(node: str, address: str) -> None:
+    """Refuse to go on where the nodes' ports are not this machine's.
+
+    So it is in a container that was given its host's engine.
+
+    Args:
+        node: one that serves, as Docker says.
+
+    Raises:
+        LabError: nothing answers there.
+    """
+    host, _, port = address.rpartition(":")
+    try:
+        socket.create_connection((host, int(port)), _REACH_LIMIT_S).close()
+    except OSError as error:
+        raise LabError(
+            f"{node} is healthy, but nothing answers at {address} ({error.strerror or error}): "
+            "the engine publishes ports on another machine, as it does for a lab that runs in a "
+            "container. Run the lab beside the engine, or play on local processes (WORLD=local)"
+        ) from error
+
+
+def disk_folder(places: Places, layout: Layout) -> Path:
+    """Where copies of the disks of a cluster of containers are kept."""
+    default = layout.settings.project == DEFAULT_PROJECT and not layout.unsafe
+    return places.state / "docker" / (str(layout.node_count) if default else layout.project)
+
+
+def own(places: Places, layout: Layout) -> IO[bytes]:
+    """Keep other runs off a cluster, as long as what is returned is open.
+
+    Raises:
+        LabError: another run uses it, it is another home's, or its nodes can't be
+            asked from here.
+    """
+    engine.need_near_engine()
+    with engine.connect() as api:
+        need_own(api, places, layout)
+    return own_folder(places, disk_folder(places, layout), f"the cluster {layout.project}")
+
+
+def copy_state(api: docker.APIClient, container: str, folder: str, target: Path) -> None:
+    """Copy a state directory out of a container, which may have ended or never have run.
+
+    Args:
+        folder: where it is in the container.
+        target: becomes a folder with its files; one that is there is replaced.
+
+    Raises:
+        LabError: the engine refused, or the copy cannot be written.
+    """
+    with engine.doing(f"copying {folder} of {container}"):
+        stream, _ = api.get_archive(container, folder)
+        data = io.BytesIO(b"".join(stream))
+    fresh = target.with_name(f".{target.name}.new")
+    try:
+        shutil.rmtree(fresh, ignore_errors=True)
+        fresh.mkdir(parents=True)
+        with tarfile.open(fileobj=data) as archive:
+            for member in archive:
+                # A state is flat: what lies deeper is an older disk, with the same names.
+                _, _, name = member.name.partition("/")
+                is_state = member.isfile() and "/" not in name
+                content = archive.extractfile(member) if is_state else None
+                if content is not None and name != LOCK:
+                    (fresh / name).write_bytes(content.read())
+        shutil.rmtree(target, ignore_errors=True)
+        fresh.rename(target)
+    except OSError as error:
+        raise LabError(f"{Places.shown(target)} cannot be written: {error.strerror}") from error
+
+
+def write_state(api: docker.APIClient, container: str, folder: str, source: Path) -> None:
+    """Write files into the state directory of a container that has ended.
+
+    Args:
+        folder: where it is in the container.
+
+    Raises:
+        LabError: the engine refused.
+    """
+    data = io.BytesIO()
+    with tarfile.open(fileobj=data, mode="w") as archive:
+        for path in sorted(source.iterdir()):
+            member = archive.gettarinfo(path, arcname=path.name)
+            member.uid = member.gid = NODE_USER
+            member.mode = 0o644
+            with path.open("rb") as content:
+                archive.addfile(member, content)
+    with engine.doing(f"writing {folder} of {container}"):
+        api.put_archive(container, folder, data.getvalue())
+
+
+def copy_steadily(
+    api: docker.APIClient, container: str, folder: str, target: Path
+) -> dict[str, Any]:
+    """Copy a state directory and read the copy, again if need be: a node that runs may be writing.
+
+    Raises:
+        LabError: the engine refused, or what was copied is damaged.
+    """
+    for _ in range(_COPY_COUNT - 1):
+        copy_state(api, container, folder, target)
+        with contextlib.suppress(LabError):
+            return read_state_directory(target)
+    copy_state(api, container, folder, target)
+    return read_state_directory(target)

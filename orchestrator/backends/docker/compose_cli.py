@@ -1,0 +1,139 @@
+"""Compose, the program: found, and run on the file of a cluster."""
+
+import os
+import re
+import shutil
+import subprocess
+from collections.abc import Mapping, Sequence
+from typing import Final
+
+import docker
+
+from orchestrator.backends.docker.compose_file import compose_file
+from orchestrator.backends.docker.engine import containers_of, missing_limits
+from orchestrator.backends.docker.teardown import remove_container
+from orchestrator.backends.rpc import at_once
+from orchestrator.backends.topology import (
+    IDENTITY_VARIABLE,
+    PORT_BASE_VARIABLE,
+    SUBNET_PREFIX_VARIABLE,
+    Layout,
+)
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import PROJECT
+
+_COMPOSE_LIMIT_S: Final = 300.0
+_ASK_LIMIT_S: Final = 20.0
+_COMPOSE_SINCE: Final = (1, 29)
+_REPLACES_SINCE: Final = (2, 0)
+_HASH: Final = "com.docker.compose.config-hash"
+"""The label that says of which settings Compose made a container."""
+_PLUGIN: Final = "install Docker's plugin `docker compose`"
+OTHER_PORTS: Final = f"choose other ports: set {PORT_BASE_VARIABLE}=9000 for `make up`"
+# What Docker says, and what it takes to get on; the first that fits.
+_HINTS: Final = {
+    "forbidden by its access permissions": "Windows keeps a port for itself (`netsh interface ipv4 "
+    f"show excludedportrange protocol=tcp` lists them); {OTHER_PORTS}",
+    "ports are not available": OTHER_PORTS,
+    "port is already allocated": OTHER_PORTS,
+    "address already in use": OTHER_PORTS,
+    "pool overlaps": f"choose other addresses: set {SUBNET_PREFIX_VARIABLE}=10.214 for `make up`",
+    "minimum supported api version": f"this Compose is too old for the engine: {_PLUGIN}",
+    "needs to be recreated": "it was made under other settings: `make down` first",
+}
+
+Compose = tuple[list[str], tuple[int, int]]
+"""The words that begin a command of Compose, and its version."""
+
+
+def find_compose() -> Compose:
+    """Compose as Docker's plugin, or as the program that it was before; and its version.
+
+    Raises:
+        LabError: there is neither, or it is too old.
+    """
+    for words in (["docker", "compose"], ["docker-compose"]):
+        if shutil.which(words[0]) is None:
+            continue
+        done = _run([*words, "version", "--short"], _ASK_LIMIT_S)
+        if done.returncode != 0:
+            continue
+        said = re.search(r"(\d+)\.(\d+)", done.stdout)
+        version = (int(said[1]), int(said[2])) if said else _REPLACES_SINCE
+        if version < _COMPOSE_SINCE:
+            raise LabError(
+                f"`{' '.join(words)}` is version {done.stdout.strip()}, and 1.29 is the first that "
+                f"can start the lab: {_PLUGIN}, or play on local processes (WORLD=local)"
+            )
+        return words, version
+    raise LabError(
+        "neither `docker compose` nor `docker-compose` is installed: install one of them, "
+        "or play on local processes (WORLD=local)"
+    )
+
+
+def compose_up(
+    api: docker.APIClient,
+    layout: Layout,
+    compose: Compose,
+    nodes: Sequence[str],
+    identity: str = "",
+) -> None:
+    """Make the containers of these nodes; without any, the one that sees to the disks."""
+    program, version = compose
+    file = compose_file(PROJECT, layout, missing_limits(api))
+    command = [*program, "-p", layout.project, "-f", str(file)]
+    told = {**os.environ, IDENTITY_VARIABLE: identity}
+    wanted = {}
+    there = containers_of(api, layout)
+    if version < _REPLACES_SINCE and any(f"{layout.project}_{node}" in there for node in nodes):
+        rows = _run([*command, "config", "--hash", "*"], _ASK_LIMIT_S, told).stdout.splitlines()
+        hashes = {row.split()[0]: row.split()[-1] for row in rows if row}
+        wanted = {f"{layout.project}_{node}": hashes[node] for node in nodes if node in hashes}
+    _remove_old(api, layout, wanted)
+    words = ["up", "--detach", "--no-build", "--no-deps", *(nodes or ["format"])]
+    done = _run([*command, *words], _COMPOSE_LIMIT_S, told)
+    if done.returncode == 0:
+        return
+    said = (done.stderr + done.stdout).strip()
+    hint = next((f"; {hint}" for words, hint in _HINTS.items() if words in said.lower()), "")
+    last = "\n".join(said.splitlines()[-8:])
+    raise LabError(f"`{' '.join(program)} … up` ended with code {done.returncode}{hint}:\n{last}")
+
+
+def _remove_old(api: docker.APIClient, layout: Layout, wanted: Mapping[str, str]) -> None:
+    """Remove containers that an earlier start was about to replace, and those to be replaced now.
+
+    Args:
+        wanted: the hash that each container should have, for Compose 1, which can't
+            replace one on newer engines.
+    """
+    there = containers_of(api, layout)
+    old = [name for name in there if not name.startswith(f"{layout.project}_")]
+    old += [
+        name
+        for name in wanted
+        if name in there and there[name]["Labels"].get(_HASH) != wanted[name]
+    ]
+    at_once(lambda name: remove_container(api, name), old)
+
+
+def _run(
+    command: Sequence[str], limit_s: float, environment: Mapping[str, str] | None = None
+) -> subprocess.CompletedProcess[str]:
+    try:
+        return subprocess.run(
+            command,
+            env=environment,
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            text=True,
+            errors="replace",
+            timeout=limit_s,
+            check=False,
+        )
+    except subprocess.TimeoutExpired:
+        raise LabError(
+            f"`{' '.join(command[:2])}` was not done within {limit_s:g} s: "
+            "is the engine overloaded? `make down` tidies up"
+        ) from None

@@ -1,0 +1,211 @@
+"""Clusters of containers brought up: one that stays, or an unsafe one for a single lab."""
+
+import contextlib
+import socket
+import time
+from collections.abc import Sequence
+from typing import Final
+
+import docker
+
+from node.state.inspection import Health, Survey
+from orchestrator.backends.base import Unsafe
+from orchestrator.backends.docker import engine, teardown
+from orchestrator.backends.docker.cluster import DockerCluster, need_answer, own
+from orchestrator.backends.docker.compose_cli import OTHER_PORTS, Compose, compose_up, find_compose
+from orchestrator.backends.docker.images import Say, build_images
+from orchestrator.backends.docker.ownership import claim, need_own, other_owner, release
+from orchestrator.backends.docker.volumes import answer_of
+from orchestrator.backends.membership import Roster
+from orchestrator.backends.readiness import make_whole
+from orchestrator.backends.rpc import Clients, at_once
+from orchestrator.backends.topology import Layout
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import PROJECT, Places
+
+_HEALTHY_LIMIT_S: Final = 90.0
+_LOOK_EVERY_S: Final = 0.1
+
+
+# Of what refuses to make disks, what only disks made anew can help.
+_LOST: Final = "format all nodes of the cluster anew"
+
+
+def bring_up(places: Places, node_count: int, say: Say) -> Layout:
+    """:func:`start_majority`, for who wants names and ports, and not who takes part."""
+    start_majority(places, node_count, say)
+    return engine.layout_of(node_count)
+
+
+def start_majority(places: Places, node_count: int, say: Say) -> Roster:
+    """Start the nodes whose disks are sound; returns when they are healthy, and their links ready.
+
+    Raises:
+        LabError: there is no engine or no image, too many disks are lost, or a node
+            does not come up. What is there stays, to be looked at, unless
+            Compose refused to make a cluster of which nothing was there.
+    """
+    layout = engine.layout_of(node_count)
+    with own(places, layout), engine.connect() as api:
+        build_images(PROJECT, say, [layout.target])
+        return start_cluster(api, places, layout, say)
+
+
+def start_cluster(api: docker.APIClient, places: Places, layout: Layout, say: Say) -> Roster:
+    """:func:`start_majority`, for who holds the lock and has built the image."""
+    # Compose can start what has ended, but not what is frozen.
+    for name, container in engine.containers_of(api, layout).items():
+        if container["State"] == "paused":
+            say(f"{name} was paused and goes on")
+            with engine.doing(f"resuming {name}"):
+                api.unpause(name)
+    _start(api, places, layout, say)
+    say("waiting until every link is ready")
+    cluster = DockerCluster(places, layout.node_count, only_look=True)
+    with contextlib.closing(cluster), contextlib.closing(Clients(cluster)) as clients:
+        for done in make_whole(cluster, clients):
+            say(done)
+    return cluster.roster
+
+
+def _start(api: docker.APIClient, places: Places, layout: Layout, say: Say) -> None:
+    _need_ports(api, layout)
+    compose = find_compose()
+    is_new = not engine.containers_of(api, layout) and not engine.volumes_of(api, layout)
+    claim(api, places, layout)
+    try:
+        say("looking at the disks")
+        disks = make_disks_ready(api, layout, compose)
+        sound, out = disks.having(Health.SOUND), [found.node_id for found in disks.out]
+        say(f"starting {len(sound)} nodes, {len(layout.cables)} cables and a control network")
+        # All, for Compose 1 gives a container its networks only as it starts it. Told the
+        # identity, a node refuses every disk that is not sound before it serves.
+        compose_up(api, layout, compose, layout.members, disks.identity)
+    except BaseException:
+        # Also after Ctrl-C: of a cluster that never was nothing may keep others off.
+        if is_new:
+            with contextlib.suppress(LabError):
+                teardown.remove_with_disks(api, layout)
+                release(api, layout)
+        raise
+    say("waiting until Docker calls every node healthy")
+    _await_healthy(api, [layout.container_name(number) for number in sound])
+    # One may still run on what it had read before the damage.
+    teardown.stop_nodes(api, layout, out)
+    need_answer(f"n{sound[0]}", f"127.0.0.1:{layout.control_port(sound[0])}")
+
+
+def make_disks_ready(
+    api: docker.APIClient, layout: Layout, compose: Compose | None = None
+) -> Survey:
+    """Make the volumes that are missing, and format a new cluster; no node is started.
+
+    Raises:
+        LabError: no majority of the disks is sound, or they can't be written.
+    """
+    maker = f"{layout.project}_format"
+    # A container that has ended can't start again on a network that is made anew.
+    is_pruned = len(engine.networks_of(api, layout)) <= len(layout.cables)
+    for name, container in engine.containers_of(api, layout).items():
+        if name == maker or (is_pruned and container["State"] == "exited"):
+            teardown.remove_container(api, name)
+    compose_up(api, layout, compose or find_compose(), [])
+    try:
+        return Survey.from_json(answer_of(api, maker))
+    except LabError as error:
+        if _LOST in str(error):
+            clean = f"make clean NODES={layout.node_count}"
+            raise LabError(f"{error}. `{clean}` gives up all of them") from error
+        raise LabError(f"the disks of {layout.project} can't be made ready: {error}") from error
+
+
+def _need_ports(api: docker.APIClient, layout: Layout) -> None:
+    """Refuse to begin where another program has a port.
+
+    Containers that fail to start together can leave a network behind which some
+    engines don't remove until they are started anew.
+
+    Raises:
+        LabError: a port is taken.
+    """
+    found = engine.containers_of(api, layout)
+    for number in layout.node_ids:
+        if found.get(layout.container_name(number), {}).get("State") == "running":
+            continue
+        for port in (layout.control_port(number), layout.paxos_port(number)):
+            with contextlib.closing(socket.socket()) as probe:
+                probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+                try:
+                    probe.bind(("127.0.0.1", port))
+                except OSError as error:
+                    raise LabError(
+                        f"port {port} of 127.0.0.1 is wanted for n{number} and can't be had "
+                        f"({error.strerror}): {OTHER_PORTS}"
+                    ) from error
+
+
+class UnsafeDockerCluster(DockerCluster):
+    """Containers that are unfit for data, made for one lab and removed with all they wrote.
+
+    Their image, names, addresses and disks are others than those of `make up`.
+
+    Raises:
+        LabError: there is no engine or no image, or a node does not come up;
+            what was made is removed.
+    """
+
+    outlives_run = False
+
+    def __init__(self, places: Places, node_count: int, unsafe: Unsafe, say: Say) -> None:
+        layout = engine.unsafe_layout_of(node_count, unsafe)
+        self._places = places
+        self._held = own(places, layout)
+        try:
+            build_images(PROJECT, say, [layout.target])
+            with engine.connect() as api:
+                need_own(api, places, layout)
+                teardown.remove_with_disks(api, layout)
+                _start(api, places, layout, say)
+            super().__init__(places, node_count, only_look=True, layout=layout)
+        except BaseException:
+            # Also after Ctrl-C: nothing of it may stay.
+            self._let_go(layout)
+            raise
+        self.state_place = "volumes of their own, which are gone"
+
+    def close(self) -> None:
+        """Remove containers, networks and volumes."""
+        super().close()
+        self._let_go(self._layout)
+
+    def _let_go(self, layout: Layout) -> None:
+        with self._held, engine.connect() as api:
+            if other_owner(api, self._places, layout) is None:
+                teardown.remove_with_disks(api, layout)
+                release(api, layout)
+
+
+def _await_healthy(api: docker.APIClient, names: Sequence[str]) -> None:
+    deadline = time.monotonic() + _HEALTHY_LIMIT_S
+
+    def health(name: str) -> str:
+        state = engine.inspect(api, name)["State"]
+        if state["Status"] == "exited":
+            said = api.logs(name, stdout=False, stderr=True, tail=3).decode(errors="replace")
+            raise LabError(f"{name} ended, exit code {state['ExitCode']}: {said.strip()}")
+        return str(state.get("Health", {}).get("Status", state["Status"]))
+
+    while True:
+        found = dict(zip(names, at_once(health, names), strict=True))
+        late = {name: state for name, state in found.items() if state != "healthy"}
+        if not late:
+            return
+        if time.monotonic() > deadline:
+            told = ", ".join(f"{name} is {state}" for name, state in late.items())
+            raise LabError(f"after {_HEALTHY_LIMIT_S:g} s not every node is healthy: {told}")
+        time.sleep(_LOOK_EVERY_S)
+
+
+def take_down(node_counts: Sequence[int], say: Say) -> teardown.Belongings:
+    """:func:`removal.take_down` as it was released: for the home that the environment names."""
+    return teardown.take_down(Places.from_environment(), node_counts, say)

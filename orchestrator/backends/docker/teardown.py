@@ -1,0 +1,260 @@
+"""Clusters of containers stopped, taken down, and removed with all they left."""
+
+import shutil
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Any, Final
+
+import docker
+
+from orchestrator.backends.docker import engine
+from orchestrator.backends.docker.cluster import disk_folder
+from orchestrator.backends.docker.compose_file import made_path
+from orchestrator.backends.docker.images import IMAGE_OF_TARGET, Say, has_image, remove_images
+from orchestrator.backends.docker.ownership import has_note, note_of, other_owner, release
+from orchestrator.backends.docker.trial_resources import abandoned
+from orchestrator.backends.rpc import at_once
+from orchestrator.backends.topology import Layout
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.locks import WAIT_FOR_IT, in_use
+from orchestrator.utils.paths import PROJECT, Places
+
+_STOP_LIMIT_S: Final = 5
+
+
+@dataclass(frozen=True, slots=True)
+class Belongings:
+    """What the lab has made and not yet removed.
+
+    Attributes:
+        containers: those of nodes and of the service that makes disks.
+        notes: volumes that say whose a cluster is.
+        folders: below ``state/``.
+        others: a sentence about each cluster of another home, none of which is here.
+    """
+
+    containers: tuple[str, ...] = ()
+    networks: tuple[str, ...] = ()
+    volumes: tuple[str, ...] = ()
+    notes: tuple[str, ...] = ()
+    images: tuple[str, ...] = ()
+    folders: tuple[Path, ...] = ()
+    others: tuple[str, ...] = ()
+
+    def __bool__(self) -> bool:
+        on_engine = (self.containers, self.networks, self.volumes, self.notes, self.images)
+        return any((*on_engine, self.folders))
+
+    def rows(self) -> list[str]:
+        """What there is, a row a kind."""
+        kinds = {
+            "containers": self.containers,
+            "networks": self.networks,
+            "volumes": self.volumes,
+            "notes": self.notes,
+            "images": self.images,
+            "folders": [Places.shown(folder) for folder in self.folders],
+        }
+        return [
+            f"{len(names)} {kind if len(names) > 1 else kind[:-1]}: {_shortened(names)}"
+            for kind, names in kinds.items()
+            if names
+        ]
+
+
+def take_over(node_counts: Sequence[int]) -> None:
+    """Let clusters be this home's that may be another's.
+
+    Raises:
+        LabError: no engine answers.
+    """
+    with engine.connect() as api:
+        for layout in _layouts(node_counts):
+            release(api, layout)
+
+
+def take_down(places: Places, node_counts: Sequence[int], say: Say) -> Belongings:
+    """Remove containers and networks of these clusters, whatever state they are in.
+
+    Args:
+        places: whose clusters; those of other homes are left alone.
+
+    Returns:
+        What was removed, and the volumes that are kept.
+
+    Raises:
+        LabError: something could not be removed; all else is.
+    """
+    containers: list[str] = []
+    networks: list[str] = []
+    volumes: list[str] = []
+    with engine.connect() as api:
+        layouts, others = _own_layouts(api, places, node_counts)
+        for layout in layouts:
+            found, cables = _take_down(api, layout, say)
+            containers += found
+            networks += cables
+            disks = engine.volumes_of(api, layout)
+            volumes += disks
+            if not disks:
+                release(api, layout)
+    return Belongings(tuple(containers), tuple(networks), tuple(volumes), others=tuple(others))
+
+
+def _layouts(node_counts: Sequence[int]) -> list[Layout]:
+    return [layout for count in node_counts for layout in engine.layouts_of(count)]
+
+
+def _own_layouts(
+    api: docker.APIClient, places: Places, node_counts: Sequence[int]
+) -> tuple[list[Layout], list[str]]:
+    """The clusters that one may touch, and a sentence about each other one."""
+    layouts = _layouts(node_counts)
+    owners = at_once(lambda layout: other_owner(api, places, layout), layouts)
+    own = [layout for layout, owner in zip(layouts, owners, strict=True) if owner is None]
+    return own, [owner for owner in owners if owner is not None]
+
+
+def _take_down(api: docker.APIClient, layout: Layout, say: Say) -> tuple[list[str], list[str]]:
+    """Remove containers and networks; their names."""
+    found = engine.containers_of(api, layout)
+    if found:
+        say(f"{layout.project}: stopping and removing {len(found)} containers")
+    at_once(lambda name: remove_container(api, name), found)
+    cables = engine.networks_of(api, layout)
+    if cables:
+        say(f"{layout.project}: removing {len(cables)} networks")
+    at_once(lambda name: _remove_network(api, name), cables)
+    return list(found), list(cables)
+
+
+def remove_with_disks(api: docker.APIClient, layout: Layout) -> None:
+    """Remove containers, networks and volumes of a cluster, without a word."""
+    _take_down(api, layout, lambda _sentence: None)
+    for name in engine.volumes_of(api, layout):
+        with engine.doing(f"removing the volume {name}"):
+            api.remove_volume(name)
+
+
+def stop_nodes(api: docker.APIClient, layout: Layout, numbers: Sequence[int]) -> None:
+    """End those of these nodes that run.
+
+    Raises:
+        LabError: the engine refused.
+    """
+    for name in engine.containers_of(api, layout).keys() & map(layout.container_name, numbers):
+        with engine.doing(f"stopping {name}"):
+            _stop_container(api, name)
+
+
+def remove_container(api: docker.APIClient, name: str) -> None:
+    """Remove one, after its process had the time to end in order."""
+    with engine.doing(f"removing {name}"):
+        _stop_container(api, name)
+        api.remove_container(name, force=True)
+
+
+def _stop_container(api: docker.APIClient, name: str) -> None:
+    state = api.inspect_container(name)["State"]
+    if state["Paused"]:
+        # A frozen process hears no signal.
+        api.unpause(name)
+    if state["Running"]:
+        api.stop(name, timeout=_STOP_LIMIT_S)
+
+
+def _remove_network(api: docker.APIClient, name: str) -> None:
+    with engine.doing(f"removing the network {name}"):
+        api.remove_network(name)
+
+
+def everything(
+    places: Places, node_counts: Sequence[int], *, engine: bool, images: bool
+) -> Belongings:
+    """What :func:`remove` would remove.
+
+    Args:
+        engine: whether to ask one.
+        images: whether those of the nodes belong to it.
+    """
+    found = _on_engine(places, node_counts, images=images) if engine else Belongings()
+    return replace(found, folders=tuple(_folders(places, _layouts(node_counts))))
+
+
+def _on_engine(places: Places, node_counts: Sequence[int], *, images: bool) -> Belongings:
+    with engine.connect() as api:
+        layouts, others = _own_layouts(api, places, node_counts)
+        left = abandoned(api)
+
+        def names(of: Callable[[docker.APIClient, Layout], Iterable[str]]) -> list[str]:
+            return [name for layout in layouts for name in sorted(of(api, layout))]
+
+        containers = (*names(engine.containers_of), *left.containers)
+        images = images and not _others_live(api, containers)
+        return Belongings(
+            containers=containers,
+            networks=(*names(engine.networks_of), *left.networks),
+            volumes=(*names(engine.volumes_of), *left.volumes),
+            notes=tuple(note_of(layout) for layout in layouts if has_note(api, layout)),
+            images=tuple(filter(has_image, IMAGE_OF_TARGET.values())) if images else (),
+            others=tuple(others),
+        )
+
+
+def _others_live(api: docker.APIClient, ours: Sequence[str]) -> bool:
+    """Whether another project of the lab on this machine runs from the same images."""
+    with engine.doing("listing the lab's containers"):
+        found = api.containers(all=True, filters={"label": f"{engine.LABEL}=1"})
+    return any(entry["Names"][0].removeprefix("/") not in ours for entry in found)
+
+
+def _folders(places: Places, layouts: Sequence[Layout]) -> list[Path]:
+    found: list[Path] = []
+    for layout in layouts:
+        count = layout.node_count
+        # Broken variants keep theirs beside: 5-promise-forgotten.
+        found += sorted((places.state / "local").glob(f"{count}*"))
+        found += sorted((places.state / "live").glob(f"*-{count}.stderr"))
+        found.append(disk_folder(places, layout))
+        found.append(made_path(PROJECT, layout))
+    return [path for path in dict.fromkeys(found) if path.exists()]
+
+
+def remove(places: Places, node_counts: Sequence[int], found: Belongings, say: Say) -> None:
+    """Remove what :func:`everything` found.
+
+    Raises:
+        LabError: a run uses a local disk, or something could not be removed.
+    """
+    for folder in found.folders:
+        if in_use(folder):
+            raise LabError(f"a run uses {Places.shown(folder)}: {WAIT_FOR_IT}")
+    if found.containers or found.networks or found.volumes or found.notes:
+        take_down(places, node_counts, say)
+        say(f"removing {len(found.volumes)} volumes")
+        with engine.connect() as api:
+            left = abandoned(api)
+            left.remove(api)
+            for name in sorted({*found.volumes} - {*left.volumes}):
+                with engine.doing(f"removing the volume {name}"):
+                    api.remove_volume(name)
+            for layout in _layouts(node_counts):
+                if note_of(layout) in found.notes:
+                    release(api, layout)
+    if found.images:
+        say("removing the images, and what their builds left")
+        remove_images()
+    if found.folders:
+        say(f"removing {len(found.folders)} folders below {Places.shown(places.state)}")
+    for path in found.folders:
+        try:
+            shutil.rmtree(path) if path.is_dir() else path.unlink()
+        except OSError as error:
+            raise LabError(f"{Places.shown(path)} cannot be removed: {error.strerror}") from error
+
+
+def _shortened(names: Sequence[Any]) -> str:
+    if len(names) <= 4:
+        return ", ".join(map(str, names))
+    return f"{names[0]}, {names[1]}, … {names[-1]}"

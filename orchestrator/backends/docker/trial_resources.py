@@ -1,0 +1,169 @@
+"""What one trial has on the Docker engine: its names, networks and addresses, and their end.
+
+All of it is labelled with the process that made it. So trials can run side by side, and what
+a killed one left is known by its process being gone.
+"""
+
+import contextlib
+import os
+import secrets
+import socket
+import threading
+from collections.abc import Callable, Iterator
+from ipaddress import IPv4Network
+from pathlib import Path
+from typing import Any, Final, NamedTuple
+
+import docker
+from docker.errors import APIError, NotFound
+from docker.types import IPAMConfig, IPAMPool
+
+from orchestrator.backends import topology
+from orchestrator.backends.docker import engine
+from orchestrator.utils.errors import LabError
+from paxos.events import node_key
+
+_PROCESS_LABEL: Final = f"{engine.LABEL}.try.process"
+_MACHINE_LABEL: Final = f"{engine.LABEL}.try.machine"
+_NETWORK_PREFIX_BITS: Final = 27
+# The first address of a network is the host's.
+_SLOTS: Final = range(2, 31)
+
+
+class Network(NamedTuple):
+    """A container has the address of its slot in each."""
+
+    name: str
+    subnet: IPv4Network
+
+
+class Rack:
+    """Networks are made when first needed, and serve all containers of the trial."""
+
+    def __init__(self, api: docker.APIClient) -> None:
+        self.api: Final = api
+        self.name: Final = f"{_first_name()}{secrets.token_hex(4)}"
+        self.labels: Final = {
+            engine.LABEL: "1",
+            _PROCESS_LABEL: str(os.getpid()),
+            _MACHINE_LABEL: _machine(),
+        }
+        self._lock = threading.RLock()
+        self._free = list(_SLOTS)
+        self._subnets: list[IPv4Network] = []
+        self._networks: dict[str, Network] = {}
+
+    @contextlib.contextmanager
+    def slot(self) -> Iterator[int]:
+        """A number that no other container of the trial has meanwhile."""
+        number = self._free.pop(0)
+        try:
+            yield number
+        finally:
+            self._free.append(number)
+
+    def control(self) -> Network:
+        """The network that no fault touches. To make it is to claim a block of addresses."""
+        with self._lock, engine.doing("making a network for the trial"):
+            if made := self._networks.get(topology.CONTROL_NETWORK):
+                return made
+            # Ports are published through it; without masquerading it leads nowhere else.
+            options = {"com.docker.network.bridge.enable_ip_masquerade": "false"}
+            for block in _settings().trial_blocks:
+                self._subnets = list(block.subnets(new_prefix=_NETWORK_PREFIX_BITS))
+                try:
+                    return self._make(topology.CONTROL_NETWORK, 0, options=options)
+                except APIError as error:
+                    if "overlap" not in str(error).lower():
+                        raise
+        raise LabError(
+            "other networks have all the addresses that a trial may take: "
+            f"choose others, as with {topology.SUBNET_PREFIX_VARIABLE}=10.214"
+        )
+
+    def towards(self, peer: str) -> Network:
+        """The network on which the others reach their relays to a member."""
+        with self._lock, engine.doing(f"making the network that leads to {peer}"):
+            self.control()
+            name = f"to-{peer}"
+            return self._networks.get(name) or self._make(name, node_key(peer), internal=True)
+
+    def close(self) -> None:
+        """Remove all of this trial."""
+        _find(self.api, f"{self.name}_", lambda _process: True).remove(self.api)
+
+    def _make(self, name: str, index: int, **kind: Any) -> Network:
+        network = Network(f"{self.name}_{name}", self._subnets[index])
+        pool = IPAMPool(subnet=str(network.subnet), gateway=str(network.subnet[1]))
+        self.api.create_network(
+            network.name, ipam=IPAMConfig(pool_configs=[pool]), labels=self.labels, **kind
+        )
+        self._networks[name] = network
+        return network
+
+
+class Remains(NamedTuple):
+    """Names of what trials have made."""
+
+    containers: list[str]
+    networks: list[str]
+    volumes: list[str]
+
+    def remove(self, api: docker.APIClient) -> None:
+        """Remove them; a control network after the others of its block."""
+        ways: tuple[Callable[[str], None], ...] = (
+            # With the nameless volumes that an image may ask for.
+            lambda name: api.remove_container(name, force=True, v=True),
+            api.remove_network,
+            api.remove_volume,
+        )
+        for remove, names in zip(ways, self, strict=True):
+            for name in sorted(names, reverse=True):
+                with engine.doing(f"removing {name}"), contextlib.suppress(NotFound):
+                    remove(name)
+
+
+def abandoned(api: docker.APIClient) -> Remains:
+    """What trials of this machine have left that were killed."""
+    return _find(api, _first_name(), _is_gone)
+
+
+def _find(api: docker.APIClient, first_name: str, is_meant: Callable[[int], bool]) -> Remains:
+    def names(entries: list[Any] | None) -> list[str]:
+        return sorted(
+            name
+            for one in entries or []
+            if one["Labels"].get(_MACHINE_LABEL) == _machine()
+            if (name := one.get("Name") or "".join(one["Names"]).lstrip("/")).startswith(first_name)
+            if is_meant(int(one["Labels"][_PROCESS_LABEL]))
+        )
+
+    ours = {"label": f"{engine.LABEL}=1"}
+    with engine.doing("listing what trials have made"):
+        return Remains(
+            names(api.containers(all=True, filters=ours)),
+            names(api.networks(filters=ours)),
+            names(api.volumes(filters=ours)["Volumes"]),
+        )
+
+
+def _settings() -> topology.ComposeSettings:
+    return engine.layout_of(topology.DEFAULT_NODE_COUNT).settings
+
+
+def _first_name() -> str:
+    return f"{_settings().project}_try-"
+
+
+def _machine() -> str:
+    """Where the number of a process means this one: a lab in a container counts apart."""
+    space = Path("/proc/self/ns/pid")
+    return f"{socket.gethostname()}/{space.stat().st_ino if space.exists() else 0}"
+
+
+def _is_gone(process: int) -> bool:
+    try:
+        os.kill(process, 0)
+    except OSError as error:
+        return isinstance(error, ProcessLookupError)
+    return False

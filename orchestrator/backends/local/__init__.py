@@ -1,0 +1,1 @@
+"""The backend that runs each node as a local process."""

@@ -1,0 +1,344 @@
+"""The world of local processes: gRPC on loopback, real files, real signals."""
+
+import contextlib
+import os
+import random
+import shutil
+import signal
+import socket
+import subprocess
+import time
+from collections.abc import Callable, Iterator, Sequence
+from pathlib import Path
+from typing import IO, Any, Final
+
+from node.state.files import OTHER_DISK, NoLock
+from node.state.formatting import DiskLost, make_ready
+from orchestrator.backends import base
+from orchestrator.backends.local.fork_server import TETHER, Process
+from orchestrator.backends.log_files import FileFollower
+from orchestrator.backends.membership import Roster
+from orchestrator.backends.state_directory import read_state_directory
+from orchestrator.backends.topology import PORT_BASE_VARIABLE
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.locks import own_folder
+from orchestrator.utils.paths import HOME_VARIABLE, Places
+from paxos.events import node_key
+from paxos.lab.world import Exit
+from paxos.storage import StorageError
+
+# Below the range from which the kernel takes ports of its own accord: a node
+# that is down for a while must find its port free.
+_PORTS: Final = range(20_000, 32_000)
+PORT_BASE: Final = 7000
+"""Of a cluster that stays, as in docs/wire.md."""
+CONTROL_ABOVE: Final = 100
+_STOP_LIMIT_S: Final = 10.0
+_PAUSE_LIMIT_S: Final = 20.0
+_LOG_LIMIT_BYTES: Final = 32_000_000
+_NAMED: Final = f"which {HOME_VARIABLE}=FOLDER names"
+_ENDED: Final = frozenset({"", "X", "Z"})
+_PROCESSES: Final = Path("/proc")
+"""Where Linux tells of them; elsewhere ``ps`` does."""
+
+
+class LocalCluster:
+    """Nodes as child processes; they end with the lab. Implements ``Cluster``.
+
+    Args:
+        keeps_disks: whether what they wrote outlives them.
+        port_base: node *i* serves clients at this plus *i*, and the lab 100 above; ``None``:
+            at any free ports.
+    """
+
+    world = "local"
+    outlives_run = False
+    cables: base.Cables | None = None
+    process_mechanism = "signal"
+
+    def __init__(
+        self,
+        places: Places,
+        node_count: int,
+        unsafe: base.Unsafe = base.SAFE,
+        *,
+        keeps_disks: bool = True,
+        port_base: int | None = None,
+    ) -> None:
+        self.members = tuple(f"n{number}" for number in range(1, node_count + 1))
+        self.roster = Roster(self.world, self.members)
+        self._identity = ""
+        self._places = places
+        self._unsafe = unsafe
+        self._keeps_disks = keeps_disks
+        # Such nodes keep their disks apart: what a broken variant wrote must
+        # never become the past of a correct node.
+        name = f"{node_count}-{unsafe.name}" if unsafe else str(node_count)
+        self._folder = places.state / "local" / name
+        # A cluster's name has its limit, and a scenario's has none.
+        self._cluster = f"paxos-lab-local-{node_count}{'-unsafe' if unsafe else ''}"
+        self.state_place = places.shown(self._folder)
+        self._processes: dict[str, Process] = {}
+        self._endpoints: dict[str, base.Endpoints] = {}
+        self._has_fixed_ports = port_base is not None
+        if port_base is not None:
+            for port, node in enumerate(self.members, start=port_base + 1):
+                self._endpoints[node] = base.Endpoints(
+                    f"127.0.0.1:{port}", f"127.0.0.1:{port + CONTROL_ABOVE}"
+                )
+        self._ports = contextlib.ExitStack()
+        self._lock: IO[bytes] | None = None
+
+    @property
+    def disks(self) -> tuple[Path, str, tuple[int, ...]]:
+        """Their folder, the cluster's name and its members, as :mod:`node.state.inspection` takes them."""
+        return self._folder, self._cluster, tuple(node_key(node) for node in self.members)
+
+    @property
+    def pids(self) -> list[int]:
+        """The process of each node's last start."""
+        return [process.pid for process in self._processes.values()]
+
+    def open(self) -> None:
+        """Make the disks when there are none, and start every node whose disk is sound.
+
+        Returns once the processes are started; ask them to see when they serve.
+
+        Raises:
+            LabError: another lab uses the disks, or no majority of them is sound.
+        """
+        self.own()
+        self._choose_ports()
+        if self._unsafe:
+            for node in self.members:
+                shutil.rmtree(self._folder / node, ignore_errors=True)
+        self._format()
+        for node in self.members:
+            self._roll_log(node)
+        self.start(self.roster.present)
+
+    def muster(self) -> Roster:
+        """As it was when the disks were opened: they are this lab's since."""
+        return self.roster
+
+    def endpoints(self, node: str) -> base.Endpoints:
+        """Where a node is asked."""
+        return self._endpoints[node]
+
+    def condition(self, node: str) -> base.Condition:
+        """How a node's process is now."""
+        process = self._processes.get(node)
+        if process is None or process.poll() is not None:
+            return base.Condition.EXITED
+        state = _state(process.pid)
+        if state in _ENDED:
+            # Its exit code is on its way.
+            process.wait()
+            return base.Condition.EXITED
+        return base.Condition.PAUSED if state == "T" else base.Condition.RUNNING
+
+    def kill(self, node: str) -> Exit:
+        """SIGKILL, and wait for the end."""
+        process = self._processes[node]
+        process.kill()
+        return _exit_of(process.wait())
+
+    def stop(self, node: str) -> Exit:
+        """SIGTERM, and wait for the end."""
+        process = self._processes[node]
+        process.terminate()
+        try:
+            return _exit_of(process.wait(_STOP_LIMIT_S))
+        except subprocess.TimeoutExpired:
+            raise LabError(
+                f"{node} did not stop within {_STOP_LIMIT_S:g} s after SIGTERM"
+            ) from None
+
+    def start(self, nodes: Sequence[str]) -> None:
+        """Start processes that have ended, or never were."""
+        for node in nodes:
+            with (
+                self._log_path(node).open("ab") as out,
+                self._complaints_path(node).open("wb") as complaints,
+            ):
+                self._processes[node] = TETHER.start(
+                    self._settings(node), out.fileno(), complaints.fileno()
+                )
+
+    def pause(self, node: str) -> str:
+        """SIGSTOP, and wait until the kernel says that it is stopped."""
+        self._processes[node].send_signal(signal.SIGSTOP)
+        self._await_state(node, paused=True)
+        return "SIGSTOP, the kernel shows it stopped (state T)"
+
+    def resume(self, node: str) -> str:
+        """SIGCONT, and wait until the kernel says that it is not stopped."""
+        self._processes[node].send_signal(signal.SIGCONT)
+        self._await_state(node, paused=False)
+        return "SIGCONT, the kernel shows it running"
+
+    def wait_exit(self, node: str, limit_s: float) -> Exit | None:
+        """Wait until the process has ended by itself."""
+        try:
+            return _exit_of(self._processes[node].wait(limit_s))
+        except subprocess.TimeoutExpired:
+            return None
+
+    def complaint(self, node: str) -> str:
+        """The end of its standard error."""
+        with contextlib.suppress(OSError):
+            text = self._complaints_path(node).read_text(encoding="utf-8", errors="replace")
+            # A node knows its folder alone, and not how the lab is given another one.
+            return text.replace(OTHER_DISK, f"{OTHER_DISK}, {_NAMED}").strip()[-500:]
+        return ""
+
+    def follow(self, sink: base.Sink) -> FileFollower:
+        """Bring every line that is written from now on."""
+        return FileFollower({node: self._log_path(node) for node in self.members}, sink)
+
+    def read_disk(self, node: str) -> dict[str, Any]:
+        """What the state directory of a node holds."""
+        return read_state_directory(self._folder / node)
+
+    def hurt_disk(self, node: str, hurt: Callable[[Path], str]) -> str:
+        """Do something to the state directory of a node that is down."""
+        if self.condition(node) is not base.Condition.EXITED:
+            raise LabError(f"{node} runs: what is done to its disk is for a node that is down")
+        return hurt(self._folder / node)
+
+    def close(self) -> None:
+        """End every node, and give the disks free."""
+        for process in self._processes.values():
+            if process.poll() is None:
+                # A paused process hears SIGTERM only once it runs again.
+                process.send_signal(signal.SIGCONT)
+                process.terminate()
+        for process in self._processes.values():
+            try:
+                process.wait(_STOP_LIMIT_S)
+            except subprocess.TimeoutExpired:
+                process.kill()
+                process.wait()
+        self._ports.close()
+        if self._lock is not None:
+            if not self._keeps_disks:
+                shutil.rmtree(self._folder, ignore_errors=True)
+            self._lock.close()
+            self._lock = None
+
+    def own(self) -> None:
+        """Keep other labs off the disks until this is closed.
+
+        Raises:
+            LabError: another one uses them.
+        """
+        # Held as long as the file is open, so by a lab that lives.
+        self._lock = own_folder(self._places, self._folder, self.state_place)
+
+    def _format(self) -> None:
+        try:
+            found = make_ready(*self.disks)
+        except NoLock as error:
+            raise LabError(f"{error}, {_NAMED}") from error
+        except DiskLost as error:
+            raise LabError(f"{error}. `make clean` removes all of them") from error
+        except StorageError as error:
+            raise LabError(str(error)) from error
+        self.roster, self._identity = Roster.of(self.world, found), found.identity
+
+    def _choose_ports(self) -> None:
+        if self._has_fixed_ports:
+            for own in self._endpoints.values():
+                for address in (own.paxos, own.control):
+                    if not _claim(int(address.partition(":")[2]), self._ports, is_reused=True):
+                        raise LabError(
+                            f"{address} is taken: `make down` if it is a cluster of yours, or set "
+                            f"{PORT_BASE_VARIABLE}=9000 for other ports"
+                        )
+            return
+        free = free_ports(self._ports)
+        for node in self.members:
+            self._endpoints[node] = base.Endpoints(
+                f"127.0.0.1:{next(free)}", f"127.0.0.1:{next(free)}"
+            )
+
+    def _settings(self, node: str) -> dict[str, str]:
+        peers = (f"{peer}={self._endpoints[peer].paxos}" for peer in self.members if peer != node)
+        given = {
+            "PAXOS_NODE": node,
+            "PAXOS_MEMBERS": ",".join(self.members),
+            "PAXOS_CLUSTER": self._cluster,
+            "PAXOS_IDENTITY": self._identity,
+            "PAXOS_STATE_DIR": str(self._folder / node),
+            "PAXOS_LISTEN": self._endpoints[node].paxos,
+            "PAXOS_CONTROL_LISTEN": self._endpoints[node].control,
+            "PAXOS_PEERS": ",".join(peers),
+        }
+        return {**given, **self._unsafe.environment}
+
+    def _log_path(self, node: str) -> Path:
+        return self._folder / f"{node}.log"
+
+    def _complaints_path(self, node: str) -> Path:
+        return self._folder / f"{node}.stderr"
+
+    def _roll_log(self, node: str) -> None:
+        path = self._log_path(node)
+        if path.exists() and path.stat().st_size > _LOG_LIMIT_BYTES:
+            path.replace(path.with_suffix(".log.old"))
+        path.touch()
+
+    def _await_state(self, node: str, *, paused: bool) -> None:
+        deadline = time.monotonic() + _PAUSE_LIMIT_S
+        wanted = base.Condition.PAUSED if paused else base.Condition.RUNNING
+        while self.condition(node) is not wanted:
+            if time.monotonic() > deadline:
+                raise LabError(f"{node} is {self.condition(node)} and not {wanted}")
+            time.sleep(0.002)
+
+
+def free_ports(claims: contextlib.ExitStack) -> Iterator[int]:
+    """Ports that nobody listens on, and that no other lab takes until the claims are closed.
+
+    A port is free while its node starts or is down, so labs claim the same number of UDP.
+    """
+    begin = random.randrange(len(_PORTS))  # noqa: S311 - no secret
+    for port in (*_PORTS[begin:], *_PORTS[:begin]):
+        if _claim(port, claims):
+            yield port
+    raise LabError(f"no port from {_PORTS.start} to {_PORTS.stop - 1} is free on 127.0.0.1")
+
+
+def _claim(port: int, claims: contextlib.ExitStack, *, is_reused: bool = False) -> bool:
+    """Whether a port could be had; one that ``is_reused`` may have connections that linger."""
+    with socket.socket() as probe, socket.socket(type=socket.SOCK_DGRAM) as claim:
+        probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, is_reused)
+        try:
+            claim.bind(("127.0.0.1", port))
+            probe.bind(("127.0.0.1", port))
+        except OSError:
+            return False
+        claims.callback(os.close, claim.detach())
+    return True
+
+
+def _state(pid: int) -> str:
+    """The kernel's letter for the state of a process: T is stopped, and none it is gone."""
+    if (_PROCESSES / "self" / "stat").exists():
+        try:
+            # The name in it is of any bytes: what follows is ASCII.
+            stat = (_PROCESSES / str(pid) / "stat").read_text(encoding="latin-1")
+        except (FileNotFoundError, ProcessLookupError):
+            return ""
+        # The name in parentheses may hold blanks and parentheses itself.
+        return stat.rpartition(")")[2].split()[0]
+    done = subprocess.run(
+        ["ps", "-o", "state=", "-p", str(pid)], capture_output=True, text=True, check=False
+    )
+    return done.stdout.strip()[:1]
+
+
+def _exit_of(code: int) -> Exit:
+    if code >= 0:
+        return Exit(code, "it ended by itself")
+    return Exit(128 - code, signal.Signals(-code).name)

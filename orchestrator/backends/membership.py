@@ -1,0 +1,179 @@
+"""Who of a cluster's members takes part, who votes, and what to tell a person of the others."""
+
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any, Final, Self
+
+from orchestrator.utils.command_hints import command
+from orchestrator.utils.errors import LabError
+from paxos.protocol import majority, node_name
+
+if TYPE_CHECKING:
+    from node.state.inspection import Survey
+
+NO_CONTAINER: Final = "no container"
+_UP_MENDS: Final = frozenset({NO_CONTAINER, "prepared"})
+"""The causes that leave a node its vote."""
+
+
+@dataclass(frozen=True, slots=True)
+class Absence:
+    """Why a node stays out.
+
+    Attributes:
+        cause: the health of its disk (``node/state/inspection.py``), or :data:`NO_CONTAINER`.
+        reason: completes "n3 stays out: ...".
+    """
+
+    cause: str
+    reason: str
+
+
+@dataclass(frozen=True, slots=True)
+class Roster:
+    """The members of a cluster, as far as no fault that can be undone is concerned.
+
+    Attributes:
+        world: ``docker`` or ``local``.
+        members: all of them, in order; a quorum is a majority of these.
+        out: those that the lab does not start.
+        voteless: those whose disk was replaced.
+    """
+
+    world: str
+    members: tuple[str, ...]
+    out: Mapping[str, Absence] = field(default_factory=dict)
+    voteless: tuple[str, ...] = ()
+
+    @classmethod
+    def of(cls, world: str, disks: "Survey", removed: Collection[str] = ()) -> Self:
+        """By what the disks say, and by which nodes have lost their container."""
+        found = {node_name(one.node_id): one for one in disks.findings}
+        out = {}
+        for node, one in found.items():
+            if one in disks.out:
+                out[node] = Absence(str(one.health), one.reason)
+            elif node in removed:
+                out[node] = Absence(NO_CONTAINER, "its container was removed")
+        voteless = (node for node, one in found.items() if one not in disks.out and not one.votes)
+        return cls(world, tuple(found), out, tuple(voteless))
+
+    @property
+    def present(self) -> tuple[str, ...]:
+        """Those that take part."""
+        return tuple(node for node in self.members if node not in self.out)
+
+    @property
+    def voters(self) -> tuple[str, ...]:
+        """Those that take part, and vote."""
+        return tuple(node for node in self.present if node not in self.voteless)
+
+    @property
+    def quorum(self) -> int:
+        """How many votes it takes."""
+        return majority(len(self.members))
+
+    @property
+    def is_whole(self) -> bool:
+        """Whether every member takes part, and votes."""
+        return self.voters == self.members
+
+    @property
+    def can_choose(self) -> bool:
+        """Whether a quorum of voters is left."""
+        return len(self.voters) >= self.quorum
+
+    def need_majority(self) -> None:
+        """Without one it is not even known whose disks are the foreign ones.
+
+        Raises:
+            LabError: no majority takes part.
+        """
+        if len(self.present) < self.quorum:
+            raise LabError(" ".join(self.sentences()))
+
+    def sentences(self) -> list[str]:
+        """All that is to be said; nothing of a whole cluster."""
+        lacking = [self.told(node) for node in self.members if node not in self.voters]
+        return [*lacking, self.margin()] if lacking else []
+
+    def told(self, node: str) -> str:
+        """Why a node is no voter, and what follows."""
+        if node not in self.out:
+            return f"{node} never votes: its disk was replaced."
+        next_, sentence = self._remedy(node)
+        return f"{node} stays out: {self.out[node].reason}. {sentence.format(f'`{next_}`')}"
+
+    def margin(self) -> str:
+        """How many failures the cluster can still take."""
+        count = len(self.voters)
+        verb = "votes" if count == 1 else "vote"
+        votes = f"{count} of {len(self.members)} nodes {verb}, and it takes {self.quorum}"
+        if not self.can_choose:
+            return f"{votes}: fewer voters than a quorum are left, so no new value can be chosen."
+        spare = count - self.quorum
+        return f"{votes}: the cluster can take {spare or 'no'} more failure{'s' * (spare > 1)}."
+
+    def way_to_whole(self) -> str:
+        """How one comes by a cluster in which every member votes."""
+        if len(self._still_to_vote) == len(self.members):
+            return f"`{self._start}` makes the cluster whole."
+        only = "Only" if self.voteless else "Unless each node gets its own disk back, only"
+        return f"{only} a new cluster has all its votes: `{self._clean}` gives up all disks."
+
+    def as_json(self) -> dict[str, Any]:
+        """For a program."""
+        return {
+            "out": [
+                {
+                    "node": node,
+                    "cause": absence.cause,
+                    "reason": absence.reason,
+                    "next": command(self._remedy(node)[0]),
+                }
+                for node, absence in self.out.items()
+            ],
+            "never_vote": list(self.voteless),
+            "voters": list(self.voters),
+            "quorum": self.quorum,
+            "can_choose": self.can_choose,
+        }
+
+    @property
+    def _still_to_vote(self) -> set[str]:
+        mended = {node for node, absence in self.out.items() if absence.cause in _UP_MENDS}
+        return {*self.voters, *mended} - set(self.voteless)
+
+    @property
+    def _cluster(self) -> str:
+        # Always with its size: without, a command takes whichever cluster runs, or all.
+        return f"{'WORLD=local ' if self.world == 'local' else ''}NODES={len(self.members)}"
+
+    @property
+    def _start(self) -> str:
+        return f"make {'scenario-sizes' if self.world == 'local' else 'up'} {self._cluster}"
+
+    @property
+    def _clean(self) -> str:
+        return f"make clean NODES={len(self.members)}"
+
+    def _remedy(self, node: str) -> tuple[str, str]:
+        """The command that follows, and a sentence with a place for it."""
+        cause = self.out[node].cause
+        causes = {absence.cause for absence in self.out.values()}
+        if cause == NO_CONTAINER:
+            return self._start, "{} makes it anew."
+        if cause == "prepared" or (not self.present and causes <= {"prepared", "lost"}):
+            return self._start, "{} finishes the format."
+        if cause == "unsupported":
+            return self._start, "Run {} with the version that wrote it."
+        if cause == "unreadable":
+            # What it promised may all be there, and a vote that is given up never comes back.
+            return self._start, "Make it readable, then run {}."
+        if cause == "unwritable":
+            return self._start, "Make room on it, or make it writable, then run {}."
+        if len(self._still_to_vote) < self.quorum:
+            return self._clean, "Put its own disk back as it was last, or give up all with {}."
+        return f"make recover NODE={node} {self._cluster}", (
+            "{} brings it back, without a vote. To keep the vote, put its own disk back as it was last."
+        )

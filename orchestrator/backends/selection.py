@@ -1,0 +1,97 @@
+"""Which world a scenario is played in, and whether there are containers at all."""
+
+import socket
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import Final
+
+from orchestrator.backends.base import Unsafe
+from orchestrator.backends.docker.context import engine_address
+from orchestrator.utils.errors import LabError
+from paxos.scenario import Scenario
+
+_ANSWER_LIMIT_S: Final = 2.0
+
+
+@dataclass(frozen=True, slots=True)
+class Choice:
+    """A world, the sizes of cluster that were asked for there, and a sentence that says why.
+
+    Another one says which sizes of the scenario are not played, where some are not.
+    """
+
+    world: str
+    counts: Sequence[int]
+    why: str
+    left_out: str = ""
+
+
+def choose_world(world: str | None, scenario: Scenario, counts: Sequence[int]) -> Choice:
+    """The world that was asked for, else docker where a fitting cluster is up, else local."""
+    if Unsafe.of(scenario) and world is None:
+        return Choice("local", counts, "World: local processes, as for all that is unsafe.")
+    if world == "docker" and not counts and not Unsafe.of(scenario):
+        return _docker(scenario)
+    if world is not None:
+        return Choice(world, counts, f"World: {world}, as asked for.")
+    up = [count for count in clusters_up() if count in (counts or scenario.node_counts)]
+    if not up:
+        return Choice(
+            "local", counts, "World: local processes (no cluster of containers is up; `make up`)."
+        )
+    why = f"World: docker (a cluster of {', '.join(map(str, up))} is up)."
+    return Choice("docker", up, why, "" if counts else _left_out(scenario, up))
+
+
+def _docker(scenario: Scenario) -> Choice:
+    """Of a scenario for several sizes, those that are there: `make up` makes one at a time."""
+    from orchestrator.backends.docker.cluster import clusters_there  # noqa: PLC0415 - slow to load
+
+    there = clusters_there()
+    fitting = [count for count in scenario.node_counts if count in there]
+    return Choice("docker", fitting, "World: docker, as asked for.", _left_out(scenario, fitting))
+
+
+def _left_out(scenario: Scenario, there: Sequence[int]) -> str:
+    missing = ", ".join(str(count) for count in scenario.node_counts if count not in there)
+    if not there or not missing:
+        return ""
+    return f"Left out: {scenario.name} with {missing} nodes, for no such cluster is up."
+
+
+def engine_answers() -> bool:
+    """Whether a Docker engine can be asked at all; takes no time where there is none."""
+    host = engine_address()
+    if host is None:
+        return False
+    if not host.startswith("unix://"):
+        return _ping()
+    try:
+        with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as probe:
+            probe.settimeout(_ANSWER_LIMIT_S)
+            probe.connect(host.removeprefix("unix://"))
+            probe.sendall(b"GET /_ping HTTP/1.0\r\n\r\n")
+            return b"200" in probe.recv(64)
+    except OSError:
+        return False
+
+
+def clusters_up() -> list[int]:
+    """The sizes of the clusters of containers that are up."""
+    if not engine_answers():
+        return []
+    from orchestrator.backends.docker.cluster import clusters_up as found  # noqa: PLC0415 - slow to load
+
+    return found()
+
+
+def _ping() -> bool:
+    from docker.errors import DockerException  # noqa: PLC0415 - slow to load, and seldom needed
+
+    from orchestrator.backends.docker.engine import connect  # noqa: PLC0415
+
+    try:
+        with connect(_ANSWER_LIMIT_S) as api:
+            return bool(api.ping())
+    except (DockerException, LabError):
+        return False

@@ -1,0 +1,1 @@
+"""Benchmarks of the nodes, the simulator and the model checker."""

@@ -1,0 +1,66 @@
+"""The benchmark's figures as a table: a column for each size of cluster."""
+
+import textwrap
+from collections.abc import Iterable, Iterator, Sequence
+
+from orchestrator.benchmarks.suite import Figures, Plan, SizeFigures
+
+
+def rows(plan: Plan, figures: Figures) -> Iterator[str]:
+    """All that a run found, within 80 columns."""
+    yield ""
+    yield (
+        f"{plan.world}, {figures.core_count} cores, "
+        f"load {figures.load_before:.1f} before and {figures.load_after:.1f} after"
+    )
+    yield _row("", (f"{size} nodes" for size in plan.sizes), "")
+    yield f"alone, {plan.decision_count} one after another"
+    yield from _alone(figures.sizes)
+    yield from _bursts(figures.sizes)
+    if figures.faults:
+        yield ""
+        yield _row(f"{plan.fault_size} nodes, median of {plan.rounds}", ("apply", "undo"), "")
+        for one in figures.faults:
+            yield _row(f"  {one['fault']}, ms", (one["apply_p50_ms"], one["undo_p50_ms"]), ",")
+        yield "A fault is undone when every link is ready."
+    for what, why in figures.left_out.items():
+        yield from textwrap.wrap(f"Left out: {what}, for {why}.", 80)
+
+
+def _alone(sizes: Sequence[SizeFigures]) -> Iterator[str]:
+    own = [size.decisions for size in sizes]
+    peer = [size.etcd for size in sizes if size.etcd]
+    yield _row("  limit, ms", _ms(one.limit_us for one in own))
+    yield _row("    each of 3 syncs", _ms(one.sync_p50_us for one in own))
+    yield _row("    each of 2 round trips", _ms(one.round_trip_p50_us for one in own))
+    yield from _beside("p50, ms", _ms(one.p50_us for one in own), _ms(one.p50_us for one in peer))
+    yield _row("    times the limit", (one.p50_ratio for one in own))
+    yield from _beside("p99, ms", _ms(one.p99_us for one in own), _ms(one.p99_us for one in peer))
+    yield _row("    times the limit", (one.p99_ratio for one in own))
+
+
+def _bursts(sizes: Sequence[SizeFigures]) -> Iterator[str]:
+    for index, rate in enumerate(sizes[0].rates):
+        own = [size.rates[index] for size in sizes]
+        peer = [size.etcd.rates[index] for size in sizes if size.etcd]
+        yield "1 client" if rate.client_count == 1 else f"{rate.client_count} clients"
+        yield from _beside(
+            "decisions a second", [one.per_s for one in own], [one.per_s for one in peer], ",.0f"
+        )
+        if cpu_ms := _ms(one.cpu_us for one in own):
+            yield from _beside("CPU for each, ms", cpu_ms, _ms(one.cpu_us for one in peer))
+
+
+def _beside(label: str, own: list[float], peer: list[float], form: str = ".2f") -> Iterator[str]:
+    yield _row(f"  {label}", own, form)
+    if peer:
+        yield _row("    etcd, 3 members", peer, form)
+        yield _row("    times etcd", (ours / its for ours, its in zip(own, peer, strict=True)))
+
+
+def _ms(times_us: Iterable[int | None]) -> list[float]:
+    return [time_us / 1000 for time_us in times_us if time_us is not None]
+
+
+def _row(label: str, cells: Iterable[object], form: str = ".2f") -> str:
+    return f"{label:<28}" + "".join(f"{cell:>11{form}}" for cell in cells)

@@ -1,0 +1,163 @@
+"""One run of the benchmark: clusters of some sizes, each in turn with etcd and the limit."""
+
+import contextlib
+import itertools
+import os
+import shutil
+import tempfile
+import time
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+from statistics import median
+
+from orchestrator.backends.base import Cluster
+from orchestrator.backends.local.cluster import LocalCluster
+from orchestrator.backends.rpc import Clients
+from orchestrator.benchmarks import latency, throughput
+from orchestrator.benchmarks.etcd import NoEtcd, etcd
+from orchestrator.benchmarks.throughput import Contender, Rate
+from orchestrator.harness.instances import first_free
+from orchestrator.utils.paths import Places
+from orchestrator.utils.signals import interruptible_once, undisturbed
+
+Progress = Callable[[str, int], contextlib.AbstractContextManager[Callable[[int], None]]]
+"""Given a label and a number of steps, it gives what to tell of the steps that are done."""
+
+
+@dataclass(frozen=True, slots=True)
+class Plan:
+    """What is measured; faults are, ``rounds`` times, on the cluster of ``fault_size`` nodes."""
+
+    world: str
+    sizes: Sequence[int]
+    decision_count: int
+    burst_s: float
+    fault_size: int
+    rounds: int
+
+
+@dataclass(frozen=True, slots=True)
+class PeerFigures:
+    """Puts of etcd: alone, and from many clients."""
+
+    p50_us: int
+    p99_us: int
+    rates: list[Rate]
+
+
+@dataclass(frozen=True, slots=True)
+class SizeFigures:
+    """One cluster, and etcd in the same seconds."""
+
+    decisions: latency.DecisionTimes
+    rates: list[Rate]
+    etcd: PeerFigures | None
+
+
+@dataclass(slots=True)
+class Figures:
+    """All that a run found.
+
+    Attributes:
+        load_before, load_after: the machine's, over a minute.
+        left_out: what was not measured, and why.
+    """
+
+    core_count: int | None
+    load_before: float
+    load_after: float = 0.0
+    sizes: list[SizeFigures] = field(default_factory=list)
+    faults: list[dict[str, object]] = field(default_factory=list)
+    left_out: dict[str, str] = field(default_factory=dict)
+
+
+def measure(places: Places, plan: Plan, progress: Progress) -> Figures:
+    """Measure in a folder of ``state/``, which goes with its processes, also at an interrupt."""
+    figures = Figures(os.cpu_count(), round(os.getloadavg()[0], 2))
+    if plan.world == "docker" and plan.burst_s:
+        figures.left_out["decisions a second"] = "they would fill the containers' lasting volumes"
+    with undisturbed(), contextlib.ExitStack() as stack:
+        places.state.mkdir(parents=True, exist_ok=True)
+        folder = Path(tempfile.mkdtemp(prefix="bench-", dir=places.state))
+        stack.callback(shutil.rmtree, folder)
+        stack.enter_context(interruptible_once())
+        peer = None
+        try:
+            peer = stack.enter_context(etcd(folder, latency.VALUE))
+        except NoEtcd as why:
+            figures.left_out["etcd"] = str(why)
+        for size in plan.sizes:
+            with _opened(places, folder, plan.world, size) as nodes:
+                figures.sizes.append(_size_figures(nodes, peer, folder, plan, progress))
+        if plan.rounds:
+            # Local nodes are new ones again: a start reads all that the bursts have written.
+            with (
+                _opened(places, folder, plan.world, plan.fault_size) as nodes,
+                progress("faults", plan.rounds) as done,
+            ):
+                latency.await_whole(*nodes)
+                figures.faults = latency.fault_times(*nodes, plan.rounds, done)
+    figures.load_after = round(os.getloadavg()[0], 2)
+    return figures
+
+
+@contextlib.contextmanager
+def _opened(
+    places: Places, folder: Path, world: str, size: int
+) -> Iterator[tuple[Cluster, Clients]]:
+    cluster: Cluster
+    if world == "docker":
+        from orchestrator.backends.docker.cluster import DockerCluster  # noqa: PLC0415 - slow to load
+
+        cluster = DockerCluster(places, size)
+    else:
+        cluster = LocalCluster(Places(folder), size, keeps_disks=False)
+    clients = Clients(cluster)
+    try:
+        if isinstance(cluster, LocalCluster):
+            cluster.open()
+        yield cluster, clients
+    finally:
+        with undisturbed():
+            clients.close()
+            cluster.close()
+
+
+def _size_figures(
+    nodes: tuple[Cluster, Clients],
+    peer: Contender | None,
+    folder: Path,
+    plan: Plan,
+    progress: Progress,
+) -> SizeFigures:
+    cluster, clients = nodes
+    name = f"{len(cluster.members)} nodes"
+    puts_us: list[float] = []
+    with progress(f"{name}, alone", plan.decision_count) as done:
+
+        def peers_turn(count: int) -> None:
+            if peer:
+                puts_us.extend(_time_us(peer.decide) for _ in range(count))
+            done(count)
+
+        alone = latency.decision_times(cluster, clients, folder, plan.decision_count, peers_turn)
+    rates: list[list[Rate]] = [[]]
+    if plan.burst_s and isinstance(cluster, LocalCluster):
+        instances = itertools.count(first_free(clients, cluster.members, 1))
+        own = Contender(
+            lambda: latency.decide(clients, cluster.members[0], next(instances)), cluster.pids
+        )
+        step_count = len(throughput.CLIENT_COUNTS) * throughput.TURN_COUNT
+        with progress(f"{name}, bursts", step_count) as done:
+            rates = throughput.rates([own, peer] if peer else [own], plan.burst_s, done)
+    if peer is None:
+        return SizeFigures(alone, rates[0], None)
+    puts = PeerFigures(round(median(puts_us)), round(latency.p99(puts_us)), rates[-1])
+    return SizeFigures(alone, rates[0], puts)
+
+
+def _time_us(do: Callable[[], None]) -> float:
+    began = time.perf_counter()
+    do()
+    return (time.perf_counter() - began) * 1e6

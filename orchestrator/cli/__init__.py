@@ -1,0 +1,1 @@
+"""The ``paxos-lab`` command line. Its modules import little, so that ``--help`` is fast."""

@@ -1,0 +1,1 @@
+"""The commands of ``paxos-lab``, one module for each command or group of commands."""

@@ -1,0 +1,426 @@
+"""The commands that bring clusters up and down, and those that look inside."""
+
+import sys
+import time
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Final, Self
+
+import click
+
+from orchestrator.admin import live_client, live_session
+from orchestrator.backends import topology as names
+from orchestrator.backends.docker.compose_file import document_of, path_of
+from orchestrator.backends.docker.context import engine_address
+from orchestrator.backends.topology import DEFAULT_NODE_COUNT, Layout
+from orchestrator.cli.options import FORCE, JSON, NODES, REAL_WORLD, last_option
+from orchestrator.console.spinner import waiting
+from orchestrator.utils.command_hints import command, typed
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.json_io import indented
+from orchestrator.utils.paths import PROJECT, Places
+
+if TYPE_CHECKING:
+    from orchestrator.backends.membership import Roster
+
+# What is slow to load is imported by the command that needs it: --help is fast.
+# ruff: noqa: PLC0415
+
+_WORLDS: Final = click.Choice(["docker", "local"])
+_TAKE_OVER: Final = click.option(
+    "--take-over",
+    is_flag=True,
+    envvar=names.TAKE_OVER_VARIABLE,
+    help="Let a cluster be yours that another home of the lab has made.",
+)
+
+
+class _Progress:
+    """Tells each step as it begins, and shows on a terminal that it goes on."""
+
+    def __init__(self, first: str = "") -> None:
+        from orchestrator.console.narrator import make_console
+
+        self.console = make_console()
+        self._began = time.monotonic()
+        # The first that is waited for, and it may not answer.
+        self._status = self.console.status(
+            first or f"asking the Docker engine at {engine_address()}"
+        )
+
+    def __enter__(self) -> Self:
+        self._status.start()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self._status.stop()
+
+    @property
+    def elapsed_s(self) -> float:
+        """Since the first step."""
+        return time.monotonic() - self._began
+
+    def say(self, sentence: str) -> None:
+        """A step begins."""
+        self.console.print(f"{self.elapsed_s:6.1f} s  {sentence}", soft_wrap=True)
+        self._status.update(sentence)
+
+
+@click.command()
+@NODES
+@_TAKE_OVER
+@click.option("--world", type=_WORLDS, help="Containers (the default), or local processes.")
+@click.option("--disk-faults", is_flag=True, help="On disks for this run alone, which may be hurt.")
+@click.option("--manual", is_flag=True, help="The same, and messages wait for `deliver`.")
+def up(
+    nodes: str | None,
+    *,
+    take_over: bool,
+    world: str | None = None,
+    disk_faults: bool = False,
+    manual: bool = False,
+) -> None:
+    """Start a cluster that stays; returns when every node and link is ready."""
+    from orchestrator.backends.docker import provision, teardown
+    from orchestrator.backends.docker.engine import layout_of
+
+    count = int(nodes or DEFAULT_NODE_COUNT)
+    places = Places.from_environment()
+    if manual or disk_faults:
+        _up_unsafe(places, world or "docker", count, "manual" if manual else "disk-faults")
+        return
+    if world == "local":
+        _up_local(places, count, layout_of(count).settings.port_base)
+        return
+    with live_session.borrowed(places, [("docker", count)]), _Progress() as progress:
+        if take_over:
+            teardown.take_over([count])
+        roster = provision.start_majority(places, count, progress.say)
+        elapsed_s = progress.elapsed_s
+    _tell_what_next(layout_of(count), roster, elapsed_s)
+
+
+def _up_local(places: Places, count: int, port_base: int | None) -> None:
+    from orchestrator.backends.local.cluster import CONTROL_ABOVE, PORT_BASE
+
+    was_up = live_client.keeper_of(places, "local", count) is not None
+    with waiting(f"Starting {count} processes ..."):
+        keeper = live_client.keep(
+            places, live_client.KeeperPlan("local", count, port_base or PORT_BASE)
+        )
+    base, orders = keeper.port_base or PORT_BASE, keeper.look()["standing"]
+    live_session.tell(
+        f"The cluster is up{' already' if was_up else ''}. {keeper.state()['why']}",
+        *([f"Ordered by hand: {'; '.join(orders)}."] if orders else []),
+        f"Clients ask n1 to n{count} at 127.0.0.1:{base + 1} to {base + count}, the lab at "
+        f"{base + CONTROL_ABOVE + 1} to {base + CONTROL_ABOVE + count}.",
+    )
+    _tell_verbs({"paxos-lab kill n3": "or pause, cut, partition, heal, start"})
+
+
+def _up_unsafe(places: Places, world: str, count: int, flag: str) -> None:
+    from orchestrator.backends.docker.engine import layout_of
+    from orchestrator.backends.local.cluster import PORT_BASE
+
+    base = (layout_of(count).settings.port_base or PORT_BASE) if world == "local" else None
+    with waiting(f"Starting {count} nodes ..."):
+        keeper = live_client.keep(places, live_client.KeeperPlan(world, count, base, unsafe=flag))
+    live_session.tell(f"{keeper.state()['why']} Their disks are made for this run alone.")
+    by_hand = {"paxos-lab deliver prepare n1 n2 --ballot 1.n1": "hand over a message"}
+    _tell_verbs(
+        by_hand if flag == "manual" else {"paxos-lab disk-fault n3 fail_sync": "hurt a disk"}
+    )
+
+
+def _tell_verbs(verbs: dict[str, str]) -> None:
+    print("\nTry next:")
+    hints = {
+        "paxos-lab propose n1 apple": "have a value chosen",
+        **verbs,
+        "make web": "see it live",
+        "make down": "end it, and judge it",
+    }
+    width = max(len(command(words)) for words in hints)
+    for words, meaning in hints.items():
+        print(f"  {command(words):<{width}}  {meaning}")
+
+
+def _tell_what_next(layout: Layout, roster: "Roster", elapsed_s: float) -> None:
+    count = layout.node_count
+    sized = "" if count == DEFAULT_NODE_COUNT else f" NODES={count}"
+    scenario = "partition" if count == DEFAULT_NODE_COUNT and roster.is_whole else "sizes"
+    up_count = len(roster.present)
+    link_count = up_count * (up_count - 1) // 2
+    healthy = f"{up_count} of {count}" if roster.out else count
+    links = "1 link is" if link_count == 1 else f"{link_count} links are"
+    print(
+        f"\n{layout.project} is up after {elapsed_s:.1f} s: {healthy} nodes are healthy, {links} ready."
+    )
+    live_session.tell(*roster.sentences())
+    print(
+        f"Clients ask n1 to n{count} at 127.0.0.1:{layout.paxos_port(1)} to "
+        f"{layout.paxos_port(count)}, the lab at {layout.control_port(1)} to "
+        f"{layout.control_port(count)}.\n"
+        "\nTry next:"
+    )
+    commands = {
+        f"scenario-{scenario}": "",
+        "state": "what each acceptor has on disk, beside its memory",
+        "status": "nodes, links and faults",
+        "web": "a page on which it is live, and can be hurt",
+        "down": "stops it; what was promised stays in the volumes",
+    }
+    if "n1" in roster.out or not roster.can_choose:
+        del commands[f"scenario-{scenario}"]
+    for verb, meaning in commands.items():
+        print(f"  {command(f'make {verb}{sized}'):<25}  {meaning}".rstrip())
+
+
+@click.command()
+@click.argument("node")
+@REAL_WORLD
+@NODES
+def recover(node: str, world: str | None, nodes: str | None) -> None:
+    """Bring back a node that lost or damaged its disk; it never votes again.
+
+    NODE is its name: n3. What is left of the old disk is kept. See docs/disks.md.
+    """
+    from orchestrator.admin import recovery
+    from orchestrator.admin.discovery import find
+
+    places = Places.from_environment()
+    found = find(places, world, _count(nodes))
+    print(typed(found.why))
+    if found.unsafe:
+        raise LabError("the disks of this live run are for it alone: `make down` ends it")
+    if found.keeper is not None:
+        recovery.need_cause(places, found, node)
+    free = live_session.borrowed(places, [(found.world, found.node_count)], but_for=node)
+    with free, _Progress("looking at the disks") as progress:
+        done = recovery.recover(places, found, node, progress.say)
+    roster = done.roster
+    back = "is back" if found.world == "docker" or found.keeper else "starts with the next run"
+    print()
+    live_session.tell(
+        f"{node} {back}, as incarnation {done.incarnation}. It learns and answers clients, but "
+        "never votes again: nobody knows what it had promised.",
+        f"Its old disk is kept in {done.kept}."
+        if done.kept
+        else "Nothing was left of its old disk.",
+        *(sentence for sentence in roster.sentences() if sentence != roster.told(node)),
+    )
+
+
+@click.command()
+@NODES
+@_TAKE_OVER
+@click.option("--world", type=_WORLDS, help="Containers, or local processes; without it, both.")
+def down(nodes: str | None, *, take_over: bool, world: str | None = None) -> None:
+    """End the cluster, and judge what was done by hand; its disks stay."""
+    from orchestrator.backends.selection import engine_answers
+
+    places = Places.from_environment()
+    found = live_client.holders(places, world, _count(nodes))
+    codes = [live_session.end(places, one) for one in found]
+    local = [one for one in found if one.world == "local"]
+    for one in local:
+        kept = (
+            "; `make up WORLD=local` goes on with their disks"
+            if one.is_keeper and not one.unsafe
+            else ""
+        )
+        live_session.tell(f"The {one.cluster} have ended{kept}.")
+    if world != "local" and (not local or engine_answers()):
+        _down_docker(nodes, take_over=take_over, is_all=not found)
+    elif not local:
+        print("Nothing was up.")
+    if any(codes):
+        sys.exit(min(code for code in codes if code))
+
+
+def _down_docker(nodes: str | None, *, take_over: bool, is_all: bool) -> None:
+    from orchestrator.backends.docker import teardown
+
+    with _Progress() as progress:
+        if take_over:
+            teardown.take_over(_counts(nodes))
+        removed = teardown.take_down(Places.from_environment(), _counts(nodes), progress.say)
+    _tell_others(removed.others, is_all=is_all and not removed)
+    if removed.containers or removed.networks:
+        print(f"Removed {len(removed.containers)} containers, {len(removed.networks)} networks.")
+    elif is_all:
+        print("Nothing was up.")
+    if removed.volumes:
+        print(typed(f"{len(removed.volumes)} volumes are kept: `make up` goes on with them."))
+
+
+@click.command()
+@NODES
+@_TAKE_OVER
+@FORCE
+def clean(nodes: str | None, *, take_over: bool, force: bool) -> None:
+    """Remove containers, networks, volumes, images and local state, after asking.
+
+    With --nodes those of that size alone, and no images.
+    """
+    from orchestrator.backends.docker import teardown
+    from orchestrator.backends.selection import engine_answers
+
+    places = Places.from_environment()
+    engine = engine_answers()
+    if not engine:
+        print("No Docker engine answers: only what is on this disk can be removed.")
+    elif take_over:
+        teardown.take_over(_counts(nodes))
+    found = teardown.everything(places, _counts(nodes), engine=engine, images=nodes is None)
+    _tell_others(found.others, is_all=not found)
+    if not found:
+        print("There is nothing to remove.")
+        return
+    print("This removes for good:")
+    for row in found.rows():
+        print(f"  {row}")
+    if found.volumes:
+        print("With the volumes goes all that the acceptors ever promised and accepted.")
+    keepers = [one for one in live_client.holders(places, None, _count(nodes)) if one.is_keeper]
+    for keeper in keepers:
+        print(f"The live run on {keeper.cluster} is ended first.")
+    if not force and not _agreed():
+        print("Nothing was removed.")
+        return
+    for keeper in keepers:
+        live_session.end(places, keeper)
+    with _Progress() as progress:
+        teardown.remove(places, _counts(nodes), found, progress.say)
+    print("Removed. Runs in logs/ are kept.")
+
+
+def _agreed() -> bool:
+    """Ask.
+
+    Raises:
+        LabError: nobody is there to answer.
+    """
+    try:
+        return click.confirm("Remove it?")
+    except click.Abort as abort:
+        if not isinstance(abort.__context__, EOFError):
+            raise
+        print()
+        raise LabError("nobody answered, so nothing was done; FORCE=1 does not ask") from abort
+
+
+@click.command()
+@REAL_WORLD
+@NODES
+@JSON
+def status(world: str | None, nodes: str | None, *, as_json: bool) -> None:
+    """Show nodes, links and the faults in force."""
+    from orchestrator.admin.discovery import find
+    from orchestrator.admin.status import read_status, show_status
+    from orchestrator.console.narrator import make_console
+
+    places = Places.from_environment()
+    found = find(places, world, _count(nodes))
+    status = read_status(places, found)
+    if as_json:
+        print(indented(status))
+        return
+    print(typed(found.why))
+    show_status(make_console(), status)
+
+
+@click.command()
+@REAL_WORLD
+@NODES
+@click.option("--instance", type=click.IntRange(min=1), help="Show this instance alone.")
+@last_option(3, "Show this many instances; 0 shows all.")
+@JSON
+def state(
+    world: str | None, nodes: str | None, instance: int | None, last: int, *, as_json: bool
+) -> None:
+    """Show what each acceptor has on disk, beside its memory."""
+    from orchestrator.admin.discovery import find
+    from orchestrator.admin.state import read_cluster, show_state
+    from orchestrator.console.narrator import make_console
+
+    places = Places.from_environment()
+    found = find(places, world, _count(nodes))
+    read = read_cluster(places, found)
+    known = read.instances()
+    shown = (
+        known[-last:] if instance is None else [number for number in known if number == instance]
+    )
+    if as_json:
+        print(indented(read.as_json(shown)))
+        return
+    print(typed(found.why))
+    show_state(make_console(), read, shown)
+    if instance is not None and not shown:
+        print(f"No node knows anything of instance {instance}.")
+    elif len(shown) < len(known) and instance is None:
+        print(f"{len(known)} instances are known; --last 0 shows all, --instance one.")
+    elif not known:
+        print("No instance has begun: every disk is as it was made.")
+
+
+@click.command()
+@REAL_WORLD
+@NODES
+@last_option(20, "Begin with this much of what is there already.")
+@click.option("--follow/--no-follow", "on", default=True, help="Go on until Ctrl-C, the default.")
+@click.option("-v", "--verbose", "detail", count=True, help="Tell details, too; twice: everything.")
+@click.option("--json", "as_json", is_flag=True, help="Print the lines as they are.")
+def logs(
+    world: str | None, nodes: str | None, last: int, detail: int, *, on: bool, as_json: bool
+) -> None:
+    """Follow the nodes' lines, merged and in plain words."""
+    from orchestrator.admin.discovery import find
+    from orchestrator.admin.logs import Printer, follow
+    from orchestrator.console.narrator import make_console
+
+    places = Places.from_environment()
+    found = find(places, world, _count(nodes))
+    if not as_json:
+        print(typed(found.why))
+    follow(places, found, Printer(make_console(), detail, raw=as_json), last, on=on)
+
+
+@click.command("base-image")
+def base_image() -> None:
+    """Make the base image from Debian packages, without a registry."""
+    from orchestrator.backends.docker.images import make_base_image
+
+    with _Progress() as progress:
+        make_base_image(progress.say)
+
+
+@click.command()
+@NODES
+def compose(nodes: str | None) -> None:
+    """Write docker-compose.yml anew, or the file for another number of nodes."""
+    layout = Layout(int(nodes or DEFAULT_NODE_COUNT), names.ComposeSettings.from_environment())
+    path = path_of(PROJECT, layout)
+    text = document_of(layout, "." if path.parent == PROJECT else "../..")
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_text(text, encoding="utf-8")
+    print(f"wrote {Places.shown(path)}")
+
+
+def _tell_others(sentences: Sequence[str], *, is_all: bool) -> None:
+    """Say which clusters were left alone.
+
+    Raises:
+        LabError: there is nothing else.
+    """
+    if sentences and is_all:
+        raise LabError(sentences[0])
+    for sentence in sentences:
+        print(typed(f"{sentence[0].upper()}{sentence[1:]}."))
+
+
+def _counts(nodes: str | None) -> Sequence[int]:
+    return names.NODE_COUNTS if nodes is None else (int(nodes),)
+
+
+def _count(nodes: str | None) -> int | None:
+    return None if nodes is None else int(nodes)

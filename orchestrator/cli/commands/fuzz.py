@@ -1,0 +1,48 @@
+"""``paxos-lab fuzz``: random faults over many seeds, and the least of what breaks a rule."""
+
+import math
+import sys
+
+import click
+
+from orchestrator.cli.options import JSON, SCHEDULER, jobs_option
+from orchestrator.utils.errors import LabError
+
+
+@click.command("fuzz")
+@click.option("--seeds", metavar="A..B", help="Which seeds, or how many from a random one on.")
+@click.option("--nodes", type=click.Choice(["3", "4", "5", "7", "9"]), help="How many nodes.")
+@click.option("--variant", help="UNSAFE: fuzz this broken protocol instead.")
+@click.option("--time", "seconds", type=click.FloatRange(min=0), help="Stop after these seconds.")
+@jobs_option("one a core")
+@SCHEDULER
+@click.option("--recover", is_flag=True, help="Nodes lose disks, and come back without a vote.")
+@JSON
+def fuzz_command(
+    seeds: str | None,
+    nodes: str | None,
+    variant: str | None,
+    seconds: float | None,
+    jobs: int | None,
+    *,
+    as_json: bool,
+    recover: bool = False,
+    scheduler: str | None = None,
+) -> None:
+    """Run random clients and faults in virtual time, seed by seed, and judge each.
+
+    The first seed that breaks a rule, or does not decide in time, is reduced to
+    what its violation needs, and saved as a scenario that plays it again.
+    """
+    from orchestrator.utils.paths import Places  # noqa: PLC0415
+    from orchestrator.utils.system import core_count  # noqa: PLC0415
+    from orchestrator.verification.fuzz import run_fuzz, seed_range  # noqa: PLC0415 - fast --help
+    from orchestrator.verification.fuzz_batches import FuzzOrder  # noqa: PLC0415
+
+    if seconds is not None and not math.isfinite(seconds):
+        raise LabError(f"--time is {seconds}, and must be a number of seconds")
+    first, count = seed_range(seeds, bounded=seconds is not None)
+    node_counts = () if nodes is None else (int(nodes),)
+    jobs = jobs or core_count()
+    wish = FuzzOrder(first, count, node_counts, variant, seconds, jobs, recover, scheduler)
+    sys.exit(run_fuzz(wish, Places.from_environment(), as_json=as_json))

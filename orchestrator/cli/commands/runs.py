@@ -1,0 +1,140 @@
+"""``paxos-lab runs``: list recorded runs, or remove old ones."""
+
+import time
+from collections.abc import Sequence
+from dataclasses import asdict
+from pathlib import Path
+from typing import Any, Final
+
+import click
+
+from orchestrator.cli.options import FORCE, last_option
+from orchestrator.results.store import UNFINISHED, KeptRun, kept_runs, remove_run, repair_latest
+from orchestrator.utils.command_hints import typed
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.json_io import indented
+from orchestrator.utils.paths import Places
+
+_FEW: Final = 10
+_UNITS: Final = ((86_400, "d"), (3_600, "h"), (60, "min"))
+
+
+def _names(_context: Any, _parameter: Any, incomplete: str) -> list[str]:
+    names = [one.run for one in kept_runs(Places.from_environment().logs)]
+    return [name for name in names if name.startswith(incomplete)]
+
+
+@click.command("runs")
+@click.argument("names", metavar="[RUN]...", nargs=-1, shell_complete=_names)
+@click.option("--remove", is_flag=True, help="Remove these runs, after asking.")
+@click.option(
+    "--keep",
+    metavar="N",
+    type=click.IntRange(min=0),
+    help="Remove all but the newest N, after asking.",
+)
+@FORCE
+@last_option(20, "List this many; 0 lists all.")
+@click.option("--json", "as_json", is_flag=True, help="Print JSON for a program: all of them.")
+def runs_command(
+    names: tuple[str, ...],
+    keep: int | None,
+    last: int,
+    *,
+    remove: bool,
+    force: bool,
+    as_json: bool,
+) -> None:
+    """List runs, the newest first, or remove those that nobody needs.
+
+    Never touches what is no run, nor one that is being written.
+    """
+    logs = Places.from_environment().logs
+    found = kept_runs(logs)
+    if remove and keep is not None:
+        raise LabError("--remove names runs and --keep counts them: give one of both")
+    if remove and not names:
+        raise LabError("--remove needs the name of a run; `paxos-lab runs` lists them")
+    if keep is not None and names:
+        raise LabError("--keep counts all runs, and takes no names")
+    chosen = _chosen(logs, found, names) if names else found
+    if remove or keep is not None:
+        _remove(logs, chosen if keep is None else chosen[keep:], force=force)
+    elif as_json:
+        print(indented([asdict(one) for one in chosen]))
+    else:
+        _tell(logs, chosen, last or len(chosen))
+
+
+def _chosen(logs: Path, found: Sequence[KeptRun], names: Sequence[str]) -> list[KeptRun]:
+    """The runs of these names; a path that leads to one will do."""
+    by_name = {one.run: one for one in found}
+    chosen = {}
+    for name in names:
+        path = (logs / name).resolve() if name not in by_name else logs / name
+        if not path.exists():
+            path = Path(name).resolve()
+        if path.parent.resolve() != logs.resolve() or path.name not in by_name:
+            raise LabError(f"{name} is no run in {Places.shown(logs)}; `paxos-lab runs` lists them")
+        chosen[path.name] = by_name[path.name]
+    return list(chosen.values())
+
+
+def _remove(logs: Path, old: Sequence[KeptRun], *, force: bool) -> None:
+    finished = [one for one in old if one.verdict != UNFINISHED]
+    for one in old:
+        if one.verdict == UNFINISHED:
+            print(
+                f"{one.run} has no verdict: it is being written, or its lab was killed. It stays."
+            )
+    if not finished:
+        print("There is nothing to remove.")
+        return
+    print(f"This removes for good {_counted(finished)}:")
+    for one in finished[:_FEW]:
+        print(f"  {one.run}")
+    if len(finished) > _FEW:
+        print(f"  and {len(finished) - _FEW} more, back to {finished[-1].run}")
+    if not force and not click.confirm("Remove them?"):
+        print("Nothing was removed.")
+        return
+    gone = [one for one in finished if remove_run(logs, one.run)]
+    repair_latest(logs)
+    print(f"Removed {_counted(gone)}.")
+
+
+def _tell(logs: Path, found: Sequence[KeptRun], count: int) -> None:
+    if not found:
+        print(typed(f"There are no runs in {Places.shown(logs)}; `make demo` makes six."))
+        return
+    shown = found[:count]
+    width = max(len(one.scenario) for one in shown)
+    now_s = time.time()
+    for one in shown:
+        age = _age(now_s - one.begun_s)
+        print(
+            f"{age:>7}  {_size(one.bytes):>8}  {one.verdict:<10}  {one.scenario:<{width}}  {one.run}"
+        )
+    if len(found) > count:
+        print(f"{'...':>7}  and {len(found) - count} older; --last 0 lists all")
+    print(f"{_counted(found)} in {Places.shown(logs)}; --keep N removes all but the newest.")
+
+
+def _counted(found: Sequence[KeptRun]) -> str:
+    size = _size(sum(one.bytes for one in found))
+    return f"{len(found)} run{'s' * (len(found) != 1)}, {size}"
+
+
+def _age(seconds: float) -> str:
+    for length, unit in _UNITS:
+        if seconds >= length:
+            return f"{seconds / length:.0f} {unit}"
+    return f"{max(seconds, 0):.0f} s"
+
+
+def _size(count: float) -> str:
+    for unit in ("B", "kB", "MB"):
+        if count < 1000:
+            return f"{count:.0f} {unit}"
+        count /= 1000
+    return f"{count:.1f} GB"

@@ -1,0 +1,175 @@
+"""What the commands that play scenarios do."""
+
+import contextlib
+import os
+import shlex
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import Any, Final
+
+from orchestrator.admin.live_session import borrowed
+from orchestrator.backends.base import Unsafe
+from orchestrator.backends.selection import choose_world
+from orchestrator.console.report import show_caught, show_next, show_places
+from orchestrator.harness.session import BRIEF, SCREEN, Session, counts_for, show_end
+from orchestrator.harness.variants import new_seed
+from orchestrator.scenarios.catalog import broken_names
+from orchestrator.scenarios.files import find_scenario, read_scenario
+from orchestrator.utils.command_hints import command
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.json_io import indented
+from orchestrator.utils.paths import Places
+from orchestrator.utils.signals import interruptible
+from paxos.scenario import Scenario
+
+_FILES: Final = (".yaml", ".yml")
+_DEMO_ROWS: Final = 7
+"""Six scenarios on two screens."""
+
+
+def run_demo(names: Sequence[str], node_count: int, detail: int) -> int:
+    """The headline scenarios on local processes; the exit code.
+
+    Raises:
+        LabError: one of them is not for so many nodes.
+    """
+    found = [read_scenario(find_scenario(name)) for name in names]
+    for scenario in found:
+        try:
+            counts_for(scenario, [node_count])
+        except LabError as error:
+            raise LabError(
+                f"{error}; `make scenario-sizes` compares clusters of 3, 5, 7 and 9"
+            ) from error
+    session = Session(Places.from_environment(), detail, rows=_DEMO_ROWS)
+    session.say(
+        f"Paxos on {node_count} processes of this machine: gRPC on loopback, a disk each, "
+        "real signals. Each sentence below follows from a log."
+    )
+    free = borrowed(session.places, [("local", node_count)])
+    with interruptible(), free, contextlib.closing(session):
+        session.play_all([(scenario, "local", node_count) for scenario in found])
+        return show_end(session)
+
+
+def run_scenarios(
+    names: Sequence[str],
+    world: str | None,
+    counts: Sequence[int],
+    variant: str | None,
+    detail: int,
+    seed: int | None,
+    *,
+    as_json: bool,
+) -> int:
+    """Play scenarios one after another; the exit code.
+
+    Raises:
+        LabError: a seed is given for a world of real processes, or a scenario
+            or its world is not as it must be.
+    """
+    if seed is not None and world != "sim":
+        raise LabError("only virtual time has a seed (WORLD=sim)")
+    places = Places.from_environment()
+    if world == "sim" and seed is None:
+        seed = new_seed()
+    found = [read_scenario(find_scenario(name)) for name in names]
+    if variant is not None:
+        found = [replace(one, variant=variant, breaks=one.breaks or "a rule") for one in found]
+    plays = []
+    whys = []
+    left_out: dict[str, LabError] = {}
+    for scenario in found:
+        chosen = choose_world(world, scenario, counts)
+        try:
+            sizes = counts_for(scenario, chosen.counts)
+        except LabError as error:
+            # One of many is left out, and the others are played.
+            left_out[scenario.name] = error
+            continue
+        whys += [chosen.why] if world is None else []
+        whys += [chosen.left_out] if chosen.left_out else []
+        plays += [(scenario, chosen.world, size) for size in sizes]
+    if not plays:
+        raise next(iter(left_out.values()))
+    alone = len(plays) == 1
+    session = Session(
+        places,
+        detail,
+        silent=as_json,
+        in_full=alone and detail > BRIEF,
+        rows=SCREEN if alone else 0,
+        alone=alone,
+        seed=seed or 0,
+    )
+    session.name_width = _name_width([(one, count) for one, _, count in plays])
+    if seed is not None:
+        session.say(f"Seed {seed}.")
+    for why in dict.fromkeys(whys):
+        session.say(why)
+    if left_out:
+        session.say(f"Left out, for they need another number of nodes: {', '.join(left_out)}.")
+    free = borrowed(places, [(where, size) for one, where, size in plays if not Unsafe.of(one)])
+    with interruptible(), free, contextlib.closing(session):
+        session.play_all(plays)
+        again = None if seed is None else _replay(names, counts, variant, seed)
+        code = show_end(session, again)
+    if as_json:
+        entries: list[dict[str, Any]] = [
+            {
+                **result.verdict.as_json(),
+                "folder": str(result.folder),
+                "figures": result.figures,
+                "elapsed_s": round(result.elapsed_s, 3),
+                **({} if seed is None else {"seed": seed}),
+                "exit_code": result.exit_code,
+            }
+            for result in session.results
+        ]
+        print(indented(entries))
+    return code
+
+
+def _name_width(plays: Sequence[tuple[Scenario, int]]) -> int:
+    return max(len(f"{scenario.name}, {count} nodes") for scenario, count in plays)
+
+
+def _replay(names: Sequence[str], counts: Sequence[int], variant: str | None, seed: int) -> str:
+    """The command that plays the same bytes again."""
+    settings = {"WORLD": "sim", "NODES": next(iter(counts), None), "VARIANT": variant, "SEED": seed}
+    given = {name: value for name, value in settings.items() if value is not None}
+    if len(names) == 1 and names[0].endswith(_FILES):
+        # make plays none. And `logs/latest` is another folder after the next run.
+        file = shlex.quote(os.path.relpath(os.path.realpath(names[0])))
+        flags = (f"--{name.lower()} {value}" for name, value in given.items())
+        return command(" ".join(["paxos-lab scenario", file, *flags]))
+    target = "scenarios" if len(names) > 1 else f"scenario-{names[0]}"
+    return command(" ".join(["make", target, *(f"{name}={it}" for name, it in given.items())]))
+
+
+def run_broken(detail: int, *, as_json: bool) -> int:
+    """Every scenario that breaks the protocol on purpose; 0 when each breach was caught."""
+    scenarios = [read_scenario(find_scenario(name)) for name in broken_names()]
+    session = Session(Places.from_environment(), detail, silent=as_json, rows=0, keeps_disks=False)
+    session.name_width = _name_width([(one, one.node_counts[0]) for one in scenarios])
+    with interruptible(), contextlib.closing(session):
+        for scenario in sorted(scenarios, key=lambda one: (one.breaks or "", one.name)):
+            session.play(scenario, "local", scenario.node_counts[0])
+        caught = [
+            {
+                "scenario": result.scenario,
+                "breaks": result.breaks,
+                "first": result.first_broken,
+                "caught": result.caught,
+                "folder": str(result.folder),
+            }
+            for result in session.results
+        ]
+        if not as_json:
+            show_caught(session.console, session.results, with_table=detail > BRIEF)
+            if detail >= BRIEF:
+                show_places(session.console, session.results, [])
+                show_next(session.console, [one for one in session.results if not one.caught])
+    if as_json:
+        print(indented(caught))
+    return 0 if all(entry["caught"] for entry in caught) else 1

@@ -1,0 +1,30 @@
+"""``paxos-lab site`` as it is typed; the work is done in :mod:`orchestrator.web.static_site`."""
+
+from pathlib import Path
+
+import click
+
+from orchestrator.utils.startup import Loading
+
+
+@click.command("site")
+@click.option(
+    "--out",
+    type=click.Path(file_okay=False, path_type=Path),
+    default=Path("site"),
+    show_default=True,
+    help="The folder to be made.",
+)
+@click.option("--run", "runs", multiple=True, help="A run of logs/ that goes along; may repeat.")
+def site_command(out: Path, runs: tuple[str, ...]) -> None:
+    """Make the page a folder that any web server can publish."""
+    with Loading():
+        from orchestrator.utils.paths import Places  # noqa: PLC0415 - fast --help
+        from orchestrator.web.static_site import make_site  # noqa: PLC0415
+
+    made = make_site(out, Places.from_environment().logs, runs)
+    click.echo(f"{made.folder}: {made.file_count} files, {made.byte_count / 1e6:.1f} MB.")
+    click.echo(f"Sandbox: {made.sandbox['why']}")
+    if made.core_byte_count:
+        click.echo(f"The core's archive has {made.core_byte_count / 1e3:.0f} kB.")
+    click.echo(f"Try it: python3 -m http.server --directory {made.folder} 8000")

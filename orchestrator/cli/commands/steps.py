@@ -1,0 +1,248 @@
+"""Every verb of a scenario as a command, made from the table in :mod:`paxos.scenario.verbs`.
+
+A field that must be given is an argument, any other an option. Words become the step that a
+file would have, and who holds the live run reads that as it reads the page's.
+"""
+
+import json
+import re
+import sys
+from collections.abc import Sequence
+from functools import partial
+from typing import Any, Final
+
+import click
+
+from orchestrator.admin.live_client import Holder, KeeperPlan, holders, keep
+from orchestrator.admin.live_session import tell
+from orchestrator.backends.topology import DEFAULT_NODE_COUNT
+from orchestrator.cli.options import JSON, NODES, REAL_WORLD
+from orchestrator.console.spinner import waiting
+from orchestrator.utils import json_io
+from orchestrator.utils.command_hints import typed
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import Places
+from paxos.scenario import shapes, steps
+from paxos.scenario.shapes import Field, Shape
+from paxos.scenario.verb import Role, Verb
+from paxos.scenario.verbs import VERBS
+
+_HOW: Final = {
+    "groups": "As n1,n2,n3 n4,n5.",
+    "lines": "As value_learned node=n2, or in YAML as in a file.",
+}
+_HELP_HERE: Final = {
+    "instance": "In which instance; else the current one. To a wish, new begins the next.",
+    "background": "Go on without the answer; await tells it.",
+}
+_FIELD: Final = re.compile(r"`\w+`|^'\w+'(?= is missing)")
+"""How a reason names a field."""
+_EXIT_CODES: Final = (
+    "Exit codes: 0 done; 1 waited in vain, or a wish has failed; 2 not done; "
+    "3 what becomes of a wish is unknown. See docs/terminal.md."
+)
+
+
+def __getattr__(name: str) -> click.Command:
+    """The command of a verb, for :class:`~orchestrator.cli.lazy.LazyCommand`."""
+    if name not in VERBS:
+        raise AttributeError(name)
+    return command_of(VERBS[name])
+
+
+def command_of(verb: Verb) -> click.Command:
+    """The command that gives a verb."""
+    fields = (*_fields(verb), *_beside(verb))
+    arguments = [
+        f"{_word(one)}: {one.help} {_how(one.shape)}"
+        for one in fields
+        if one.default is shapes.REQUIRED
+    ]
+    command = click.Command(
+        verb.name,
+        callback=partial(_order, verb),
+        params=[_parameter(verb, one) for one in fields],
+        help="\n\n".join([verb.help, *arguments]),
+        epilog=_EXIT_CODES,
+    )
+    return JSON(NODES(REAL_WORLD(command)))
+
+
+def _fields(verb: Verb) -> tuple[Field, ...]:
+    return verb.shape.fields or verb.fields
+
+
+def _beside(verb: Verb) -> list[Field]:
+    if verb.role is not Role.WAITS:
+        return []
+    new = [steps.NEW] if verb.shape.kind == "lines" else []
+    return [*new, *(one for one in steps.BESIDE if one.name == "limit_s")]
+
+
+def _choices(shape: Shape) -> list[str]:
+    return list(shape.schema.get("anyOf", [shape.schema])[0].get("enum", ()))
+
+
+def _how(shape: Shape) -> str:
+    among = _choices(shape)
+    return f"Of {', '.join(among)}." if among else _HOW.get(shape.kind, "")
+
+
+def _key(field: Field) -> str:
+    """Its name among a command's values, where ``nodes`` is taken."""
+    return f"field_{field.name}"
+
+
+def _word(field: Field) -> str:
+    """What its command's help calls it."""
+    is_argument = field.default is shapes.REQUIRED
+    return field.name.upper() if is_argument else f"--{field.name.replace('_', '-')}"
+
+
+def _parameter(verb: Verb, field: Field) -> click.Parameter:
+    shape, name = field.shape, _word(field)
+    kind = {"whole": int, "number": float, "truth": bool}.get(shape.kind, str)
+    common: dict[str, Any] = {"type": kind, "shell_complete": partial(_complete, shape)}
+    if field.default is not shapes.REQUIRED:
+        told = _HELP_HERE.get(field.name, field.help) if callable(field.default) else field.help
+        if kind is bool:
+            return click.Option([f"{name}/--no-{name[2:]}", _key(field)], default=None, help=told)
+        usual = f"[default: {field.default}]" if isinstance(field.default, int) else _how(shape)
+        return click.Option(
+            [name, _key(field)],
+            metavar=("N" if kind is int else shape.kind.upper()) + (",..." if shape.many else ""),
+            help=f"{told} {usual}",
+            **common,
+        )
+    if field is not verb.content or not (shape.many or shape.kind in _HOW):
+        return click.Argument([_key(field)], metavar=name, **common)
+    # To repair all needs no word; to hurt all does.
+    is_needed = verb.role is not Role.REPAIR or shapes.ALL not in shape.words
+    shown = f"{name}..." if is_needed else f"[{name}]..."
+    return click.Argument([_key(field)], is_needed, nargs=-1, metavar=shown, **common)
+
+
+def _complete(shape: Shape, _context: object, _parameter: object, begun: str) -> list[str]:
+    words = [*shape.words, *_choices(shape)]
+    if shape.kind in {"node", "groups"}:
+        try:
+            counts = [one.node_count for one in holders(Places.from_environment(), tidies=False)]
+        except LabError:
+            counts = []
+        words += [f"n{number + 1}" for number in range(max(counts, default=DEFAULT_NODE_COUNT))]
+    before, comma, last = begun.rpartition(",")
+    return [before + comma + word for word in words if word.startswith(last)]
+
+
+def step_of(verb: Verb, values: dict[str, Any]) -> dict[str, Any]:
+    """The step that a command's values say, as a file has it."""
+
+    def given(fields: Sequence[Field]) -> dict[str, Any]:
+        found = ((one, values[_key(one)]) for one in fields)
+        return {one.name: _data(one.shape, value) for one, value in found if value is not None}
+
+    content = given(_fields(verb))
+    bare = content if verb.shape.fields else content[verb.fields[0].name]
+    return {verb.name: bare, **given(_beside(verb))}
+
+
+def _data(shape: Shape, value: Any) -> Any:
+    words = list(value) if isinstance(value, tuple) else [value]
+    if shape.kind == "groups":
+        return [word.split(",") for word in words]
+    if shape.kind == "lines":
+        return _sight(words)
+    if not shape.many:
+        return value
+    if shape.kind in {"node", "choice"}:
+        words = ",".join(words).split(",") if words else []
+    return shapes.ALL if words in ([], [shapes.ALL]) else words
+
+
+def _sight(words: Sequence[str]) -> Any:
+    """Each event begins a pattern, and ``field=value`` adds to it; or all of it is YAML."""
+    if words[0].startswith(("{", "[")):
+        return _yaml(" ".join(words))
+    patterns: list[dict[str, Any]] = []
+    for word in words:
+        name, equals, text = word.partition("=")
+        if equals and patterns:
+            # A client's value is a text, also where it looks like a number.
+            patterns[-1][name] = text if text == "*" or name.endswith("value") else _yaml(text)
+        else:
+            patterns.append({"event": word})
+    return patterns
+
+
+def _yaml(text: str) -> Any:
+    from ruamel.yaml import YAML  # noqa: PLC0415 - slow to load
+    from ruamel.yaml.error import YAMLError  # noqa: PLC0415
+
+    try:
+        return json.loads(json.dumps(YAML(typ="safe", pure=True).load(text), default=str))
+    except (YAMLError, ValueError, TypeError) as error:
+        raise LabError(f"{text!r} is no YAML: write it as value_learned node=n2") from error
+
+
+def in_own_words(verb: Verb, refusal: str) -> str:
+    """What the reader of files refuses, with arguments and flags in the place of its fields."""
+    words = {one.name: _word(one) for one in (*_fields(verb), *_beside(verb))}
+    place, _, reason = refusal.partition(": ")
+    path = re.split(r"[.\[]", place)
+    if path[0] not in {verb.name, *verb.stands_for, *words}:
+        return refusal
+    if reason.startswith("there is no field") and path[-1] in words:
+        reason = "it does not go with the other arguments; leave it out."
+    reason = _FIELD.sub(lambda named: words.get(named[0][1:-1], named[0]), reason)
+    within = path[1:2] if path[0] == verb.name else path[:1]
+    at = [words[name] for name in within if name in words]
+    return f"{' '.join([verb.name.replace('_', '-'), *at])}: {reason}"
+
+
+def _order(
+    verb: Verb, world: str | None, nodes: str | None, *, as_json: bool, **values: Any
+) -> None:
+    try:
+        step = step_of(verb, values)
+        with waiting(f"{verb.name} ..."):
+            holder = _holder(Places.from_environment(), world, int(nodes) if nodes else None)
+            answer = {**holder.ask("/terminal/order", step), "run": holder.run}
+        if not answer["ok"]:
+            answer["sentence"] = in_own_words(verb, answer["sentence"])
+    except LabError as error:
+        answer = {"sentence": str(error)}
+    except KeyboardInterrupt:
+        raise KeyboardInterrupt("what was ordered is not taken back") from None
+    _finish(answer, as_json=as_json)
+
+
+def _finish(answer: dict[str, Any], *, as_json: bool) -> None:
+    code, sentence = answer.get("exit_code", 2), answer["sentence"]
+    if as_json:
+        told = {**answer, "ok": code == 0, "sentence": typed(sentence), "exit_code": code}
+        print(json_io.indented(told))
+    elif code == 2:
+        raise LabError(sentence)
+    else:
+        tell(sentence)
+    sys.exit(code)
+
+
+def _holder(places: Places, world: str | None, node_count: int | None) -> Holder:
+    """Of the live run that is meant; on containers that are up the first command begins one."""
+    found = holders(places, world, node_count)
+    if len(found) > 1:
+        told = " and on ".join(one.cluster for one in found)
+        raise LabError(f"live runs go on on {told}: say which with --world and --nodes, or end one")
+    if found:
+        return found[0]
+    from orchestrator.backends.selection import clusters_up  # noqa: PLC0415 - slow to load
+
+    counts = [] if world == "local" else [n for n in clusters_up() if node_count in {None, n}]
+    if not counts:
+        raise LabError(
+            f"no {'such ' if world or node_count else ''}cluster is up: "
+            "`make up WORLD=local` starts local processes, `make up` containers"
+        )
+    count = DEFAULT_NODE_COUNT if DEFAULT_NODE_COUNT in counts else counts[0]
+    return keep(places, KeeperPlan("docker", count))

@@ -1,0 +1,186 @@
+"""``paxos-lab try``: the parts of a trial, and what is printed of them."""
+
+import contextlib
+import json
+import shutil
+import sys
+import time
+from collections.abc import Callable, Iterable, Sequence
+from pathlib import Path
+from typing import Final
+
+import click
+
+from orchestrator.cli.options import JSON
+from orchestrator.trial import runner
+from orchestrator.trial.acceptor import checks as acceptor
+from orchestrator.trial.classes import launcher as classes
+from orchestrator.trial.cluster import checks
+from orchestrator.trial.image import opened
+from orchestrator.trial.proposer import checks as proposer
+from orchestrator.trial.report import Outcome, Report, Result
+from orchestrator.trial.skeleton import LANGUAGES, write_skeleton
+from orchestrator.trial.targets.base import Program, Trouble
+from orchestrator.trial.targets.process import LocalProgram
+from orchestrator.utils.signals import interruptible
+from orchestrator.utils.wrapping import WIDTH, text_width
+
+PARTS: Final[tuple[runner.Part, ...]] = (
+    # In the order in which they are played.
+    *acceptor.PARTS,
+    proposer.PART,
+    *checks.PARTS,
+)
+
+_START_LIMIT_S: Final = 25.0
+_PACES: Final = {"local": 1, "docker": 3}
+"""How many times as long a world gets without ``--time``: containers start slowly."""
+
+Rows = Iterable[tuple[str, Result]]
+
+
+class _NotingDashes(click.Command):
+    """``--`` tells a script that is run from a file of classes, and click drops it."""
+
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        ctx.meta["dashes"] = "--" in args
+        return super().parse_args(ctx, args)
+
+
+@click.command("try", cls=_NotingDashes)
+@click.argument("words", nargs=-1, metavar="FILE.py | -- COMMAND...")
+@click.option(
+    "--time",
+    "time_s",
+    type=click.IntRange(1, 86_400),
+    metavar="SECONDS",
+    help="For all parts together; without it, 30 for an acceptor, and more for a node.",
+)
+@click.option("--only", multiple=True, metavar="PART", help="Play this part, or group of parts.")
+@click.option(
+    "--require",
+    multiple=True,
+    metavar="PART",
+    help="Fail if this part, or one of this group, is not judged.",
+)
+@click.option(
+    "--junit",
+    type=click.Path(dir_okay=False, writable=True, path_type=Path),
+    help="Write a test case for each part to this file.",
+)
+@click.option(
+    "--image",
+    metavar="NAME",
+    help="Play on containers of this image, with thrice the time. A COMMAND replaces its "
+    "ENTRYPOINT and CMD.",
+)
+@click.option(
+    "--skeleton",
+    type=(click.Choice(LANGUAGES), click.Path(file_okay=False, path_type=Path)),
+    metavar="LANGUAGE DIR",
+    help=f"Write the frame of an acceptor: {', '.join(LANGUAGES)}.",
+)
+@JSON
+def try_command(
+    words: tuple[str, ...],
+    time_s: int | None,
+    only: tuple[str, ...],
+    require: tuple[str, ...],
+    junit: Path | None,
+    image: str | None,
+    skeleton: tuple[str, Path] | None,
+    *,
+    as_json: bool,
+) -> None:
+    """Judge an acceptor or a node of your own, in any language.
+
+    \b
+    paxos-lab try -- node my-acceptor.js
+    paxos-lab try my_classes.py   (of paxos.Acceptor, Proposer or Learner)
+
+    It runs with your rights: this is no sandbox. See docs/own.md.
+
+    \b
+    Exit codes: 0 all that could be judged is kept
+                1 broken
+                2 a wrong call, or the program does not run
+                3 no verdict, as when the time is up
+    """  # noqa: D301 - \b is click's
+    if skeleton:
+        if any((words, time_s, only, require, junit, image, as_json)):
+            raise click.UsageError("--skeleton only writes files: give it nothing else.")
+        click.echo(write_skeleton(*skeleton), nl=False)
+        return
+    if image == "":
+        # As from a variable that is not set: what was meant for a container must not run here.
+        raise click.UsageError("--image is empty: give it the name of an image.")
+    if not words and not image:
+        raise click.UsageError("Say what to run: paxos-lab try -- node my-acceptor.js")
+    if not image and Path(words[0]).is_dir() and not shutil.which(words[0]):
+        raise click.UsageError(f"{words[0]} is a folder: give the command that runs your program.")
+    if junit:
+        # A wrong place is told at once, and no earlier grade outlives an interrupt.
+        junit.write_bytes(b"")
+    file = None if image else _file_of_classes(words)
+    names = classes.PARTS if file else [part.name for part in PARTS]
+    required = frozenset(_chosen(names, require))
+    played = _chosen(names, (*only, *require)) if only else names
+    say: Callable[[str], None] = (lambda _: None) if as_json else click.echo
+    with interruptible(), contextlib.ExitStack() as held:
+        rows: Rows
+        if file:
+            judged_as, rows = "class", classes.play(file, played, time_s, say)
+        else:
+            parts = [part for part in PARTS if part.name in played]
+            program: Program = LocalProgram(words)
+            if image:
+                program = held.enter_context(opened(image, words))
+                parts = [program.guarded(part) for part in parts]
+            judged_as, rows = _of_program(program, parts, time_s, say)
+        report = Report(judged_as, {}, required)
+        for name, result in rows:
+            report.results[name] = result
+            say(result.row(name, text_width()))
+    if junit:
+        junit.write_bytes(report.as_junit(WIDTH))
+    click.echo(json.dumps(report.as_json(), indent=2) if as_json else report.ending(text_width()))
+    sys.exit(report.exit_code)
+
+
+def _file_of_classes(words: Sequence[str]) -> Path | None:
+    if not words or not words[0].endswith(".py") or click.get_current_context().meta["dashes"]:
+        return None
+    if len(words) > 1:
+        raise click.UsageError("Give one file of classes; it may import those of others.")
+    return Path(words[0])
+
+
+def _chosen(parts: Sequence[str], asked: Sequence[str]) -> list[str]:
+    def fits(part: str, name: str) -> bool:
+        return f"{part}.".startswith(f"{name}.")
+
+    for name in asked:
+        if not any(fits(part, name) for part in parts):
+            raise click.UsageError(f"No part is called {name!r}; there are {', '.join(parts)}.")
+    return [part for part in parts if any(fits(part, name) for name in asked)]
+
+
+def _of_program(
+    program: Program, parts: Sequence[runner.Part], time_s: int | None, say: Callable[[str], None]
+) -> tuple[str, Rows]:
+    """What a program is judged as, and its rows, each as it is played."""
+    began, pace = time.monotonic(), _PACES[program.world]
+    try:
+        serves = runner.served(program, began + (time_s or pace * _START_LIMIT_S))
+    except Trouble as trouble:
+        failed = Result(Outcome.UNUSABLE, sentence=str(trouble), output=trouble.output)
+        return "nothing", [(part.name, failed) for part in parts]
+    is_node = "Propose" in serves
+    say(
+        "It serves Propose: judged as a whole node.\n"
+        if is_node
+        else "It serves Prepare and Accept, but not Propose: judged as an acceptor.\n"
+    )
+    shares_s = sum(part.share_s for part in parts if part.needs <= serves)
+    deadline = began + (time_s or pace * max(_START_LIMIT_S, shares_s))
+    return "node" if is_node else "acceptor", runner.play(program, parts, serves, deadline)

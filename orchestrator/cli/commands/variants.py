@@ -1,0 +1,50 @@
+"""``paxos-lab variants`` and ``variant`` as they are typed; :mod:`orchestrator.verification.variants` works."""
+
+import sys
+from typing import Any
+
+import click
+
+from orchestrator.cli.options import JSON, SCHEDULER, jobs_option
+from orchestrator.utils.startup import Loading
+
+
+def _complete(_context: Any, _parameter: Any, incomplete: str) -> list[str]:
+    from paxos.variants import VARIANTS  # noqa: PLC0415 - fast --help
+
+    return [name for name in VARIANTS if name.startswith(incomplete)]
+
+
+@click.command("variants")
+@click.argument("names", nargs=-1, shell_complete=_complete)
+@click.option("--docs", is_flag=True, help="Print docs/variants.md instead.")
+@jobs_option("one without it")
+@SCHEDULER
+@JSON
+def variants_command(
+    names: tuple[str, ...],
+    *,
+    docs: bool,
+    as_json: bool,
+    jobs: int | None = None,
+    scheduler: str | None = None,
+) -> None:
+    """Try every broken protocol (or NAMES): is it caught? See docs/variants.md."""
+    with Loading():
+        from orchestrator.verification.variant_docs import markdown  # noqa: PLC0415
+        from orchestrator.verification.variants import run_variants  # noqa: PLC0415 - fast --help
+
+    if docs:
+        click.echo(markdown(), nl=False)
+        return
+    sys.exit(run_variants(names, as_json=as_json, jobs=jobs or 1, scheduler=scheduler))
+
+
+@click.command("variant")
+@click.argument("name", shell_complete=_complete)
+def variant_command(name: str) -> None:
+    """Tell the story of one broken protocol, and play its shortest schedule."""
+    with Loading():
+        from orchestrator.verification.variants import run_variant  # noqa: PLC0415 - fast --help
+
+    sys.exit(run_variant(name))

@@ -1,0 +1,87 @@
+"""``paxos-lab web``: what is told when the page is served."""
+
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Final
+
+import click
+
+from orchestrator.results.staging import clear_leftovers
+from orchestrator.utils.command_hints import typed
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import Places
+from orchestrator.utils.resources import IS_INSTALLED
+from orchestrator.utils.wrapping import text_width, wrapped
+from orchestrator.web.assets.pyodide import fetch
+from orchestrator.web.files import list_runs
+from orchestrator.web.generated import sandbox_state
+from orchestrator.web.live.backend import LabWorld
+from orchestrator.web.live.controller import Desk
+from orchestrator.web.live.proxy import Relay
+from orchestrator.web.live.terminal_api import SharedWorld
+from orchestrator.web.security import host_name
+from orchestrator.web.serve import serve
+
+_INDENT: Final = 9
+
+
+def run_web(
+    places: Places,
+    port: int,
+    world: str | None,
+    node_count: int | None,
+    *,
+    disk_faults: bool = False,
+    host_names: Sequence[str] = (),
+) -> None:
+    """Serve the page until Ctrl-C; see :class:`LabWorld` for what is live.
+
+    Raises:
+        PageError: the port cannot be had, the page's files are missing, or a
+            host name is none.
+        LabError: the last live run could not be ended as it should, or left a
+            fault in force.
+    """
+    names = [host_name(name) for name in host_names]
+    clear_leftovers(places.logs)
+    if IS_INSTALLED:
+        # In a clone `make web` does the same. What went wrong is told below.
+        fetch()
+    shared = SharedWorld(places, LabWorld(places, world, node_count, disk_faults=disk_faults))
+    desk, relay = shared.desk, Relay(shared)
+
+    def tell(address: str, _desk: Desk) -> None:
+        # First of all, whole and on a row of its own: it is copied.
+        click.echo(f"The page is at {address}")
+        keeper = relay.keeper()
+        leaves = (
+            "leaves the live run as it is" if keeper else "gives back whatever a live run has hurt"
+        )
+        for head, sentence in (
+            ("Runs", _runs(places.logs)),
+            ("Live", (keeper or desk).state()["why"]),
+            ("Sandbox", str(sandbox_state()["why"])),
+            ("", f"Ctrl-C ends it, and {leaves}."),
+        ):
+            click.echo(_row(head, sentence))
+
+    serve(places.logs, port, desk, tell, names, shared=shared, relay=relay)
+    if relay.last_words:
+        click.echo(_row("", relay.last_words))
+    ended = desk.live
+    if ended is not None and ended.ended is not None:
+        if "verdict" not in ended.ended or not ended.ended.get("is_undone", True):
+            raise LabError(str(ended.ended["sentence"]))
+        click.echo(_row("", str(ended.ended["sentence"])))
+
+
+def _runs(logs: Path) -> str:
+    count = len(list_runs(logs))
+    shown = Places.shown(logs)
+    if not count:
+        return typed(f"None in {shown} yet; `make demo` makes some.")
+    return f"{count} in {shown}." if count > 1 else f"One in {shown}."
+
+
+def _row(head: str, sentence: str) -> str:
+    return "\n".join(wrapped(sentence, text_width(), f"{head:<{_INDENT}}", " " * _INDENT))

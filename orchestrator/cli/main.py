@@ -1,0 +1,432 @@
+"""The commands of ``paxos-lab``; each loads what it needs when it is called."""
+
+import atexit
+import codecs
+import functools
+import io
+import os
+import signal
+import sys
+from collections.abc import Callable, Sequence
+from pathlib import Path
+from typing import Any, Final, NoReturn
+
+import click
+
+from orchestrator.cli.commands.explore import explore_command
+from orchestrator.cli.commands.fuzz import fuzz_command
+from orchestrator.cli.commands.site import site_command
+from orchestrator.cli.commands.variants import variant_command, variants_command
+from orchestrator.cli.lazy import LazyCommand
+from orchestrator.cli.options import JSON, NODES
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.startup import Loading
+from orchestrator.utils.wrapping import NO_READER, print_error, text_width, wrapped
+
+# Nothing slow is imported here: --help, --version and a shell's TAB are waited for.
+# ruff: noqa: PLC0415
+
+DEMO: Final = (
+    "basic",
+    "competing",
+    "late-proposer",
+    "crash-after-promise",
+    "crash-majority",
+    "partition",
+)
+"""The headline scenarios, in the order in which they are best watched."""
+
+_ESCAPED: Final = "paxos-lab"
+
+_WORLD = click.option(
+    "--world",
+    type=click.Choice(["docker", "local", "sim"]),
+    envvar="WORLD",
+    help="Containers, local processes, or virtual time; without it, docker where a cluster is up.",
+)
+_SEED = click.option("--seed", type=int, help="Decides all chance in the world sim.")
+
+
+def _detail(command: Callable[..., None]) -> Callable[..., None]:
+    """Let a command tell more, or less."""
+
+    @functools.wraps(command)
+    def told(*, detail: int, quiet: bool, **others: Any) -> None:
+        command(detail=-1 if quiet else detail, **others)
+
+    more = click.option(
+        "-v",
+        "--verbose",
+        "detail",
+        count=True,
+        help="Tell every line, with details; twice: everything.",
+    )
+    return more(click.option("-q", "--quiet", is_flag=True, help="Tell the verdict alone.")(told))
+
+
+def _complete_scenario(_context: Any, _parameter: Any, incomplete: str) -> list[str]:
+    from orchestrator.scenarios.catalog import broken_names, scenario_names
+
+    names = [*scenario_names(), *broken_names()]
+    return [name for name in names if name.startswith(incomplete)]
+
+
+_HELP: Final = """A real Paxos cluster that you can break, and a verdict you can trust.
+
+\b
+Exit codes: 0 safety held and every expectation was met
+            1 a rule was violated, an expectation was not met, or the log
+              departs from the core
+            2 the call or the machine is not as it must be
+            3 whether safety held is unknown
+"""
+
+
+@functools.cache
+def _verbs() -> dict[str, click.Command]:
+    """A command for each verb; the schema names them sooner than their table is loaded."""
+    import json
+
+    from orchestrator.utils.resources import project
+
+    schema = json.loads((project() / "scenarios" / "schema.json").read_bytes())
+    found: dict[str, click.Command] = {}
+    for verb in schema["definitions"]["command"]["oneOf"]:
+        name = verb["const"].replace("_", "-")
+        place = f"orchestrator.cli.commands.steps:{verb['const']}"
+        found[name] = LazyCommand(name, place, verb["description"])
+    return found
+
+
+class _Commands(click.Group):
+    """Ends as a closed pipe ends any command: 1, which click would say, is a verdict."""
+
+    def invoke(self, ctx: click.Context) -> Any:
+        """Call the command, and write all that it printed."""
+        try:
+            try:
+                return super().invoke(ctx)
+            finally:
+                sys.stdout.flush()
+        except BrokenPipeError:
+            # What is left to be written must not fail once more at the very end.
+            os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
+            sys.exit(NO_READER)
+
+    def list_commands(self, ctx: click.Context) -> list[str]:
+        """The names of all, those of the verbs last."""
+        return [*super().list_commands(ctx), *_verbs()]
+
+    def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
+        """One by its name; a verb may be spelled as in a file, too."""
+        found = super().get_command(ctx, cmd_name) or _verbs().get(cmd_name.replace("_", "-"))
+        if found is None and not ctx.resilient_parsing:
+            from difflib import get_close_matches
+
+            # click would look among its own alone.
+            for close in get_close_matches(cmd_name, self.list_commands(ctx), 1):
+                ctx.fail(f"No such command {cmd_name!r}. Did you mean {close!r}?")
+        return found
+
+    def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        """List them, each with its whole first sentence, which click would cut to a row."""
+        del ctx
+        sections = {
+            "Commands": sorted(self.commands.items()),
+            "By hand, on a cluster that is up (docs/terminal.md)": list(_verbs().items()),
+        }
+        for title, commands in sections.items():
+            with formatter.section(title):
+                formatter.write_dl([(n, (one.help or "").split("\n\n")[0]) for n, one in commands])
+
+
+@click.group(
+    cls=_Commands,
+    help=_HELP,
+    context_settings={"help_option_names": ["-h", "--help"], "max_content_width": 80},
+)
+@click.version_option(package_name="paxos-lab", prog_name="paxos-lab")
+def app() -> None:
+    """All commands hang from here."""
+
+
+@app.command()
+@NODES
+@_detail
+def demo(nodes: str | None, detail: int) -> None:
+    """Run the headline scenarios on local processes, and judge them."""
+    with Loading():
+        from orchestrator.cli.commands.scenario import run_demo
+
+    sys.exit(run_demo(DEMO, int(nodes or 5), detail))
+
+
+@app.command()
+@click.argument("name", shell_complete=_complete_scenario)
+@_WORLD
+@NODES
+@_SEED
+@click.option("--variant", help="UNSAFE: run this broken protocol instead, on local or sim.")
+@_detail
+@JSON
+def scenario(
+    name: str,
+    world: str | None,
+    nodes: str | None,
+    seed: int | None,
+    variant: str | None,
+    detail: int,
+    *,
+    as_json: bool,
+) -> None:
+    """Run one scenario, by name or from a .yaml file."""
+    with Loading():
+        from orchestrator.cli.commands.scenario import run_scenarios
+
+    sys.exit(run_scenarios([name], world, _counts(nodes), variant, detail, seed, as_json=as_json))
+
+
+@app.command()
+@_WORLD
+@NODES
+@_SEED
+@_detail
+@JSON
+def scenarios(
+    world: str | None, nodes: str | None, seed: int | None, detail: int, *, as_json: bool
+) -> None:
+    """Run all scenarios, one after another."""
+    with Loading():
+        from orchestrator.cli.commands.scenario import run_scenarios
+        from orchestrator.scenarios.catalog import scenario_names
+
+    names = scenario_names()
+    sys.exit(run_scenarios(names, world, _counts(nodes), None, detail, seed, as_json=as_json))
+
+
+@app.command("list")
+@JSON
+def list_scenarios(*, as_json: bool) -> None:
+    """List the scenarios, and those that break the protocol."""
+    with Loading():
+        from orchestrator.scenarios.catalog import print_scenarios
+
+    print_scenarios(as_json=as_json)
+
+
+@app.command()
+@_detail
+@JSON
+def broken(detail: int, *, as_json: bool) -> None:
+    """Run every scenario that breaks the protocol, and see each caught.
+
+    Ends with 0 when each broke the rule that it was to break, and that first.
+    """
+    with Loading():
+        from orchestrator.cli.commands.scenario import run_broken
+
+    sys.exit(run_broken(detail, as_json=as_json))
+
+
+@app.command()
+@click.argument("path", nargs=-1, type=click.Path(path_type=Path))
+@click.option("--why", metavar="LINE", help="Say why of one line of the log (n1/1/20), or of all.")
+@JSON
+def check(path: tuple[Path, ...], why: str | None, *, as_json: bool) -> None:
+    """Judge a run's folder or log files, whoever wrote them; - is what is piped in."""
+    with Loading():
+        from orchestrator.console.spinner import waiting
+        from orchestrator.utils.json_io import indented
+        from orchestrator.utils.paths import Places
+        from orchestrator.utils.pipes import kept
+        from paxos.checker import OK, VIOLATED, LogFormatError
+        from paxos.judging import judge_path
+
+    given = path or (Places.from_environment().logs / "latest",)
+    if given[0].is_symlink() and given[0].is_dir() and not as_json:
+        # As `latest` is, which is another run soon.
+        print(f"Run: {given[0].resolve().name}")
+    with kept(given) as paths:
+        try:
+            with waiting("Reading the log, and judging it ..."):
+                verdict = judge_path(*paths)
+        except LogFormatError as error:
+            raise LabError(str(error)) from error
+        if as_json:
+            print(indented(verdict.as_json()))
+        else:
+            if why is not None:
+                from orchestrator.console.explanations import why_text
+
+                print(why_text(paths, why, text_width()), end="\n\n")
+            print(verdict.as_text("(--json shows all)", text_width()))
+    unmet = [one for one in verdict.expectations if not one["met"]]
+    for one in () if as_json else unmet:
+        print(
+            *wrapped(f"Not met: {one['expectation']}: {one['evidence']}.", text_width()), sep="\n"
+        )
+    if verdict.verdict == VIOLATED or verdict.departed or unmet:
+        sys.exit(1)
+    sys.exit(0 if verdict.verdict == OK else 3)
+
+
+@app.command()
+@click.option("--port", default=8642, show_default=True, help="Where to listen; 0: anywhere.")
+@click.option(
+    "--world",
+    type=click.Choice(["docker", "local"]),
+    envvar="WORLD",
+    help="What is live: the containers that are up (the default), or local processes.",
+)
+@click.option(
+    "--disk-faults",
+    is_flag=True,
+    help="Make containers for each live run, so that their disks may be hurt.",
+)
+@click.option(
+    "--host-name",
+    "host_names",
+    multiple=True,
+    metavar="NAME",
+    help="Answer to this name, too, as behind a tunnel; may repeat.",
+)
+@NODES
+def web(
+    port: int,
+    world: str | None,
+    nodes: str | None,
+    host_names: tuple[str, ...],
+    *,
+    disk_faults: bool,
+) -> None:
+    """Serve the page on 127.0.0.1: runs, a live cluster, stories, a sandbox.
+
+    The address that is printed holds a token: who has it may command the cluster.
+    """
+    with Loading():
+        from orchestrator.cli.commands.web import run_web
+        from orchestrator.utils.paths import Places
+        from orchestrator.web import PageError
+
+    count = None if nodes is None else int(nodes)
+    places = Places.from_environment()
+    try:
+        run_web(places, port, world, count, disk_faults=disk_faults, host_names=host_names)
+    except PageError as error:
+        raise LabError(str(error)) from error
+
+
+@app.command()
+@click.argument("shell", type=click.Choice(["bash", "zsh", "fish"]))
+def completion(shell: str) -> None:
+    """Print what makes a shell complete this command line.
+
+    For bash: paxos-lab completion bash >> ~/.bashrc
+    """
+    from click.shell_completion import get_completion_class
+
+    found = get_completion_class(shell)
+    assert found is not None, "click knows each shell that may be chosen"
+    print(found(app, {}, "paxos-lab", "_PAXOS_LAB_COMPLETE").source())
+
+
+_LATER: Final = {
+    "cli.commands.cluster": {
+        "up": "Start a cluster that stays; returns when every node and link is ready.",
+        "down": "End the cluster, and judge what was done by hand; its disks stay.",
+        "clean": "Remove containers, networks, volumes, images and local state, after asking.",
+        "recover": "Bring back a node that lost or damaged its disk; it never votes again.",
+        "status": "Show nodes, links and the faults in force.",
+        "state": "Show what each acceptor has on disk, beside its memory.",
+        "logs": "Follow the nodes' lines, merged and in plain words.",
+        "base_image": "Make the base image from Debian packages, without a registry.",
+        "compose": "Write docker-compose.yml anew, or the file for another number of nodes.",
+    },
+    "cli.commands.runs": {
+        "runs_command": "List runs, the newest first, or remove those that nobody needs."
+    },
+    "cli.commands.trial": {
+        "try_command": "Judge an acceptor or a node of your own, in any language."
+    },
+    "cli.commands.new": {"new_command": "Write a scenario of your own to begin with."},
+    "web.assets.pyodide": {
+        "pyodide_command": "Fetch Python for the page's sandbox, and check it (needs npm)."
+    },
+    "cli.commands.whatif": {
+        "whatif_command": "Ask whether a run can still go wrong from some moment on."
+    },
+    "cli.commands.bench": {
+        "bench": "Measure decisions beside etcd and their limit, and how fast faults act."
+    },
+    "cli.commands.bench_explorer": {
+        "bench_explorer": "Measure the explorer beside TLC on the twin, and on a large model."
+    },
+}
+"""By module and function, the first sentence of each command whose module takes time to load."""
+
+for _module, _sentences in _LATER.items():
+    for _function, _sentence in _sentences.items():
+        _name = _function.removesuffix("_command").replace("_", "-")
+        app.add_command(LazyCommand(_name, f"orchestrator.{_module}:{_function}", _sentence))
+for _command in (explore_command, fuzz_command, site_command, variant_command, variants_command):
+    app.add_command(_command)
+
+
+def _counts(nodes: str | None) -> Sequence[int]:
+    return [] if nodes is None else [int(nodes)]
+
+
+def run(arguments: Sequence[str] | None = None) -> None:
+    """Run the command line, and end with its exit code."""
+    _print_in_any_encoding()
+    # When all is done an interrupt finds an interpreter that falls apart, and a page of that.
+    atexit.register(signal.signal, signal.SIGINT, signal.SIG_DFL)
+    try:
+        app.main(args=arguments, prog_name="paxos-lab", standalone_mode=False)
+    except click.ClickException as error:
+        error.show()
+        sys.exit(error.exit_code)
+    except (KeyboardInterrupt, click.Abort) as error:
+        _end_early(error)
+    except LabError as error:
+        from orchestrator.utils.command_hints import typed
+
+        print_error(typed(str(error)))
+        sys.exit(2)
+    except OSError as error:
+        where = "" if error.filename is None else f"{error.filename}: "
+        is_missing = isinstance(error, FileNotFoundError)
+        advice = "check the path, or make its folder" if is_missing else "make it writable, or free"
+        print_error(f"{where}{error.strerror or error}; {advice}")
+        sys.exit(2)
+    except Exception:  # The root of the process: without this it would end with 1, a verdict.
+        import traceback
+
+        traceback.print_exc()
+        sys.exit(2)
+
+
+def _end_early(error: BaseException) -> NoReturn:
+    """Say what an interrupt has left, or that a question had no answer."""
+    # click makes an Abort of both, and keeps what it was.
+    reason = error.__cause__ or error.__context__ or error
+    if isinstance(reason, EOFError):
+        click.echo(err=True)
+        print_error("nobody answered, so nothing was done; --force does not ask")
+        sys.exit(2)
+    click.echo("; ".join(["Interrupted", *map(str, reason.args)]) + ".", err=True)
+    sys.exit(130)
+
+
+def _print_in_any_encoding() -> None:
+    """Write what an encoding lacks as JSON does: unlike a "?" that can be read back."""
+    codecs.register_error(_ESCAPED, _escaped)
+    for stream in (sys.stdout, sys.stderr):
+        if isinstance(stream, io.TextIOWrapper):
+            stream.reconfigure(errors=_ESCAPED)
+
+
+def _escaped(error: UnicodeError) -> tuple[str, int]:
+    assert isinstance(error, UnicodeEncodeError), "it is for what is printed"
+    units = error.object[error.start : error.end].encode("utf-16-be", "surrogatepass").hex()
+    return "".join(f"\\u{units[at : at + 4]}" for at in range(0, len(units), 4)), error.end

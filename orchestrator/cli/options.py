@@ -1,0 +1,59 @@
+"""Options that several commands take, each with the same words."""
+
+import re
+from collections.abc import Callable
+from typing import Final
+
+import click
+
+Decorator = Callable[[Callable[..., None]], Callable[..., None]]
+
+NODES: Final = click.option(
+    "--nodes", type=click.Choice(["3", "5", "7", "9"]), help="How many nodes the cluster has."
+)
+REAL_WORLD: Final = click.option(
+    "--world",
+    type=click.Choice(["docker", "local"]),
+    envvar="WORLD",
+    help="Containers or local processes; without it, the cluster that there is.",
+)
+FORCE: Final = click.option("--force", is_flag=True, help="Don't ask.")
+JSON: Final = click.option("--json", "as_json", is_flag=True, help="Print JSON for a program.")
+
+
+def _address(_context: click.Context, _option: click.Parameter, given: str | None) -> str | None:
+    if given is not None and not re.fullmatch(r"(\w+://)?[^/\s]+:\d+", given):
+        raise click.BadParameter(f"{given!r} is no address like tcp://HOST:8786.")
+    return given
+
+
+SCHEDULER: Final = click.option(
+    "--scheduler",
+    metavar="tcp://HOST:PORT",
+    callback=_address,
+    is_eager=True,  # So that --jobs sees it.
+    help="Let this Dask cluster do the work.",
+)
+
+
+def jobs_option(default: str) -> Decorator:
+    """``--jobs``, for a command that has ``--scheduler``; ``default`` is for its help."""
+
+    def alone(context: click.Context, _option: click.Parameter, jobs: int | None) -> int | None:
+        if jobs is not None and isinstance(context.params.get("scheduler"), str):
+            raise click.UsageError("--jobs is for this machine: leave it out, or --scheduler.")
+        return jobs
+
+    return click.option(
+        "--jobs",
+        type=click.IntRange(1, 256),
+        callback=alone,
+        help=f"How many processes; {default}.",
+    )
+
+
+def last_option(default: int, told: str) -> Decorator:
+    """``--last``: how many of the newest are shown; ``told`` is its help."""
+    return click.option(
+        "--last", type=click.IntRange(min=0), default=default, show_default=True, help=told
+    )

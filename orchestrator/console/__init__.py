@@ -1,0 +1,1 @@
+"""Terminal output: the events of a run, its summary and its verdict."""

@@ -1,0 +1,220 @@
+"""The story of a run on a terminal, line by line as the lines arrive.
+
+A sentence is printed once its line is here, never before. Lines of several
+nodes arrive in bursts; each waits for a moment, so that a cause of another
+node's can be told first, and a fan-out (five Prepares) as one sentence.
+
+The time beside a sentence is that of the lab, when the line came: the clocks of
+nodes may be ahead of it or behind, and may jump.
+"""
+
+import contextlib
+import threading
+import time
+from collections.abc import Collection, Iterator
+from typing import Final, NoReturn
+
+from rich.console import Console
+from rich.text import Text
+
+from orchestrator.utils.wrapping import MOST_WIDTH, NO_READER, WIDTH, wrapped
+from paxos.checker import merge
+from paxos.events import Line, bundled, level_of
+
+_WAIT_S: Final = 0.06
+_TAKEN_S: Final = 0.03
+"""What is at least so old is told with what has waited long enough."""
+LEVELS: Final = {"story": 0, "detail": 1, "quiet": 2}
+"""From which detail on a line of the catalogue's level is told."""
+_INDENT: Final = " " * 11
+
+_STYLES: Final = {
+    "value_learned": "green",
+    "nack_sent": "red",
+    "nack_received": "red",
+    "message_dropped": "red",
+    "message_held": "magenta",
+    "message_released": "magenta",
+    "message_duplicated": "magenta",
+    "message_reordered": "magenta",
+    "fault_applied": "bold yellow",
+    "fault_undone": "yellow",
+    "failpoint_hit": "bold yellow",
+    "power_lost": "bold yellow",
+    "timeout_fired": "magenta",
+    "state_persisted": "cyan",
+    "propose_answered": "bold",
+    "expectation_checked": "dim",
+}
+
+_CLAIMED_EXITS: Final = frozenset({0, 137})
+# Told by headings of their own, at the right moment and in another form.
+_TOLD_ELSEWHERE: Final = frozenset(
+    {"run_started", "run_finished", "log_closed", "expectation_checked"}
+)
+
+
+class _Console(Console):
+    """Ends the lab as a closed pipe ends any command: 1, which rich would say, is a verdict."""
+
+    def on_broken_pipe(self) -> None:
+        with contextlib.suppress(SystemExit):
+            super().on_broken_pipe()
+        raise SystemExit(NO_READER)
+
+
+def make_console(*, stderr: bool = False, quiet: bool = False) -> Console:
+    """A console as wide as the terminal, up to a limit: colour only where it is wanted."""
+    console = _Console(stderr=stderr, highlight=False, soft_wrap=False, quiet=quiet)
+    console.width = min(MOST_WIDTH, console.width) if console.is_terminal else WIDTH
+    return console
+
+
+class Narrator:
+    """Prints a run's lines. A thread of its own does, so that no step waits for the terminal.
+
+    Args:
+        detail: 0 tells the story, 1 the details, too, 2 everything.
+    """
+
+    def __init__(self, console: Console, detail: int = 0) -> None:
+        self._console = console
+        self._detail = detail
+        self._told: Collection[int] = ()
+        self._has_own_clock = False
+        self._began_ns = 0
+        self._latest_ns = 0
+        # When each line came, and the line with its time on the clock that counts.
+        self._waiting: list[tuple[float, Line]] = []
+        self._changed = threading.Condition()
+        self._flushing = 0
+        self._printing = False
+        self._failure: Exception | None = None
+        self._thread = threading.Thread(target=self._run, name="narrator", daemon=True)
+        self._thread.start()
+
+    def begin(self, instances: Collection[int], began_ns: int | None = None) -> None:
+        """Tell of these instances, and count the time from now, or from a world's own clock."""
+        with self._changed:
+            self._told = frozenset(instances)
+            self._has_own_clock = began_ns is not None
+            self._began_ns = time.monotonic_ns() if began_ns is None else began_ns
+            self._latest_ns = self._began_ns
+
+    def put(self, lines: list[Line]) -> None:
+        """Take lines, from any thread."""
+        came_ns = time.monotonic_ns()
+        with self._changed:
+            for line in lines:
+                # One that is not told may be what ties one that is to its cause.
+                if "cause" in line or self._is_told(line):
+                    own: Line = {} if self._has_own_clock else {"at_ns": came_ns}
+                    if "rule" in line:
+                        # Each way has a rule of its own name; a fan-out is one sentence.
+                        own["rule"] = ""
+                    self._waiting.append((came_ns / 1e9, {**line, **own}))
+            self._changed.notify_all()
+
+    def flush(self) -> None:
+        """Return when everything that was taken is printed.
+
+        Raises:
+            Exception: the error of which the narrator's thread has ended.
+        """
+        with self._changed:
+            self._flushing += 1
+            self._changed.notify_all()
+            while self._failure is None and (self._waiting or self._printing):
+                self._changed.wait()
+            self._flushing -= 1
+            if self._failure is not None:
+                raise self._failure
+
+    def _is_told(self, line: Line) -> bool:
+        # What changes nothing belongs to the details, and so do the lab's own probes,
+        # and exits that are claimed as faults, with their code.
+        minor = (
+            "ignored" in line
+            or line.get("kind") == "probe"
+            or (line["event"] == "node_exited" and line["exit_code"] in _CLAIMED_EXITS)
+        )
+        level = max(LEVELS[level_of(line)], 1 if minor else 0)
+        if line["event"] in _TOLD_ELSEWHERE or level > self._detail:
+            return False
+        instance = line.get("instance")
+        return instance is None or instance in self._told
+
+    def _run(self) -> None:
+        try:
+            self._print_all()
+        except Exception as error:  # The root of a thread: whoever flushes it is told.
+            with self._changed:
+                self._failure = error
+                self._changed.notify_all()
+
+    def _print_all(self) -> NoReturn:
+        while True:
+            with self._changed:
+                self._printing = False
+                self._changed.notify_all()
+                while not self._waiting:
+                    self._changed.wait()
+                left_s = self._waiting[0][0] + _WAIT_S - time.monotonic()
+                if left_s > 0 and not self._flushing:
+                    self._changed.wait(left_s)
+                    continue
+                ripe = list(self._take())
+                self._printing = True
+            # A reader that has gone (`| head`) must not keep a run from its end: rich
+            # ends the thread then, and whoever flushes would wait for ever.
+            with contextlib.suppress(OSError, SystemExit):
+                for bundle in bundled(ripe):
+                    self._print(bundle.lines[0], bundle.text)
+
+    def _take(self) -> Iterator[Line]:
+        """What has waited long enough and what leads to it, each with all of its fan-out."""
+        until_s = time.monotonic() - (0 if self._flushing else _TAKEN_S)
+        came_s = {id(line): at for at, line in self._waiting}
+        merged = merge(line for _, line in self._waiting)
+        old = [at for at, line in enumerate(merged, start=1) if came_s[id(line)] <= until_s]
+        end = old[-1] if old else 0
+        ripe = [line for line in merged[:end] if self._is_told(line)]
+        later = merged[end:]
+        while ripe:
+            line = ripe.pop(0)
+            yield line
+            yield from _rest_of_fan_out(line, ripe)
+            if not ripe:
+                yield from _rest_of_fan_out(line, later)
+        left = {id(line) for line in later}
+        self._waiting = [entry for entry in self._waiting if id(entry[1]) in left]
+
+    def _print(self, line: Line, sentence: str) -> None:
+        if line["event"] == "step_started":
+            self._console.print()
+            for row in wrapped(sentence, self._console.width, first="> ", later="  "):
+                self._console.print(Text(row, "bold"), soft_wrap=True)
+            return
+        # A cause may have come later than its effect.
+        self._latest_ns = max(self._latest_ns, line["at_ns"])
+        milliseconds = (self._latest_ns - self._began_ns) // 1_000_000
+        rows = wrapped(sentence, self._console.width - len(_INDENT)) or [""]
+        style = _STYLES.get(line["event"], "")
+        for number, row in enumerate(rows):
+            margin = f"{milliseconds:>7} ms " if number == 0 else _INDENT
+            self._console.print(Text.assemble((margin, "dim"), (row, style)), soft_wrap=True)
+
+
+def _rest_of_fan_out(line: Line, following: list[Line]) -> Iterator[Line]:
+    """Take out of ``following`` what goes on with the fan-out that ``line`` began.
+
+    Only as long as the node's own next line belongs to it: the order of a
+    node's lines is never changed.
+    """
+    for other in list(following):
+        if other["node"] != line["node"]:
+            continue
+        if len(list(bundled([line, other]))) != 1:
+            return
+        following[:] = [kept for kept in following if kept is not other]
+        yield other

@@ -1,0 +1,316 @@
+"""Headings, tables and last words of runs, as wide as the console."""
+
+import shlex
+from collections.abc import Mapping, Sequence
+from typing import Final
+
+from rich import box
+from rich.console import Console
+from rich.measure import Measurement
+from rich.table import Column, Table
+from rich.text import Text
+
+from orchestrator.console.summary import Digest
+from orchestrator.results.metrics import Figures
+from orchestrator.results.store import SAFETY
+from orchestrator.results.writer import Result
+from orchestrator.utils.command_hints import command, typed
+from orchestrator.utils.paths import Places
+from orchestrator.utils.wrapping import wrapped
+from paxos.checker import OK, RULES, UNKNOWN, VIOLATED
+from paxos.events import line_id
+from paxos.scenario import Scenario
+
+_STYLES: Final = {OK: "green", VIOLATED: "bold red", UNKNOWN: "yellow"}
+
+_BOUNDLESS: Final = 10_000
+
+_FIGURE_HEADINGS: Final = {
+    "ok": "ok",
+    "failed": "failed",
+    "unknown": "unknown",
+    "success_percent": "success\n%",
+    "p50_ms": "p50\nms",
+    "windows_percent": "windows\n%",
+    "messages_per_decision": "messages",
+    "syncs_per_decision": "syncs",
+}
+
+
+def paragraph(console: Console, text: str, style: str = "", indent: str = "") -> None:
+    """Print a text in rows that fit; a command or a path stands in one piece."""
+    for row in wrapped(typed(text), console.width, first=indent):
+        whole(console, row, style)
+
+
+def whole(console: Console, row: str, style: str = "") -> None:
+    """Print what is to be copied, or was made to fit, as one row."""
+    console.print(Text(row, style), soft_wrap=True)
+
+
+def new_table(*columns: str | Column) -> Table:
+    """A table of the form that :func:`show_table` measures."""
+    return Table(*columns, box=box.SIMPLE_HEAD, pad_edge=False)
+
+
+def show_table(console: Console, table: Table) -> None:
+    """Print a table, or, where the console has no room for its words, each row as a sentence."""
+    room = console.width - _between(len(table.columns))
+    ranges = [_range(console, column) for column in table.columns]
+    if sum(one.minimum for one in ranges) > room:
+        _show_rows(console, table)
+        return
+    # Left to itself, rich takes from the widest column, be it a single word.
+    room -= sum(one.minimum for one in ranges)
+    for column, one in zip(table.columns, ranges, strict=True):
+        more = min(room, one.maximum - one.minimum)
+        column.width = one.minimum + more
+        room -= more
+    console.print(table)
+
+
+def _between(count: int) -> int:
+    """What stands between so many columns of a table with a simple head, and around them."""
+    return 3 * count - 1
+
+
+def _range(console: Console, column: Column) -> Measurement:
+    boundless = console.options.update(max_width=_BOUNDLESS)
+    found = [Measurement.get(console, boundless, one) for one in (column.header, *column.cells)]
+    most = max(one.maximum for one in found)
+    return Measurement(most if column.no_wrap else max(one.minimum for one in found), most)
+
+
+def _show_rows(console: Console, table: Table) -> None:
+    console.print()
+    headings = [" ".join(str(column.header).split()) for column in table.columns]
+    for cells in zip(*(column.cells for column in table.columns), strict=True):
+        told = [f"{heading} {cell}" for heading, cell in zip(headings, cells, strict=True)]
+        paragraph(console, f"{told[0].strip()}: {', '.join(told[1:])}")
+
+
+def show_opening(
+    console: Console, scenario: Scenario, world: str, node_count: int, *, asks: bool = True
+) -> None:
+    """The title of a scenario and, where somebody has time for it, its question."""
+    console.print()
+    console.rule(Text(f"{scenario.name}, {node_count} nodes, {world}", "bold"), align="left")
+    paragraph(console, scenario.title + ".", "bold")
+    if scenario.variant is not None:
+        paragraph(
+            console,
+            f"UNSAFE: every node runs the broken variant {scenario.variant}, "
+            f"to see {scenario.breaks} broken.",
+            "bold red",
+        )
+    if scenario.manual:
+        paragraph(console, "UNSAFE: every message and every timer is handed over.", "bold red")
+    if asks and scenario.predict:
+        paragraph(console, "Predict: " + scenario.predict, "italic")
+
+
+def show_digest(console: Console, digest: Digest, *, counts_rest: bool) -> None:
+    """What decided a run, under the steps in which it did; and how much there is besides."""
+    if digest.rows:
+        console.print()
+    for row, is_step in digest.rows:
+        whole(console, row, "bold" if is_step else "")
+    if digest.left_out and counts_rest:
+        whole(
+            console,
+            f"    ... and {digest.left_out} more turning points: -v tells every line.",
+            "dim",
+        )
+
+
+def show_closing(
+    console: Console,
+    scenario: Scenario,
+    result: Result,
+    *,
+    in_full: bool = False,
+    with_notice: bool = True,
+) -> None:
+    """What was expected, all of it or what was not met; the figures, and what to notice."""
+    findings = result.findings if in_full else result.unmet
+    if findings:
+        console.print()
+    for finding in findings:
+        mark = ("  yes  ", "green") if finding.met else ("  NO   ", "bold red")
+        told = finding.expectation if finding.met else f"{finding.expectation}: {finding.evidence}"
+        for number, row in enumerate(wrapped(told, console.width - 7)):
+            line = Text.assemble(mark if number == 0 else " " * 7, row)
+            console.print(line, soft_wrap=True)
+    if result.figures:
+        show_table(console, figures_table(result.figures))
+    if with_notice:
+        console.print()
+        paragraph(console, "Notice: " + scenario.notice, "italic")
+
+
+def show_verdict(
+    console: Console, result: Result, *, in_full: bool = False, with_proof: bool = True
+) -> None:
+    """Whether safety held, in a sentence or rule by rule; for a broken variant, what it broke."""
+    verdict = result.verdict
+    style = _STYLES[verdict.verdict]
+    if in_full:
+        whole(console, verdict.as_text(width=console.width), style)
+    else:
+        proof = [
+            verdict.breaches_text(1, width=console.width),
+            verdict.conformance_text(console.width) if verdict.departed else "",
+        ]
+        for text in filter(None, proof if with_proof else ()):
+            whole(console, text + "\n", style)
+        for doubt in verdict.unknown[:3] if with_proof else ():
+            paragraph(console, f"- {doubt.reason}", "yellow")
+        told = f"{_met(result)} expectations were met. {verdict.sentence()}"
+        paragraph(console, told, "red" if result.unmet else style)
+    if result.breaks is not None:
+        paragraph(console, _caught(result), "bold")
+
+
+def _met(result: Result) -> str:
+    count = len(result.findings)
+    return f"{count - len(result.unmet)} of {count}"
+
+
+def _caught(result: Result) -> str:
+    first = result.first_broken or "no rule"
+    if result.breaks not in RULES and result.first_broken:
+        return f"Caught: {first} was broken first."
+    if result.caught:
+        return f"Caught: {first} was broken first, as it was to be."
+    if first == result.breaks:
+        return f"NOT caught as it was to be: {first} was broken first, but see NO above."
+    return f"NOT caught: {result.breaks} was to be broken first, and {first} was."
+
+
+def show_row(console: Console, result: Result, name_width: int) -> None:
+    """What became of a run of many, in a row."""
+    name = f"{f'{result.scenario}, {result.node_count} nodes':<{name_width}}"
+    if result.breaks is not None:
+        caught = "caught" if result.caught else _caught(result)
+        whole(console, f"{name}  {result.breaks}  {caught}", "" if result.caught else "bold red")
+        return
+    safety = SAFETY[result.verdict.verdict]
+    met = f"{_met(result)} as expected"
+    whole(console, f"{name}  {safety:<8}  {met}", "bold red" if result.exit_code else "")
+
+
+def show_results(console: Console, results: Sequence[Result], *, with_table: bool = True) -> None:
+    """One table of verdicts, a row a run, the figures, and what was not as expected."""
+    numbers = [Column(name, justify="right") for name in ("rules", "events", "as expected", "time")]
+    table = new_table(Column("scenario", no_wrap=True), "safety", *numbers)
+    for result in results:
+        verdict = result.verdict
+        held = sum(rule.verdict == OK for rule in verdict.rules.values())
+        safety = SAFETY[verdict.verdict]
+        table.add_row(
+            _name(result, results),
+            Text(safety, _STYLES[verdict.verdict]),
+            f"{held} of {len(verdict.rules)}",
+            f"{verdict.event_count:,}",
+            Text(_met(result), "red" if result.unmet else "green"),
+            f"{result.elapsed_s:.1f} s",
+        )
+    if with_table:
+        show_table(console, table)
+    by_size = {
+        f"{result.scenario} {result.node_count}"
+        + (f", {row}" if len(result.figures) > 1 else ""): found
+        for result in results
+        for row, found in result.figures.items()
+        if _name(result, results) != result.scenario
+    }
+    if by_size:
+        show_table(console, figures_table(by_size))
+    for result in results:
+        for finding in result.unmet:
+            paragraph(
+                console,
+                f"{result.scenario}: NOT as expected: {finding.expectation}: {finding.evidence}",
+                "red",
+            )
+
+
+def show_caught(console: Console, results: Sequence[Result], *, with_table: bool = True) -> None:
+    """Which scenario of a broken variant broke which rule first."""
+    headings = "scenario", "to break", "broke first", "agreement", "caught"
+    table = new_table(*(Column(heading, no_wrap=True) for heading in headings))
+    for result in results:
+        agreement = result.verdict.rules["agreement"].verdict
+        table.add_row(
+            result.scenario,
+            result.breaks,
+            result.first_broken or "none",
+            "held" if agreement == OK else agreement,
+            Text("yes", "green") if result.caught else Text("NO", "bold red"),
+        )
+    if with_table:
+        show_table(console, table)
+    caught = sum(result.caught for result in results)
+    console.print(f"{caught} of {len(results)} caught.")
+
+
+def _name(result: Result, results: Sequence[Result]) -> str:
+    """A scenario's name, with the number of nodes where it ran on several."""
+    sizes = {other.node_count for other in results if other.scenario == result.scenario}
+    return result.scenario if len(sizes) == 1 else f"{result.scenario} ({result.node_count})"
+
+
+def show_sum(console: Console, results: Sequence[Result]) -> None:
+    """The verdict over all runs, in a sentence; what else is wrong stands before it."""
+    departed = [result.scenario for result in results if result.verdict.departed]
+    if departed:
+        paragraph(console, f"The log DEPARTS from the core in {', '.join(departed)}.", "bold red")
+    unmet = sum(len(result.unmet) for result in results)
+    if unmet:
+        paragraph(console, f"{unmet} expectations were NOT met.", "bold red")
+    events = sum(result.verdict.event_count for result in results)
+    verdicts = {result.verdict.verdict for result in results}
+    rules = max((len(result.verdict.rules) for result in results), default=0)
+    if VIOLATED in verdicts:
+        broken = [r.scenario for r in results if r.verdict.verdict == VIOLATED]
+        paragraph(console, f"Safety was VIOLATED in {', '.join(broken)}.", "bold red")
+    elif UNKNOWN in verdicts:
+        unknown = [r.scenario for r in results if r.verdict.verdict == UNKNOWN]
+        paragraph(console, f"Whether safety held is unknown in {', '.join(unknown)}.", "yellow")
+    else:
+        paragraph(console, f"Safety held: {rules} rules over {events:,} events.", "bold green")
+
+
+def figures_table(figures: Mapping[str, Figures]) -> Table:
+    """The measured rows of a run."""
+    numbers = [Column(name, justify="right", no_wrap=True) for name in _FIGURE_HEADINGS.values()]
+    table = new_table("", *numbers)
+    for row, found in figures.items():
+        table.add_row(row, *(_figure(name, found[name]) for name in _FIGURE_HEADINGS))
+    return table
+
+
+def _figure(name: str, found: float | None) -> str:
+    if found is None:
+        return "-"
+    return f"{found:.1f}" if name.endswith("_ms") else f"{found:g}"
+
+
+def show_places(console: Console, results: Sequence[Result], state_places: Sequence[str]) -> None:
+    """Where the logs and the disks are."""
+    folder = results[-1].folder
+    whole(console, f"Logs: {Places.shown(folder.parent if len(results) > 1 else folder)}")
+    for place in dict.fromkeys(state_places):
+        whole(console, typed(f"Disks: {place}."))
+
+
+def show_next(console: Console, results: Sequence[Result]) -> None:
+    """One step that leads on: to the proof where something is wrong, else to the page."""
+    wrong = next((result for result in results if result.exit_code), None)
+    if wrong is None:
+        whole(console, typed("Next: `make web` shows every message of it on a page."))
+    else:
+        words = f"make check RUN={shlex.quote(Places.shown(wrong.folder))}"
+        if wrong.verdict.violations:
+            words += f" WHY={line_id(wrong.verdict.violations[0].at)}"
+        whole(console, f"Next: {command(words)}")

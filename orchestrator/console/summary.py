@@ -1,0 +1,148 @@
+"""What decided a run, in as many rows as there is room for.
+
+The catalogue gives each sentence a weight. Of several that weigh the same the
+first of its kind comes before the second of another: a duel of forty ballots
+takes no more room than one of two.
+"""
+
+from collections import Counter
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from typing import Any, Final
+
+from orchestrator.console.milestones import Turn, turns
+from orchestrator.utils.wrapping import wrapped
+from paxos.checker import merge
+from paxos.events import Line, bundled, line_id, narrate, weight_of
+
+_CHOSEN: Final = "value_learned"
+"""The first to learn a value tells that it is chosen; what the others learn turns nothing."""
+_OFTEN: Final = 4
+"""So many of one kind tell what there is to be told of it."""
+
+
+@dataclass(frozen=True, slots=True)
+class Point:
+    """A turning point.
+
+    Attributes:
+        step: of which step of the scenario, in its own words; may be empty.
+        rank: the lower, the sooner it is told: what it weighs, then how often its like has been.
+    """
+
+    step: str
+    text: str
+    rank: tuple[int, int]
+
+
+@dataclass(frozen=True, slots=True)
+class Digest:
+    """Rows to be printed, those of steps apart, and how many turning points have no room."""
+
+    rows: tuple[tuple[str, bool], ...]
+    left_out: int
+
+
+def digest(lines: Iterable[Line], instances: Collection[int], room: int, width: int) -> Digest:
+    """Choose what is told of a run.
+
+    Args:
+        lines: all of them, in any order.
+        room: how many rows there may be.
+    """
+    points = list(_points(lines, instances))
+    told: set[int] = set()
+    steps: set[str] = set()
+    for number in sorted(range(len(points)), key=lambda at: (points[at].rank, at)):
+        point = points[number]
+        cost = len(_rows(point, width))
+        if point.step and point.step not in steps:
+            cost += len(_heading(point.step, width))
+        if cost <= room and point.rank[1] < _OFTEN:
+            room -= cost
+            told.add(number)
+            steps.add(point.step)
+    rows: list[tuple[str, bool]] = []
+    step = ""
+    for number in sorted(told):
+        point = points[number]
+        if point.step != step:
+            step = point.step
+            rows += [(row, True) for row in _heading(step, width)]
+        rows += [(row, False) for row in _rows(point, width)]
+    return Digest(tuple(rows), len(points) - len(told))
+
+
+def _points(lines: Iterable[Line], instances: Collection[int]) -> Iterator[Point]:
+    step = ""
+    known: set[tuple[int, str]] = set()
+    counts: Counter[str] = Counter()
+    chosen = []
+    ordered = list(_with_wishes(merge(lines)))
+    more = turns(ordered)
+    for line in ordered:
+        if line["event"] == "step_started":
+            chosen.append(line)
+        is_foreign = "instance" in line and line["instance"] not in instances
+        if is_foreign or not (weight_of(line) or line_id(line) in more):
+            continue
+        if line.get("mechanism") == "failpoint":
+            # The node said so in its last line, and where.
+            continue
+        if line["event"] == _CHOSEN:
+            value = (line["instance"], repr(line["value"]))
+            if value in known:
+                continue
+            known.add(value)
+        chosen.append(line)
+    for bundle in bundled(_joined(chosen)):
+        line = bundle.lines[0]
+        if line["event"] == "step_started":
+            step = narrate(line)
+            continue
+        turn = more.get(line_id(line), Turn(bundle.text, weight_of(line)))
+        kind = f"{line['event']} {line.get('fault')} {line.get('outcome')} {turn.weight}"
+        yield Point(step, turn.text, (-turn.weight, counts[kind]))
+        counts[kind] += 1
+
+
+def _with_wishes(lines: Sequence[Line]) -> Iterator[Line]:
+    """The lines, with what a client wishes in the step that asked: nodes hear of it later."""
+    heard = {
+        line["cause"]: line
+        for line in lines
+        if line["event"] == "propose_received" and "cause" in line
+    }
+    for line in lines:
+        if line["event"] == "propose_invoked" and line_id(line) in heard:
+            yield heard[line_id(line)]
+        elif line["event"] != "propose_received" or "cause" not in line:
+            yield line
+
+
+def _joined(lines: Iterable[Line]) -> Iterator[Line]:
+    """The lines, with one fault that came to several nodes, each in its turn, as one."""
+    last: Line | None = None
+    for line in lines:
+        if last is not None and _without_target(last) == _without_target(line):
+            last = {**last, "targets": [*last["targets"], *line["targets"]]}
+            continue
+        if last is not None:
+            yield last
+        last = line
+    if last is not None:
+        yield last
+
+
+def _without_target(line: Line) -> tuple[Any, ...]:
+    if line["event"] != "fault_applied":
+        return (line["node"], line["incarnation"], line["seq"])
+    return (line["fault"], line["evidence"])
+
+
+def _heading(step: str, width: int) -> list[str]:
+    return wrapped(step, width, first="> ", later="  ")
+
+
+def _rows(point: Point, width: int) -> list[str]:
+    return wrapped(point.text, width, first="    ", later="      ")

@@ -1,0 +1,1 @@
+"""The harness that runs one scenario and injects its faults."""

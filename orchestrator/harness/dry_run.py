@@ -1,0 +1,35 @@
+"""A scenario in virtual time, on a cluster that lacks what a real one lacks. Nothing is kept."""
+
+from dataclasses import replace
+
+from orchestrator.backends.membership import Roster
+from orchestrator.results.metrics import figures
+from paxos.scenario import Lines, Run, Scenario, judge
+from paxos.scenario import model as do
+from paxos.simulator.player import play
+
+
+def rehearse(scenario: Scenario, roster: Roster, seed: int) -> set[int]:
+    """What fails: expectations by their place, from 1, and 0 for the steps."""
+    before = [do.Step(action) for action in _losses(roster)]
+    played = play(replace(scenario, steps=(*before, *scenario.steps)), len(roster.members), seed)
+    lines = Lines(played.instances)
+    lines.extend(played.lines)
+    operations = {one.name: one.number for one in played.operations}
+    rows = {row: figures(ones, played.lines) for row, ones in played.rows.items()}
+    findings = judge(scenario, Run(roster.members, lines, operations, rows))
+    met = [played.failure is None, *(finding.met for finding in findings)]
+    return {place for place, is_met in enumerate(met) if not is_met}
+
+
+def _losses(roster: Roster) -> list[do.Action]:
+    """What makes such a cluster of a whole one."""
+    losses: list[do.Action] = []
+    for node in roster.voteless:
+        losses += [
+            do.Command("kill", (node,)),
+            do.DiskFault(node, "lose"),
+            do.DiskFault(node, "recover"),
+            do.Command("start", (node,)),
+        ]
+    return [*losses, *(do.Command("kill", (node,)) for node in roster.out)]

@@ -1,0 +1,30 @@
+"""Instances that a run may take for itself: nobody has heard of them."""
+
+from collections.abc import Sequence
+from functools import partial
+
+from node.codec import NUMBER_LIMIT
+from orchestrator.backends.rpc import Clients, at_once
+from orchestrator.utils.errors import LabError
+
+
+def first_free(clients: Clients, nodes: Sequence[str], count: int) -> int:
+    """The first of so many instances of which no node has heard.
+
+    They stand above all that was used, and a client may have used the last one
+    there is: then they stand in the lower half of the numbers, and so on.
+
+    Raises:
+        LabError: there is no such place.
+    """
+    limit, highest = NUMBER_LIMIT + 1, 0
+    while limit > count:
+        infos = at_once(partial(clients.info, below=limit), nodes)
+        highest = max(info.highest_instance for info in infos)
+        if highest + count < limit:
+            return highest + 1
+        limit //= 2
+    raise LabError(
+        f"the nodes have used instances up to {highest}, and no {count} together are free: "
+        "`make down`, then `make clean` makes a new cluster"
+    )

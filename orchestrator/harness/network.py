@@ -1,0 +1,149 @@
+"""The links between real nodes: cables where there are some, and the gates."""
+
+import contextlib
+import time
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
+from typing import Any, Final
+
+from orchestrator.backends.base import Cluster, Pair
+from orchestrator.backends.readiness import await_links, pair_of, running
+from orchestrator.backends.rpc import Clients, at_once
+from orchestrator.harness.message_filters import GateTable, rules_of, rules_of_cut
+from orchestrator.utils.errors import LabError
+from paxos.lab.world import Way, both_ways
+from paxos.scenario.model import GateRule, Release
+
+LINKS_LIMIT_S: Final = 60.0
+_CONFIRM_LIMIT_S: Final = 20.0
+_PROBE_MS: Final = 150
+
+
+class Network:
+    """Cuts links and rules over messages; confirms each by asking the nodes.
+
+    Args:
+        instances: the scenario's names of instances.
+    """
+
+    def __init__(self, cluster: Cluster, clients: Clients, instances: Mapping[str, int]) -> None:
+        self._cluster = cluster
+        self._clients = clients
+        self._instances = instances
+        self._gates = GateTable(clients)
+        self._cuts: dict[str, Sequence[Pair]] = {}
+        self._rules: dict[str, GateRule] = {}
+
+    def cut(self, name: str, pairs: Sequence[Pair]) -> None:
+        """Cut links: their cables where the world has some, else by the gates at both ends."""
+        self._cuts[name] = pairs
+        if self._cluster.cables is None:
+            self._gates.rules[name] = rules_of_cut(name, pairs)
+            self._gates.set_at(running(self._cluster))
+        else:
+            self._cluster.cables.unplug(pairs)
+
+    def mend(self, name: str, pairs: Sequence[Pair]) -> list[Way]:
+        """End a cut; returns when every link that is no longer cut is ready, with their ways."""
+        with _without(self._cuts, name):
+            free = [pair for pair in pairs if pair not in self._cut_now()]
+            if self._cluster.cables is None:
+                self._gates.rules.pop(name, None)
+                self._gates.set_at(running(self._cluster))
+            else:
+                self._cluster.cables.plug(free)
+            self.await_links()
+        return both_ways(pair for pair in free if pair not in self._cut_one_way_now())
+
+    def set_rule(self, rule: GateRule) -> int:
+        """Put a rule in force at every node that runs; how many these are."""
+        self._rules[rule.name] = rule
+        self._gates.rules[rule.name] = rules_of(rule, self._instances)
+        nodes = running(self._cluster)
+        self._gates.set_at(nodes)
+        for node, info in zip(nodes, at_once(self._clients.info, nodes), strict=True):
+            if not self._gate_names(rule.name) <= {found.name for found in info.gate}:
+                raise LabError(f"{node} has taken no rule {rule.name} for its gate")
+        return len(nodes)
+
+    def end_rule(self, rule: GateRule) -> int:
+        """End a rule; how many messages it held, which its end alone would not let go."""
+        ended = self._gate_names(rule.name)
+        with _without(self._rules, rule.name), _without(self._gates.rules, rule.name):
+            nodes = running(self._cluster)
+            self._gates.set_at(nodes)
+            if rule.action == "cut":
+                self.await_links()
+            holding = nodes if rule.action == "hold" else []
+            return sum(at_once(lambda n: self._release(n, ended, Release(rule.name)), holding))
+
+    def release(self, release: Release) -> int:
+        """Let the first held messages that fit go on, node by node; how many there were."""
+        assert release.first is not None, "all go with the end of their rule"
+        count, rules = 0, self._gate_names(release.name)
+        for node in running(self._cluster):
+            count += self._release(node, rules, replace(release, first=release.first - count))
+        return count
+
+    def probe(self, ways: Sequence[Way], *, answered: bool) -> int:
+        """Probe until every probe ends as it should; how many ways could be asked.
+
+        Raises:
+            LabError: one goes on ending otherwise.
+        """
+        up = set(running(self._cluster))
+        ways = [way for way in ways if way[0] in up and way[1] in up]
+        deadline = time.monotonic() + _CONFIRM_LIMIT_S
+        left = ways
+        while left:
+            replies = at_once(lambda way: self._clients.probe(way[0], way[1], _PROBE_MS), left)
+            left = [
+                way
+                for way, reply in zip(left, replies, strict=True)
+                if reply.answered is not answered
+            ]
+            if left and time.monotonic() > deadline:
+                named = ", ".join(f"{source} to {to}" for source, to in left)
+                state = "is still lost" if answered else "still passes"
+                raise LabError(f"the network is not as it should be: a probe {state} from {named}")
+        return len(ways)
+
+    def bring_up_to_date(self, nodes: Iterable[str]) -> None:
+        """Give nodes that could not hear, or have forgotten, the rules in force."""
+        self._gates.set_at(nodes)
+
+    def await_links(self) -> int:
+        """Wait until every link that is not cut is ready; how many these are."""
+        cut = self._cut_now() | self._cut_one_way_now()
+        return await_links(self._cluster, self._clients, cut, LINKS_LIMIT_S)
+
+    def _gate_names(self, name: str) -> set[str]:
+        return {rule.name for rule in self._gates.rules.get(name, ())}
+
+    def _release(self, node: str, rules: set[str], release: Release) -> int:
+        held = [one for one in self._clients.held(node) if one.rule in rules]
+        numbers = [m.number for m in held if release.fits(m.kind, m.source, m.to)][: release.first]
+        return self._clients.release(node, numbers) if numbers else 0
+
+    def _cut_now(self) -> set[Pair]:
+        return {pair for pairs in self._cuts.values() for pair in pairs}
+
+    def _cut_one_way_now(self) -> set[Pair]:
+        """The links of which gates lose one direction: neither end calls such a link ready."""
+        rules = [rule for rule in self._rules.values() if rule.loses_all]
+        return {pair_of(*way) for rule in rules for way in rule.ways(self._cluster.members)}
+
+
+@contextlib.contextmanager
+def _without(table: dict[str, Any], name: str) -> Iterator[None]:
+    """Take an entry out; it is back when what is done meanwhile breaks off.
+
+    A heal that fails half-way, or meets Ctrl-C, is done again by the ledger,
+    which must find what there is to heal.
+    """
+    before = dict(table)
+    with contextlib.ExitStack() as broken_off:
+        broken_off.callback(table.update, before)
+        table.pop(name, None)
+        yield
+        broken_off.pop_all()

@@ -1,0 +1,113 @@
+"""A scenario on a cluster that is not whole: played by those who are there, or not at all.
+
+Which nodes a story needs stands in no single step: it follows from what is held, cut,
+counted and expected. So it is rehearsed in virtual time, where to wait in vain is free.
+"""
+
+from collections.abc import Iterable
+from dataclasses import replace
+from typing import Final
+
+from orchestrator.backends.membership import Roster
+from orchestrator.utils.errors import LabError
+from paxos.scenario import model as do
+
+ONLY_VIRTUAL: Final = "a node is recovered within a run in virtual time only (WORLD=sim)"
+_SEEDS: Final = range(3)
+
+
+class Miscast(LabError):
+    """A scenario needs a node that stays out, or the vote of one that has none.
+
+    Attributes:
+        lack: what it needs, in a sentence without the way out.
+    """
+
+    def __init__(self, scenario: do.Scenario, roster: Roster, needed: Iterable[str]) -> None:
+        needs = ", and ".join(
+            f"{node}, which stays out"
+            if node in roster.out
+            else f"the vote of {node}, whose disk was replaced"
+            for node in needed
+        )
+        self.lack = f"{scenario.name} needs {needs}."
+        self.way_out = f"Virtual time lacks no node (WORLD=sim). {roster.way_to_whole()}"
+        super().__init__(f"{self.lack} Nothing was played. {self.way_out}")
+
+
+def cast(scenario: do.Scenario, roster: Roster) -> do.Scenario:
+    """The scenario in which "all" are those that take part.
+
+    Raises:
+        Miscast: they can't play it.
+    """
+    if roster.is_whole:
+        return scenario
+    named = {node for step in scenario.steps for node in commanded(step.action)}
+    if needed := [node for node in roster.out if node in named]:
+        raise Miscast(scenario, roster, needed)
+    if _falls_short(scenario, roster):
+        lacking = [node for node in roster.members if node not in roster.voters]
+        alone = [node for node in lacking if _falls_short(scenario, _but_for(node, roster))]
+        raise Miscast(scenario, roster, alone or lacking)
+    return _narrowed(scenario, roster)
+
+
+def is_virtual(action: do.Action) -> bool:
+    """Whether only the simulator can carry it out; :data:`ONLY_VIRTUAL` says so."""
+    return isinstance(action, do.DiskFault) and action.fault == "recover"
+
+
+def commanded(action: do.Action) -> tuple[str, ...]:
+    """The nodes whose very process a step is about."""
+    match action:
+        case do.Propose() | do.Measure():
+            return (action.at,)
+        case do.Command():
+            return action.nodes
+        case do.Failpoint() | do.DiskFault() | do.Exits() | do.Refuses():
+            return (action.node,)
+        case _:
+            return ()
+
+
+def _falls_short(scenario: do.Scenario, roster: Roster) -> bool:
+    """Whether something fails that would not on a whole cluster."""
+    from orchestrator.harness.dry_run import rehearse  # noqa: PLC0415 - slow to load, seldom needed
+
+    whole = Roster(roster.world, roster.members)
+    for seed in _SEEDS:
+        failed = rehearse(_narrowed(scenario, roster), roster, seed)
+        if failed and failed - rehearse(scenario, whole, seed):
+            return True
+    return False
+
+
+def _but_for(node: str, roster: Roster) -> Roster:
+    """A cluster that is whole but for one node."""
+    if node in roster.out:
+        return replace(roster, out={node: roster.out[node]}, voteless=())
+    return replace(roster, out={}, voteless=(node,))
+
+
+def _narrowed(scenario: do.Scenario, roster: Roster) -> do.Scenario:
+    def step(one: do.Step) -> do.Step:
+        match one.action:
+            case do.Learned(by=()):
+                return replace(one, action=replace(one.action, by=roster.present))
+            case do.Command(nodes=()):
+                return replace(one, action=replace(one.action, nodes=roster.present))
+            case _:
+                return one
+
+    def expectation(one: do.Expectation) -> do.Expectation:
+        if roster.out and isinstance(one.what, do.Knows) and not one.what.by:
+            fact = f"{one.fact} (without {', '.join(roster.out)})"
+            return do.Expectation(replace(one.what, by=roster.present), fact)
+        return one
+
+    return replace(
+        scenario,
+        steps=tuple(map(step, scenario.steps)),
+        expectations=tuple(map(expectation, scenario.expectations)),
+    )

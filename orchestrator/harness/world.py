@@ -1,0 +1,272 @@
+"""A cluster of real nodes, local processes or containers, as a world of the lab."""
+
+import contextlib
+import threading
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
+from typing import Any, Final, Self
+
+from orchestrator.backends.base import Cluster, Condition
+from orchestrator.backends.readiness import SERVE_LIMIT_S, await_serving, running
+from orchestrator.backends.rpc import Clients, NodeSilent, at_once
+from orchestrator.backends.state_directory import corrupt_directory, empty_directory
+from orchestrator.harness.log_watcher import Watch
+from orchestrator.harness.manual_network import ByHand
+from orchestrator.harness.message_filters import rules_of
+from orchestrator.harness.network import Network
+from orchestrator.results.journal import Journal
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.signals import undisturbed
+from paxos.events import Line, line_id
+from paxos.lab.world import KILLED, SECOND, ClientAnswer, Exit, World
+from paxos.scenario import Lines
+from paxos.scenario import model as do
+from paxos.scenario.verb import DOWN
+
+POWER_LIMIT_S: Final = 10.0
+_BY_CONTROL: Final = frozenset({"power_loss", "fail_sync", "tear"})
+_ON_DISK: Final = {"corrupt": corrupt_directory, "lose": empty_directory}
+
+
+class WatchedWorld(World):
+    """Clock and log of a world in real time, whose lines and answers come from other threads."""
+
+    def __init__(self, watch: Watch, journal: Journal | None = None) -> None:
+        self.instances = watch.lines.instances
+        self.answering = self._answered = threading.Condition()
+        self.watch = watch
+        self.journal = journal or Journal(watch.put)
+
+    def now_ns(self) -> int:
+        return self.journal.now_ns()
+
+    def write(self, event: str, **fields: Any) -> str:
+        return line_id(self.journal.write(event, **fields))
+
+    def lines(self) -> Lines:
+        return self.watch.lines
+
+    def logs(self) -> dict[str, list[Line]]:
+        return {node: self.watch.of_node(node) for node in self.watch.nodes()}
+
+    def until_lines(self, seen: Callable[[Lines], bool], until_ns: int) -> bool:
+        left_s = (until_ns - self.now_ns()) / SECOND
+        return bool(self.watch.wait_for(lambda lines: seen(lines) or None, left_s))
+
+    def until(self, done: Callable[[], bool], until_ns: int) -> bool:
+        with self._answered:
+            return self._answered.wait_for(done, (until_ns - self.now_ns()) / SECOND)
+
+    def _tell_client(self, answer: Callable[[ClientAnswer], None], told: ClientAnswer) -> None:
+        with self._answered:
+            answer(told)
+            self._answered.notify_all()
+
+
+class RealWorld(WatchedWorld):
+    """Acts through the cluster and its nodes' control service, and confirms by asking them.
+
+    Args:
+        watch: has the run's instances, and gets the nodes' lines from whoever follows them.
+        journal: takes the lab's lines, if they are not for the watch.
+
+    Attributes:
+        settings: those that the run has changed.
+    """
+
+    def __init__(
+        self,
+        cluster: Cluster,
+        clients: Clients,
+        watch: Watch,
+        journal: Journal | None = None,
+        *,
+        manual: bool = False,
+    ) -> None:
+        super().__init__(watch, journal)
+        self.name, self.members = cluster.world, cluster.members
+        self.absent = tuple(cluster.roster.out)
+        self.errors = LabError, NodeSilent
+        self._cluster = cluster
+        self._clients = clients
+        self._manual = manual
+        self._network = Network(cluster, clients, self.instances)
+        self._by_hand = ByHand(cluster, clients, self.instances)
+        self.settings: dict[str, Any] = {}
+        self._behind: set[str] = set()
+        self._armed_power: dict[str, bool] = {}
+
+    @property
+    def manual(self) -> bool:
+        return self._manual
+
+    @property
+    def links(self) -> Network:
+        return self._network
+
+    @property
+    def hand(self) -> ByHand:
+        return self._by_hand
+
+    @property
+    def control(self) -> Self:
+        return self
+
+    disks = control
+
+    def check(self, action: do.Action) -> None:
+        if isinstance(action, do.GateRule):
+            rules_of(action, self.instances)
+
+    def undisturbed(self) -> contextlib.AbstractContextManager[None]:
+        return undisturbed()
+
+    # --- processes --------------------------------------------------------------------
+
+    @property
+    def outlives_run(self) -> bool:
+        return self._cluster.outlives_run
+
+    def mechanism(self, fault: str) -> str:
+        if fault == "cut":
+            return "gate" if self._cluster.cables is None else "cable"
+        if fault in _BY_CONTROL:
+            return "control"
+        return "disk" if fault in _ON_DISK else self._cluster.process_mechanism
+
+    def condition(self, node: str) -> str:
+        found = self._cluster.condition(node)
+        return DOWN if found is Condition.EXITED else found.value
+
+    def end(self, verb: str, nodes: Sequence[str]) -> list[Exit]:
+        cluster = self._cluster
+        ways = {"kill": cluster.kill, "stop": cluster.stop, "power_loss": self._lose_power}
+        return at_once(ways[verb], nodes)
+
+    def _lose_power(self, node: str) -> Exit:
+        self._clients.lose_power(node)
+        exit_ = self._cluster.wait_exit(node, POWER_LIMIT_S)
+        if exit_ is None:
+            raise LabError(f"{node} was to lose power and went on for {POWER_LIMIT_S:g} s")
+        if exit_.code != KILLED:
+            raise LabError(
+                f"{node} was to lose power and ended with exit code {exit_.code} "
+                f"({exit_.reason}): {self.complaint(node)}"
+            )
+        return replace(exit_, lost_power=True)
+
+    def start(self, nodes: Sequence[str]) -> list[int]:
+        self._cluster.start(nodes)
+        at_once(self._welcome, nodes)
+        infos = at_once(self._clients.info, nodes)
+        self._network.await_links()
+        for node in nodes if self.manual else ():
+            self._by_hand.started(node, SERVE_LIMIT_S)
+        return [info.incarnation for info in infos]
+
+    def _welcome(self, node: str) -> None:
+        # Each as soon as it serves: one that is back must act under the run's
+        # rules, however long the others take.
+        await_serving(self._cluster, self._clients, [node], SERVE_LIMIT_S)
+        self._network.bring_up_to_date([node])
+        self.give_settings(node)
+
+    def pause(self, nodes: Sequence[str]) -> list[str]:
+        return at_once(self._cluster.pause, nodes)
+
+    def resume(self, nodes: Sequence[str], tell: Callable[[str, str], None]) -> None:
+        proofs = at_once(self._cluster.resume, nodes)
+        self._network.bring_up_to_date(nodes)
+        at_once(self.give_settings, self._behind.intersection(nodes))
+        self._network.await_links()
+        for node, proof in zip(nodes, proofs, strict=True):
+            tell(node, proof)
+
+    def wait_exit(self, node: str, limit_s: float) -> Exit | None:
+        exit_ = self._cluster.wait_exit(node, limit_s)
+        return exit_ and replace(exit_, lost_power=self._armed_power.pop(node, False))
+
+    def evidence(self, verb: str, exit_: Exit) -> str:
+        undone = ", what was not synced is undone" if verb == "power_loss" else ""
+        return f"exit code {exit_.code} ({exit_.reason}){undone}"
+
+    def complaint(self, node: str) -> str:
+        return self._cluster.complaint(node)
+
+    def ask(self, wish: do.Propose, cause: str, answer: Callable[[ClientAnswer], None]) -> None:
+        _, incarnation, seq = cause.split("/")
+        instance, line = self.instances[wish.instance], (int(incarnation), int(seq))
+
+        def call() -> None:
+            told = self._clients.propose(wish.at, instance, wish.value, wish.timeout_ms, line)
+            self._tell_client(answer, told)
+
+        def is_taken(lines: Lines) -> bool:
+            causes = (one.get("cause") for one in lines.of("propose_received"))
+            return cause in causes or not client.is_alive()
+
+        # A daemon: a lab that is interrupted does not wait for its clients' answers.
+        client = threading.Thread(target=call, name=f"client {cause}", daemon=True)
+        client.start()
+        if self.manual and not self.until_lines(is_taken, self.deadline(SERVE_LIMIT_S)):
+            raise LabError(f"{wish.at} did not take the wish of {wish.name}")
+
+    # --- control and disks --------------------------------------------------------------
+
+    def configure(self, changes: Mapping[str, Any]) -> None:
+        self.settings.update(changes)
+        self._behind.update(self.members)
+        at_once(lambda node: self._configure(node, changes), running(self._cluster))
+
+    def give_settings(self, node: str) -> None:
+        """Bring a node to all of the run's settings, in all of its instances."""
+        if self.settings:
+            self._configure(node, self.settings)
+
+    def _configure(self, node: str, settings: Mapping[str, Any]) -> None:
+        numbers = self.instances.values()
+        self._clients.configure(node, min(numbers), max(numbers), dict(settings))
+        self._behind.discard(node)
+
+    def arm(self, failpoint: do.Failpoint) -> None:
+        node, instance = failpoint.node, self.instances[failpoint.instance]
+        power = self._armed_power[node] = failpoint.power
+        self._clients.arm_failpoint(node, failpoint.point, instance, failpoint.kind, power=power)
+
+    def disarm(self, node: str) -> bool:
+        if self._cluster.condition(node) is Condition.RUNNING:
+            with contextlib.suppress(NodeSilent):
+                self._clients.disarm_failpoints(node)
+                return True
+        return False
+
+    def refusal(self, node: str, limit_s: float) -> Exit | None:
+        self._cluster.start([node])
+        return self._cluster.wait_exit(node, limit_s)
+
+    def hurt(self, fault: do.DiskFault) -> str:
+        node = fault.node
+        if fault.fault in _BY_CONTROL:
+            self._clients.fail_disk(node, fault.fault)
+            torn = "of what its next power loss takes, the first byte stays"
+            return torn if fault.fault == "tear" else ""
+        if self._cluster.condition(node) is not Condition.EXITED:
+            raise LabError(f"{node} runs: what is done to its disk is for a node that is down")
+        # How the incarnation ended that was killed can't be read afterwards.
+        write_disk_read(self._cluster, self.journal, node)
+        return self._cluster.hurt_disk(node, _ON_DISK[fault.fault])
+
+
+def write_disk_read(cluster: Cluster, journal: Journal, node: str) -> None:
+    """Say in the log what the disk of a node that is down holds.
+
+    Raises:
+        LabError: it cannot be read.
+    """
+    found = cluster.read_disk(node)
+    journal.write(
+        "disk_read",
+        of=node,
+        incarnation_read=found["incarnation"],
+        instances=found["instances"],
+    )

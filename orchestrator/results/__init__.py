@@ -1,0 +1,1 @@
+"""Run directories: writing, checking, indexing and listing them."""

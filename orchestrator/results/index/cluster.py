@@ -1,0 +1,92 @@
+"""When nodes were up, and where walls stood: what concerns every instance.
+
+A part of the indexer, and the one that follows :mod:`paxos.events.cluster`.
+The twin of ``web/log/cluster.js``.
+"""
+
+from typing import Any, Final
+
+from orchestrator.results.index.builder import Draft
+from orchestrator.results.index.instances import Notes
+from orchestrator.results.index.messages import Flights
+from orchestrator.results.index.tables import OPEN, SHAPE
+from paxos.events import Line, cluster
+
+_SHARED: Final = cluster.EVENTS | {"node_ready", "disk_read"}
+"""What these say concerns every instance."""
+
+
+class Cluster:
+    """The nodes of a log, and the walls between them.
+
+    Attributes:
+        node_spans: since when each node was in which status, and until when.
+        walls: the cuts that stood, from where to where.
+    """
+
+    def __init__(self, draft: Draft, flights: Flights, notes: Notes) -> None:
+        self._draft = draft
+        self._flights = flights
+        self._notes = notes
+        self.node_spans: list[dict[str, Any]] = []
+        self.walls: list[dict[str, Any]] = []
+        self._open_node: dict[str, int] = {}
+        self._heard: set[int] = set()
+        self._see_nodes(cluster.empty(), 0)
+
+    def see(self, line: Line, at: int, node: int) -> bool:
+        """What a line says about nodes and walls; whether it concerns every instance."""
+        event = line["event"]
+        known = node in self._heard or line["node"] == "orchestrator"
+        if known and event not in _SHARED:
+            return False
+        self._heard.add(node)
+        before = self._draft.world
+        after = cluster.follow(before, line)
+        for point in after["turning_points"]:
+            self._draft.point(at, point["kind"], 0)
+        self._draft.world = {**after, "turning_points": []}
+        for member in after["members"]:
+            self._draft.node_of(member)
+        self._see_nodes(before, at)
+        if before["cuts"] != after["cuts"]:
+            if self.walls and before["cuts"]:
+                self.walls[-1]["to"] = at
+            if after["cuts"]:
+                self.walls.append({"cuts": after["cuts"], "from": at, "to": OPEN})
+        for name in cluster.gone_down(before, after):
+            self._lose_process(name, line, at)
+        if event == "node_started":
+            self._lose_process(line["node"], line, at)
+            self._flights.lose_earlier(line, at, node)
+            self._draft.lines["shape"][at] = SHAPE[
+                "restart" if line["incarnation"] > 1 else "start"
+            ]
+        if cluster.raises_wall(line):
+            self._flights.lose_at_walls(line, at)
+        return True
+
+    def _see_nodes(self, before: dict[str, Any], at: int) -> None:
+        for node, view in self._draft.world["nodes"].items():
+            was = before["nodes"].get(node)
+            if was is not None and was["status"] == view["status"]:
+                continue
+            known = self._open_node.get(node)
+            if known is not None:
+                self.node_spans[known]["to"] = at
+            self._open_node[node] = len(self.node_spans)
+            self.node_spans.append(
+                {
+                    "node": node,
+                    "status": view["status"],
+                    "how": view["ended_by"],
+                    "from": 0 if known is None else at,
+                    "to": OPEN,
+                }
+            )
+
+    def _lose_process(self, name: str, line: Line, at: int) -> None:
+        """Memory goes with its process, and so does what is held there or on its way to it."""
+        node = self._draft.node_of(name)
+        self._notes.lose_process(node, at)
+        self._flights.lose_with_process(node, line, at)

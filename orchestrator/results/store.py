@@ -1,0 +1,123 @@
+"""The run directories in ``logs/``: listing them and removing them."""
+
+import calendar
+import contextlib
+import fcntl
+import os
+import re
+import shutil
+import time
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any, Final
+
+from orchestrator.results.staging import part_of, rename_held
+from orchestrator.utils.json_io import object_in
+from orchestrator.utils.locks import lock
+from paxos.events.witnessed import NOT_JUDGED
+
+_NAME: Final = re.compile(r"(\d{8}-\d{6})-.+")
+UNFINISHED: Final = "unfinished"
+SAFETY: Final = {"ok": "held", "violated": "VIOLATED", "unknown": "unknown"}
+"""What is told of it, by the verdict."""
+
+
+@dataclass(frozen=True, slots=True)
+class KeptRun:
+    """A run that has a folder.
+
+    Attributes:
+        verdict: whether safety held, ``unmet`` where that did and an expectation was
+            not met, ``wire held`` where some rules were not judged,
+            or ``unfinished``: it is written now, or its lab was killed.
+        begun_s: when it began, in seconds since 1970.
+    """
+
+    run: str
+    scenario: str
+    verdict: str
+    begun_s: int
+    bytes: int
+
+
+def kept_runs(logs: Path) -> list[KeptRun]:
+    """Every run in a folder of logs, the newest first; what is no run is left out."""
+    found = []
+    for folder in _folders(logs) if logs.is_dir() else ():
+        # Somebody else may remove it meanwhile.
+        with contextlib.suppress(FileNotFoundError):
+            found.append((folder.stat().st_mtime_ns, _read(folder)))
+    # Several may begin in one second.
+    found.sort(key=lambda one: (one[1].begun_s, one[0]), reverse=True)
+    return [run for _, run in found]
+
+
+def _folders(logs: Path) -> Iterator[Path]:
+    for path in logs.iterdir():
+        is_run = _NAME.fullmatch(path.name) and (path / "run.json").is_file()
+        if is_run and not path.is_symlink():
+            yield path
+
+
+def _read(folder: Path) -> KeptRun:
+    table, verdict = object_in(folder / "run.json"), object_in(folder / "verdict.json")
+    said = SAFETY.get(str(verdict.get("verdict")), UNFINISHED)
+    expectations = verdict.get("expectations")
+    if said == "held" and isinstance(expectations, list):
+        is_met = all(isinstance(one, dict) and one.get("met") for one in expectations)
+        said = said if is_met else "unmet"
+    if said == "held" and is_partly_judged(verdict):
+        said = "wire held"
+    stamp = _NAME.fullmatch(folder.name)
+    assert stamp is not None, "it was found by its name"
+    try:
+        begun_s = calendar.timegm(time.strptime(stamp[1], "%Y%m%d-%H%M%S"))
+    except ValueError:
+        begun_s = int(folder.stat().st_mtime)
+    size = sum(path.stat().st_size for path in folder.rglob("*") if path.is_file())
+    return KeptRun(folder.name, str(table.get("scenario", "")), said, begun_s, size)
+
+
+def is_partly_judged(verdict: Mapping[str, Any]) -> bool:
+    """Whether a ``verdict.json``, of whatever shape, has rules that the wire could not show."""
+    rules = verdict.get("rules")
+    return isinstance(rules, dict) and any(
+        isinstance(rule, dict) and rule.get("verdict") == NOT_JUDGED for rule in rules.values()
+    )
+
+
+def remove_run(logs: Path, run: str) -> bool:
+    """Remove the folder of a run, unless somebody writes it; whether it is gone.
+
+    It gets the name of one that is half-written first: so nobody sees half a run,
+    and what an interrupt leaves is cleared by the next run.
+    """
+    folder = logs / run
+    with contextlib.ExitStack() as holding:
+        try:
+            handle = os.open(folder, os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW)
+            holding.callback(os.close, handle)
+            # Whoever writes a run holds it.
+            lock(handle, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except (FileNotFoundError, BlockingIOError):
+            return False
+        if not (folder / "verdict.json").is_file():
+            return False
+        part = part_of(logs, run)
+        rename_held(lambda: folder.rename(part), holding)
+        shutil.rmtree(part)
+    return True
+
+
+def repair_latest(logs: Path) -> None:
+    """Let ``latest`` name the newest run that is left, if what it named is gone."""
+    latest = logs / "latest"
+    if not latest.is_symlink() or latest.exists():
+        return
+    latest.unlink()
+    for one in kept_runs(logs):
+        if one.verdict != UNFINISHED:
+            with contextlib.suppress(FileExistsError):
+                latest.symlink_to(one.run, target_is_directory=True)
+            return

@@ -1,0 +1,105 @@
+"""Which scenarios there are, and the list of them, without reading a single step.
+
+Completion and ``list`` are waited for: all that is loaded here is a reader of
+YAML, and it is given the few lines before the steps.
+"""
+
+import re
+from pathlib import Path
+from typing import Any, Final
+
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.json_io import indented
+from orchestrator.utils.paths import PROJECT
+from orchestrator.utils.text_io import read_text
+
+FOLDER: Final = PROJECT / "scenarios"
+BROKEN: Final = FOLDER / "broken"
+
+_STEPS: Final = re.compile(r"^steps:", re.MULTILINE)
+
+
+def scenario_names() -> list[str]:
+    """The names of the scenarios of the correct protocol, in their order."""
+    found = [path.stem for path in FOLDER.glob("*.yaml")]
+    order = {name: position for position, name in enumerate(ORDER)}
+    return sorted(found, key=lambda name: (order.get(name, len(order)), name))
+
+
+def broken_names() -> list[str]:
+    """The names of the scenarios that break the protocol on purpose."""
+    return sorted(path.stem for path in BROKEN.glob("*.yaml"))
+
+
+ORDER: Final = (
+    "basic",
+    "competing",
+    "late-proposer",
+    "convergence",
+    "crash-proposer",
+    "crash-minority",
+    "crash-majority",
+    "crash-after-promise",
+    "crash-after-accept",
+    "restart-all",
+    "power-loss",
+    "disk-faults",
+    "partition",
+    "bridge",
+    "isolate-proposer",
+    "pause",
+    "lossy",
+    "duplicate",
+    "reorder",
+    "duel",
+    "ranges",
+    "degrade",
+    "sizes",
+    "tour",
+)
+"""From the easiest insight to the hardest; a new file comes last until it has a place."""
+
+
+def print_scenarios(*, as_json: bool) -> None:
+    """Every scenario with its title; those that break the protocol apart."""
+    entries = [_entry(FOLDER / f"{name}.yaml") for name in scenario_names()]
+    entries += [_entry(BROKEN / f"{name}.yaml") for name in broken_names()]
+    if as_json:
+        print(indented(entries))
+        return
+    width = max(len(entry["name"]) for entry in entries)
+    for entry in entries:
+        if entry["variant"] is None:
+            print(f"{entry['name']:<20} {entry['title']}")
+    if any(entry["variant"] for entry in entries):
+        print("\nBroken on purpose:\n")
+    for entry in entries:
+        if entry["variant"] is not None:
+            # The title of a recorded counterexample says no more than its name.
+            shortest = entry["name"].endswith("-shortest")
+            title = "the shortest way" if shortest else entry["title"]
+            print(f"{entry['name']:<{width}}  {entry['breaks']}  {title}")
+
+
+def _entry(path: Path) -> dict[str, Any]:
+    """A scenario's name, title, sizes and variant.
+
+    Raises:
+        LabError: the file cannot be read, or is wrong.
+    """
+    from ruamel.yaml import YAML  # noqa: PLC0415 - names alone need no reader
+    from ruamel.yaml.error import YAMLError  # noqa: PLC0415
+
+    try:
+        top = YAML(typ="safe").load(_STEPS.split(read_text(path), maxsplit=1)[0])
+        nodes = top["nodes"]
+        return {
+            "name": path.stem,
+            "title": str(top["title"]),
+            "nodes": nodes if isinstance(nodes, list) else [nodes],
+            "variant": top.get("variant"),
+            "breaks": top.get("breaks"),
+        }
+    except (YAMLError, KeyError, TypeError, AttributeError) as error:
+        reason = " ".join(str(error).split())
+        raise LabError(f"{path.stem} cannot be listed: {path}: {reason}") from error

@@ -1,0 +1,154 @@
+"""YAML as plain data that still knows its lines, and how its numbers were spelled."""
+
+import io
+import re
+from collections.abc import Collection
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any, Final
+
+from ruamel.yaml import YAML
+from ruamel.yaml.comments import CommentedMap, CommentedSeq, TaggedScalar
+from ruamel.yaml.constructor import RoundTripConstructor
+from ruamel.yaml.error import MarkedYAMLError, YAMLError
+from ruamel.yaml.reader import ReaderError
+
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.text_io import read_text
+from paxos.scenario import Path as DataPath
+
+_ADVICE: Final = {
+    "'\\t'": "use blanks, no tabs",
+    "mapping values are not allowed": "indent it as its like, or put a text with `: ` in quotes",
+    "expected <block end>": "indent it as its like, or put the whole text in quotes",
+    "while scanning an alias": 'write a star in quotes, "*"',
+    "'`'": "remove the ``` of Markdown, or put the text in quotes",
+    "duplicate key": "give each field once, and begin each step with `- `",
+}
+
+
+@dataclass(frozen=True, slots=True)
+class _Spelled:
+    """A number or a truth, as it stands in the file."""
+
+    value: int | float
+    text: str = field(compare=False)
+
+    def __str__(self) -> str:
+        return self.text
+
+
+class _Constructor(RoundTripConstructor):
+    """Knows no dates, and keeps spellings."""
+
+    def construct_mapping(self, node: Any, maptyp: Any, deep: bool = False) -> Any:  # type: ignore[override]
+        try:
+            return super().construct_mapping(node, maptyp, deep)
+        except TypeError as error:  # A key that cannot be hashed.
+            raise MarkedYAMLError(None, None, "a key must be a word", node.start_mark) from error
+
+    def text(self, node: Any) -> Any:
+        found = self.construct_scalar(node)
+        return str(found.value if isinstance(found, TaggedScalar) else found)
+
+    def spelled(self, node: Any) -> Any:
+        kind = {"int": int, "float": float, "bool": bool}[node.tag.rpartition(":")[2]]
+        try:
+            value = RoundTripConstructor.yaml_constructors[node.tag](self, node)
+        except (ValueError, LookupError):
+            return node.value  # It only looks like a number, as `0x_` does.
+        return _Spelled(kind(value), node.value)
+
+
+for _tag in ("str", "timestamp", "value"):
+    _Constructor.add_constructor(f"tag:yaml.org,2002:{_tag}", _Constructor.text)
+for _tag in ("int", "float", "bool"):
+    _Constructor.add_constructor(f"tag:yaml.org,2002:{_tag}", _Constructor.spelled)
+
+
+class Document:
+    """A file of YAML.
+
+    Attributes:
+        spellings: of the numbers and truths that :meth:`plain` has met, by their places.
+
+    Raises:
+        LabError: it cannot be read, or is no YAML.
+    """
+
+    def __init__(self, path: Path) -> None:
+        text = read_text(path)
+        reader = YAML(typ="rt")
+        reader.Constructor = _Constructor
+        self.spellings: dict[DataPath, str] = {}
+        try:
+            self._data = reader.load(text)
+        except YAMLError as error:
+            line, reason = _told(error, text)
+            raise LabError(f"{path}:{line}: this is no YAML: {reason}") from error
+
+    def plain(self, texts: Collection[DataPath]) -> Any:
+        """Its data; at the places ``texts`` a number or truth is the text that spells it."""
+
+        def at(data: Any, path: DataPath) -> Any:
+            if isinstance(data, dict):
+                return {str(key): at(entry, (*path, str(key))) for key, entry in data.items()}
+            if isinstance(data, list):
+                return [at(entry, (*path, place)) for place, entry in enumerate(data)]
+            if isinstance(data, _Spelled):
+                self.spellings[path] = data.text
+                return data.text if path in texts else data.value
+            return data
+
+        return at(self._data, ())
+
+    def line_of(self, path: DataPath) -> int:
+        """The line, from 1, of the last place on a path that is there.
+
+        That of a step is its verb's, not its heading's.
+        """
+        data, line = self._data, 0
+        for part in path:
+            try:
+                line = (data.lc.item if isinstance(part, int) else data.lc.key)(part)[0]
+                data = data[part]
+            except (AttributeError, LookupError, TypeError):
+                return line + 1
+        if isinstance(data, CommentedMap) and len(data) > 1 and next(iter(data)) == "say":
+            return self.line_of((*path, str(list(data)[1])))
+        return line + 1
+
+
+def _told(error: YAMLError, text: str) -> tuple[int, str]:
+    """The line at which the reader gave up, why, and what usually helps."""
+    if isinstance(error, ReaderError):
+        line = text.count("\n", 0, error.position) + 1
+        return line, f"remove the control character U+{error.character:04X}"
+    if odd := re.search(r"^[ -]*(\w+:)?\xa0", text, re.MULTILINE):
+        line = text.count("\n", 0, odd.start()) + 1
+        return line, "replace the no-break space (U+00A0) by a blank"
+    if not isinstance(error, MarkedYAMLError):
+        return 1, " ".join(str(error).split())
+    mark = error.problem_mark or error.context_mark
+    said = f"{error.context} {error.problem}"
+    parts = [" ".join(str(error.problem or error.context).split())]
+    parts += [advice for sign, advice in _ADVICE.items() if sign in said]
+    if error.context_mark and any(sign in said for sign in ("a flow", "quoted", "simple key")):
+        parts.append(f"look at what begins in line {error.context_mark.line + 1}")
+    return 1 if mark is None else mark.line + 1, "; ".join(parts)
+
+
+def in_one_line(data: Any) -> Any:
+    """The same data, to be written as ``{a: 1}`` or ``[1, 2]``."""
+    if isinstance(data, dict | list):
+        data = CommentedMap(data) if isinstance(data, dict) else CommentedSeq(data)
+        data.fa.set_flow_style()
+    return data
+
+
+def text_of(data: Any) -> str:
+    """Data as YAML."""
+    writer, text = YAML(), io.StringIO()
+    writer.width = 100
+    writer.dump(data, text)
+    return text.getvalue()

@@ -1,0 +1,173 @@
+"""The parts of a trial that judge an acceptor; a failure is repeated alone before it is told."""
+
+import random
+import time
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import Final
+
+from orchestrator.trial.acceptor import failures, kill_at_write, power_loss, sequences
+from orchestrator.trial.acceptor.driver import Hearing, Silence, Transcript
+from orchestrator.trial.acceptor.failures import Failure
+from orchestrator.trial.acceptor.sequences import PLAIN, TRICKY, Crash, Questions
+from orchestrator.trial.report import Outcome, Result
+from orchestrator.trial.runner import Part, Trial
+from orchestrator.trial.targets.base import TimeIsUp, Trouble
+from orchestrator.trial.targets.process import LocalProgram
+from orchestrator.utils.paths import Places
+from paxos.protocol import Ballot
+
+_KILL_LIMIT_COUNT: Final = 20
+_WRITE_LEAST_COUNT: Final = 3
+_WRITE_LIMIT_COUNT: Final = 12
+_BATCH_COUNT: Final = 300
+
+
+def short_sequences(trial: Trial) -> Result:
+    """All sequences of up to three requests."""
+    count = 0
+    for batch in (sequences.every(1) + sequences.every(2), sequences.every(3)):
+        if failed := _side_by_side(trial, batch):
+            return failed
+        count += len(batch)
+    return Result(Outcome.KEPT, f"all {count} of up to 3 requests, with kills")
+
+
+def killed_at_reply(trial: Trial) -> Result:
+    """A race with a program that saves after it has replied, so it is run often."""
+    if trial.program.world == "docker":
+        return Result(Outcome.NOT_JUDGED, "Docker's kill comes too late for this")
+    kinds = sequences.around(Crash.AT_REPLY)
+    count = 0
+    with trial.program.node() as node:
+        hearing = Hearing(trial, node, PLAIN)
+        while count < len(kinds) or (count < _KILL_LIMIT_COUNT and trial.has_time()):
+            if failure := _failure(trial, hearing.play([kinds[count % len(kinds)]])):
+                node.kill()
+                return _told(trial, failure, [PLAIN] * 3)
+            count += 1
+    return Result(Outcome.KEPT, f"killed at its reply, {count} times")
+
+
+def power_lost(trial: Trial) -> Result:
+    """Each on a new disk: ext4 hides a missing sync where a file replaces another."""
+    with trial.program.node() as node:
+        if node.state_dir is None:
+            return Result(Outcome.NOT_JUDGED, "its disk cannot be seen from here")
+        if not power_loss.can_be_lost(node.state_dir):
+            return Result(Outcome.NOT_JUDGED, "needs Linux 6.5, and TMPDIR on a real disk")
+    kinds = sequences.around(Crash.POWER)
+    for steps in kinds:
+        if failure := _failure(trial, _played(trial, [steps], PLAIN)):
+            return _told(trial, failure, [PLAIN])
+    return Result(Outcome.KEPT, f"power lost at its reply, {len(kinds)} times")
+
+
+def killed_at_write(trial: Trial) -> Result:
+    """Killed before its first write into a file that holds its word, its second, and so on."""
+    if not isinstance(trial.program, LocalProgram) or not kill_at_write.works():
+        return Result(Outcome.NOT_JUDGED, "needs strace, and a program on this machine")
+    count = 0
+    while count < _WRITE_LEAST_COUNT or (count < _WRITE_LIMIT_COUNT and trial.has_time()):
+        played = _played(trial, [sequences.OVERWRITING], PLAIN, nth_write=count + 1)
+        if isinstance(played.trouble, TimeIsUp):
+            # A machine that has strace must not give a worse grade for being slowed by it.
+            return Result(Outcome.NOT_JUDGED, "no time left")
+        if failure := _failure(trial, played):
+            return _told(trial, failure, [PLAIN], nth_write=count + 1)
+        if all(exchange.reply for exchange in played.exchanges[1]):
+            break
+        count += 1
+    detail = f"killed before {count} of its writes" if count else "no write into an old file seen"
+    return Result(Outcome.KEPT, detail)
+
+
+def longer_sequences(trial: Trial) -> Result:
+    """As many of four requests as the time allows, always in the same order."""
+    every = sequences.every(4)
+    random.Random(0).shuffle(every)  # noqa: S311 - no secret
+    every.sort(key=lambda steps: max(1, sequences.fault_count(steps)))
+    count, took_s = 0, 0.0
+    while not count or (count < len(every) and time.monotonic() + took_s < trial.share_ends):
+        began, batch = time.monotonic(), every[count : count + _BATCH_COUNT]
+        try:
+            if failed := _side_by_side(trial, batch):
+                return failed
+        except Silence:
+            raise
+        except TimeIsUp:
+            break
+        count, took_s = count + len(batch), time.monotonic() - began
+    if not count:
+        return Result(Outcome.NOT_JUDGED, "no time left")
+    return Result(Outcome.KEPT, f"{count:,} of {len(every):,} sequences of 4 requests")
+
+
+PARTS: Final = (
+    Part("acceptor.sequences", short_sequences, 8),
+    Part("acceptor.killed", killed_at_reply, 6),
+    Part("acceptor.power", power_lost, 5),
+    Part("acceptor.overwrite", killed_at_write, 4),
+    Part("acceptor.longer", longer_sequences, 5),
+)
+
+
+def _played(
+    trial: Trial, batch: Sequence[Questions], ballots: Sequence[Ballot], **how: int
+) -> Transcript:
+    with trial.program.node() as node:
+        return Hearing(trial, node, ballots, **how).play(batch)
+
+
+def _failure(trial: Trial, played: Transcript) -> Failure | None:
+    """None only if all was played, and all was right."""
+    failure = failures.shortest(played, proposes="Propose" in trial.serves)
+    if failure is None and played.trouble:
+        raise played.trouble
+    return failure
+
+
+def _side_by_side(trial: Trial, batch: Sequence[Questions]) -> Result | None:
+    failure = _failure(trial, _played(trial, batch, TRICKY))
+    if failure and failure.rule == failures.CONTRACT:
+        # A program may turn callers away while it is busy.
+        failure = _failure(trial, _played(trial, batch, TRICKY, caller_count=1))
+    return _told(trial, failure, [PLAIN, TRICKY]) if failure else None
+
+
+def _told(trial: Trial, seen: Failure, tries: Sequence[Sequence[Ballot]], **how: int) -> Result:
+    """Repeat a failure on a new disk, with one set of ballots after the other, and tell it."""
+    note = "It was seen once, and not when it was repeated."
+    if len(seen.played.exchanges) > 1:
+        note = (
+            f"That was in instance {seen.exchanges[0].request.instance}, among others, and not "
+            "when it was repeated alone: has each instance a state of its own, saved in time?"
+        )
+    for ballots in tries:
+        try:
+            again = _failure(trial, _played(trial, [seen.steps], ballots, **how))
+        except Trouble:
+            note = "It could not be repeated alone."
+            break
+        if again:
+            hint = "Ballots are ordered by round, as a number, and then by node."
+            return _broken(again, "repeated alone", hint if ballots is TRICKY else "")
+    result = _broken(seen, "seen once", note)
+    # Two replies that contradict each other are proof. All else may be the machine's doing.
+    if seen.rule in ("R1", "R2"):
+        return result
+    is_late = time.monotonic() > trial.deadline
+    return replace(result, outcome=Outcome.OUT_OF_TIME if is_late else Outcome.UNUSABLE, rule=None)
+
+
+def _broken(failure: Failure, detail: str, note: str) -> Result:
+    played = failure.played
+    return Result(
+        Outcome.BROKEN,
+        detail,
+        failure.rule,
+        f"{failure.sentence} {note}".strip(),
+        failure.story,
+        played.recording.keep(Places.from_environment(), failure.sentence),
+        played.output if failure.rule in (failures.CONTRACT, failures.RESTART) else "",
+    )

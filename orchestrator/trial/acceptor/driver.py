@@ -1,0 +1,241 @@
+"""Sequences played on one node: each in an instance of its own, so all share the same kills."""
+
+import contextlib
+import shutil
+import time
+from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass, field, replace
+from typing import Final
+
+import grpc
+
+from node.codec import WireError
+from node.wire.paxos_pb2_grpc import PaxosStub
+from orchestrator.trial.acceptor import kill_at_reply, kill_at_write, power_loss
+from orchestrator.trial.acceptor.sequences import Crash, Question, Questions
+from orchestrator.trial.capture import codec
+from orchestrator.trial.capture.recording import Recording
+from orchestrator.trial.runner import Trial
+from orchestrator.trial.targets import base
+from orchestrator.trial.targets.process import Processes
+from paxos import protocol
+
+_END_WAIT_S: Final = 1.0
+_SILENT_S: Final = 3.0
+
+
+class Silence(base.TimeIsUp):
+    """The time ran out while one call waited long."""
+
+
+@dataclass
+class Exchange:
+    """A step, and what came of it.
+
+    Attributes:
+        line: of the reply, in the log.
+        instead: what came in place of a reply.
+        lost: the files that a power loss took from.
+    """
+
+    step: Question
+    request: protocol.Prepare | protocol.Accept
+    reply: protocol.Message | None = None
+    line: str | None = None
+    instead: str = ""
+    lost: Sequence[str] = ()
+
+
+@dataclass
+class Transcript:
+    """What was seen of some sequences.
+
+    Attributes:
+        exchanges: by instance.
+        unanswered: the instances whose last request got no reply, though it was due.
+        trouble: why the program could not be asked any further.
+        refuses_disk: that is because it does not start on the disk that it left.
+    """
+
+    recording: Recording
+    exchanges: dict[int, list[Exchange]]
+    unanswered: list[int] = field(default_factory=list)
+    trouble: base.Trouble | None = None
+    refuses_disk: bool = False
+    output: str = ""
+
+
+@dataclass
+class Hearing:
+    """One node that is asked.
+
+    Attributes:
+        caller_count: how many instances are asked about at once.
+        nth_write: at which :attr:`Crash.AT_WRITE` strikes.
+    """
+
+    trial: Trial
+    node: base.ProgramNode
+    ballots: Sequence[protocol.Ballot]
+    caller_count: int = 4
+    nth_write: int = 1
+    _instance_count: int = field(default=0, init=False)
+    _is_new: bool = field(default=True, init=False)
+
+    def play(self, sequences: Sequence[Questions]) -> Transcript:
+        """Play them side by side; one with more than plain kills must be alone."""
+        plans = dict(enumerate(sequences, self._instance_count + 1))
+        names = {f"sequence-{instance}": instance for instance in plans}
+        recording = Recording(
+            "try-acceptor",
+            "An acceptor alone",
+            names,
+            acceptors_only=True,
+            world=self.trial.program.world,
+        )
+        played = Transcript(recording, {instance: [] for instance in plans})
+        try:
+            if self._is_new:
+                self._is_new = False
+                self._start()
+            self._instance_count += len(plans)
+            while plans := self._until_faults(played, plans):
+                instance, steps = next(iter(plans.items()))
+                done = len(played.exchanges[instance])
+                self.node.kill()
+                recording.killed("power_loss" if steps[done - 1].then is Crash.POWER else "kill")
+                if _is_traced(steps[done:]):
+                    self._start_traced()
+                else:
+                    self._start_again(played)
+                recording.started()
+        except base.Trouble as trouble:
+            played.trouble = trouble
+        played.output = played.trouble.output if played.trouble else self.node.output()
+        return played
+
+    def _start(self) -> None:
+        self.node.start()
+        self.node.await_ready(self.trial.deadline)
+
+    def _start_again(self, played: Transcript) -> None:
+        try:
+            self._start()
+        except base.TimeIsUp:
+            raise
+        except base.Trouble:
+            # The disk is to blame, and no port or lack of memory, if it fails on that disk
+            # once more and then starts on an empty one.
+            with contextlib.suppress(base.Trouble):
+                self._start()
+                return
+            if disk := self.node.state_dir:
+                self.node.kill()
+                with contextlib.suppress(base.Trouble, OSError):
+                    shutil.rmtree(disk)
+                    disk.mkdir()
+                    self._start()
+                    played.refuses_disk = True
+            raise
+
+    def _start_traced(self) -> None:
+        node = self.node
+        assert isinstance(node, Processes), "only a process of this machine is traced"
+        files = [node.state_dir, *power_loss.files(node.state_dir)]
+        node.start(before=kill_at_write.killing(files, self.nth_write))
+        # It may write, and so be killed, while it starts.
+        with contextlib.suppress(base.Trouble):
+            node.await_ready(self.trial.deadline)
+
+    def _until_faults(
+        self, played: Transcript, plans: dict[int, Questions]
+    ) -> dict[int, Questions]:
+        """Play each up to its next fault; those that go on behind it."""
+
+        def go_on(instance: int) -> None:
+            done = played.exchanges[instance]
+            left = plans[instance][len(done) :]
+            for step in left:
+                if played.unanswered:
+                    return
+                exchange = Exchange(step, step.request(instance, self.ballots))
+                self._exchange(played.recording, stub, exchange)
+                done.append(exchange)
+                if exchange.reply is None and _is_traced(left):
+                    exchange.step = replace(step, then=Crash.AT_WRITE)
+                    plans[instance] = (*(one.step for one in done), left[-1])
+                elif exchange.reply is None:
+                    played.unanswered.append(instance)
+                if exchange.step.then:
+                    return
+
+        # The channel is closed first, which ends the calls that an interrupt finds waiting.
+        with (
+            ThreadPoolExecutor(self.caller_count) as pool,
+            base.connected(self.node.address) as stub,
+        ):
+            list(pool.map(go_on, plans) if len(plans) > 1 else map(go_on, plans))
+        if played.unanswered:
+            self._look_after(played)
+            return {}
+        return {n: steps for n, steps in plans.items() if len(played.exchanges[n]) < len(steps)}
+
+    def _look_after(self, played: Transcript) -> None:
+        """Say so, if it has ended: its connections close a moment before that can be seen."""
+        is_cut = any("UNAVAILABLE" in played.exchanges[n][-1].instead for n in played.unanswered)
+        why = self.node.await_end(_END_WAIT_S if is_cut else 0)
+        if why or is_cut:
+            why = why or "could not be reached any more"
+            raise base.Trouble(f"It {why} while it was asked.", self.node.output())
+
+    def _exchange(self, recording: Recording, stub: PaxosStub, exchange: Exchange) -> None:
+        request, witness = exchange.request, recording.witness
+        call = witness.sent(protocol.node_name(request.ballot.node_id), self.node.name, request)
+        entered = call and witness.delivered(call)
+        assert entered, "guests are always there, and the node is started"
+        try:
+            if exchange.step.then in (Crash.AT_REPLY, Crash.POWER):
+                exchange.reply = self._call_and_kill(exchange)
+            else:
+                exchange.reply = self._call(stub, request)
+        except grpc.RpcError as error:
+            exchange.instead = f"{error.code().name}: {(error.details() or '')[:120]!r}"
+        except ConnectionError:
+            exchange.instead = grpc.StatusCode.UNAVAILABLE.name
+        except WireError as error:
+            exchange.instead = str(error)
+        else:
+            back = witness.replied(entered, exchange.reply)
+            exchange.line = back.line if back else None
+
+    def _call_and_kill(self, exchange: Exchange) -> protocol.Message:
+        with contextlib.ExitStack() as held:
+            disk = self.node.state_dir if exchange.step.then is Crash.POWER else None
+            supply = held.enter_context(power_loss.Power(disk)) if disk else None
+            address = held.enter_context(kill_at_reply.relay(self.node.address, self.node.kill))
+            stub = held.enter_context(base.connected(address))
+            reply = self._call(stub, exchange.request)
+            exchange.lost = supply.lose() if supply else ()
+            return reply
+
+    def _call(self, stub: PaxosStub, request: codec.Request) -> protocol.Message:
+        # No shorter limit tells a slow machine from a program that hangs.
+        left_s = self.trial.left_s()
+        try:
+            return codec.ask(stub, request, left_s)
+        except grpc.RpcError as error:
+            # The other side has the deadline, too, and may end the call in its own way.
+            if time.monotonic() < self.trial.deadline - _END_WAIT_S:
+                raise
+            if left_s < _SILENT_S:
+                raise base.TimeIsUp("") from error
+            raise Silence(
+                f"It had not answered {type(request).__name__} at {request.ballot} for {left_s:.0f} s "
+                "when the time was up. Does it hang, or refuse by silence and not by a nack?",
+                self.node.output(),
+            ) from error
+
+
+def _is_traced(left: Questions) -> bool:
+    return next((step.then for step in left if step.then), None) is Crash.AT_WRITE

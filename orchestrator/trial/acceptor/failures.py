@@ -1,0 +1,132 @@
+"""What went wrong in a hearing, in words. R1 and R2 are the checker's to find."""
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from typing import Final
+
+from orchestrator.trial.acceptor.driver import Exchange, Transcript
+from orchestrator.trial.acceptor.sequences import Crash, Question, Questions, fault_count
+from paxos.events import line_id
+from paxos.protocol import GUESTS, Accept, Accepted, Nack, Prepare, Promise
+
+USELESS: Final = "useless"
+"""It refuses for no reason: safe, and nothing is ever chosen."""
+CONTRACT: Final = "contract"
+"""It answers with an error, or with what is no reply."""
+RESTART: Final = "restart"
+"""It does not start on the disk that a fault has left."""
+
+_WITHOUT_FAULT: Final = {
+    "R1": "It says yes to a ballot below one that it has promised",
+    "R2": "Its Promise does not report the highest pair that it has accepted",
+    USELESS: "It refuses although nothing higher was asked for",
+    CONTRACT: "Its answer is neither a yes nor a nack",
+    RESTART: "It does not start again on its own disk",
+}
+_AFTER_FAULT: Final = {"R1": "It forgets what it promised", "R2": "It forgets what it accepted"}
+_WHEN: Final = {
+    Crash.KILL: "when it is killed.",
+    Crash.AT_REPLY: "when it is killed at its reply. Save first, then reply.",
+    Crash.POWER: "when the power is lost. Sync (fsync) before you reply.",
+    Crash.AT_WRITE: "when it is killed as it saves. Write beside the file and rename, or append.",
+}
+
+
+@dataclass(frozen=True)
+class Failure:
+    """A sequence, up to the step at which it broke a rule."""
+
+    rule: str
+    exchanges: Sequence[Exchange]
+    played: Transcript
+
+    @property
+    def steps(self) -> Questions:
+        """What to play to see it again."""
+        *first, last = (exchange.step for exchange in self.exchanges)
+        if self.rule == RESTART:
+            return (*first, last, Question(Prepare, 2))
+        return (*first, replace(last, then=None))
+
+    @property
+    def sentence(self) -> str:
+        """What it does wrong."""
+        what = _WITHOUT_FAULT[self.rule]
+        if faults := [step.then for step in self.steps if step.then]:
+            return f"{_AFTER_FAULT.get(self.rule, what)} {_WHEN[faults[-1]]}"
+        return f"{what}."
+
+    @property
+    def story(self) -> list[str]:
+        """A row for each request and each fault."""
+        rows = []
+        for exchange, step in zip(self.exchanges, self.steps, strict=False):
+            request = exchange.request
+            asked = f"Accept {request.value!r} at" if isinstance(request, Accept) else "Prepare"
+            rows.append(f"{asked} {request.ballot}\t{_answer(exchange)}")
+            if step.then:
+                lost = ", ".join(map(repr, exchange.lost[:3]))
+                rows.append(f"{step.then}{lost and f' (not synced: {lost})'}, started again")
+        return [*rows, str(self.played.trouble)] if self.rule == RESTART else rows
+
+
+def shortest(played: Transcript, *, proposes: bool) -> Failure | None:
+    """The failure that is easiest to follow.
+
+    Args:
+        proposes: it may begin ballots of its own, unseen.
+    """
+
+    def effort(failure: Failure) -> tuple[int, ...]:
+        ranks = [step.rank for step in failure.steps]
+        is_useless = failure.rule == USELESS
+        return len(ranks), fault_count(failure.steps), is_useless, -len(set(ranks)), *ranks
+
+    return min(_failures(played, proposes), key=effort, default=None)
+
+
+def _failures(played: Transcript, proposes: bool) -> Iterator[Failure]:
+    rules = {line_id(found.at): found.rule for found in played.recording.verdict().violations}
+    for instance, exchanges in played.exchanges.items():
+        for count, exchange in enumerate(exchanges, 1):
+            if rule := rules.pop(exchange.line or "", None):
+                yield Failure(rule, exchanges[:count], played)
+            elif _is_useless(exchange, exchanges[: count - 1], proposes):
+                yield Failure(USELESS, exchanges[:count], played)
+        if instance in played.unanswered and not played.trouble:
+            yield Failure(CONTRACT, exchanges, played)
+        if played.refuses_disk and exchanges[-1].step.then:
+            yield Failure(RESTART, exchanges, played)
+    assert not rules, "an acceptor alone breaks a rule by a reply"
+
+
+def _is_useless(now: Exchange, earlier: Sequence[Exchange], proposes: bool) -> bool:
+    """Whether it refuses what every Paxos grants.
+
+    It may refuse a repeated request. As in "The Part-Time Parliament", it may refuse an
+    Accept at any ballot but the one that it has promised.
+    """
+    ballot, reply = now.request.ballot, now.reply
+    if not isinstance(reply, Nack):
+        return False
+    if proposes and reply.promised > ballot and reply.promised.node_id not in GUESTS:
+        return False
+    rivals = [one for one in earlier if one.request.ballot >= ballot]
+    if isinstance(now.request, Prepare):
+        return not rivals
+    its_prepare = Prepare(now.request.instance, ballot)
+    is_promised = any(isinstance(one.reply, Promise) for one in rivals)
+    return is_promised and all(one.request == its_prepare for one in rivals)
+
+
+def _answer(exchange: Exchange) -> str:
+    match exchange.reply:
+        case Promise(accepted=pair):
+            report = f"{pair.value[:40]!r} at {pair.ballot}" if pair else "nothing"
+            return f"promised, and reported {report}"
+        case Accepted():
+            return "accepted"
+        case Nack():
+            return "refused"
+        case _:
+            return "no reply" if exchange.step.then is Crash.AT_WRITE else exchange.instead

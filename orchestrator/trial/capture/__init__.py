@@ -1,0 +1,1 @@
+"""Proxies that record the gRPC traffic of the implementation under test as log events."""

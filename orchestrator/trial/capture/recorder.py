@@ -1,0 +1,434 @@
+"""What was seen on the wire, written as lines in the names of nodes that keep no log.
+
+A call is told in up to four moments, each *before* its bytes are handed on::
+
+    call = witness.sent("n1", "n2", request)    # it has left n1
+    entered = witness.delivered(call)           # it goes into n2; once for each copy
+    back = witness.replied(entered, reply)      # the reply has left n2
+    witness.returned(back)                      # it goes into n1
+
+Whoever tells must keep three rules, or a correct program is accused:
+
+1. One request at a time goes into a node, for each instance: replies overtake each other.
+2. Where a moment gives ``None``, its process is gone: the message is not handed on.
+3. Nothing that a killed process sent is told after its successor has ``started``.
+
+Disks cannot be seen. Their lines are ``guessed``, for the page's sake, and bind nobody
+(:mod:`paxos.checker.sight`).
+"""
+
+import threading
+import time
+from collections import defaultdict
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass, field, replace
+from typing import Any, Final
+
+from orchestrator.backends.base import Sink
+from paxos import protocol
+from paxos.events import SCHEMA_VERSION, Line, line_id, logged_value, node_key
+from paxos.events.witnessed import ACCEPTOR, NODE, PLAYED
+from paxos.faults.gate import Passage
+from paxos.lab.world import ClientAnswer
+from paxos.protocol import Ballot, Proposal
+from paxos.recorder import message_fields, message_kind, stored_fields
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class Flight:
+    """A message on its way.
+
+    Attributes:
+        line: that sent it; a guest has none.
+        caller: the incarnation that made the call, and alone can hear its reply.
+    """
+
+    source: str
+    to: str
+    message: protocol.Message
+    line: str | None
+    caller: int
+
+    @property
+    def passage(self) -> Passage:
+        """As a gate sees it."""
+        ends, kind = (node_key(self.source), node_key(self.to)), message_kind(self.message)
+        return Passage(*ends, kind, self.message.instance, self.line)
+
+
+@dataclass(slots=True)
+class _InstanceView:
+    """What the wire has shown of one node in one instance.
+
+    Attributes:
+        stated: the highest promise and pair of its replies.
+        accepted: every pair that the log has it accept.
+        offered: pairs that it may hold without having said so.
+        have: who has promised a ballot of its own, or accepted a pair.
+        reports: what the promises of each of its ballots reported, and who did.
+    """
+
+    stated: protocol.Stored = field(default_factory=protocol.Stored)
+    accepted: set[Proposal] = field(default_factory=set)
+    offered: list[Proposal] = field(default_factory=list)
+    have: dict[Ballot | Proposal, set[str]] = field(default_factory=dict)
+    reports: dict[Ballot, dict[Proposal, str]] = field(default_factory=dict)
+    wanted: str | None = None
+
+
+@dataclass(slots=True)
+class _Member:
+    """One node, through all its starts; ``entered`` are the calls that it has not answered."""
+
+    incarnation: int = 0
+    seq: int = 0
+    is_up: bool = False
+    asks_itself: bool = False
+    entered: list[Flight] = field(default_factory=list)
+    learned: set[tuple[int, str]] = field(default_factory=set)
+    instances: defaultdict[int, _InstanceView] = field(
+        default_factory=lambda: defaultdict(_InstanceView)
+    )
+
+
+class Witness:
+    """Writes the nodes' lines of one run, from their first start. Safe to use from any thread.
+
+    Args:
+        sink: gets each line, in order, under the witness's lock.
+        played: the members that are the lab's, and no stranger's.
+        acceptors_only: guests ask as they please, so only the replies are to be judged.
+    """
+
+    def __init__(
+        self,
+        members: Sequence[str],
+        sink: Sink,
+        *,
+        played: Collection[str] = (),
+        acceptors_only: bool = False,
+    ) -> None:
+        self.members: Final = tuple(members)
+        self._sink = sink
+        self._played = played
+        self._role = ACCEPTOR if acceptors_only else NODE
+        self._quorum = protocol.majority(len(members))
+        self._nodes = {node: _Member() for node in members}
+        self._lock = threading.RLock()
+        self._began_ns = time.time_ns() - time.monotonic_ns()
+
+    # --- processes --------------------------------------------------------------------
+
+    def started(self, node: str) -> int:
+        """A process of this node has begun; its incarnation."""
+        with self._lock:
+            self.ended(node)
+            own = self._nodes[node]
+            own.incarnation, own.seq, own.is_up = own.incarnation + 1, 0, True
+            own.learned.clear()
+            role = PLAYED if node in self._played else self._role
+            about = {"cluster": "own", "members": list(self.members), "settings": {}}
+            self.write(node, "node_started", **about, variant=None, witnessed=role)
+            kept = [
+                stored_fields(number, known.stated)
+                for number, known in sorted(own.instances.items())
+                if known.stated != protocol.Stored()
+            ]
+            for fields in kept:
+                self.write(node, "state_recovered", **fields, guessed=True)
+            self.write(node, "node_ready", instance_count=len(kept), guessed=True)
+            return own.incarnation
+
+    def ended(self, node: str) -> None:
+        """Its process is killed, or gone. Calls that it has not answered are cut."""
+        with self._lock:
+            own = self._nodes[node]
+            for call in own.entered:
+                self._receive(call)
+            own.entered.clear()
+            own.is_up = False
+
+    def close(self) -> None:
+        """Write no more."""
+        with self._lock:
+            for own in self._nodes.values():
+                own.entered.clear()
+                own.is_up = False
+
+    def write(self, node: str, /, event: str, **fields: Any) -> Line | None:
+        """Any line in a node's name, as those of a gate; none while it is down."""
+        with self._lock:
+            own = self._nodes.get(node)
+            if own is None or not own.is_up:
+                return None
+            own.seq += 1
+            line = {
+                "v": SCHEMA_VERSION,
+                "node": node,
+                "incarnation": own.incarnation,
+                "seq": own.seq,
+                "at_ns": self._began_ns + time.monotonic_ns(),
+                "event": event,
+                **fields,
+            }
+            self._sink([line])
+            return line
+
+    # --- calls ------------------------------------------------------------------------
+
+    def sent(self, source: str, to: str, request: protocol.Message) -> Flight | None:
+        """A request has left a member, or a guest (``g1``)."""
+        with self._lock:
+            own = self._nodes.get(source)
+            if own is None:
+                return Flight(source, to, request, None, 0)
+            if not own.is_up:
+                return None
+            more: Line = {}
+            if isinstance(request, protocol.Accept):
+                own.asks_itself |= source == to
+                more = _reason(own.instances[request.instance], request)
+            return self._send(source, to, request, own.incarnation, **more)
+
+    def delivered(self, call: Flight) -> Flight | None:
+        """A copy of a request goes into its node, which may act on it and never reply."""
+        with self._lock:
+            own, request = self._nodes[call.to], call.message
+            if not own.is_up:
+                return None
+            if isinstance(request, protocol.Accept | protocol.Learn):
+                own.instances[request.instance].offered.append(_pair(request))
+            own.entered.append(replace(call))
+            return own.entered[-1]
+
+    def replied(self, entered: Flight, reply: protocol.Message) -> Flight | None:
+        """The reply to a delivered request has left its node; a ``Learn`` answers a ``Status``."""
+        with self._lock:
+            node, request = entered.to, entered.message
+            own = self._nodes[node]
+            if entered not in own.entered:
+                return None
+            own.entered.remove(entered)
+            more: Line = {}
+            if isinstance(reply, protocol.Promise | protocol.Accepted):
+                self._grant(entered, reply)
+            else:
+                self._receive(entered)
+            if isinstance(reply, protocol.Nack):
+                more["request"] = message_kind(request)
+                if isinstance(request, protocol.Accept):
+                    own.instances[request.instance].offered.remove(_pair(request))
+            if isinstance(request, protocol.Learn):
+                self.knows(node, request)
+            return self._send(node, entered.source, reply, entered.caller, **more)
+
+    def returned(self, back: Flight) -> None:
+        """A reply goes into the node that asked."""
+        with self._lock:
+            own, reply = self._nodes.get(back.to), back.message
+            if own is None or own.incarnation != back.caller:
+                return
+            known = own.instances[reply.instance]
+            more: Line = {}
+            if isinstance(reply, protocol.Promise | protocol.Accepted):
+                about = reply.ballot if isinstance(reply, protocol.Promise) else _pair(reply)
+                have = known.have.setdefault(about, set())
+                have.add(back.source)
+                more = {"have": sorted(have, key=node_key), "quorum": self._quorum}
+            if isinstance(reply, protocol.Promise) and reply.accepted is not None:
+                known.reports.setdefault(reply.ballot, {}).setdefault(reply.accepted, back.source)
+            if isinstance(reply, protocol.Learn):
+                known.offered.append(_pair(reply))
+                self._receive(back, answer=True)
+                self.knows(back.to, reply)
+            else:
+                self._receive(back, **more)
+
+    def failed(self, call: Flight, status: str) -> None:
+        """A member's call has ended without a reply."""
+        with self._lock:
+            if call.line is not None and self._nodes[call.source].incarnation == call.caller:
+                about = {"kind": message_kind(call.message), "instance": call.message.instance}
+                self.write(
+                    call.source,
+                    "call_failed",
+                    message=call.line,
+                    to=call.to,
+                    status=status,
+                    **about,
+                )
+
+    def exchanged(
+        self, source: str, to: str, request: protocol.Message, reply: protocol.Message | None
+    ) -> None:
+        """All moments of a call at once, where nothing came between; ``None`` is no reply."""
+        with self._lock:
+            call = self.sent(source, to, request)
+            entered = call and self.delivered(call)
+            if entered and reply and (back := self.replied(entered, reply)):
+                self.returned(back)
+
+    def knows(self, node: str, learn: protocol.Learn) -> None:
+        """A node takes a value as chosen: it says so, or has let itself be told."""
+        with self._lock:
+            own, instance = self._nodes[node], learn.instance
+            if not learn.acceptors:
+                # It names no evidence, so the best that there is speaks for it.
+                pair = self._best_pair(node, instance, learn.value) or _pair(learn)
+                acceptors = tuple(map(node_key, self._acceptors(instance, pair)))
+                learn = replace(learn, ballot=pair.ballot, acceptors=acceptors)
+            elif node_key(node) in learn.acceptors:
+                self._believe(node, instance, _pair(learn))
+            if (instance, learn.value) not in own.learned:
+                own.learned.add((instance, learn.value))
+                self.write(node, "value_learned", instance=instance, **message_fields(learn))
+
+    # --- clients ----------------------------------------------------------------------
+
+    def wished(
+        self, node: str, instance: int, value: str, timeout_ms: int, cause: str | None = None
+    ) -> Line | None:
+        """A client's ``Propose`` goes into a node; ``cause`` is the lab's ``propose_invoked``."""
+        with self._lock:
+            own = self._nodes[node]
+            own.instances[instance].wanted = value
+            return self.write(
+                node,
+                "propose_received",
+                instance=instance,
+                request=own.seq,
+                value=logged_value(value),
+                timeout_ms=timeout_ms,
+                **({} if cause is None else {"cause": cause}),
+            )
+
+    def answered(self, wish: Line | None, answer: ClientAnswer) -> None:
+        """The node's own answer to a wish: not what a client makes of a call that broke."""
+        with self._lock:
+            if wish is None or self._nodes[wish["node"]].incarnation != wish["incarnation"]:
+                return
+            node, instance, value = wish["node"], wish["instance"], answer.value
+            pair = None if value is None else self._best_pair(node, instance, value)
+            self.write(
+                node,
+                "propose_answered",
+                instance=instance,
+                request=wish["request"],
+                outcome="chosen" if answer.outcome == "ok" else answer.outcome,
+                wanted=wish["value"],
+                value=None if value is None else logged_value(value),
+                ballot=None if pair is None else str(pair.ballot),
+                yours=answer.yours,
+                reason=answer.reason[:200],
+            )
+
+    # --- lines ------------------------------------------------------------------------
+
+    def _send(
+        self, source: str, to: str, message: protocol.Message, caller: int, **more: Any
+    ) -> Flight:
+        if isinstance(message, protocol.Learn):
+            self.knows(source, message)
+        line = self.write(
+            source, f"{message_kind(message)}_sent", to=to, **_fields(message), **more
+        )
+        assert line is not None, "who sends is up"
+        return Flight(source, to, message, line_id(line), caller)
+
+    def _receive(self, flight: Flight, **more: Any) -> None:
+        if flight.line is not None:
+            more["cause"] = flight.line
+        event = f"{message_kind(flight.message)}_received"
+        self.write(flight.to, event, source=flight.source, **_fields(flight.message), **more)
+
+    def _grant(self, entered: Flight, reply: protocol.Promise | protocol.Accepted) -> None:
+        """The request's line and the record that a yes stands for."""
+        node, instance = entered.to, reply.instance
+        known = self._nodes[node].instances[instance]
+        pair = None
+        if isinstance(reply, protocol.Accepted):
+            pair = _pair(reply)
+            known.accepted.add(pair)
+        elif reply.accepted is not None:
+            self._believe(node, instance, reply.accepted)
+        before = known.stated
+        after = known.stated = _raised(before, reply.ballot, pair)
+        if after == before:
+            self._receive(entered)
+            return
+        self._receive(
+            entered, before={"acceptor": _acceptor(before)}, after={"acceptor": _acceptor(after)}
+        )
+        self._record(node, instance, after)
+
+    def _record(self, node: str, instance: int, stated: protocol.Stored) -> None:
+        about = {"instance": instance, "record": "acceptor", "number": 0, "guessed": True}
+        self.write(node, "state_persisted", **about, **_acceptor(stated))
+
+    # --- the benefit of the doubt -----------------------------------------------------
+
+    def _may_hold(self, node: str, instance: int, pair: Proposal) -> bool:
+        """Whether a node may have accepted a pair unseen: in a call that was cut, or inside."""
+        own = self._nodes[node]
+        known = own.instances[instance]
+        is_own = pair.ballot.node_id == node_key(node)
+        is_chosen = len(known.have.get(pair, ())) >= self._quorum
+        return pair in known.offered or is_chosen or (is_own and not own.asks_itself)
+
+    def _believe(self, node: str, instance: int, pair: Proposal) -> None:
+        """Write the record of a pair that a node says it has accepted, if that may be so."""
+        own = self._nodes[node]
+        known = own.instances[instance]
+        if own.is_up and pair not in known.accepted and self._may_hold(node, instance, pair):
+            known.accepted.add(pair)
+            known.stated = _raised(known.stated, pair.ballot, pair)
+            self._record(node, instance, replace(known.stated, accepted=pair))
+
+    def _acceptors(self, instance: int, pair: Proposal) -> list[str]:
+        nodes = self._nodes.items()
+        return [node for node, own in nodes if pair in own.instances[instance].accepted]
+
+    def _best_pair(self, node: str, instance: int, value: str) -> Proposal | None:
+        """The pair by which a value is chosen, if need be with this node's unseen acceptance."""
+        pairs = {pair for own in self._nodes.values() for pair in own.instances[instance].accepted}
+        counts = {
+            pair: len(self._acceptors(instance, pair)) for pair in pairs if pair.value == value
+        }
+        for pair in sorted(counts, key=lambda pair: (counts[pair], pair.ballot), reverse=True):
+            if counts[pair] == self._quorum - 1:
+                self._believe(node, instance, pair)
+            if len(self._acceptors(instance, pair)) >= self._quorum:
+                return pair
+        return None
+
+
+def _pair(message: protocol.Accept | protocol.Accepted | protocol.Learn) -> Proposal:
+    return Proposal(message.ballot, message.value)
+
+
+def _fields(message: protocol.Message) -> Line:
+    # A Status about every instance names none.
+    return ({"instance": message.instance} if message.instance else {}) | message_fields(message)
+
+
+def _raised(stated: protocol.Stored, ballot: Ballot, pair: Proposal | None) -> protocol.Stored:
+    if pair is None or (stated.accepted is not None and stated.accepted.ballot > pair.ballot):
+        pair = stated.accepted
+    return replace(stated, promised=max(stated.promised, ballot), accepted=pair)
+
+
+def _acceptor(stated: protocol.Stored) -> Line:
+    fields = stored_fields(1, stated)
+    return {"promised": fields["promised"], "accepted": fields["accepted"]}
+
+
+def _reason(known: _InstanceView, accept: protocol.Accept) -> Line:
+    """The report that an Accept follows, where that is the highest that came."""
+    reports = known.reports.get(accept.ballot, {})
+    highest = max(reports, key=lambda pair: pair.ballot, default=None)
+    if highest is None or highest.value != accept.value:
+        return {}
+    reason: Line = {"reported_by": reports[highest], "reported_ballot": str(highest.ballot)}
+    if known.wanted is not None and known.wanted != accept.value:
+        reason["wanted"] = logged_value(known.wanted)
+    return reason

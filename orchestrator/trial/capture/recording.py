@@ -1,0 +1,115 @@
+"""A witnessed run that no scenario plays: its lines, its verdict, and its folder.
+
+A cluster that the lab's player drives needs only the :class:`Witness`, and ``keep_log``.
+"""
+
+from collections.abc import Mapping
+from functools import cached_property
+from pathlib import Path
+from typing import Final
+
+from orchestrator.harness.log_watcher import Start, Watch
+from orchestrator.results.journal import NODE as LAB
+from orchestrator.results.journal import Journal
+from orchestrator.results.writer import keep_log, new_run_name
+from orchestrator.trial.capture.recorder import Witness
+from orchestrator.trial.targets.base import MECHANISMS, MEMBERS
+from orchestrator.utils.paths import Places
+from paxos.checker import Verdict, check_lines, merge
+from paxos.events import Line, closing_fields, narrate
+
+
+class Recording:
+    """One stranger's node, which runs, among two members that the lab plays.
+
+    Args:
+        name: stands where a scenario's would, and in the folder's.
+        instances: all that will be used, by names of the caller's choice.
+    """
+
+    def __init__(
+        self,
+        name: str,
+        title: str,
+        instances: Mapping[str, int],
+        node: str = "n1",
+        *,
+        acceptors_only: bool = False,
+        world: str = "local",
+    ) -> None:
+        self._node = node
+        self._watch = Watch(instances)
+        self._watch.begin({member: Start(1, 1) for member in MEMBERS})
+        self._journal = Journal(self._watch.put)
+        self.witness: Final = Witness(
+            MEMBERS, self._put, played=set(MEMBERS) - {node}, acceptors_only=acceptors_only
+        )
+        self._step_count = 0
+        # A guest's call is no turning point of the stage, so a heading must tell it.
+        self._narrates = acceptors_only and len(instances) == 1
+        self._first = self._journal.write(
+            "run_started",
+            run=name,
+            scenario=name,
+            title=title,
+            world=world,
+            members=list(MEMBERS),
+            instances=dict(instances),
+            predict="",
+            begins={member: f"{member}/1/1" for member in MEMBERS},
+            settings={},
+            fresh=True,
+        )
+        for member in MEMBERS:
+            self.witness.started(member)
+
+    def say(self, heading: str) -> None:
+        """Begin a step, for whoever watches the run."""
+        self._step_count += 1
+        self._journal.write("step_started", step=self._step_count, say=heading)
+
+    def killed(self, fault: str = "kill") -> None:
+        """The stranger's process was ended, by ``kill`` or ``power_loss``."""
+        self.witness.ended(self._node)
+        if self._narrates:
+            self.say(f"{self._node} {'is killed' if fault == 'kill' else 'loses power'}.")
+        self._fault("fault_applied", fault, "its process is gone")
+
+    def started(self) -> None:
+        """It serves again."""
+        self._fault(
+            "fault_undone", "kill", f"incarnation {self.witness.started(self._node)} serves"
+        )
+
+    def lines(self) -> list[Line]:
+        """End the run; its lines, merged."""
+        return merge(line for own in self._logs.values() for line in own)
+
+    def verdict(self) -> Verdict:
+        """End the run, and judge it."""
+        return check_lines([line for own in self._logs.values() for line in own])
+
+    def keep(self, places: Places, title: str | None = None) -> Path:
+        """End the run, and write its folder, under a better title if there is one by now."""
+        self._first["run"] = new_run_name(places, self._first["scenario"])
+        self._first["title"] = title or self._first["title"]
+        return keep_log(places, self._logs)
+
+    def _put(self, lines: list[Line]) -> None:
+        if self._narrates and lines[0]["event"].endswith("_sent"):
+            self.say(narrate(lines[0]).replace("'", ""))
+        self._watch.put(lines)
+
+    def _fault(self, event: str, fault: str, evidence: str) -> None:
+        how = MECHANISMS[self._first["world"]]
+        about = {"targets": [self._node], "mechanism": how, "detail": {}, "elapsed_ms": 0}
+        self._journal.write(event, fault=fault, evidence=evidence, **about)
+
+    @cached_property
+    def _logs(self) -> dict[str, list[Line]]:
+        self.witness.close()
+        self._journal.write("run_finished", completed=True, reason="")
+        lines = [line for member in MEMBERS for line in self._watch.of_node(member)]
+        starts = dict.fromkeys(MEMBERS, (1, 1))
+        self._journal.write(**closing_fields(lines, starts, self._first["instances"]))
+        return {node: self._watch.of_node(node) for node in (*MEMBERS, LAB)}

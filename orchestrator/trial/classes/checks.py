@@ -1,0 +1,239 @@
+"""Somebody's classes before explorer, fuzz and real processes.
+
+Nothing is called broken on the explorer's word: its model leaves out what the lab's own roles
+do not need. What it finds is played in the simulator, and the checker judges that log.
+"""
+
+import contextlib
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from pathlib import Path
+from typing import Any, Final
+
+from node.runtime.shutdown import EXIT_BUG, EXIT_CONFIGURATION
+from orchestrator.backends.base import Unsafe
+from orchestrator.backends.local.cluster import LocalCluster
+from orchestrator.backends.readiness import make_whole
+from orchestrator.backends.rpc import Clients
+from orchestrator.console.summary import digest
+from orchestrator.harness import simulation
+from orchestrator.harness.runner import Runner
+from orchestrator.results import writer
+from orchestrator.trial.classes.purity import Guard
+from orchestrator.trial.report import Outcome, Result
+from orchestrator.trial.targets.process import last_rows
+from orchestrator.utils.paths import Places
+from paxos import explorer
+from paxos.checker import check_lines
+from paxos.events.rules import OWN_CLASSES
+from paxos.explorer import schedule
+from paxos.explorer.latecomer import LatecomerSearch
+from paxos.lab.run import RunRecord
+from paxos.parts import accused_of
+from paxos.protocol import Roles
+from paxos.scenario import ScenarioError, parse
+from paxos.simulator import fuzz, shrink
+from paxos.simulator.parts import Parts
+from paxos.simulator.player import play
+
+_MODELS: Final = (
+    explorer.Model(3, proposing=1, values=1, ballots=1, crashes=1, whole_steps=True),
+    explorer.Model(3, proposing=1, values=1, ballots=2, whole_steps=True),
+    explorer.Model(3, proposing=2, values=2, ballots=2, whole_steps=True),
+)
+"""Smallest first; with the lab's own roles the first is searched to its end."""
+_LATE: Final = explorer.Model(3, proposing=1, values=1, ballots=3, whole_steps=True)
+"""Of this one only the orders in which requests reach n3 are searched."""
+_STATE_LIMIT_COUNT: Final = 100_000
+"""No level of a model is begun beyond this. A class that counts its calls has no last state."""
+_SEED_COUNT: Final = 200
+"""Within so many the fuzz finds every broken variant of the lab."""
+_SHRINK_LINE_COUNT: Final = 50_000
+"""About so many lines are spent on making a run shorter; one that never decides is long."""
+_STORY_ROW_COUNT: Final = 12
+_ONE_ROW: Final = 1_000
+"""A width at which nothing is wrapped."""
+
+_ON_PROCESSES: Final = {
+    "version": 1,
+    "title": "rivals, a kill and a power loss",
+    "predict": "Is every client told the same value?",
+    "nodes": 3,
+    "instances": ["fruit"],
+    "steps": [
+        {"say": "Nobody is told what is chosen.", "hold": {"name": "news", "kinds": "learn"}},
+        {"propose": {"name": "apple", "at": "n1", "value": "apple", "background": True}},
+        {"propose": {"name": "pear", "at": "n2", "value": "pear"}},
+        {"say": "All lose power, and n1 stays away.", "power_loss": "all"},
+        {"start": ["n2", "n3"]},
+        {"propose": {"name": "plum", "at": "n3", "value": "plum"}},
+        {"say": "n2 is killed, and n1 comes back.", "kill": "n2"},
+        {"start": "n1"},
+        {"release": {"name": "news"}},
+        {"propose": {"name": "fig", "at": "n1", "value": "fig"}},
+    ],
+    "expectations": [{"answer": {"of": one, "outcome": "ok"}} for one in ("pear", "plum", "fig")],
+    "must_happen": [{"fact": "a disk was read", "lines": {"event": "state_recovered"}}],
+    "notice": "Only what was persisted has carried the value through the power loss.",
+}
+
+
+class Judges:
+    """The parts of a trial of classes. Their work is counted, so load changes no verdict.
+
+    Args:
+        folder: for disks; somebody else removes it.
+    """
+
+    def __init__(self, guard: Guard, classes: Mapping[str, Any], folder: Path) -> None:
+        self._guard = guard
+        self._folder = folder
+        self._parts = Parts(Roles(**classes), name=OWN_CLASSES)
+        self._accused = accused_of(self._parts)
+        self._places = Places.from_environment()
+
+    def explore(self) -> Result:
+        """Every schedule of some small models, the shortest first."""
+        searched: list[explorer.Explored] = []
+        doubted: list[str] = []
+        for model in (*_MODELS, _LATE):
+            while True:
+                rules = [rule for rule in explorer.ALWAYS if rule not in doubted]
+                try:
+                    found = self._searched(model, rules)
+                except (AssertionError, IndexError):
+                    return Result(Outcome.NOT_JUDGED, "it does what the model has no place for")
+                if not (broken := [rule for rule in rules if rule in found.traces]):
+                    break
+                rule = min(broken, key=lambda rule: len(found.traces[rule]))
+                if result := self._confirmed(found, rule):
+                    return result
+                doubted.append(rule)
+            searched.append(found)
+        if doubted:
+            return Result(
+                Outcome.NOT_JUDGED, f"the model doubts {', '.join(doubted)}; no run confirms it"
+            )
+        if not any("chosen" in found.traces for found in searched):
+            # The fuzz has all timers, and says whether that is the class's fault.
+            return Result(Outcome.NOT_JUDGED, "no schedule of the model chooses a value")
+        return Result(Outcome.KEPT, _extent(searched))
+
+    def fuzz(self) -> Result:
+        """Random faults in virtual time, after which a value must be learned."""
+        tally = fuzz.Tally()
+        found = fuzz.find(range(1, _SEED_COUNT + 1), self._parts, tally=tally)
+        if found is None:
+            doubts = f", {tally.unknown_count} with a rule in doubt" if tally.unknown_count else ""
+            return Result(Outcome.KEPT, f"{tally.seed_count} runs with random faults{doubts}")
+        run_limit = _SHRINK_LINE_COUNT // len(found.lines)
+        least = shrink.shrink(found, self._parts, run_limit=run_limit).outcome
+        played = shrink.replayed(least, self._parts)
+        run = self._saved(simulation.Place(played.members), played.record)
+        detail = f"seed {least.plan.seed}, {least.plan.node_count} nodes"
+        if run.verdict.violations:
+            return _broken(run, detail, _story(played.record))
+        if least.rule != fuzz.LIVENESS or played.failure is None:
+            sentence = f"{least.rule} seemed broken, but not when the run was played again."
+            return Result(Outcome.UNUSABLE, detail, sentence=sentence, run=run.folder)
+        is_chosen = all(run.verdict.chosen.values())
+        lack = (
+            "not every node learns the value" if is_chosen else "no value is chosen in an instance"
+        )
+        sentence = f"All faults have ended and a majority is up, but {lack}."
+        story = _story(played.record)
+        return Result(Outcome.BROKEN, detail, least.rule, sentence, story, run.folder)
+
+    def processes(self) -> Result:
+        """One story on real nodes, with their disks and gRPC."""
+        if self._guard.replies_unasked:
+            return Result(Outcome.NOT_JUDGED, "on the wire only a caller gets a reply, and one")
+        scenario = replace(parse(OWN_CLASSES, _ON_PROCESSES), variant=OWN_CLASSES)
+        unsafe = Unsafe(OWN_CLASSES, classes=str(self._guard.path))
+        with contextlib.closing(LocalCluster(Places(self._folder), 3, unsafe)) as cluster:
+            cluster.open()
+            with contextlib.closing(Clients(cluster)) as clients:
+                make_whole(cluster, clients)
+                name = writer.new_run_name(self._places, OWN_CLASSES)
+                played = Runner(cluster, clients).play(scenario, name)
+            run = writer.collect(self._places, cluster, played)
+            ends = {node: cluster.wait_exit(node, 0) for node in cluster.members}
+            failed = [
+                node
+                for node, end in ends.items()
+                if end and end.code in (EXIT_BUG, EXIT_CONFIGURATION)
+            ]
+            complaint = cluster.complaint(failed[0]) if failed else ""
+        if run.verdict.violations:
+            return _broken(run, scenario.title, _story(played))
+        if complaint:
+            sentence = "A real node ended by itself."
+            return Result(
+                Outcome.UNUSABLE,
+                sentence=sentence,
+                run=run.folder,
+                output=last_rows(complaint.encode()),
+            )
+        if run.exit_code:
+            # Real time decides here, so this accuses nobody.
+            why = run.unmet[0].evidence if run.unmet else run.verdict.summary()
+            sentence = f"The run on real processes did not come to its end: {why}"
+            return Result(Outcome.OUT_OF_TIME, sentence=sentence, run=run.folder)
+        return Result(Outcome.KEPT, scenario.title, run=run.folder)
+
+    def _searched(self, model: explorer.Model, rules: Sequence[str]) -> explorer.Explored:
+        if model is not _LATE:
+            return explorer.explore(model, self._accused, until=rules, limit=_STATE_LIMIT_COUNT)
+        # Each of its states takes far longer.
+        search = LatecomerSearch(explorer.Tables(model, self._accused))
+        return search.run(rules, _STATE_LIMIT_COUNT // 50, None)
+
+    def _confirmed(self, found: explorer.Explored, rule: str) -> Result | None:
+        """A counterexample, if the checker finds a rule broken when it is played."""
+        trace, model = found.traces[rule], found.model
+        self._guard.ask_again()
+        title = f"{self._guard.path.name} breaks {rule}"
+        try:
+            data = schedule.scenario(trace, model, self._accused, title=title, breaks=rule)
+            played = play(parse(OWN_CLASSES, data), model.nodes, 1, self._parts)
+        except (schedule.NotPlayable, ScenarioError):
+            return None
+        if not check_lines(played.world.lines).violations:
+            return None
+        run = self._saved(simulation.Place(played.members), played.record)
+        bounds = replace(model, whole_steps=False).bounds
+        story = [schedule.told_move(move) for move in trace]
+        way = "a way" if model is _LATE else "the shortest way"
+        return _broken(run, f"{way} within {bounds}", story)
+
+    def _saved(self, place: simulation.Place, played: RunRecord) -> writer.Result:
+        self._guard.ask_again()
+        name = writer.new_run_name(self._places, OWN_CLASSES)
+        return writer.collect(self._places, place, replace(played, run=name))
+
+
+def _broken(run: writer.Result, detail: str, story: Sequence[str]) -> Result:
+    first = run.verdict.violations[0]
+    return Result(Outcome.BROKEN, detail, first.rule, f"{first.sentence}.", story, run.folder)
+
+
+def _story(played: RunRecord) -> list[str]:
+    lines = [line for own in played.world.logs().values() for line in own]
+    told = digest(lines, list(played.instances.values()), _STORY_ROW_COUNT, _ONE_ROW)
+    return [row.strip() for row, is_heading in told.rows if not is_heading]
+
+
+def _extent(searched: Sequence[explorer.Explored]) -> str:
+    """What was searched, so that nobody takes it for a proof."""
+    told = [f"{sum(found.distinct for found in searched):,} states of 3 nodes"]
+    for found in searched:
+        model = found.model
+        ballots = (
+            "rivals" if model.proposing > 1 else "a retry" if model.ballots > 1 else "a ballot"
+        )
+        if model is _LATE:
+            ballots = "3 ballots at one acceptor"
+        crash = " and a crash" if model.crashes else ""
+        depth = "all schedules" if found.complete else f"up to {found.progress.depth - 1} steps"
+        told.append(f"{ballots}{crash}: {depth}")
+    return "; ".join(told)

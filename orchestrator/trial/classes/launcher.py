@@ -1,0 +1,81 @@
+"""The trial of a file of classes: a worker below a keeper, and the rows that it leaves."""
+
+import json
+import re
+import time
+from collections.abc import Callable, Iterator, Sequence
+from pathlib import Path
+from typing import Any, Final
+
+from node.custom_roles import place
+from orchestrator.trial.report import Outcome, Result
+from orchestrator.trial.runner import troubled
+from orchestrator.trial.targets.base import TimeIsUp, Trouble
+from orchestrator.trial.targets.process import LocalProgram, Processes
+from orchestrator.utils import interpreter
+
+PARTS: Final = ("class.explorer", "class.fuzz", "class.processes")
+TIME_S: Final = 30
+HEADING: Final = "heading"
+STACK: Final = "stack"
+"""The worker leaves a file of JSON for the heading and for each part, and this one if it dies."""
+
+_LOOK_S: Final = 0.05
+_FRAME: Final = re.compile(r'File "(.*)", line (\d+)')
+
+
+def play(
+    path: Path, parts: Sequence[str], time_s: int | None, say: Callable[[str], None]
+) -> Iterator[tuple[str, Result]]:
+    """Play the parts, up to the first that fails."""
+    path, time_s = path.resolve(), time_s or TIME_S
+    deadline = time.monotonic() + time_s
+    words = interpreter.command(f"{__package__}.worker", str(path), str(time_s), *parts)
+    # A class that walks through a set shall do the same in every trial.
+    with LocalProgram(words, interpreter.surroundings() | {"PYTHONHASHSEED": "0"}).node() as worker:
+        stopped = ""
+        for part in parts:
+            if stopped:
+                yield part, Result(Outcome.NOT_JUDGED, stopped)
+                continue
+            try:
+                if part == parts[0]:
+                    worker.start()
+                    if heading := _awaited(worker, HEADING, path, deadline):
+                        say(heading)
+                told = _awaited(worker, part, path, deadline)
+                run = told["run"] and Path(told["run"])
+                result = Result(**told | {"outcome": Outcome(told["outcome"]), "run": run})
+            except Trouble as trouble:
+                result = troubled(trouble)
+            if is_last(result):
+                stopped = f"{result.outcome} above"
+            yield part, result
+
+
+def is_last(result: Result) -> bool:
+    """Whether no part is played after this one."""
+    return result.outcome not in (Outcome.KEPT, Outcome.NOT_JUDGED)
+
+
+def _awaited(worker: Processes, name: str, path: Path, deadline: float) -> Any:
+    while True:
+        ended = worker.ended()
+        if (file := worker.state_dir / name).exists():
+            return json.loads(file.read_bytes())
+        if ended:
+            raise _death(worker, ended, path)
+        if time.monotonic() > deadline:
+            raise TimeIsUp("")
+        time.sleep(_LOOK_S)
+
+
+def _death(worker: Processes, ended: str, path: Path) -> Trouble:
+    """Why a worker is gone, from the stack that ``faulthandler`` wrote, innermost frame first."""
+    file = worker.state_dir / STACK
+    stack = file.read_bytes().decode("unicode_escape", "replace") if file.exists() else ""
+    where = place(path, [(name, int(line)) for name, line in reversed(_FRAME.findall(stack))])
+    if stack.startswith("Timeout"):
+        sentence = f"{where}: it does not return. A handler must not wait, or loop for ever."
+        return TimeIsUp(sentence if where else "", worker.output())
+    return Trouble(f"{where or path.name}: the process that ran it {ended}.", worker.output())

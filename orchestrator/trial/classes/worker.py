@@ -1,0 +1,70 @@
+"""The process in which somebody's classes run: ``FILE SECONDS PART...``."""
+
+import faulthandler
+import json
+import os
+import sys
+import threading
+import time
+from pathlib import Path
+from typing import Final
+
+from node.custom_roles import BadClass
+from orchestrator.trial.classes import launcher
+from orchestrator.trial.classes.checks import Judges
+from orchestrator.trial.classes.purity import Guard
+from orchestrator.trial.report import Outcome, Result
+from orchestrator.utils.errors import LabError
+
+_HANG_SHARE: Final = 1 / 6
+"""So much of the trial's time may one call take."""
+
+
+def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
+    def leave(name: str, told: object) -> None:
+        (folder / "draft").write_text(json.dumps(told, default=str), encoding="utf-8")
+        (folder / "draft").replace(folder / name)
+
+    guard = Guard(path)
+    stack = os.open(folder / launcher.STACK, os.O_WRONLY | os.O_CREAT)
+    faulthandler.enable(stack)
+    threading.Thread(target=_watch, args=(guard, time_s * _HANG_SHARE, stack), daemon=True).start()
+    # It would leave no line to be named.
+    os._exit = sys.exit  # type: ignore[assignment]
+    try:
+        classes = guard.load()
+    except BadClass as error:
+        leave(launcher.HEADING, "")
+        leave(parts[0], vars(Result(Outcome.UNUSABLE, sentence=str(error))))
+        return
+    names = ", ".join(f"{one.__name__} as {role}" for role, one in classes.items())
+    leave(launcher.HEADING, f"In the lab's nodes: {names}.\n")
+    judges = Judges(guard, classes, folder)
+    plays = dict(zip(launcher.PARTS, (judges.explore, judges.fuzz, judges.processes), strict=True))
+    for part in parts:
+        try:
+            result = plays[part]()
+            guard.ask_again()
+        except (BadClass, LabError) as error:
+            result = Result(Outcome.UNUSABLE, sentence=str(error))
+        except Exception as error:  # The root of the process.
+            sentence = f"The lab cannot go on with what {path.name} does: {error!r}."
+            result = Result(Outcome.UNUSABLE, sentence=sentence)
+        leave(part, vars(result))
+        if launcher.is_last(result):
+            return
+
+
+def _watch(guard: Guard, limit_s: float, stack: int) -> None:
+    """Put the end off while calls return. It comes even if one keeps the interpreter's lock."""
+    seen = None
+    while True:
+        call = guard.call
+        if call is None or call is not seen:
+            faulthandler.dump_traceback_later(limit_s, file=stack, exit=True)
+        seen = call
+        time.sleep(min(limit_s / 10, 0.5))
+
+
+if __name__ == "__main__":
+    _main(Path(os.environ["PAXOS_STATE_DIR"]), Path(sys.argv[1]), int(sys.argv[2]), sys.argv[3:])

@@ -1,0 +1,1 @@
+"""Checks that run several nodes of the implementation under test as a cluster."""

@@ -1,0 +1,256 @@
+"""The parts of a trial that judge whole nodes: plays on a cluster, and the checker's word."""
+
+import contextlib
+import time
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import replace
+from pathlib import Path
+from typing import Final
+
+from orchestrator.results.journal import NODE as LAB
+from orchestrator.results.writer import keep_log, new_run_name
+from orchestrator.scenarios import catalog
+from orchestrator.scenarios.files import read_scenario
+from orchestrator.trial.cluster import schedules
+from orchestrator.trial.cluster.world import RelayedWorld, relayed
+from orchestrator.trial.proposer.failures import sentence_of
+from orchestrator.trial.report import Outcome, Result
+from orchestrator.trial.runner import Part, Trial, troubled
+from orchestrator.trial.targets.base import TimeIsUp, Trouble
+from orchestrator.utils.paths import Places
+from paxos.checker import Verdict, Violation, check_lines
+from paxos.events import Line, closing_fields, line_id
+from paxos.lab.errors import StepFailed
+from paxos.lab.run import Player
+from paxos.scenario import model as do
+
+SEED: Final = 1
+"""The same for everybody: a course grades with it."""
+
+_SCENARIO_NODE_COUNT: Final = 5
+_LEAST_ROUND_COUNT: Final = 2
+_MOST_ROUND_COUNT: Final = 200
+_RANDOM_S: Final = 30.0
+_RESERVE_S: Final = 4.0
+"""For the last round, and the checker."""
+_LONG_ROUND_S: Final = 15.0
+_READ_LIMIT_MS: Final = 5_000
+_READ_PAUSE_S: Final = 0.2
+_STORY_LIMIT_COUNT: Final = 6
+_ABOUT_ACCEPTANCES: Final = ("R5", "R7", "agreement")
+
+
+def _patience_s(trial: Trial) -> float:
+    """How long a step waits for what may never come; more time makes the lab more patient."""
+    return min(max(trial.left_s() / 40, 1.0), 10.0)
+
+
+def traps(trial: Trial) -> Result:
+    """Set each trap once."""
+    return judge(trial, "traps", schedules.TRAP_NODE_COUNT, schedules.traps(_patience_s(trial)))
+
+
+def scenarios(trial: Trial) -> Result:
+    """Play those of the lab's scenarios that need nothing of a node's inside."""
+    known = [read_scenario(catalog.FOLDER / f"{name}.yaml") for name in catalog.ORDER]
+    inside = [one.name for one in known if schedules.needs_inside(one)]
+    played = [
+        schedules.of_scenario(one, _patience_s(trial)) for one in known if one.name not in inside
+    ]
+    result = judge(trial, "scenarios", _SCENARIO_NODE_COUNT, played)
+    if result.outcome is not Outcome.KEPT:
+        return result
+    return replace(result, detail=f"{result.detail}; {', '.join(inside)} (they need its inside)")
+
+
+def random_faults(trial: Trial) -> Result:
+    """Play rounds of random faults for as long as another one fits into the time."""
+    # It is the last part, so the trial's spare time may make up its half minute.
+    ends = max(trial.share_ends, time.monotonic() + _RANDOM_S) if trial.has_time() else 0
+
+    def rounds() -> Iterator[schedules.Play]:
+        for count, play in zip(
+            range(_MOST_ROUND_COUNT), schedules.random_plays(SEED), strict=False
+        ):
+            left_s = trial.deadline - time.monotonic()
+            if count < _LEAST_ROUND_COUNT:
+                yield play
+            elif left_s > _RESERVE_S and time.monotonic() < ends:
+                yield replace(play, is_extra=left_s < _LONG_ROUND_S)
+
+    return judge(trial, "rounds", len(schedules.RANDOM_MEMBERS), rounds())
+
+
+_NEEDS: Final = frozenset({"Prepare", "Accept", "Propose"})
+PARTS: Final = (
+    Part("cluster.traps", traps, 8, _NEEDS),
+    Part("cluster.scenarios", scenarios, 17, _NEEDS),
+    Part("cluster.random", random_faults, _RANDOM_S, _NEEDS),
+)
+
+
+def judge(trial: Trial, what: str, node_count: int, played: Iterable[schedules.Play]) -> Result:
+    """Play on one cluster, and judge; ``what`` says in the plural what the plays are."""
+    run = _played(trial, what, node_count, played)
+    verdict = run.verdict()
+    if verdict.violations:
+        play = run.plays[verdict.violations[0].instance]
+        # Alone, for a short run. Where that goes another way, the first is proof enough.
+        with contextlib.suppress(Trouble):
+            alone = _played(trial, what, node_count, [play]) if len(run.names) > 1 else run
+            if (again := alone.verdict()).violations:
+                run, verdict = alone, again
+        first = verdict.violations[0]
+        sentence = f"In instance {first.instance}, {sentence_of(first)}."
+        detail = f"in {play.name!r}, on {node_count} nodes"
+        story = _story(first, run.world.logs())
+        return Result(Outcome.BROKEN, detail, first.rule, sentence, story, run.keep())
+    if run.trouble is not None:
+        return replace(troubled(run.trouble), run=run.keep())
+    if not verdict.ok:
+        return Result(Outcome.NOT_JUDGED, verdict.unknown[0].reason, run=run.keep())
+    detail = f"{len(run.names)} {what} on {node_count} nodes"
+    if run.astray:
+        detail += f"; went another way, and ended early: {', '.join(run.astray)}"
+    unseen = (f"{', '.join(rules)} ({why})" for why, rules in verdict.not_judged.items())
+    # A cluster is there to agree: where that cannot be seen, it has earned no points.
+    is_blind = any("agreement" in rules for rules in verdict.not_judged.values())
+    outcome = Outcome.NOT_JUDGED if is_blind else Outcome.KEPT
+    return Result(outcome, f"{detail}. Not judged: {'; '.join(unseen)}", run=run.keep())
+
+
+def _played(trial: Trial, what: str, node_count: int, played: Iterable[schedules.Play]) -> "_Run":
+    trial.left_s()
+    with relayed(trial.program, node_count, SEED, trial.deadline) as world:
+        run = _Run(trial, world, what)
+        world.start(world.members)
+        for play in played:
+            try:
+                run.play(play)
+            except Trouble as trouble:
+                if isinstance(trouble, TimeIsUp) and play.is_extra:
+                    run.names.pop()
+                else:
+                    run.trouble = trouble
+                break
+    run.finish()
+    return run
+
+
+class _Run:
+    """Plays, one after the other on one cluster: to start nodes takes longer than most of them.
+
+    Attributes:
+        plays: by the numbers of their instances.
+        names: of those that were begun.
+        astray: of those in which a step waited in vain.
+    """
+
+    def __init__(self, trial: Trial, world: RelayedWorld, what: str) -> None:
+        self.world = world
+        self.plays: dict[int, schedules.Play] = {}
+        self.names: list[str] = []
+        self.astray: list[str] = []
+        self.trouble: Trouble | None = None
+        self._trial = trial
+        self._starts = dict.fromkeys(world.members, (1, 1))
+        self._player = Player(world)
+        heading = f"try-{what}", f"Your own nodes: {what}", ""
+        self._player.begin(heading[0], heading, self._starts, {})
+        # Its instances are filled in as they are played.
+        self._first = world.logs()[LAB][0]
+
+    def play(self, play: schedules.Play) -> None:
+        """Play as far as the nodes go along; then mend all, and ask every node."""
+        world, stage = self.world, self._player.stage
+        numbers = {name: number for number, name in enumerate(play.instances, len(self.plays) + 1)}
+        self._first["instances"].update({f"{play.name}: {name}": n for name, n in numbers.items()})
+        self.plays.update(dict.fromkeys(numbers.values(), play))
+        self.names.append(play.name)
+        world.turn_to(numbers)
+        world.write("step_started", step=len(self.names), say=play.name)
+        try:
+            self._player.play(play.script, self._give)
+        except StepFailed:
+            self.astray.append(play.name)
+        stage.faults.undo_all()
+        stage.faults.start(stage.faults.down)
+        for node in world.members:
+            self._read(node, play)
+        stage.operations.give_up()
+        world.look()
+
+    def finish(self) -> None:
+        """Write the last lines."""
+        self._player.finish(None if self.trouble is None else str(self.trouble) or "time is up")
+        lines = [line for node in self.world.members for line in self.world.watch.of_node(node)]
+        self.world.write(**closing_fields(lines, self._starts, self._first["instances"]))
+
+    def verdict(self) -> Verdict:
+        """Of all lines so far."""
+        return check_lines([line for own in self.world.logs().values() for line in own])
+
+    def keep(self) -> Path:
+        """Write its folder."""
+        places = Places.from_environment()
+        self._first["run"] = new_run_name(places, self._first["scenario"])
+        return keep_log(places, self.world.logs())
+
+    def _give(self, number: int, step: do.Step) -> bool:
+        self._trial.left_s()
+        return self._player.give(number, step)
+
+    def _read(self, node: str, play: schedules.Play) -> None:
+        """Wish for another value until the node names a chosen one, in each instance.
+
+        It takes neither ``Learn`` nor ``Status``, and a cluster that does nothing cannot pass.
+        """
+        world, operations = self.world, self._player.stage.operations
+        left, reason = play.instances, None
+        while time.monotonic() < self._trial.deadline:
+            wish = do.Propose("", node, f"plum of {node}", "", timeout_ms=_READ_LIMIT_MS)
+            asked = {name: operations.begin(replace(wish, instance=name)) for name in left}
+            operations.wait(asked.values(), world.deadline(self._trial.deadline - time.monotonic()))
+            if not (left := [name for name in left if asked[name].outcome != "ok"]):
+                return
+            world.look()
+            if reason is None and self.verdict().violations:
+                break
+            reason = asked[left[0]].reason or reason or ""
+            time.sleep(_READ_PAUSE_S)
+        raise TimeIsUp(
+            f"After {play.name!r} all nodes ran and all links carried, but the time was up before "
+            f"{node} told a client a chosen value."
+            + (f" Its last answer: {reason[:200]!r}." if reason else "")
+        )
+
+
+def _story(violation: Violation, logs: Mapping[str, list[Line]]) -> list[str]:
+    """What led to a breach in its instance: wishes, the lines that prove it, and crashes."""
+    at = violation.at
+    before = [line for own in logs.values() for line in own if line["at_ns"] < at["at_ns"]]
+    before.sort(key=lambda line: line["at_ns"])
+
+    def of(event: str) -> list[Line]:
+        return [
+            one for one in before if one["event"] == event and one["instance"] == violation.instance
+        ]
+
+    # A message is told once, and an acceptance by its reply: the lines of disks are guessed.
+    causes = {line.get("cause") for line in violation.lines}
+    proof = [
+        line
+        for line in violation.lines
+        if line["at_ns"] < at["at_ns"] and line_id(line) not in causes and "guessed" not in line
+    ]
+    if violation.rule in _ABOUT_ACCEPTANCES:
+        proof += reversed(of("accepted_sent"))
+    proof = [at, *proof[:_STORY_LIMIT_COUNT]]
+    wishes = of("propose_received")
+    steps = {line["at_ns"]: violation.tell(line) for line in (*wishes[:2], *wishes[-1:], *proof)}
+    since_ns, nodes = min(line["at_ns"] for line in proof), {line["node"] for line in proof}
+    for line in before:
+        if line["event"] == "node_started" and line["node"] in nodes and line["at_ns"] > since_ns:
+            steps[line["at_ns"]] = f"{line['node']} is ended, and started again."
+            nodes.remove(line["node"])
+    return [steps[at_ns] for at_ns in sorted(steps)]

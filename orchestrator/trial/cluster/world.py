@@ -1,0 +1,256 @@
+"""Strangers' nodes, with relays between them, as a world of the lab."""
+
+import asyncio
+import contextlib
+import re
+import signal
+import threading
+from collections.abc import Callable, Coroutine, Iterator, Mapping, Sequence
+from dataclasses import replace
+from typing import Any, Final, Protocol, Self, TypeVar, runtime_checkable
+
+from node.wire import paxos_pb2 as wire
+from orchestrator.backends.rpc import at_once
+from orchestrator.harness.log_watcher import Start, Watch
+from orchestrator.harness.world import WatchedWorld
+from orchestrator.trial.capture.proxies import Relays
+from orchestrator.trial.capture.recorder import Witness
+from orchestrator.trial.targets.base import MECHANISMS, Program, ProgramNode, Trouble
+from orchestrator.utils.signals import undisturbed
+from paxos.events import Line, node_key
+from paxos.faults import scripted
+from paxos.faults.gate import Action, Rule
+from paxos.lab.world import KILLED, ClientAnswer, Exit, Way, both_ways
+from paxos.scenario import Lines
+from paxos.scenario import model as do
+from paxos.scenario.verb import DOWN
+
+_Got = TypeVar("_Got")
+_STOP_LIMIT_S: Final = 1.0
+_REQUESTS: Final = ("prepare", "accept", "learn")
+
+
+@runtime_checkable
+class Cabled(Protocol):
+    """A node with a real cable for its calls to each peer: a cut takes it, besides the gate."""
+
+    def unplug(self, peer: str) -> None:
+        """Take it away."""
+
+    def plug(self, peer: str) -> None:
+        """Give it back."""
+
+
+@contextlib.contextmanager
+def relayed(program: Program, node_count: int, seed: int, until: float) -> Iterator["RelayedWorld"]:
+    """A world of a program's nodes, not started; none is waited for beyond ``until``."""
+    members = [f"n{number}" for number in range(1, node_count + 1)]
+    with contextlib.ExitStack() as held:
+        nodes = {name: held.enter_context(program.node(name)) for name in members}
+        world = RelayedWorld(program.world, nodes, seed, until)
+        yield held.enter_context(contextlib.closing(world))
+
+
+class RelayedWorld(WatchedWorld):
+    """It has processes and links, and nothing of the nodes' inside."""
+
+    def __init__(
+        self, name: str, nodes: Mapping[str, ProgramNode], seed: int, until: float
+    ) -> None:
+        super().__init__(Watch({}))
+        self.name, self.members = name, tuple(nodes)
+        self.watch.begin({node: Start(1, 1) for node in self.members})
+        self.witness: Final = Witness(self.members, self.watch.put)
+        self._nodes = nodes
+        self._cabled = {at: node for at, node in nodes.items() if isinstance(node, Cabled)}
+        self._until = until
+        self._relays = Relays(self.witness, seed)
+        self._conditions = dict.fromkeys(self.members, DOWN)
+        self._rules: dict[str, list[Rule]] = {}
+        self._cuts: dict[str, Sequence[Way]] = {}
+        self._loop = asyncio.new_event_loop()
+        self._closed = asyncio.Event()
+        self._thread = threading.Thread(target=self._serve, name="relays", daemon=True)
+        self._thread.start()
+
+    def close(self) -> None:
+        """End nodes and relays."""
+        with undisturbed():
+            try:
+                at_once(lambda node: node.kill(), self._nodes.values())
+            finally:
+                self._loop.call_soon_threadsafe(self._closed.set)
+                self._thread.join()
+
+    def turn_to(self, instances: Mapping[str, int]) -> None:
+        """From now on names mean these instances, and waits see only new lines of theirs."""
+        self.instances, self.watch.lines = instances, Lines(instances)
+
+    def look(self) -> None:
+        """Raise ``Trouble`` if a node has ended by itself, or has sent what cannot be read."""
+        for name, node in self._nodes.items():
+            if self._conditions[name] != DOWN and (why := node.ended()):
+                raise Trouble(f"{name} {why} in a cluster of {len(self.members)}.", node.output())
+            if why := self._relays.nonsense.get(name):
+                raise Trouble(f"{name} sent a message that cannot be read: {why}.")
+
+    def logs(self) -> dict[str, list[Line]]:
+        if self._relays.bug is not None:
+            raise self._relays.bug
+        # Between two messages: no line is there without its cause.
+        return super().logs() if self._loop.is_closed() else self._do(super().logs)
+
+    def line_count(self, *, of_lab: bool) -> int:
+        return len(self.watch.lines.all)
+
+    def undisturbed(self) -> contextlib.AbstractContextManager[None]:
+        # Nothing outlives the run, and a start that hangs must not keep an interrupt waiting.
+        return contextlib.nullcontext()
+
+    # --- processes and clients ----------------------------------------------------------
+
+    def mechanism(self, fault: str) -> str:
+        if fault == "cut":
+            return "cable" if self._cabled else "gate"
+        return MECHANISMS[self.name]
+
+    def condition(self, node: str) -> str:
+        return self._conditions[node]
+
+    def end(self, verb: str, nodes: Sequence[str]) -> list[Exit]:
+        def end(name: str) -> Exit:
+            node, exit_ = self._nodes[name], None
+            if verb == "stop":
+                node.stop()
+                exit_ = self.wait_exit(name, _STOP_LIMIT_S)
+            node.kill()
+            self._await(self._relays.end(name))
+            self._conditions[name] = DOWN
+            return exit_ or Exit(KILLED, "SIGKILL")
+
+        self.look()
+        return at_once(end, nodes)
+
+    def start(self, nodes: Sequence[str]) -> list[int]:
+        def start(name: str) -> int:
+            acceptors = self._await(self._relays.open(name))
+            incarnation = self.witness.started(name)
+            self._nodes[name].start(acceptors)
+            return incarnation
+
+        incarnations = at_once(start, nodes)
+        for name in nodes:
+            self._nodes[name].await_ready(self._until)
+            self._await(self._relays.connect(name, self._nodes[name].address))
+            self._conditions[name] = "running"
+        return incarnations
+
+    def pause(self, nodes: Sequence[str]) -> list[str]:
+        for node in nodes:
+            self._nodes[node].pause()
+            self._conditions[node] = "paused"
+        return [""] * len(nodes)
+
+    def resume(self, nodes: Sequence[str], tell: Callable[[str, str], None]) -> None:
+        for node in nodes:
+            self._nodes[node].resume()
+            self._conditions[node] = "running"
+            tell(node, "")
+
+    def wait_exit(self, node: str, limit_s: float) -> Exit | None:
+        if not (why := self._nodes[node].await_end(limit_s)):
+            return None
+        code = re.search(r"exit code (\d+)", why)
+        return Exit(int(code[1]) if code else 128 + signal.SIGTERM, why)
+
+    def complaint(self, node: str) -> str:
+        return self._nodes[node].output()
+
+    def ask(self, wish: do.Propose, cause: str, answer: Callable[[ClientAnswer], None]) -> None:
+        instance, value = self.instances[wish.instance], wish.value.encode()
+        request = wire.ProposeRequest(instance=instance, value=value, timeout_ms=wish.timeout_ms)
+
+        async def call() -> None:
+            self._tell_client(answer, await self._relays.propose(wish.at, request, cause))
+
+        self._loop.call_soon_threadsafe(self._relays.spawn, call())
+
+    # --- links --------------------------------------------------------------------------
+
+    @property
+    def links(self) -> Self:
+        return self
+
+    def cut(self, name: str, pairs: Sequence[Way]) -> None:
+        ways = both_ways(pairs)
+        self._set(name, [Rule(name, Action.CUT, node_key(a), node_key(b)) for a, b in ways])
+        self._cuts[name] = pairs
+        if self._cabled:
+            at_once(lambda way: self._cabled[way[0]].unplug(way[1]), ways)
+
+    def mend(self, name: str, pairs: Sequence[Way]) -> list[Way]:
+        self._cuts.pop(name, None)
+        free = [pair for pair in pairs if not any(pair in cut for cut in self._cuts.values())]
+        if self._cabled:
+            at_once(lambda way: self._cabled[way[0]].plug(way[1]), both_ways(free))
+        self._set(name, [])
+        return both_ways(free)
+
+    def probe(self, ways: Sequence[Way], *, answered: bool) -> int:
+        gates = self._relays.gates
+        carry = [gates[a].unplugged(node_key(a), node_key(b)) is None for a, b in ways]
+        return carry.count(answered)
+
+    def set_rule(self, rule: do.GateRule) -> int:
+        if rule.action == "duplicate" and not rule.kinds:
+            # A call has one reply.
+            rule = replace(rule, kinds=_REQUESTS)
+        instance = 0 if rule.instance is None else self.instances[rule.instance]
+        self._set(rule.name, scripted.rules_of(rule, instance))
+        return len(self.members)
+
+    def end_rule(self, rule: do.GateRule) -> int:
+        ended = self._rules.get(rule.name, [])
+        self._set(rule.name, [])
+        return self._do(lambda: self._release(ended, do.Release(rule.name)))
+
+    def release(self, release: do.Release) -> int:
+        return self._do(lambda: self._release(self._rules[release.name], release))
+
+    def _release(self, rules: Sequence[Rule], release: do.Release) -> int:
+        names = {rule.name for rule in rules}
+        held = [
+            (gate, one.number)
+            for gate in self._relays.gates.values()
+            for one in gate.held()
+            if one.rule in names
+            and release.fits(one.passage.kind, one.passage.source, one.passage.to)
+        ][: release.first]
+        for gate, number in held:
+            gate.release([number])
+        return len(held)
+
+    def _set(self, name: str, rules: list[Rule]) -> None:
+        def tell_gates() -> None:
+            for gate in self._relays.gates.values():
+                gate.set_rules([rule for named in self._rules.values() for rule in named])
+
+        self._rules.pop(name, None)
+        self._rules[name] = rules
+        self._do(tell_gates)
+
+    # --- the relays' thread -------------------------------------------------------------
+
+    def _serve(self) -> None:
+        with asyncio.Runner(loop_factory=lambda: self._loop) as runner:
+            runner.run(self._closed.wait())
+            runner.run(self._relays.close())
+
+    def _await(self, work: Coroutine[Any, Any, _Got]) -> _Got:
+        return asyncio.run_coroutine_threadsafe(work, self._loop).result()
+
+    def _do(self, work: Callable[[], _Got]) -> _Got:
+        async def call() -> _Got:
+            return work()
+
+        return self._await(call())

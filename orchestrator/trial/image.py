@@ -1,0 +1,111 @@
+"""A stranger's program as an image: ``try --image`` plays the same parts on containers."""
+
+import contextlib
+import select
+import socket
+import time
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from typing import Final
+
+from docker.errors import NotFound
+
+from node.wire import paxos_pb2 as pb
+from orchestrator.backends.docker import engine
+from orchestrator.backends.docker.trial_resources import Rack, abandoned
+from orchestrator.backends.local.cluster import free_ports
+from orchestrator.trial.report import Result
+from orchestrator.trial.runner import Part, Trial
+from orchestrator.trial.targets.base import MEMBERS, TimeIsUp, connected
+from orchestrator.trial.targets.container import WITHOUT_RELAYS, Container
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.signals import undisturbed
+
+_CALL_LIMIT_S: Final = 30
+_LOOK_S: Final = 0.05
+
+
+@dataclass
+class Image:
+    """A :class:`~orchestrator.trial.targets.base.Program` whose nodes are containers."""
+
+    world = "docker"
+
+    rack: Rack
+    image_id: str
+    words: Sequence[str]
+    _is_heard: bool | None = None
+
+    @contextlib.contextmanager
+    def node(self, name: str = "n1") -> Iterator[Container]:
+        """A node with an empty disk, not started; nothing of it outlives the block."""
+        with contextlib.ExitStack() as held:
+            slot, port = held.enter_context(self.rack.slot()), next(free_ports(held))
+            node = Container(self.rack, self.image_id, self.words, name, slot, port)
+            yield held.enter_context(contextlib.closing(node))
+
+    def guarded(self, part: Part) -> Part:
+        """The part, played only if calls come through: a firewall must not accuse a proposer."""
+
+        def play(trial: Trial) -> Result:
+            if self._is_heard is None:
+                self._is_heard = self._listen(trial)
+            if not self._is_heard:
+                raise TimeIsUp(
+                    "n1 was asked to propose, and no call of it came to the lab's relays. Either "
+                    "it does not call PAXOS_ACCEPTORS, or a firewall keeps Docker's networks from "
+                    f"this machine. {WITHOUT_RELAYS}"
+                )
+            return part.play(trial)
+
+        return replace(part, play=play) if "Propose" in part.needs else part
+
+    def _listen(self, trial: Trial) -> bool:
+        """Whether a proposer calls, or does what no firewall explains."""
+        with socket.create_server(("127.0.0.1", 0)) as relay, self.node() as node:
+            node.start(dict.fromkeys(MEMBERS, f"127.0.0.1:{relay.getsockname()[1]}"))
+            node.await_ready(trial.deadline)
+            deadline = time.monotonic() + min(_CALL_LIMIT_S, trial.left_s())
+            with connected(node.address) as stub:
+                wish = pb.ProposeRequest(instance=1, value=b"a", timeout_ms=1000 * _CALL_LIMIT_S)
+                asked = stub.Propose.future(wish)
+                while time.monotonic() < deadline:
+                    if select.select([relay], [], [], _LOOK_S)[0] or node.ended():
+                        return True
+                    is_answered = asked.done() and not asked.exception()
+                    if is_answered and asked.result().outcome == pb.ProposeReply.CHOSEN:
+                        return True
+        return False
+
+
+@contextlib.contextmanager
+def opened(name: str, words: Sequence[str] = ()) -> Iterator[Image]:
+    """An image that the engine has; nothing that is made for it outlives the block.
+
+    Raises:
+        LabError: there is no engine on this machine, or no such image.
+    """
+    try:
+        engine.need_near_engine()
+        api = engine.connect()
+    except LabError as error:
+        raise LabError(str(error).replace("WORLD=local", "paxos-lab try -- COMMAND")) from error
+    with contextlib.closing(api):
+        with engine.doing(f"looking for the image {name!r}"):
+            try:
+                # By its id: a build in the meantime does not change what is judged.
+                image = api.inspect_image(name)["Id"]  # type: ignore[no-untyped-call]
+            except NotFound as error:
+                raise LabError(
+                    f"the Docker engine has no image {name!r}, and the lab pulls none: "
+                    "build or pull it first (`docker images` lists those that are there)"
+                ) from error
+        # Another trial may be at it just now; and nothing of it is in this one's way.
+        with contextlib.suppress(LabError):
+            abandoned(api).remove(api)
+        rack = Rack(api)
+        try:
+            yield Image(rack, image, words)
+        finally:
+            with undisturbed():
+                rack.close()

@@ -1,0 +1,194 @@
+"""Play the cases on one process, each in an instance of its own, and ask the checker."""
+
+import contextlib
+import time
+from collections.abc import Callable, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from typing import Final
+
+import grpc
+
+from node.codec import WireError
+from node.wire import paxos_pb2 as wire
+from orchestrator.trial.capture import codec
+from orchestrator.trial.capture.recording import Recording
+from orchestrator.trial.proposer.cases import CASES, STRANGER, Case
+from orchestrator.trial.proposer.failures import sentence_of, story_of
+from orchestrator.trial.proposer.fake_acceptors import Acceptors, serving
+from orchestrator.trial.report import Outcome, Result
+from orchestrator.trial.runner import Part, Trial
+from orchestrator.trial.targets.base import ProgramNode, TimeIsUp, Trouble, connected
+from orchestrator.utils.paths import Places
+from paxos import protocol
+from paxos.checker import OK, Violation
+from paxos.lab.world import ClientAnswer
+
+_AT_ONCE_COUNT: Final = 4
+"""Few: a node whose threads all wait in ``Propose`` could not answer itself."""
+_REPEAT_COUNT: Final = 3
+_WISH_COUNT: Final = 3
+"""So often a node is asked where it need not decide, unless it has gone through the case sooner."""
+_SHORT_WISH_MS: Final = 250
+_LONG_WISH_MS: Final = 3000
+_GRACE_S: Final = 2.0
+_LEARN_LIMIT_S: Final = 0.5
+_PAUSE_S: Final = 0.02
+PATIENCE_S: Final = 20.0
+"""For one case, unless the part's share is longer; then the other parts get their turn."""
+
+
+def play(trial: Trial, cases: Sequence[Case] = CASES) -> Result:
+    """Judge the proposer; the simplest case that breaks a rule is repeated alone, and told.
+
+    Raises:
+        Trouble: not all cases could be played, and none broke a rule.
+    """
+    session = _Session(trial, cases)
+    verdict = session.play().verdict()
+    if verdict.violations:
+        simplest = sorted({violation.instance for violation in verdict.violations})
+        for instance in simplest[:_REPEAT_COUNT]:
+            alone = _Session(trial, [cases[instance - 1]]).play()
+            if again := alone.verdict().violations:
+                return _broken(alone, again[0], "the simplest case, repeated alone")
+        # A race may not come again. What was seen on the wire proves it all the same.
+        first = next(one for one in verdict.violations if one.instance == simplest[0])
+        return _broken(
+            session.recording, first, f"in case {first.instance}; alone it did not repeat"
+        )
+    if session.trouble is not None:
+        raise session.trouble
+    for rule in (verdict.rules[name] for name in ("R3", "R4", "R7")):
+        if rule.verdict != OK:
+            why = rule.reason or verdict.unknown[0].reason
+            return Result(Outcome.NOT_JUDGED, f"nothing wrong in {len(cases)} cases, but {why}")
+    return Result(Outcome.KEPT, f"{len(cases)} cases of reports, silence and rivals")
+
+
+PART: Final = Part("proposer.cases", play, 10, frozenset({"Propose"}))
+
+
+def _broken(recording: Recording, violation: Violation, detail: str) -> Result:
+    sentence = sentence_of(violation)
+    return Result(
+        Outcome.BROKEN,
+        detail,
+        violation.rule,
+        f"With yours as {STRANGER}, and the lab as the others: {sentence}.",
+        story_of(recording.lines(), violation),
+        recording.keep(Places.from_environment()),
+    )
+
+
+class _Session:
+    """Some cases on one node with an empty disk; ``trouble`` is why not all were played."""
+
+    def __init__(self, trial: Trial, cases: Sequence[Case]) -> None:
+        names = {f"case-{number}": number for number in range(1, len(cases) + 1)}
+        self.recording: Final = Recording(
+            "try-proposer", "Your proposer, as n3", names, STRANGER, world=trial.program.world
+        )
+        self.trouble: Trouble | None = None
+        self._trial = trial
+        self._witness = self.recording.witness
+        self._nonsense: list[str] = []
+        own = self._ask_own if {"Prepare", "Accept"} <= trial.serves else None
+        self._cases = {
+            number: Acceptors(case, number, self._witness, own)
+            for number, case in enumerate(cases, 1)
+        }
+
+    def play(self) -> Recording:
+        killed = [one for one in self._cases.values() if one.case.is_killed]
+        try:
+            with self._trial.program.node(STRANGER) as node:
+                self._live(node, list(self._cases.values()), self._before_kill)
+                if killed:
+                    self.recording.killed()
+                    self.recording.started()
+                    self._live(node, killed, self._after_kill)
+        except Trouble as trouble:
+            self.trouble = trouble
+        return self.recording
+
+    def _live(
+        self,
+        node: ProgramNode,
+        cases: list[Acceptors],
+        play_case: Callable[[ProgramNode, Acceptors], None],
+    ) -> None:
+        """One start of the node, up to its kill."""
+        with contextlib.ExitStack() as held:
+            addresses = held.enter_context(serving(self._cases, self._nonsense))
+            self._stub = held.enter_context(connected(node.address))
+            clients = ThreadPoolExecutor(_AT_ONCE_COUNT)
+            held.callback(clients.shutdown, cancel_futures=True)
+            # First of all, for that ends every call that still waits.
+            held.callback(node.kill)
+            held.callback(self._witness.ended, STRANGER)
+            node.start(addresses)
+            node.await_ready(self._trial.deadline)
+            list(clients.map(lambda case: play_case(node, case), cases))
+
+    def _before_kill(self, node: ProgramNode, acceptors: Acceptors) -> None:
+        acceptors.set_up()
+        self._insist(node, acceptors, "cherry")
+        if not acceptors.case.is_killed:
+            acceptors.end()
+            if len(self._cases) == 1:
+                # A Learn may follow the client's answer, and no other case leaves it the time.
+                acceptors.has_told.wait(_LEARN_LIMIT_S)
+
+    def _after_kill(self, node: ProgramNode, acceptors: Acceptors) -> None:
+        acceptors.ballots.clear()
+        self._insist(node, acceptors, "date")
+
+    def _insist(self, node: ProgramNode, acceptors: Acceptors, value: str) -> None:
+        """Be its client until it has shown what it does in a case: it need not retry by itself."""
+        case = acceptors.case
+        ends = max(time.monotonic() + PATIENCE_S, self._trial.share_ends)
+        timeout_ms = _LONG_WISH_MS if case.must_choose else _SHORT_WISH_MS
+        wish_count = 0
+        while (answer := self._propose(acceptors.instance, value, timeout_ms)).outcome != "ok":
+            if self._nonsense:
+                raise Trouble(f"{STRANGER} sent what the contract forbids: {self._nonsense[0]}.")
+            if why := node.ended():
+                raise Trouble(f"{STRANGER} {why} while it proposed.", node.output())
+            wish_count += bool(acceptors.ballots)
+            is_through = len(acceptors.ballots) > len(case.reached) or wish_count >= _WISH_COUNT
+            if is_through and not case.must_choose:
+                return
+            if time.monotonic() > ends:
+                lack = (
+                    f"had no value chosen, though {case.reached[0][0].replace(' ', ', ')} answered"
+                    if acceptors.ballots
+                    else "called nobody at PAXOS_ACCEPTORS"
+                )
+                told = f"Asked to propose, {STRANGER} {lack}. Its client heard: {answer.reason!r:.200}."
+                raise TimeIsUp(told, node.output())
+            if not acceptors.ballots:
+                timeout_ms = min(2 * timeout_ms, _LONG_WISH_MS)
+            time.sleep(_PAUSE_S)
+
+    def _propose(self, instance: int, value: str, timeout_ms: int) -> ClientAnswer:
+        limit_s = min(timeout_ms / 1000 + _GRACE_S, self._trial.left_s())
+        request = wire.ProposeRequest(
+            instance=instance, value=value.encode(), timeout_ms=timeout_ms
+        )
+        wish = self._witness.wished(STRANGER, instance, value, timeout_ms)
+        try:
+            answer = codec.answer_of(self._stub.Propose(request, timeout=limit_s))
+        except grpc.RpcError as error:
+            return ClientAnswer("unknown", reason=f"{error.code().name}: {error.details()}")
+        self._witness.answered(wish, answer)
+        return answer
+
+    def _ask_own(self, request: codec.Request) -> protocol.Message | None:
+        try:
+            # No shorter limit: the next request must not overtake this one inside.
+            return codec.ask(self._stub, request, self._trial.left_s())
+        except WireError as error:
+            self._nonsense[:] = [str(error)]
+        except (grpc.RpcError, TimeIsUp):
+            pass
+        return None

@@ -1,0 +1,84 @@
+"""A case that broke a rule, in words."""
+
+import re
+from collections.abc import Iterable
+from typing import Final
+
+from orchestrator.trial.proposer.cases import STRANGER
+from paxos.checker import Violation
+from paxos.checker.rules.findings import proposal_text
+from paxos.events import Line, line_id, show
+
+_MOST_STEPS: Final = 10
+
+
+def sentence_of(violation: Violation) -> str:
+    """The checker's sentence, for somebody who does not look at the log's lines."""
+    return re.sub(r" \((?:\w+/\d+/\d+(?:, )?)+\)", "", violation.sentence)
+
+
+def story_of(lines: Iterable[Line], violation: Violation) -> list[str]:
+    """The steps up to the breach: each request of the stranger, with the replies that it had."""
+    steps: list[tuple[str, dict[str, str]]] = []
+    requests: dict[tuple[str, str], dict[str, str]] = {}
+    for line in lines:
+        if line.get("instance", violation.instance) != violation.instance:
+            continue
+        event, ballot = line["event"], line.get("ballot", "")
+        if violation.rule == "R3" and ballot not in ("", violation.at["ballot"]):
+            continue
+        if event == "fault_applied":
+            steps.append((f"{STRANGER} is killed, and started again", {}))
+            requests.clear()
+        elif event == "accepted_sent" and line["to"] != STRANGER:
+            steps.append((f"{line['node']} accepts a rival's {proposal_text(line)}", {}))
+        elif line["node"] == STRANGER and (deed := _deed(line)):
+            # What it repeats is told once.
+            if (event, ballot) not in requests or line == violation.at:
+                steps.append((deed, {}))
+                requests[event, ballot] = steps[-1][1]
+        elif line["node"] == STRANGER and (reply := _reply(line)):
+            is_phase_2 = event != "promise_received" and ("accept_sent", ballot) in requests
+            asked = "accept_sent" if is_phase_2 else "prepare_sent"
+            requests.get((asked, ballot), {})[line["source"]] = f"{line['source']} {reply}"
+        if line_id(line) == line_id(violation.at):
+            break
+    told = [
+        f"{step}\t{'; '.join(sorted(replies.values())) or 'no reply'}"
+        if step.startswith(("Prepare", "Accept")) and number < len(steps)
+        else step
+        for number, (step, replies) in enumerate(steps, 1)
+    ]
+    if len(told) > _MOST_STEPS:
+        told[4:-5] = [f"({len(told) - 9} more steps)"]
+    return told
+
+
+def _deed(line: Line) -> str | None:
+    match line["event"]:
+        case "propose_received":
+            return f"a client asks {STRANGER} for {show('value', line['value'])}"
+        case "prepare_sent":
+            return f"Prepare {line['ballot']}"
+        case "accept_sent":
+            return f"Accept {proposal_text(line)}"
+        case "value_learned":
+            return f"{STRANGER} tells the others that {proposal_text(line)} is chosen"
+        case "propose_answered" if line["outcome"] == "chosen":
+            return f"{STRANGER} tells its client that {show('value', line['value'])} is chosen"
+        case "propose_answered" if line["outcome"] == "failed":
+            return f"{STRANGER} tells its client that its value has failed for good"
+        case _:
+            return None
+
+
+def _reply(line: Line) -> str | None:
+    match line["event"]:
+        case "promise_received":
+            return f"reports {proposal_text(line['accepted'])}" if line["accepted"] else "promises"
+        case "accepted_received":
+            return "accepts"
+        case "nack_received":
+            return f"refuses for {line['promised']}"
+        case _:
+            return None

@@ -1,0 +1,204 @@
+"""The acceptors that a proposer meets, and the rivals that were there before it.
+
+n1 and n2 are the lab's core. Calls for n3 go on to the stranger's own acceptor, if it
+has one: a node may rely on what that remembers. Rivals keep every rule, so each case
+is a run that could happen, and only the stranger can break one.
+"""
+
+import contextlib
+import threading
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any, Final
+
+import grpc
+
+from node.codec import WireError
+from node.wire import paxos_pb2 as wire
+from node.wire import paxos_pb2_grpc
+from orchestrator.trial.capture import codec
+from orchestrator.trial.capture.recorder import Flight, Witness
+from orchestrator.trial.proposer.cases import STRANGER, Case
+from orchestrator.trial.targets.base import MEMBERS
+from paxos import protocol
+from paxos.events import node_key
+from paxos.lab.world import ClientAnswer
+
+_CALL_LIMIT_COUNT: Final = 300
+"""Of one case; a node that retries without a pause gets no more answers, and no more lines."""
+_SILENCE_S: Final = 0.02
+_LATE_LIMIT_S: Final = 3.0
+_THREAD_COUNT: Final = 48
+_QUORUM: Final = protocol.majority(len(MEMBERS))
+
+Ask = Callable[[codec.Request], protocol.Message | None]
+"""Calls the stranger's own acceptor; ``None`` is no reply."""
+
+
+class Acceptors:
+    """The three acceptors of one case.
+
+    Attributes:
+        ballots: those that the stranger has used since its start, in order.
+        has_told: set by its first Learn.
+    """
+
+    def __init__(self, case: Case, instance: int, witness: Witness, own: Ask | None) -> None:
+        self.case: Final = case
+        self.instance: Final = instance
+        self.ballots: list[protocol.Ballot] = []
+        self.has_told: Final = threading.Event()
+        self._witness = witness
+        self._own = own
+        self._played = {node: protocol.Acceptor(instance) for node in MEMBERS}
+        self._turns = {node: threading.Lock() for node in MEMBERS}
+        self._lock = threading.Lock()
+        self._call_count = 0
+        self._came = {"prepare": threading.Event(), "accept": threading.Event()}
+        self._over = threading.Event()
+
+    def set_up(self) -> None:
+        """Let rivals leave the pairs that the case begins with."""
+        case = self.case
+        if case.low:
+            self._rival(case.earlier[0], "apple", MEMBERS[:_QUORUM], case.low)
+        if case.high:
+            # Where the lower pair is chosen it is reported, and the higher has its value.
+            unaware = sorted(MEMBERS, key=lambda node: node in case.low)
+            self._rival(case.earlier[1], "banana", unaware[:_QUORUM], case.high)
+
+    def end(self) -> None:
+        """Answer no more Prepare or Accept."""
+        for event in (self._over, *self._came.values()):
+            event.set()
+
+    def answer(self, to: str, request: codec.Request) -> protocol.Message | None:
+        """What the stranger hears to a request; ``None`` is silence."""
+        with self._lock:
+            self._call_count += 1
+            is_open = isinstance(request, protocol.Learn) or not self._over.is_set()
+            is_open &= self._call_count <= _CALL_LIMIT_COUNT
+            call = self._witness.sent(STRANGER, to, request) if is_open else None
+            arrives = call is not None and self._note(to, request)
+        back = self._deliver(call) if call and arrives else None
+        if back is None or (
+            self.case.loses_accepted and isinstance(back.message, protocol.Accepted)
+        ):
+            if lost := back or call:
+                self._witness.write(lost.source, **lost.passage.line("message_dropped", "silence"))
+            self._over.wait(_SILENCE_S)
+            return None
+        if isinstance(back.message, protocol.Promise) and to in self.case.late:
+            self._came[self.case.late[to]].wait(_LATE_LIMIT_S)
+        self._witness.returned(back)
+        return back.message
+
+    def _note(self, to: str, request: codec.Request) -> bool:
+        """Do what the case does at a request; whether that arrives."""
+        if isinstance(request, protocol.Learn):
+            self.has_told.set()
+            return True
+        if request.ballot not in self.ballots:
+            self.ballots.append(request.ballot)
+        if len(self.ballots) > 1:
+            self._came["prepare"].set()
+        is_accept = isinstance(request, protocol.Accept)
+        if is_accept and not self._came["accept"].is_set():
+            self._came["accept"].set()
+            if self.case.is_overtaken:
+                others = MEMBERS[:_QUORUM]
+                self._rival(protocol.Ballot(request.ballot.round + 1, 2), "banana", others, others)
+        turn = min(self.ballots.index(request.ballot), len(self.case.reached) - 1)
+        return to in self.case.reached[turn][is_accept].split()
+
+    def _deliver(self, call: Flight) -> Flight | None:
+        request = call.message
+        assert isinstance(request, codec.Request), "only requests are delivered"
+        with self._turns[call.to]:
+            entered = self._witness.delivered(call)
+            if entered is None:
+                return None
+            own = self._own if call.to == STRANGER else None
+            reply = own(request) if own else self._play(call.to, request)
+            return None if reply is None else self._witness.replied(entered, reply)
+
+    def _play(self, node: str, request: codec.Request) -> protocol.Message:
+        acceptor, source = self._played[node], request.ballot.node_id
+        if isinstance(request, protocol.Learn):
+            return protocol.Learned(self.instance)
+        if isinstance(request, protocol.Prepare):
+            self._played[node], effects = acceptor.on_prepare(source, request)
+        else:
+            self._played[node], effects = acceptor.on_accept(source, request)
+        return next(effect.message for effect in effects if isinstance(effect, protocol.Send))
+
+    def _rival(
+        self, ballot: protocol.Ballot, value: str, asked: Sequence[str], accepting: Sequence[str]
+    ) -> None:
+        """One ballot of a correct proposer, whose requests reach only some."""
+        rival, witness = protocol.node_name(ballot.node_id), self._witness
+
+        def ask(nodes: Sequence[str], request: codec.Request) -> list[protocol.Message]:
+            calls = [witness.sent(rival, node, request) for node in nodes]
+            backs = [back for call in calls if call and (back := self._deliver(call))]
+            for back in backs:
+                witness.returned(back)
+            return [back.message for back in backs]
+
+        wish = witness.wished(rival, self.instance, value, 0)
+        replies = ask(asked, protocol.Prepare(self.instance, ballot))
+        reports = [reply.accepted for reply in replies if isinstance(reply, protocol.Promise)]
+        if len(reports) >= _QUORUM:
+            highest = max(filter(None, reports), key=lambda pair: pair.ballot, default=None)
+            ask(
+                accepting,
+                protocol.Accept(self.instance, ballot, highest.value if highest else value),
+            )
+        witness.answered(wish, ClientAnswer("unknown", reason="the lab stops it here"))
+
+
+class _Service(paxos_pb2_grpc.PaxosServicer):
+    """One member, in all cases."""
+
+    def __init__(self, node: str, cases: Mapping[int, Acceptors], nonsense: list[str]) -> None:
+        self._node = node
+        self._cases = cases
+        self._nonsense = nonsense
+
+    def _answer(self, request: Any, context: Any) -> Any:
+        try:
+            asked = codec.request_of(request)
+        except WireError as error:
+            self._nonsense[:] = [str(error)]
+            return context.abort(grpc.StatusCode.INVALID_ARGUMENT, str(error))
+        acceptors = self._cases.get(asked.instance)
+        reply = acceptors.answer(self._node, asked) if acceptors else None
+        if reply is None:
+            return context.abort(grpc.StatusCode.UNAVAILABLE, f"{self._node} is silent")
+        return codec.wire_reply(asked, reply)
+
+    Prepare = Accept = Learn = _answer
+
+    def Status(self, request: Any, context: Any) -> wire.StatusReply:  # noqa: ARG002, N802 - gRPC's
+        return wire.StatusReply(node_id=node_key(self._node), incarnation=1)
+
+    def Propose(self, request: Any, context: Any) -> Any:  # noqa: ARG002, N802 - gRPC's
+        context.abort(grpc.StatusCode.UNAVAILABLE, f"{self._node} is only an acceptor here")
+
+
+@contextlib.contextmanager
+def serving(cases: Mapping[int, Acceptors], nonsense: list[str]) -> Iterator[dict[str, str]]:
+    """Each member's address, for one start of the stranger: no call outlives the block.
+
+    Args:
+        nonsense: gets what is wrong with a request that cannot be read.
+    """
+    with ThreadPoolExecutor(_THREAD_COUNT) as pool, contextlib.ExitStack() as held:
+        addresses = {}
+        for node in MEMBERS:
+            server = grpc.server(pool, options=[("grpc.so_reuseport", 0)])
+            paxos_pb2_grpc.add_PaxosServicer_to_server(_Service(node, cases, nonsense), server)
+            addresses[node] = f"127.0.0.1:{server.add_insecure_port('127.0.0.1:0')}"
+            server.start()
+            held.callback(server.stop, None)
+        yield addresses

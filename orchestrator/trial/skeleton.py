@@ -1,0 +1,57 @@
+"""The frame of an acceptor, written into a folder of the user's: ``try --skeleton``."""
+
+import contextlib
+import os
+from pathlib import Path
+from typing import Final
+
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import PROJECT
+
+LANGUAGES: Final = ("python", "js", "go", "java", "rust")
+
+_FRAMES: Final = PROJECT / "examples" / "skeletons"
+_PROTO: Final = PROJECT / "proto" / "node" / "wire" / "paxos.proto"
+_PROTO_FOLDERS: Final = {"java": "src/main/proto"}
+"""Where a language's tools look for it, if not beside the program."""
+
+
+def write_skeleton(language: str, folder: Path) -> str:
+    """Write all its files or none; what to tell the user.
+
+    Raises:
+        LabError: one of them is there already, or cannot be written.
+    """
+    frame = _FRAMES / language
+    sources = {
+        path.relative_to(frame): path
+        for path in sorted(frame.rglob("*"))
+        # pip compiles whatever Python it installs.
+        if path.is_file() and path.suffix != ".pyc"
+    }
+    sources[Path(_PROTO_FOLDERS.get(language, ""), _PROTO.name)] = _PROTO
+    if there := [str(name) for name in sources if os.path.lexists(folder / name)]:
+        raise LabError(
+            f"{folder} has {', '.join(there)} already, so nothing was written: name another folder"
+        )
+    try:
+        with contextlib.ExitStack() as undo:
+            for name, source in sources.items():
+                _copy(source, folder / name, undo)
+            undo.pop_all()
+    except OSError as error:
+        raise LabError(
+            f"{error.filename or folder} cannot be written ({error.strerror}): name another folder"
+        ) from error
+    rows = "".join(f"    {name}\n" for name in sources)
+    return f"Written into {folder}:\n\n{rows}\n{(frame / 'README.md').read_text(encoding='utf-8')}"
+
+
+def _copy(source: Path, target: Path, undo: contextlib.ExitStack) -> None:
+    for folder in reversed(target.parents):
+        if not folder.exists():
+            folder.mkdir()
+            undo.callback(folder.rmdir)
+    with target.open("xb") as file:
+        undo.callback(target.unlink)
+        file.write(source.read_bytes())

@@ -1,0 +1,1 @@
+"""Ways to run the implementation under test: as a process or in a container."""

@@ -1,0 +1,226 @@
+"""A stranger's node in a container: confined, its disk on a volume, a cable for each peer.
+
+A call to a peer goes over that peer's cable to a door, from there to the relay, and to the
+port that the peer has on 127.0.0.1.
+"""
+
+import contextlib
+import tarfile
+import threading
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any, Final
+
+from docker.errors import APIError
+from docker.types import LogConfig, NetworkingConfig, Ulimit
+
+from orchestrator.backends.docker import engine
+from orchestrator.backends.docker.compose_file import LIMITS
+from orchestrator.backends.docker.trial_resources import Rack, Remains
+from orchestrator.backends.topology import PAXOS_PORT
+from orchestrator.trial.targets.base import MEMBERS, ProgramNode, Trouble, contract
+from orchestrator.trial.targets.forwarder import Door
+from orchestrator.trial.targets.process import LocalProgram, last_rows
+from orchestrator.utils.signals import undisturbed
+
+WITHOUT_RELAYS: Final = "Try the program without --image, or its acceptor with --only acceptor."
+
+_VOLUME: Final = "/paxos-lab"
+_STATE: Final = "state"
+_TAIL_ROW_COUNT: Final = 20
+
+
+class Container(ProgramNode):
+    """A node on the engine."""
+
+    state_dir = None
+
+    def __init__(
+        self, rack: Rack, image: str, words: Sequence[str], name: str, slot: int, port: int
+    ) -> None:
+        self.name = name
+        self.address = f"127.0.0.1:{port}"
+        self.container_name: Final = f"{rack.name}_{name}-{slot}"
+        self._rack = rack
+        self._api = rack.api
+        self._image = image
+        self._words = words
+        self._slot = slot
+        self._port = port
+        self._lock = threading.RLock()
+        self._made_for: dict[str, str] | None = None
+        self._doors: dict[str, Door] = {}
+        self._unplugged: set[str] = set()
+        self._ended: str | None = "was not started"
+
+    def start(self, acceptors: Mapping[str, str] | None = None) -> None:
+        """Start it, and don't wait. A cable that is out stays out."""
+        with self._doing("starting"):
+            self.kill()
+            doors = {peer: self._open_door(peer, at) for peer, at in (acceptors or {}).items()}
+            try:
+                if doors != self._made_for:
+                    self._make(doors)
+                self._api.start(self.container_name)
+            except APIError as error:
+                raise Trouble(f"{self.name} could not be run: {engine.reason(error)}.") from error
+            self._ended = None
+
+    def kill(self) -> None:
+        with self._doing("killing"):
+            if self._ended is None:
+                with self._unless_ended():
+                    self._api.kill(self.container_name)
+                self._api.wait(self.container_name, timeout=self._api.timeout)
+                self._ended = "was killed"
+
+    def stop(self) -> None:
+        with self._doing("stopping"), self._unless_ended():
+            self._api.kill(self.container_name, "SIGTERM")
+
+    def pause(self) -> None:
+        with self._doing("pausing"), self._unless_ended():
+            if not self._state()["Paused"]:
+                self._api.pause(self.container_name)
+
+    def resume(self) -> None:
+        with self._doing("resuming"), self._unless_ended():
+            if self._state()["Paused"]:
+                self._api.unpause(self.container_name)
+
+    def unplug(self, peer: str) -> None:
+        """Take away the network on which it calls a peer."""
+        with self._doing("unplugging a cable of"):
+            if peer in (self._made_for or ()) and peer not in self._unplugged:
+                network = self._rack.towards(peer).name
+                self._api.disconnect_container_from_network(self.container_name, network)
+            self._unplugged.add(peer)
+
+    def plug(self, peer: str) -> None:
+        """Give it back, with the address that it had."""
+        with self._doing("plugging in a cable of"):
+            if peer in (self._made_for or ()) and peer in self._unplugged:
+                self._connect(peer)
+                # TCP would wait as long again as the cut has lasted.
+                self._doors[peer].hang_up()
+            self._unplugged.discard(peer)
+
+    def ended(self) -> str | None:
+        with self._doing("looking at"):
+            if self._ended is None and not (state := self._state())["Running"]:
+                self._ended = (
+                    f"was ended for taking more memory than {LIMITS['mem_limit']}"
+                    if state["OOMKilled"]
+                    else f"ended with exit code {state['ExitCode']}"
+                )
+            return self._ended
+
+    def output(self) -> str:
+        with self._doing("reading the output of"):
+            if self._made_for is None:
+                return ""
+            return last_rows(self._api.logs(self.container_name, tail=_TAIL_ROW_COUNT))
+
+    def close(self) -> None:
+        """Remove it, and its disk."""
+        with self._doing("removing"):
+            for door in self._doors.values():
+                door.close()
+            self._made_for, self._ended = None, "was removed"
+            Remains([self.container_name], [], [self.container_name]).remove(self._api)
+
+    @contextlib.contextmanager
+    def _doing(self, what: str) -> Iterator[None]:
+        # A call that is broken off is carried out all the same, maybe after the clearing up.
+        with undisturbed(), self._lock, engine.doing(f"{what} {self.name}"):
+            yield
+
+    @contextlib.contextmanager
+    def _unless_ended(self) -> Iterator[None]:
+        try:
+            yield
+        except APIError:
+            if not self.ended():
+                raise
+
+    def _state(self) -> Any:
+        return self._api.inspect_container(self.container_name)["State"]
+
+    def _make(self, doors: dict[str, str]) -> None:
+        """The environment of a container is for good: other members take another one."""
+        Remains([self.container_name], [], []).remove(self._api)
+        api, control = self._api, self._rack.control()
+        # Alone, it finds nobody at the next port.
+        acceptors = doors or {
+            peer: f"127.0.0.1:{PAXOS_PORT + (peer != self.name)}"
+            for peer in sorted({*MEMBERS, self.name})
+        }
+        told = contract(self.name, f"0.0.0.0:{PAXOS_PORT}", f"{_VOLUME}/{_STATE}", acceptors)
+        end = api.create_endpoint_config(ipv4_address=str(control.subnet[self._slot]))
+        api.create_volume(self.container_name, labels=self._rack.labels)
+        api.create_container(
+            self._image,
+            name=self.container_name,
+            # In place of the image's ENTRYPOINT and CMD: the same words run as without --image.
+            entrypoint=list(self._words) or None,
+            environment={"PYTHONUNBUFFERED": "1", **told},
+            use_config_proxy=False,
+            labels=self._rack.labels,
+            ports=[PAXOS_PORT],
+            healthcheck={"test": ["NONE"]},
+            networking_config=NetworkingConfig({control.name: end}),  # type: ignore[arg-type] # by network
+            host_config=api.create_host_config(
+                network_mode=control.name,
+                port_bindings={PAXOS_PORT: ("127.0.0.1", self._port)},
+                binds=[f"{self.container_name}:{_VOLUME}"],
+                **_confinement(engine.missing_limits(api)),
+            ),
+        )
+        # A volume is root's. A folder in it is opened to whichever user the image names.
+        folder = tarfile.TarInfo(_STATE)
+        folder.type, folder.mode = tarfile.DIRTYPE, 0o777
+        api.put_archive(self.container_name, _VOLUME, folder.tobuf() + bytes(2 * tarfile.BLOCKSIZE))
+        for peer in sorted(doors.keys() - self._unplugged - {self.name}):
+            self._connect(peer)
+        self._made_for = doors
+
+    def _open_door(self, peer: str, relay: str) -> str:
+        subnet = (self._rack.control() if peer == self.name else self._rack.towards(peer)).subnet
+        port = 0
+        if old := self._doors.pop(peer, None):
+            # A new door at the old place: no call of an earlier start comes to the new relay.
+            old.close()
+            port = old.port
+        try:
+            self._doors[peer] = Door(str(subnet[1]), str(subnet[self._slot]), relay, port)
+        except OSError as error:
+            raise Trouble(
+                f"Containers cannot reach the lab's relays ({subnet[1]} cannot be listened on): "
+                "this engine keeps its networks to itself, as Docker Desktop and rootless Docker "
+                f"do. {WITHOUT_RELAYS}"
+            ) from error
+        return self._doors[peer].address
+
+    def _connect(self, peer: str) -> None:
+        network = self._rack.towards(peer)
+        self._api.connect_container_to_network(
+            self.container_name, network.name, ipv4_address=str(network.subnet[self._slot])
+        )
+
+
+def _confinement(missing_limits: Sequence[str]) -> dict[str, Any]:
+    """As that of the lab's own nodes, but for the user, which is the image's."""
+    limits: dict[str, Any] = {it: most for it, most in LIMITS.items() if it not in missing_limits}
+    if "cpus" in limits:
+        limits["nano_cpus"] = int(limits.pop("cpus") * 1e9)
+    file_bytes = LocalProgram.disk_limit_bytes
+    return {
+        "init": True,
+        "read_only": True,
+        # Java unpacks libraries there, and loads them.
+        "tmpfs": {"/tmp": "size=64m,mode=1777,exec"},  # noqa: S108 - the container's own
+        "cap_drop": ["ALL"],
+        "security_opt": ["no-new-privileges:true"],
+        "ulimits": [Ulimit(name="fsize", soft=file_bytes, hard=file_bytes)],
+        "log_config": LogConfig(type="json-file", config={"max-size": "1m", "max-file": "2"}),
+        **limits,
+    }

@@ -1,0 +1,175 @@
+"""A stranger's program as a command: each node is a group of processes below a keeper."""
+
+import contextlib
+import json
+import os
+import re
+import select
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Final
+
+from orchestrator.backends.local.cluster import free_ports
+from orchestrator.trial.report import printable
+from orchestrator.trial.targets import supervisor
+from orchestrator.trial.targets.base import MEMBERS, ProgramNode, Trouble, contract
+from orchestrator.utils.signals import undisturbed
+
+_TAIL_BYTES: Final = 4096
+_TAIL_ROW_COUNT: Final = 8
+_ROW_LIMIT_COUNT: Final = 200
+_DRAIN_PAUSE_S: Final = 0.005
+_COLOUR: Final = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]")
+
+
+@dataclass(frozen=True)
+class LocalProgram:
+    """A program that is run by these words, in the folder that one stands in."""
+
+    world = "local"
+
+    words: Sequence[str]
+    environment: Mapping[str, str] = field(default_factory=dict)
+    disk_limit_bytes: int = 1 << 30
+    process_limit_count: int = 200
+
+    @contextlib.contextmanager
+    def node(self, name: str = "n1") -> Iterator["Processes"]:
+        with contextlib.ExitStack() as held:
+            with undisturbed():
+                addresses = (f"127.0.0.1:{port}" for port in free_ports(held))
+                alone = {member: next(addresses) for member in sorted({*MEMBERS, name})}
+                node = held.enter_context(contextlib.closing(Processes(self, name, alone)))
+            yield node
+
+
+class Processes(ProgramNode):
+    """A node on this machine."""
+
+    def __init__(self, command: LocalProgram, name: str, alone: Mapping[str, str]) -> None:
+        self.command = command
+        self.name = name
+        self.address = alone[name]
+        self._alone = alone
+        self._folder = folder = Path(tempfile.mkdtemp(prefix="paxos-try-")).resolve()
+        self.state_dir.mkdir()
+        # What a killed program leaves of its temporary files goes with the node.
+        self._temporary = folder / "tmp"
+        self._temporary.mkdir()
+        self._group = 0
+        self._lock = threading.Lock()
+        self._tail = _Tail()
+        limits = str(command.disk_limit_bytes), str(command.process_limit_count)
+        self._keeper = subprocess.Popen(
+            [sys.executable, "-I", "-S", supervisor.__file__, str(folder), *limits],
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            stderr=self._tail.inlet,
+            start_new_session=True,
+        )
+
+    @property
+    def state_dir(self) -> Path:
+        return self._folder / "state"
+
+    def start(self, acceptors: Mapping[str, str] | None = None, before: Sequence[str] = ()) -> None:
+        """Start it, and don't wait; ``before`` are the words of a program that is to run it."""
+        environment = {
+            "PYTHONUNBUFFERED": "1",
+            **os.environ,
+            **self.command.environment,
+            "TMPDIR": str(self._temporary),
+            **contract(self.name, self.address, str(self.state_dir), acceptors or self._alone),
+        }
+        if why := self._order("start", [*before, *self.command.words], environment):
+            raise Trouble(f"{self.name} {why}.")
+
+    def kill(self) -> None:
+        # From here first: a kill at a reply cannot wait for the keeper to wake up.
+        if group := self._group:
+            with contextlib.suppress(ProcessLookupError, PermissionError):
+                os.killpg(group, signal.SIGKILL)
+        self._order("kill")
+
+    def stop(self) -> None:
+        self._order("signal", signal.SIGTERM)
+
+    def pause(self) -> None:
+        self._order("signal", signal.SIGSTOP)
+
+    def resume(self) -> None:
+        self._order("signal", signal.SIGCONT)
+
+    def ended(self) -> str | None:
+        return self._order("look")
+
+    def output(self) -> str:
+        return last_rows(self._tail.read())
+
+    def close(self) -> None:
+        """Kill it, and remove its disk."""
+        with undisturbed(), self._lock:
+            self._group = 0
+            self._keeper.communicate()
+            self._tail.close()
+
+    def _order(self, *words: object) -> str | None:
+        orders, answers = self._keeper.stdin, self._keeper.stdout
+        assert orders is not None
+        assert answers is not None
+        ended: str | None
+        with undisturbed(), self._lock:
+            try:
+                orders.write(json.dumps(words).encode() + b"\n")
+                orders.flush()
+                self._group, ended = json.loads(answers.readline())
+            except (OSError, ValueError) as error:
+                raise Trouble(f"The process that keeps {self.name} is gone.") from error
+        return ended
+
+
+def last_rows(printed: bytes) -> str:
+    """The end of what a program printed, without anything that would steer a terminal."""
+    text = _COLOUR.sub("", printed.decode(errors="replace")).expandtabs(4)
+    rows = [row[:_ROW_LIMIT_COUNT] for row in text.splitlines() if row.strip()]
+    return printable("\n".join(rows[-_TAIL_ROW_COUNT:]))
+
+
+class _Tail:
+    """A pipe of which only the end is kept."""
+
+    def __init__(self) -> None:
+        self._outlet, self.inlet = os.pipe()
+        os.set_blocking(self._outlet, False)
+        self._kept = b""
+        self._lock = threading.Lock()
+        self._closed = threading.Event()
+        self._thread = threading.Thread(target=self._drain, daemon=True)
+        self._thread.start()
+
+    def read(self) -> bytes:
+        with self._lock, contextlib.suppress(BlockingIOError):
+            if not self._closed.is_set():
+                self._kept = (self._kept + os.read(self._outlet, 1 << 20))[-_TAIL_BYTES:]
+        return self._kept
+
+    def close(self) -> None:
+        self.read()
+        self._closed.set()
+        os.close(self.inlet)
+        self._thread.join()
+        os.close(self._outlet)
+
+    def _drain(self) -> None:
+        looked = select.poll()
+        looked.register(self._outlet, select.POLLIN)
+        # With pauses, so that who prints without end does not take the lab's time.
+        while not self._closed.wait(_DRAIN_PAUSE_S):
+            looked.poll(1000)
+            self.read()

@@ -1,0 +1,1 @@
+"""Errors, paths, locks, signals and text helpers. Imports no other orchestrator package."""

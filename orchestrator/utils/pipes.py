@@ -1,0 +1,68 @@
+"""Logs that come through a pipe: they can be read once, and are judged in several goes."""
+
+import contextlib
+import sys
+import tempfile
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+from typing import BinaryIO, Final
+
+from orchestrator.utils.errors import LabError
+
+_INPUT: Final = "standard input"
+_INPUTS: Final = ("-", "/dev/stdin", "/dev/fd/0", "/proc/self/fd/0")
+_CHUNK_BYTES: Final = 1 << 20
+LIMIT_BYTES: Final = 1 << 33
+"""What is kept of a pipe: some thirty million lines."""
+
+
+@contextlib.contextmanager
+def kept(paths: Sequence[Path]) -> Iterator[tuple[Path, ...]]:
+    """The same paths, with a file in the place of each pipe for as long as it is needed.
+
+    Raises:
+        LabError: a pipe cannot be read or kept. An error that leaves this context
+            calls a pipe by what it is, not by where it was kept.
+    """
+    with contextlib.ExitStack() as stack:
+        folders = []
+        found = []
+        for path in paths:
+            if not _is_pipe(path):
+                found.append(path)
+                continue
+            folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="paxos-lab-")))
+            name = _INPUT if str(path) in _INPUTS else "pipe"
+            folders.append(folder)
+            found.append(_copied(path, folder / name))
+        try:
+            yield tuple(found)
+        except LabError as error:
+            told = str(error)
+            for folder in folders:
+                told = told.replace(f"{folder}/", "")
+            raise LabError(told) from error
+
+
+def _is_pipe(path: Path) -> bool:
+    if str(path) == "-":
+        return True
+    return path.exists() and not path.is_file() and not path.is_dir()
+
+
+def _copied(path: Path, copy: Path) -> Path:
+    try:
+        with contextlib.ExitStack() as stack:
+            source: BinaryIO = sys.stdin.buffer
+            if str(path) != "-":
+                source = stack.enter_context(path.open("rb"))
+            file = stack.enter_context(copy.open("wb"))
+            while chunk := source.read(_CHUNK_BYTES):
+                file.write(chunk)
+                if file.tell() > LIMIT_BYTES:
+                    raise LabError(
+                        f"{copy.name} holds more than {LIMIT_BYTES >> 30} GB: check a part of it"
+                    )
+    except OSError as error:
+        raise LabError(f"{copy.name} cannot be read: {error.strerror}") from error
+    return copy

@@ -1,0 +1,31 @@
+"""The text of a file, however an editor saved it."""
+
+import re
+from json import detect_encoding
+from pathlib import Path
+from typing import Final
+
+from orchestrator.utils.errors import LabError
+
+_LINE_END: Final = re.compile(r"\r\n?|\n")
+
+
+def read_text(path: Path) -> str:
+    """UTF-8, 16 or 32, which the first bytes tell apart, with any line ends.
+
+    Raises:
+        LabError: it cannot be read, or is in a code page, which no byte names.
+    """
+    try:
+        data = path.read_bytes()
+    except OSError as error:
+        raise LabError(f"{path} cannot be read: {error.strerror}") from error
+    encoding = detect_encoding(data)
+    try:
+        return _LINE_END.sub("\n", data.decode(encoding))
+    except UnicodeDecodeError as error:
+        rows = _LINE_END.split(error.object[: error.start].decode(encoding, "replace"))
+        raise LabError(
+            f"{path}:{len(rows)}: this is no UTF-8 text (byte 0x{error.object[error.start]:02X} "
+            f"in column {len(rows[-1]) + 1}); save the file as UTF-8"
+        ) from error

@@ -1,0 +1,1 @@
+"""Drivers for the model checker, the fuzzer and the broken variants."""

@@ -1,0 +1,458 @@
+"""``paxos-lab explore``: every schedule of a bounded model, and the shortest way to go wrong."""
+
+import contextlib
+import json
+import shlex
+import sys
+import time
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import asdict, dataclass, replace
+from functools import partial
+from typing import Any, Final
+
+import click
+from rich.console import Console
+from rich.status import Status
+from rich.table import Table
+from rich.text import Text
+
+from orchestrator.console.narrator import make_console
+from orchestrator.console.report import paragraph
+from orchestrator.harness.session import Session
+from orchestrator.harness.variants import parts_of
+from orchestrator.scenarios.files import write_scenario
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import Places
+from orchestrator.utils.signals import at_interrupt, interruptible
+from orchestrator.utils.system import peak_mib
+from orchestrator.verification import parallel
+from orchestrator.verification.limits import STATE_LIMIT as LIMIT
+from orchestrator.verification.parallel.base import go_on
+from paxos import explorer
+from paxos.explorer import messages
+from paxos.explorer.schedule import NotPlayable, scenario, told_move
+from paxos.parts import accused_of as accused_by
+from paxos.scenario import ScenarioError, parse
+from paxos.variants import load
+
+_BOUND_NAMES: Final = {
+    "ballots": "ballots",
+    "crashes": "crashes",
+    "disk_faults": "faults of a disk",
+}
+_BAD: Final = {"broken", "never"}
+_STYLES: Final = {
+    "holds": "green",
+    "seen": "green",
+    "broken": "bold red",
+    "never": "bold red",
+    "unknown": "yellow",
+}
+MESSAGES: Final = "messages"
+"""The name of the model that is explored in another way: the messages of ``Paxos.tla``."""
+
+
+def accused_of(variant: str | None) -> explorer.Accused:
+    """A released name; the lab itself asks ``paxos.parts``."""
+    return accused_by(parts_of(variant))
+
+
+@dataclass(frozen=True, slots=True)
+class Search:
+    """What was asked for on the command line."""
+
+    model: explorer.Model
+    accused: explorer.Accused
+    engine: str
+    limit: int
+    until: tuple[str, ...]
+    as_json: bool
+
+
+def run_explore(wish: Search) -> int:
+    """Explore a model, tell what was found, and play the shortest counterexample.
+
+    Returns:
+        0 if everything holds that should; 1 if a property is broken, or what
+        must happen sometimes never does; 3 if the search was cut short.
+    """
+    _tell_subject(wish)
+    with _watched(quiet=wish.as_json) as progress:
+        found = _search(wish, progress)
+    return _tell(wish, found, _cost())
+
+
+def _search(wish: Search, watch: explorer.Watch) -> explorer.Explored:
+    try:
+        return explorer.explore(
+            wish.model,
+            wish.accused,
+            engine=wish.engine,
+            until=wish.until,
+            limit=wish.limit,
+            watch=watch,
+        )
+    except (explorer.ModelError, explorer.NotReducible) as error:
+        raise LabError(str(error)) from error
+
+
+def _tell_subject(wish: Search) -> None:
+    console = make_console(quiet=wish.as_json)
+    subject = f"the broken variant {wish.accused.name}" if wish.accused.name else "the protocol"
+    paragraph(console, f"Every schedule of {subject} with {wish.model.bounds}.", "bold")
+
+
+def _tell(wish: Search, found: explorer.Explored, cost: dict[str, float]) -> int:
+    console = make_console(quiet=wish.as_json)
+    _show(console, found)
+    played = _play_counterexample(console, found, wish)
+    if wish.as_json:
+        click.echo(json.dumps(_as_json(found, wish) | cost | played))
+    verdicts = set(found.verdicts.values())
+    if verdicts & _BAD:
+        return 1
+    return 3 if "unknown" in verdicts else 0
+
+
+def run_messages(acceptors: int, values: int, ballots: int, *, as_json: bool) -> int:
+    """Explore the message-set model, whose counts others published; the exit code."""
+    with _watched(quiet=as_json) as progress:
+        found = messages.explore_messages(acceptors, values, ballots, watch=progress)
+    return _tell_messages(found, as_json=as_json)
+
+
+def _tell_messages(found: messages.Explored, *, as_json: bool) -> int:
+    console = make_console(quiet=as_json)
+    if as_json:
+        names = "acceptors", "values", "ballots", "distinct", "generated", "depth", "complete"
+        told = {name: getattr(found, name) for name in names}
+        click.echo(json.dumps({"model": MESSAGES, **told, "verdicts": found.verdicts}))
+    paragraph(
+        console,
+        f"{found.distinct:,} distinct states, {found.generated:,} generated, "
+        f"depth {found.depth}" + ("." if found.complete else ", and then it was stopped."),
+        "bold",
+    )
+    for name, verdict in found.verdicts.items():
+        console.print(f"  {name:<26} {verdict}")
+    verdicts = set(found.verdicts.values())
+    if verdicts & {"violated", "never"}:
+        return 1
+    return 0 if found.complete else 3
+
+
+@dataclass
+class _Progress:
+    """Tells how far a search is, on a terminal; stops it when asked to."""
+
+    status: Status | None
+    stopped: bool = False
+
+    def __call__(self, counts: explorer.Progress | messages.Progress) -> bool:
+        if self.status is not None:
+            rate = ""
+            seconds = getattr(counts, "seconds", 0.0)
+            if seconds > 0:
+                rate = f", {counts.distinct / seconds:,.0f} a second"
+            self.status.update(
+                f"level {counts.depth}: {counts.distinct:,} states{rate}, "
+                f"{counts.frontier:,} at the front, {peak_mib()} MiB"
+            )
+        return not self.stopped
+
+    def stop(self) -> None:
+        """Let the search end at its next look."""
+        self.stopped = True
+
+
+@contextlib.contextmanager
+def _watched(*, quiet: bool) -> Iterator[_Progress]:
+    is_shown = sys.stderr.isatty() and not quiet
+    with Console(stderr=True).status("begins") if is_shown else contextlib.nullcontext() as status:
+        progress = _Progress(status)
+        with at_interrupt(progress.stop):
+            yield progress
+
+
+def _cost(cpu_before_s: float = 0.0) -> dict[str, float]:
+    """What the process that searched has used."""
+    return {"cpu_seconds": round(time.process_time() - cpu_before_s, 3), "peak_mib": peak_mib()}
+
+
+# What was found.
+
+
+def _show(console: Console, found: explorer.Explored) -> None:
+    progress = found.progress
+    table = Table(box=None, show_header=False, pad_edge=False)
+    for name, verdict in found.verdicts.items():
+        trace = found.traces.get(name)
+        steps = "" if trace is None else f"after {len(trace)} steps"
+        table.add_row(f"  {name}", explorer.TITLES[name], Text(verdict, _STYLES[verdict]), steps)
+    console.print(table)
+    rate = progress.distinct / progress.seconds if progress.seconds else 0
+    paragraph(
+        console,
+        f"{progress.distinct:,} distinct states, {progress.generated:,} generated, depth "
+        f"{progress.depth}, in {progress.seconds:.1f} s: {rate:,.0f} a second. The core was "
+        f"called {found.call_count:,} times.",
+    )
+    paragraph(console, _how_it_ended(found))
+
+
+def _how_it_ended(found: explorer.Explored) -> str:
+    match found.ended:
+        case explorer.Ended.COMPLETE:
+            names = [_BOUND_NAMES[name] for name in found.met_bounds]
+            met = " and ".join([", ".join(names[:-1]), names[-1]] if names[1:] else names)
+            beyond = f" The bound on {met} was met: beyond it nothing is known." if met else ""
+            return f"That is every state within the bounds.{beyond}"
+        case explorer.Ended.FOUND:
+            return "It stopped at the level at which it found what it looked for."
+        case explorer.Ended.LIMIT:
+            return (
+                f"It met its limit, with {found.progress.frontier:,} states at the front: what "
+                "is not broken so far is unknown. A higher --limit goes on."
+            )
+        case explorer.Ended.TOO_LARGE:
+            return f"It ended early: {found.why}. What is not broken so far is unknown."
+        case explorer.Ended.STOPPED:
+            return (
+                f"It was stopped, with {found.progress.frontier:,} states at the front: what is "
+                "not broken so far is unknown."
+            )
+
+
+def _as_json(found: explorer.Explored, wish: Search) -> dict[str, Any]:
+    model, progress = found.model, found.progress
+    return {
+        "model": model.name,
+        "nodes": model.nodes,
+        "proposing": model.proposing,
+        "values": model.values,
+        "ballots": model.ballots,
+        "crashes": model.crashes,
+        "disk_faults": model.disk_faults,
+        "recovered": model.recovered,
+        "whole_steps": model.whole_steps,
+        "reduced": model.reduced,
+        "variant": wish.accused.name or None,
+        "ended": str(found.ended),
+        "met_bounds": list(found.met_bounds),
+        "distinct": progress.distinct,
+        "generated": progress.generated,
+        "depth": progress.depth,
+        "seconds": round(progress.seconds, 3),
+        "core_calls": found.call_count,
+        "verdicts": found.verdicts,
+        "steps": {name: len(trace) for name, trace in found.traces.items()},
+    }
+
+
+# The counterexample.
+
+
+def _play_counterexample(
+    console: Console, found: explorer.Explored, wish: Search
+) -> dict[str, Any]:
+    """Play the shortest way to what was looked for on the simulator's real objects.
+
+    That is the first broken property, or agreement where that was asked for.
+    """
+    first = found.first_broken
+    if first is None:
+        return {}
+    name = wish.until[0] if len(wish.until) == 1 and wish.until[0] in found.traces else first
+    title = f"The shortest way to break {name}"
+    if wish.accused.name:
+        title += f" with {wish.accused.name}"
+    told: dict[str, Any] = {"first_broken": first, "played": name}
+    try:
+        data = scenario(found.traces[name], found.model, wish.accused, title=title, breaks=first)
+        ending = "shortest" if name == first else name
+        story = parse(f"{wish.accused.name or 'counterexample'}-{ending}", data)
+    except (NotPlayable, ScenarioError) as error:
+        paragraph(console, f"No world can play the schedule ({error}), so here it is in moves:")
+        moves = [told_move(move) for move in found.traces[name]]
+        for number, move in enumerate(moves, start=1):
+            paragraph(console, f"{number:3} {move}")
+        return told | {"not_played": str(error), "moves": moves}
+    session = Session(Places.from_environment(), 2, silent=wish.as_json, in_full=True, seed=1)
+    with interruptible(), contextlib.closing(session):
+        session.play(story, "sim", found.model.nodes)
+    result = session.results[-1]
+    path = result.folder / f"{story.name}.yaml"
+    write_scenario(path, data)
+    if name not in {violation.rule for violation in result.verdict.violations}:
+        paragraph(
+            console,
+            f"The log's checker does not say that {name} was broken there: explorer and "
+            "checker disagree, which is a bug of the lab.",
+            "bold red",
+        )
+    console.print(f"The schedule: {shlex.quote(Places.shown(path))}", soft_wrap=True)
+    console.print(f"The log: {shlex.quote(Places.shown(result.folder))}", soft_wrap=True)
+    return told | {
+        "scenario": str(path),
+        "folder": str(result.folder),
+        "verdict": result.verdict.verdict,
+        "first_broken_in_log": result.first_broken,
+    }
+
+
+# The command.
+
+
+_UNTIL: Final = {"nothing": (), "broken": explorer.ALWAYS, "agreement": ("agreement",)}
+
+
+@dataclass(frozen=True, slots=True)
+class _Job:
+    """One model of a command.
+
+    Attributes:
+        run: searches and tells it here, with its progress; the exit code.
+        task: searches it anywhere.
+        tell: tells what the task has returned; the exit code.
+    """
+
+    run: Callable[[], int]
+    task: Callable[[], Any]
+    tell: Callable[[Any], int]
+
+
+def explore_asked(
+    model: str | Sequence[str] | None,
+    *others: Any,
+    jobs: int | None = None,
+    scheduler: str | None = None,
+    **options: Any,
+) -> int:
+    """Explore what the options of the command line say; the worst exit code of its models.
+
+    Raises:
+        LabError: they contradict each other, or name what is not there.
+    """
+    names: Sequence[str | None] = [model] if isinstance(model, str) else model or [None]
+    asked = [_asked(name, *others, **options) for name in names]
+    if len(asked) == 1 and scheduler is None:
+        return asked[0].run()
+    codes = []
+    tasks = [one.task for one in asked]
+    with contextlib.closing(parallel.results(tasks, jobs or 1, scheduler)) as results:
+        for name, one, found in zip(names, asked, results, strict=True):
+            if len(names) > 1:
+                make_console(quiet=options["as_json"]).rule(str(name), align="left")
+            codes.append(one.tell(found))
+    return 1 if 1 in codes else max(codes)
+
+
+def _search_anywhere(
+    search_for: Callable[..., Search], variant: str | None
+) -> tuple[explorer.Explored, dict[str, float]]:
+    """Roles cannot be pickled, so a variant travels by its name."""
+    before_s = time.process_time()
+    found = _search(search_for(accused=accused_by(parts_of(variant))), go_on)
+    return found, _cost(before_s)
+
+
+def _tell_searched(wish: Search, searched: tuple[explorer.Explored, dict[str, float]]) -> int:
+    _tell_subject(wish)
+    return _tell(wish, *searched)
+
+
+def _asked(
+    model: str | None,
+    acceptors: int | None,
+    variant: str | None,
+    engine: str | None,
+    limit: int | None,
+    until: str | None,
+    *,
+    whole_steps: bool,
+    reduced: bool,
+    as_json: bool,
+    **bounds: int | None,
+) -> _Job:
+    given = {name: value for name, value in bounds.items() if value is not None}
+    if model == MESSAGES:
+        others: dict[str, object] = {
+            "variant": variant,
+            "engine": engine,
+            "limit": limit,
+            "until": until,
+            "whole_steps": whole_steps or None,
+            "reduce": reduced or None,
+        }
+        _refuse_for_messages({**given, **others})
+        return _asked_messages(acceptors, given, as_json=as_json)
+    if acceptors is not None:
+        raise LabError("--acceptors is for the model `messages`; here it is --nodes")
+    accused = accused_by(parts_of(variant))
+    try:
+        chosen = _chosen(model, variant if not given else None)
+        # Changed by a bound, it is no longer the model of that name.
+        name = "" if given or reduced or whole_steps else chosen.name
+        chosen = replace(chosen, name=name, **given)  # type: ignore[arg-type]
+        chosen = replace(
+            chosen,
+            whole_steps=whole_steps or reduced or chosen.whole_steps,
+            reduced=reduced or chosen.reduced,
+        )
+    except explorer.ModelError as error:
+        raise LabError(str(error)) from error
+    search_for = partial(
+        Search,
+        model=chosen,
+        engine=engine or "",
+        limit=LIMIT if limit is None else limit,
+        until=_UNTIL[until or "broken"],
+        as_json=as_json,
+    )
+    wish, task = search_for(accused=accused), partial(_search_anywhere, search_for, variant)
+    return _Job(partial(run_explore, wish), task, partial(_tell_searched, wish))
+
+
+def _chosen(model: str | None, variant: str | None) -> explorer.Model:
+    """The model that is named, or else the one that is meant."""
+    if model is not None:
+        if model not in explorer.MODELS:
+            raise LabError(
+                f"there is no model {model!r}; there are: {', '.join((*explorer.MODELS, MESSAGES))}"
+            )
+        return explorer.MODELS[model]
+    if variant is None:
+        return explorer.MODELS["crash"]
+    size = load(variant).exposed_by
+    if size is None:
+        raise LabError(
+            f"no model of whole nodes that can be searched shows {variant}; see `paxos-lab variant "
+            f"{variant}`, `paxos-lab fuzz --variant {variant}`, or give bounds"
+        )
+    return explorer.Model(**asdict(size), whole_steps=True)
+
+
+def _refuse_for_messages(given: dict[str, object]) -> None:
+    wrong = [
+        f"--{name.replace('_', '-')}"
+        for name, value in given.items()
+        if value is not None and name not in {"values", "ballots"}
+    ]
+    if wrong:
+        raise LabError(
+            f"the model `messages` has --acceptors, --values and --ballots, not {', '.join(wrong)}"
+        )
+
+
+def _asked_messages(acceptors: int | None, given: dict[str, int], *, as_json: bool) -> _Job:
+    chosen = {"acceptors": 3 if acceptors is None else acceptors, "values": 2, "ballots": 2} | given
+    most = {"acceptors": messages.MOST_ACCEPTORS, "values": len(explorer.VALUES), "ballots": 7}
+    for name, value in chosen.items():
+        if not 1 <= value <= most[name]:
+            raise LabError(f"{name} is {value}, and may be 1 to {most[name]}")
+    size = chosen["acceptors"], chosen["values"], chosen["ballots"]
+    return _Job(
+        partial(run_messages, *size, as_json=as_json),
+        partial(messages.explore_messages, *size, watch=go_on),
+        partial(_tell_messages, as_json=as_json),
+    )

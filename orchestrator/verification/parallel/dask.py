@@ -1,0 +1,125 @@
+"""Workers of a Dask cluster that exists already. What a dead one had, Dask gives to another."""
+
+import asyncio
+import logging
+import math
+import pickle
+import time
+from collections.abc import Callable
+from concurrent.futures import CancelledError, Future, wait
+from typing import Any, Final
+
+import click
+import distributed
+
+from orchestrator.utils.errors import LabError
+from orchestrator.verification.parallel import serialization
+from orchestrator.verification.parallel.base import T
+
+CONNECT_S: Final = 10.0
+_LOOK_EVERY_S: Final = 1.0
+_UNFIT: Final = (ImportError, serialization.OtherCode)
+
+
+class DaskCluster:
+    """The workers of the scheduler at an address; they may come and go.
+
+    Raises:
+        LabError: there is no scheduler, or a worker does not have this very lab.
+    """
+
+    def __init__(self, address: str) -> None:
+        self._address = address
+        self._worker_count = 0
+        self._looked = -math.inf
+        self._note = ""
+        # What goes wrong is told in a sentence here, and in pages there.
+        logging.getLogger("distributed.client").setLevel(logging.CRITICAL)
+        try:
+            self._client: Any = distributed.Client(address, timeout=CONNECT_S, set_as_default=False)
+        except (OSError, ValueError, TypeError, RuntimeError) as error:
+            raise LabError(
+                f"no scheduler of Dask answers at {address} ({error}): "
+                "give the address that `dask scheduler` prints"
+            ) from error
+        try:
+            answers = self._client.run(pickle.loads, serialization.probe(), on_error="return")
+            for worker, answer in sorted(answers.items()):
+                if isinstance(answer, _UNFIT):
+                    raise _unfit(f"the worker at {worker}", answer)  # noqa: TRY301
+        except BaseException:
+            self.close()
+            raise
+
+    def ahead(self) -> int:
+        """Several for each worker, for one machine may be much slower than the others."""
+        self._look()
+        return 8 * max(self._worker_count, 1)
+
+    def submit(self, task: Callable[[], T]) -> Future[T]:
+        """Hand out a task; its result is fetched as soon as it is there."""
+        if self._client.status != "running":
+            raise self._gone()
+        # Without a timeout of 0 Dask takes tasks that come together in any order.
+        sent = self._client.submit(
+            pickle.loads, serialization.packed(task), pure=False, fifo_timeout=0
+        )
+        return asyncio.run_coroutine_threadsafe(self._fetch(sent), self._client.loop.asyncio_loop)
+
+    def wait(self, future: Future[T], deadline: float) -> bool:
+        """Wait for a task until the deadline, also while there is no worker."""
+        while not future.done() and (left_s := deadline - time.monotonic()) > 0:
+            self._look()
+            wait([future], min(left_s, _LOOK_EVERY_S))
+        if future.cancelled():
+            raise self._gone()
+        return future.done()
+
+    def close(self) -> None:
+        """Leave: the scheduler cancels the tasks of a client that is gone."""
+        self._client.close()
+
+    async def _fetch(self, sent: Any) -> Any:
+        try:
+            return pickle.loads(await sent)  # noqa: S301 - as every result of Dask
+        except _UNFIT as error:
+            raise _unfit("a worker", error) from error
+        except distributed.KilledWorker as error:
+            raise LabError(
+                f"one worker after another died of the same task, last {error.last_worker.address}"
+                ": see its log; a model may need a higher --memory-limit of `dask worker`"
+            ) from error
+        except (CancelledError, OSError) as error:
+            raise self._gone() from error
+
+    def _look(self) -> None:
+        """Count the workers now and then, and say once what holds the work up."""
+        if time.monotonic() < self._looked + _LOOK_EVERY_S:
+            return
+        if self._client.status != "running":
+            raise self._gone()
+        try:
+            threads = self._client.nthreads()
+        except OSError as error:
+            raise self._gone() from error
+        self._worker_count, self._looked = len(threads), time.monotonic()
+        note = ""
+        if not threads:
+            note = f"Waiting for a worker: `dask worker {self._address} --nthreads 1`."
+        elif max(threads.values()) > 1:
+            note = "A worker's threads take turns: start it with `--nworkers CORES --nthreads 1`."
+        if note and note != self._note:
+            click.echo(note, err=True)
+        self._note = note
+
+    def _gone(self) -> LabError:
+        return LabError(
+            f"the scheduler at {self._address} is gone, or has cancelled the work: see its log"
+        )
+
+
+def _unfit(worker: str, error: Exception) -> LabError:
+    what = f"cannot load the lab ({error})"
+    if isinstance(error, serialization.OtherCode):
+        what = "has other code than this lab, and might give other answers"
+    return LabError(f"{worker} {what}: install this very paxos-lab there, and start it anew")

@@ -1,0 +1,1 @@
+"""Generated files that the web UI loads: stories, the Python core and Pyodide."""

@@ -1,0 +1,328 @@
+"""Stories: the scenarios in virtual time, ready to be watched, each always the same bytes.
+
+A story is a run whose world needs nothing but this process: every scenario,
+every recorded counterexample, and some scenarios with one broken variant in
+them. The page's server makes them on demand and a site holds them as files;
+all of them together take a few seconds, and what was made once is kept.
+"""
+
+import inspect
+import tempfile
+import threading
+from collections.abc import Iterator
+from dataclasses import asdict, dataclass, replace
+from functools import cache
+from pathlib import Path
+from typing import Any, Final
+
+from orchestrator.harness.simulation import play_sim
+from orchestrator.results.writer import collect
+from orchestrator.scenarios.catalog import BROKEN, FOLDER, broken_names, scenario_names
+from orchestrator.scenarios.files import read_with_data
+from orchestrator.utils.json_io import indented
+from orchestrator.utils.paths import Places
+from orchestrator.utils.resources import CODE
+from orchestrator.verification.variant_docs import (
+    Change,
+    Handler,
+    bare_source,
+    changes,
+    diff,
+    smallest,
+)
+from paxos.protocol import Roles
+from paxos.scenario import Scenario
+from paxos.variants import GROUPS, LIVENESS, VARIANTS, Variant
+
+SEED: Final = 7
+"""Of every story; that each shows what it is to show with it is tested."""
+
+FILES: Final = ("events.jsonl", "run.json", "verdict.json", "why.json", "scenario.json")
+"""What a story consists of."""
+
+# A size that a scenario allows, where it allows several.
+_NODES: Final = 5
+
+_VARIED: Final = (
+    ("tour", "ignore-accepted"),
+    ("basic", "strict-accept"),
+    ("bridge", "accepts-once"),
+    ("crash-majority", "never-retries"),
+    ("disk-faults", "promises-copied"),
+)
+"""Scenarios of the correct protocol that are told with a broken one, too."""
+
+_SHOWN_BY_SETTINGS: Final = {"no-backoff": ("duel",), "ranges-starve": ("ranges",)}
+"""Scenarios that set themselves what these variants are made of."""
+
+
+class UnknownStory(KeyError):
+    """There is no story of this name; the text is a sentence."""
+
+    def __str__(self) -> str:
+        return str(self.args[0])
+
+
+@dataclass(frozen=True, slots=True)
+class _Story:
+    """Where a story comes from.
+
+    Attributes:
+        name: as in an address: ``broken--number-reused-shortest``.
+        kind: ``scenario``, ``counterexample`` or ``exhibit``.
+        variant: what runs instead, where the file itself names none.
+    """
+
+    name: str
+    kind: str
+    path: Path
+    variant: Variant | None = None
+
+    @property
+    def scenario(self) -> str:
+        """The scenario's name, as the list of scenarios has it."""
+        return self.path.relative_to(FOLDER).with_suffix("").as_posix()
+
+
+_PLAYING: Final = threading.Lock()
+_READING: Final = threading.Lock()
+_TELLING: Final = threading.Lock()
+
+
+def stories_json() -> dict[str, Any]:
+    """The content of ``stories.json``; plays none of them, for a visitor waits for it."""
+    return {"v": 1, "stories": list_stories()}
+
+
+def list_stories() -> list[dict[str, Any]]:
+    """All stories, in the order in which they teach; see ``docs/scenarios.md``."""
+    return [_entry(story) for story in _names().values()]
+
+
+def story_files(name: str) -> dict[str, bytes]:
+    """The files of one story.
+
+    Raises:
+        UnknownStory: there is none of this name.
+    """
+    if name not in _names():
+        raise UnknownStory(f"there is no story {name!r}")
+    # One plays, whoever asks meanwhile waits: to play the same twice helps nobody.
+    with _PLAYING:
+        return dict(_played(name))
+
+
+@cache
+def _names() -> dict[str, _Story]:
+    found = [_Story(name, "scenario", FOLDER / f"{name}.yaml") for name in scenario_names()]
+    found += [
+        _Story(f"broken--{name}", "counterexample", BROKEN / f"{name}.yaml")
+        for name in broken_names()
+    ]
+    found += [
+        _Story(f"{name}--{variant}", "exhibit", FOLDER / f"{name}.yaml", VARIANTS[variant])
+        for name, variant in _VARIED
+    ]
+    return {story.name: story for story in found}
+
+
+@cache
+def _played(name: str) -> dict[str, bytes]:
+    story = _names()[name]
+    scenario = _scenario(story)
+    data = _read(story.path)[1]
+    if story.variant is not None:
+        data = data | {
+            "title": scenario.title,
+            "variant": scenario.variant,
+            "breaks": scenario.breaks,
+            "notice": scenario.notice,
+        }
+    place, played = play_sim(scenario, _count(scenario), SEED, name)
+    with tempfile.TemporaryDirectory() as folder:
+        result = collect(Places(Path(folder)), place, played)
+        files = {
+            file: (result.folder / file).read_bytes() for file in FILES if file != "scenario.json"
+        }
+    files["scenario.json"] = indented(data).encode() + b"\n"
+    return files
+
+
+def _scenario(story: _Story) -> Scenario:
+    scenario, _ = _read(story.path)
+    return scenario if story.variant is None else _varied(scenario, story.variant)
+
+
+def _read(path: Path) -> tuple[Scenario, dict[str, Any]]:
+    # To read YAML takes longer than to play most of them: once for all that is made of it,
+    # also where the page's server makes several things at once.
+    with _READING:
+        return _read_once(path)
+
+
+_read_once = cache(read_with_data)
+
+
+def _count(scenario: Scenario) -> int:
+    return _NODES if _NODES in scenario.node_counts else scenario.node_counts[0]
+
+
+def _varied(scenario: Scenario, variant: Variant) -> Scenario:
+    return replace(
+        scenario,
+        title=f"{scenario.title}, with {variant.name}",
+        notice=f"{variant.change} {variant.story}",
+        variant=variant.name,
+        breaks=variant.breaks,
+    )
+
+
+def _entry(story: _Story) -> dict[str, Any]:
+    scenario = _scenario(story)
+    safe = scenario.breaks in {None, LIVENESS}
+    return {
+        "name": story.name,
+        "title": scenario.title,
+        "kind": story.kind,
+        "variant": scenario.variant,
+        "breaks": scenario.breaks,
+        "scenario": story.scenario,
+        "seed": SEED,
+        "nodes": _count(scenario),
+        "manual": scenario.manual,
+        "predict": scenario.predict,
+        "notice": scenario.notice,
+        # What the scenario says to expect; a test holds it equal to what is played.
+        "verdict": "ok" if safe else "violated",
+        "files": list(FILES),
+    }
+
+
+# --- scenarios -----------------------------------------------------------------------------
+
+
+def scenarios_json() -> dict[str, Any]:
+    """Every scenario as plain data: what ``paxos.scenario.parse`` takes.
+
+    Those that break the protocol on purpose are named ``broken/…``.
+    """
+    plain = [story for story in _names().values() if story.variant is None]
+    return {"v": 1, "scenarios": {story.scenario: _read(story.path)[1] for story in plain}}
+
+
+# --- variants ------------------------------------------------------------------------------
+
+
+def variants_json() -> dict[str, Any]:
+    """The content of ``variants.json``: the gallery with its changes as source."""
+    # Older Pythons fail where two threads parse at once.
+    with _TELLING:
+        return {"v": 1, "variants": [*_variants()]}
+
+
+@cache
+def _variants() -> tuple[dict[str, Any], ...]:
+    return tuple(_variant(variant, part) for part, group in GROUPS.items() for variant in group)
+
+
+def _variant(variant: Variant, part: str) -> dict[str, Any]:
+    found = list(changes(variant))
+    handlers = [_handler(change) for change in found if change.broken is not None]
+    broken, correct = _for_the_editor(variant, found)
+    return {
+        "name": variant.name,
+        "change": variant.change,
+        "breaks": variant.breaks,
+        "insight": str(variant.insight),
+        "seen_in": variant.seen_in,
+        "story": variant.story,
+        "diff": [_row(row) for row in diff(variant)],
+        "smallest": smallest(variant),
+        "part": part,
+        "where": handlers[0]["where"] if handlers else None,
+        "class": handlers[0]["class"] if handlers else None,
+        "handler": broken,
+        "handlers": handlers,
+        "repair": correct,
+        "settings": dict(variant.settings),
+        "steps": variant.steps,
+        "bounds": None if variant.exposed_by is None else asdict(variant.exposed_by),
+        "safe_ballots": None if variant.in_messages is None else variant.in_messages.safe_ballots,
+        "stories": [*_stories_of(variant)],
+    }
+
+
+_ROWS: Final = {"+": "add", "-": "del", " ": "same"}
+
+
+def _row(row: str) -> list[str]:
+    return [_ROWS[row[0]], row[1:]]
+
+
+def _handler(change: Change) -> dict[str, Any]:
+    assert change.broken is not None, "a setting has no handler"
+    owner = change.owner
+    return {
+        "name": _function(change.broken).__name__,
+        "class": None if owner is None else owner.__name__,
+        "where": _where(change.broken),
+        "source": _source(change.broken),
+        "correct": _correct(change),
+    }
+
+
+def _correct(change: Change) -> dict[str, Any] | None:
+    """What stands in the correct protocol, where something does."""
+    if change.correct is None:
+        if change.name not in Roles.__dataclass_fields__:
+            return None
+        # A field of the roles that by default does nothing.
+        where, owner, source = _where(Roles), Roles, "\n".join(change.rows[0]) + "\n"
+        return {"name": change.name, "class": owner.__name__, "where": where, "source": source}
+    owners = change.owner.__mro__[1:] if change.owner is not None else ()
+    first = next((base for base in owners if change.name in vars(base)), None)
+    return {
+        "name": _function(change.correct).__name__,
+        "class": None if first is None else first.__name__,
+        "where": _where(change.correct),
+        "source": _source(change.correct),
+    }
+
+
+def _for_the_editor(variant: Variant, found: list[Change]) -> tuple[str, str]:
+    """What is broken, and what repairs it under the same name."""
+    if variant.shown is None:
+        was, now = found[0].rows
+        return "\n".join(now), "\n".join(was) + "\n"
+    correct, broken = variant.shown
+    if correct is not None:
+        return _source(broken), _source(correct)
+    repairs = (
+        "\n".join(bare_source(repair)).replace(repair.__name__, function.__name__, 1) + "\n"
+        for function, repair in variant.repairs.items()
+    )
+    return "\n\n".join(map(_source, variant.repairs)), "\n\n".join(repairs)
+
+
+def _function(handler: Handler) -> Any:
+    return handler.fget if isinstance(handler, property) else handler
+
+
+def _where(handler: Handler | type) -> str:
+    return Path(inspect.getfile(_function(handler))).relative_to(CODE).as_posix()
+
+
+def _source(handler: Handler) -> str:
+    """A function as it stands in its file, but for the indentation that all of it has."""
+    return inspect.cleandoc("\n" + inspect.getsource(_function(handler))) + "\n"
+
+
+def _stories_of(variant: Variant) -> Iterator[str]:
+    for story in _names().values():
+        names = {
+            _read(story.path)[0].variant,
+            None if story.variant is None else story.variant.name,
+        }
+        if variant.name in names:
+            yield story.name
+    yield from _SHOWN_BY_SETTINGS.get(variant.name, ())

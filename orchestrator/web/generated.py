@@ -1,0 +1,157 @@
+"""What is made and not recorded: stories in virtual time, the variants, what the sandbox loads.
+
+All of it is made when it is first asked for, on a thread of the server's, and
+kept. What cannot be had (Pyodide was not fetched) is answered with a sentence,
+and the rest of the page works without.
+"""
+
+import asyncio
+import threading
+from collections.abc import Callable
+from concurrent.futures import Future
+from functools import partial
+from pathlib import Path
+from typing import Any, TypeVar
+
+from starlette.requests import Request
+from starlette.responses import JSONResponse, Response
+from starlette.routing import Route
+
+from orchestrator.utils import json_io
+from orchestrator.web.files import TYPES, file_response, missing
+
+# Loaded when they are first asked for: the page's address is told sooner.
+# ruff: noqa: PLC0415
+
+_Got = TypeVar("_Got")
+
+
+def on_thread(work: Callable[[], _Got]) -> Future[_Got]:
+    """Begin work on a thread of its own, which a server that is ended does not wait for."""
+    done: Future[_Got] = Future()
+    done.set_running_or_notify_cancel()
+
+    def run() -> None:
+        try:
+            done.set_result(work())
+        except BaseException as error:  # The root of a thread: who waits is told.
+            done.set_exception(error)
+
+    threading.Thread(target=run, daemon=True).start()
+    return done
+
+
+class Kept:
+    """Something that takes seconds to make: made once, and again only where that failed."""
+
+    def __init__(self, make: Callable[[], Any]) -> None:
+        self._make = make
+        self._lock = threading.Lock()
+        self._made: Future[Any] | None = None
+
+    def begin(self) -> "Future[Any]":
+        """Have it made, unless it is; becomes what was made."""
+        with self._lock:
+            if self._made is None or (self._made.done() and self._made.exception() is not None):
+                self._made = on_thread(self._make)
+            return self._made
+
+    async def get(self) -> Any:
+        """Wait for it; whoever goes away meanwhile spoils it for nobody."""
+        return await asyncio.shield(asyncio.wrap_future(self.begin()))
+
+
+def _listed(name: str) -> bytes:
+    from orchestrator.web.assets import stories
+
+    make = {
+        "stories": stories.stories_json,
+        "variants": stories.variants_json,
+        "scenarios": stories.scenarios_json,
+    }
+    return json_io.compact(make[name]())
+
+
+def _core() -> bytes:
+    from orchestrator.web.assets.core_archive import core_zip
+
+    return core_zip()
+
+
+def _story_file(request: Request) -> Response:
+    from orchestrator.web.assets.stories import UnknownStory, story_files
+
+    name = request.path_params["file"]
+    try:
+        content = story_files(request.path_params["story"]).get(name)
+    except UnknownStory as error:
+        return missing(str(error))
+    if content is None:
+        return missing()
+    return Response(content, media_type=TYPES[Path(name).suffix])
+
+
+def _pyodide(request: Request) -> Response:
+    from orchestrator.web.assets.pyodide import pyodide_files
+
+    files = pyodide_files()
+    if isinstance(files, str):
+        return missing(files)
+    # Only what is listed there is served, so no path can lead elsewhere.
+    path = files.get(request.path_params["file"])
+    return missing() if path is None or path.suffix not in TYPES else file_response(path)
+
+
+def _started(_request: Request) -> Response:
+    """What is empty is none: a browser would complain of a file that is missing."""
+    from orchestrator.web.assets.pyodide import FOLDER
+    from orchestrator.web.assets.pyodide_snapshot import started_python
+
+    path = started_python(FOLDER)
+    return Response() if path is None else file_response(path)
+
+
+def _start_ahead() -> None:
+    from orchestrator.web.assets.pyodide import start_ahead
+
+    start_ahead()
+
+
+def sandbox_state() -> dict[str, Any]:
+    """The content of ``sandbox.json``."""
+    from orchestrator.web.assets.pyodide import sandbox_json
+
+    return sandbox_json()
+
+
+class Made:
+    """The addresses of all that."""
+
+    def __init__(self) -> None:
+        self._kept = {
+            "/stories.json": Kept(partial(_listed, "stories")),
+            "/variants.json": Kept(partial(_listed, "variants")),
+            "/scenarios.json": Kept(partial(_listed, "scenarios")),
+            "/core.zip": Kept(_core),
+        }
+        self._started = Kept(_start_ahead)
+
+    def warm(self) -> None:
+        """Begin to make what every visitor asks for, so that the first one need not wait."""
+        self._kept["/stories.json"].begin()
+        self._kept["/variants.json"].begin()
+        self._started.begin()
+
+    def routes(self) -> list[Route]:
+        """What the application answers."""
+        return [
+            *(Route(path, partial(_kept_file, path, kept)) for path, kept in self._kept.items()),
+            Route("/stories/{story}/{file}", _story_file),
+            Route("/sandbox.json", lambda _: JSONResponse(sandbox_state())),
+            Route("/pyodide/started.bin", _started),
+            Route("/pyodide/{file}", _pyodide),
+        ]
+
+
+async def _kept_file(path: str, kept: Kept, _request: Request) -> Response:
+    return Response(await kept.get(), media_type=TYPES[Path(path).suffix])

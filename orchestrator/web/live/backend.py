@@ -1,0 +1,132 @@
+"""What a live run is played on.
+
+The containers of ``make up``; or local processes, or containers, that are made
+for it: these have disks that may be hurt.
+"""
+
+from typing import TYPE_CHECKING, Final
+
+from orchestrator.admin.live_client import Holder
+from orchestrator.backends.base import Cluster, Unsafe
+from orchestrator.backends.selection import clusters_up, engine_answers
+from orchestrator.backends.topology import DEFAULT_NODE_COUNT
+from orchestrator.utils.command_hints import typed
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import Places
+from orchestrator.web.live.controller import Offer
+from orchestrator.web.live.feed import Bells
+
+if TYPE_CHECKING:
+    from orchestrator.web.live.run import LiveRun
+
+# What is slow to load is loaded when a run begins.
+# ruff: noqa: PLC0415
+
+_INSTEAD: Final = typed("`make up` starts one, `make web WORLD=local` takes local processes")
+_NO_ENGINE: Final = f"No Docker engine answers: start it ({_INSTEAD})"
+
+
+class LabWorld:
+    """Containers that are up, or local processes where these are asked for. Implements ``World``.
+
+    Args:
+        world: ``docker``, ``local``, or ``None`` for containers where there are some.
+        node_count: how many nodes; ``None`` for 5, or as many as are up.
+        disk_faults: containers are made for each run, so that their disks may be
+            hurt. Those of local processes always may.
+        port_base: local processes listen above it instead, and have the disks that stay.
+        unsafe: as a keeper's plan has it.
+    """
+
+    def __init__(
+        self,
+        places: Places,
+        world: str | None,
+        node_count: int | None,
+        *,
+        disk_faults: bool = False,
+        port_base: int | None = None,
+        unsafe: str = "",
+    ) -> None:
+        self._places = places
+        self._world = world
+        self._count = node_count
+        self._disk_faults = disk_faults or bool(unsafe)
+        is_made = disk_faults or (world == "local" and port_base is None)
+        self._unsafe = Unsafe.live(unsafe or ("disk-faults" if is_made else ""))
+        self._port_base = port_base
+
+    def means(self, holder: Holder) -> bool:
+        """Whether another's live run is on a cluster such as was asked for."""
+        fits = self._world in {None, holder.world} and self._count in {None, holder.node_count}
+        return fits and not self._disk_faults
+
+    def containers_up(self) -> int | None:
+        """How many of those of ``make up`` a run would be on; ``None``: it makes its own nodes.
+
+        Raises:
+            LabError: none are up.
+        """
+        return None if self._world == "local" or self._disk_faults else self._up()
+
+    def offer(self) -> Offer:
+        """What there is."""
+        count = self._count or DEFAULT_NODE_COUNT
+        if self._world == "local":
+            why = f"A live run starts {count} local processes, and ends them."
+        elif self._disk_faults:
+            if not engine_answers():
+                return Offer(False, f"{_NO_ENGINE}.")
+            why = (
+                f"A live run starts {count} containers whose disks may be hurt, and removes them. "
+                "That takes a while."
+            )
+        else:
+            try:
+                count = self._up()
+            except LabError as error:
+                return Offer(False, typed(f"{error}.".replace("..", ".")))
+            why = f"A cluster of {count} containers is up."
+        members = tuple(f"n{number}" for number in range(1, count + 1))
+        return Offer(True, why, "local" if self._world == "local" else "docker", members)
+
+    def begin(self, bells: Bells) -> "LiveRun":
+        """Begin a live run."""
+        from orchestrator.backends.rpc import Clients
+        from orchestrator.web.live.run import LiveRun
+
+        cluster = self._cluster()
+        kind = {"hurts_disks": bool(self._unsafe), "manual": self._unsafe.manual}
+        return LiveRun(self._places, cluster, Clients(cluster), bells, **kind)
+
+    def _up(self) -> int:
+        """How many nodes the cluster has that is up.
+
+        Raises:
+            LabError: none is, or none of the size that is wanted.
+        """
+        if not engine_answers():
+            raise LabError(_NO_ENGINE)
+        fitting = [count for count in clusters_up() if self._count in {None, count}]
+        if not fitting:
+            sized = "" if self._count is None else f"{self._count} "
+            raise LabError(f"No cluster of {sized}containers is up: {_INSTEAD}")
+        return DEFAULT_NODE_COUNT if DEFAULT_NODE_COUNT in fitting else fitting[0]
+
+    def _cluster(self) -> Cluster:
+        count = self._count or DEFAULT_NODE_COUNT
+        if self._world != "local":
+            from orchestrator.web.live.containers import MadeContainers, OwnContainers
+
+            if self._disk_faults:
+                return MadeContainers(self._places, count, self._unsafe)
+            return OwnContainers(self._places, self._up())
+        from orchestrator.backends.local.cluster import LocalCluster
+
+        cluster = LocalCluster(self._places, count, self._unsafe, port_base=self._port_base)
+        try:
+            cluster.open()
+        except BaseException:
+            cluster.close()
+            raise
+        return cluster

@@ -1,0 +1,336 @@
+"""A step from the page: read by the scenario's own reader, and checked against what is.
+
+A live run is a scenario that is made up as it goes. So a command is a step of
+a scenario; what a scenario's author knows by having written it (is there such
+a fault? is the node down?) is looked up here, and answered in a sentence.
+"""
+
+import itertools
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from typing import Any, Final
+
+from orchestrator.backends.base import Condition
+from orchestrator.backends.membership import Roster
+from orchestrator.harness.preflight import ONLY_VIRTUAL, commanded, is_virtual
+from orchestrator.utils.command_hints import typed
+from orchestrator.web.security import Refusal, sentence
+from paxos.scenario import Names, ScenarioError, Step, read_step, steps, verbs
+from paxos.scenario import model as do
+from paxos.scenario.obstacles import NOT_IN_FORCE, ClusterState, Obstacle, able_nodes, obstacles
+from paxos.scenario.verb import DOWN, PAUSED, RUNNING, Place
+
+BESIDE: Final = frozenset(one.name for one in steps.BESIDE)
+"""What may stand beside the verb of a step."""
+_NEW: Final = "new"
+_INSTANCE: Final = re.compile(r"[a-z][a-z0-9-]{0,30}")
+_STATUS: Final = {Condition.RUNNING: RUNNING, Condition.PAUSED: PAUSED, Condition.EXITED: DOWN}
+_INSTEAD: Final = {
+    RUNNING: "it runs",
+    PAUSED: "it is paused: resume it first",
+    DOWN: "it is down: start it first",
+}
+_NOTHING_TO: Final = {
+    RUNNING: "No node runs.",
+    PAUSED: "No node is paused.",
+    DOWN: "No node is down.",
+}
+_DOING: Final = {"failpoint": "arm a failpoint at", "disk_fault": "hurt the disk of"}
+
+
+@dataclass(frozen=True, slots=True)
+class InForce:
+    """A fault of the network that is in force.
+
+    Attributes:
+        file_names: what a scenario file calls it: several where a file can say
+            it by several rules only.
+    """
+
+    action: do.Cut | do.GateRule
+    file_names: tuple[str, ...]
+
+    def as_json(self) -> dict[str, str]:
+        """How the page is told."""
+        action = self.action
+        if isinstance(action, do.Cut):
+            shape = " | ".join(", ".join(group) for group in action.groups)
+            if action.fault == "cut":
+                shape = action.name.removeprefix("cut ")
+            return {"name": action.name, "verb": action.fault, "text": shape}
+        verb = verbs.verb_of(action).name
+        return {"name": action.name, "verb": verb, "text": do.gate_text(action)}
+
+
+@dataclass(slots=True)
+class Situation:
+    """What a command is checked against; the live run keeps it up to date.
+
+    Attributes:
+        instances: names and numbers; the last one is the current.
+        hurts_disks: whether disks may be hurt: they are made for this run alone.
+        operations: the names of the clients' wishes so far.
+        in_force: faults of the network, by name.
+        roster: who stays out, and who votes; ``None``: nobody, and all.
+    """
+
+    members: tuple[str, ...]
+    instances: dict[str, int]
+    hurts_disks: bool
+    operations: set[str] = field(default_factory=set)
+    in_force: dict[str, InForce] = field(default_factory=dict)
+    roster: Roster | None = None
+    manual: bool = False
+
+    @property
+    def verbs(self) -> tuple[str, ...]:
+        """What can be commanded."""
+        live = tuple(verbs.allowed(Place.LIVE))
+        if self.manual:
+            live = tuple(
+                name
+                for name, verb in verbs.VERBS.items()
+                if verb.manual or (name in live and verb.manual is None)
+            )
+        return tuple(verb for verb in live if self.hurts_disks or verb != "disk_fault")
+
+    @property
+    def current(self) -> str:
+        """The instance that a wish goes to which names none."""
+        return next(reversed(self.instances))
+
+    def new_instance(self) -> str:
+        """A name that no instance has."""
+        number = len(self.instances) + 1
+        while f"live-{number}" in self.instances:
+            number += 1
+        return f"live-{number}"
+
+
+@dataclass(frozen=True, slots=True)
+class Order:
+    """A command that is read and checked.
+
+    Attributes:
+        file: the same as steps of a scenario file, as plain data.
+        new_instance: has to be made first; empty: none.
+    """
+
+    step: Step
+    file: tuple[Mapping[str, Any], ...]
+    new_instance: str = ""
+
+
+def read_orders(
+    data: Mapping[str, Any], situation: Situation, conditions: Mapping[str, Condition]
+) -> list[Order]:
+    """What a command asks for, in order; most ask for one thing.
+
+    Raises:
+        Refusal: it is none, or not possible now.
+    """
+    verb = _verb(data, situation)
+    if verbs.VERBS[verb].stands_for:
+        end, begin = verbs.VERBS[verb].stands_for
+        first = read_orders({end: data[verb]}, situation, conditions)
+        assert isinstance(first[0].step.action, do.Command), "a stop is a command"
+        nodes = list(first[0].step.action.nodes)
+        ended = {**conditions, **dict.fromkeys(nodes, Condition.EXITED)}
+        return [*first, *read_orders({begin: nodes}, situation, ended)]
+    data, new_instance = _completed(data, verb, situation)
+    instances = (*situation.instances, *([new_instance] if new_instance else []))
+    step = _read(data, situation, instances)
+    _need_possible(step.action, situation.roster)
+    state = _state(situation, conditions)
+    for obstacle in obstacles(step.action, state):
+        raise Refusal(409, _sentence(verb, obstacle))
+    order = Order(step, (data,), new_instance)
+    match step.action:
+        case do.Command():
+            return [_command(order, step.action, state)]
+        case do.Cut():
+            return _cut(order, step.action, situation)
+        case do.GateRule(name=name) if name in situation.in_force:
+            raise Refusal(409, f"A fault named {name!r} is in force: heal it, or choose a name.")
+        case do.Heal():
+            return [_heal(order, step.action, situation)]
+        case do.Configure(settings) if not settings:
+            raise Refusal(400, "To configure is to name a setting, at least one.")
+        case _:
+            return [order]
+
+
+def read_wait(data: Mapping[str, Any], situation: Situation) -> Step:
+    """A step that waits, which a terminal may give.
+
+    Raises:
+        Refusal: it is none, or speaks of what this run does not have.
+    """
+    step = _read(data, situation, tuple(situation.instances))
+    match step.action:
+        case do.Await(names) if unknown := set(names) - situation.operations:
+            raise Refusal(409, f"No wish is named {min(unknown)!r}: propose it first.")
+        case do.Learned(row=str()):
+            raise Refusal(400, "A live run keeps no rows: name an instance.")
+        case _:
+            return step
+
+
+def _read(data: Mapping[str, Any], situation: Situation, instances: Sequence[str]) -> Step:
+    try:
+        # The last one first: a step that names none means the current one.
+        return read_step(
+            data, Names(situation.members, tuple(reversed(instances)), situation.manual)
+        )
+    except ScenarioError as error:
+        raise Refusal(400, sentence(str(error))) from error
+
+
+def said_of(action: do.Action) -> str:
+    """What was done, where no line of the log says it."""
+    match action:
+        case do.Propose(at=at, value=value, instance=instance):
+            return f"A client asked {at} for {value!r} in {instance}."
+        case do.Failpoint(node=node, point=point, power=power):
+            what = "loses power" if power else "kills itself"
+            return f"{node} {what} when it next comes to {point.replace('_', ' ')}."
+        case do.Release(first=first):
+            return f"{first} held messages go on."
+        case do.Configure(settings):
+            told = ", ".join(f"{name} {value}" for name, value in settings)
+            return f"Every node that runs has new settings: {told}."
+        case _:
+            return "Done."
+
+
+def _need_possible(action: do.Action, roster: Roster | None) -> None:
+    """Refuse what no command of this run could make possible."""
+    if is_virtual(action):
+        raise Refusal(400, sentence(ONLY_VIRTUAL))
+    if roster is None:
+        return
+    for node in commanded(action):
+        if node in roster.out:
+            raise Refusal(409, typed(f"{roster.told(node)} End the live run first."))
+    if isinstance(action, do.Propose) and not roster.can_choose:
+        raise Refusal(409, typed(f"{roster.margin()} {roster.way_to_whole()}"))
+
+
+def _verb(data: Mapping[str, Any], situation: Situation) -> str:
+    given = [name for name in data if name not in BESIDE]
+    if len(given) != 1:
+        raise Refusal(400, f"A command has one verb of {', '.join(situation.verbs)}.")
+    verb = str(given[0])
+    if verb in verbs.WAITS:
+        raise Refusal(400, f"A live run waits for nothing, so there is no {verb}: watch the lines.")
+    if situation.manual and verb in verbs.VERBS and verbs.VERBS[verb].manual is False:
+        raise Refusal(
+            400, f"No message moves by itself here, so there is no {verb}: just don't deliver it."
+        )
+    if not situation.manual and verb in verbs.VERBS and (instead := verbs.VERBS[verb].instead):
+        raise Refusal(
+            400,
+            f"Messages and timers of a live run move by themselves, so none can be handed over: "
+            f"{instead}. By hand is the sandbox's, and that of a scenario with `manual: true`. "
+            "`paxos-lab up --manual` starts such a cluster.",
+        )
+    if verb == "disk_fault" and not situation.hurts_disks:
+        raise Refusal(
+            400,
+            "The disks of this cluster outlive the run, and what is done to them cannot be undone. "
+            "End this run, and begin one by `paxos-lab up --disk-faults`, or on the page of "
+            "`make web DISK_FAULTS=1`, which makes containers for it, or of `make web WORLD=local`; or use the sandbox.",
+        )
+    if verb not in situation.verbs:
+        raise Refusal(400, f"There is no verb {verb!r}; there are {', '.join(situation.verbs)}.")
+    return verb
+
+
+def _completed(
+    data: Mapping[str, Any], verb: str, situation: Situation
+) -> tuple[dict[str, Any], str]:
+    """The step with what a live run adds, and the instance that has to be made for it."""
+    found = {name: content for name, content in data.items() if name not in BESIDE}
+    content = found[verb]
+    if not isinstance(content, Mapping) or verb not in {"propose", "failpoint", "deliver", "fire"}:
+        return found, ""
+    content = dict(content)
+    name, new = content.get("instance", situation.current), ""
+    if name == _NEW:
+        name = new = situation.new_instance()
+    elif isinstance(name, str) and name not in situation.instances and verb == "propose":
+        if not _INSTANCE.fullmatch(name):
+            raise Refusal(400, "An instance is named by small letters, digits and hyphens.")
+        new = name
+    content["instance"] = name
+    if verb == "propose":
+        # The next command must not wait for this one's answer.
+        content["background"] = True
+        wish = content.get("name", content.get("value"))
+        # What is no text the reader refuses.
+        if isinstance(wish, str) and wish in situation.operations:
+            if "name" in content:
+                raise Refusal(409, f"There is a wish named {wish!r} already: name each once.")
+            numbered = (f"{wish} {number}" for number in itertools.count(2))
+            wish = next(one for one in numbered if one not in situation.operations)
+        content["name"] = wish
+    found[verb] = content
+    return found, new
+
+
+def _command(order: Order, action: do.Command, state: ClusterState) -> Order:
+    nodes = tuple(dict.fromkeys(action.nodes)) or able_nodes(action, state)
+    if not nodes:
+        raise Refusal(409, _NOTHING_TO[verbs.verb_of(action).needs[0]])
+    step = replace(order.step, action=do.Command(action.verb, nodes))
+    return Order(step, ({action.verb: list(nodes)},))
+
+
+def _state(situation: Situation, conditions: Mapping[str, Condition]) -> ClusterState:
+    cuts = {name for name, one in situation.in_force.items() if isinstance(one.action, do.Cut)}
+    nodes = {node: _STATUS[condition] for node, condition in conditions.items()}
+    return ClusterState(nodes, cuts, situation.in_force.keys() - cuts, reaches_paused=False)
+
+
+def _sentence(verb: str, obstacle: Obstacle) -> str:
+    reason, name = obstacle
+    if reason in _INSTEAD:
+        return f"Cannot {_DOING.get(verb, verb.replace('_', ' '))} {name}: {_INSTEAD[reason]}."
+    if reason == NOT_IN_FORCE:
+        return f"No {'rule' if verb == 'release' else 'fault'} named {name!r} is in force."
+    return "No fault of the network is in force."
+
+
+def _cut(order: Order, cut: do.Cut, situation: Situation) -> list[Order]:
+    """A cut under a name of its own, so that several can be in force."""
+    if cut.fault == "partition":
+        if cut.name not in situation.in_force:
+            return [order]
+        # A new wall takes the place of the old one.
+        healed = Step(do.Heal((cut.name,)))
+        return [_heal(Order(healed, ()), do.Heal((cut.name,)), situation), order]
+    ends = cut.groups[0] if cut.fault == "isolate" else cut.pairs(situation.members)[0]
+    name = f"{cut.fault} {'-'.join(ends)}"
+    if name in situation.in_force:
+        told = "is isolated" if cut.fault == "isolate" else "is cut"
+        raise Refusal(409, f"{'-'.join(ends)} {told} already.")
+    step = replace(order.step, action=replace(cut, name=name))
+    # A file can have one such cut at a time; a second one is said by rules of the gates.
+    alone = all(cut.fault not in fault.file_names for fault in situation.in_force.values())
+    return [Order(step, order.file if alone else _as_rules(name, ends))]
+
+
+def _as_rules(name: str, ends: Sequence[str]) -> tuple[Mapping[str, Any], ...]:
+    out: dict[str, Any] = {"name": name, "from": ends[0]}
+    back: dict[str, Any] = {"name": f"{name} back", "to": ends[0]}
+    if len(ends) == 2:
+        out["to"], back["from"] = ends[1], ends[1]
+    return ({"cut_one_way": out}, {"cut_one_way": back})
+
+
+def _heal(order: Order, heal: do.Heal, situation: Situation) -> Order:
+    if not heal.names:
+        return Order(order.step, ({"heal": "all"},))
+    file_names = [name for fault in heal.names for name in situation.in_force[fault].file_names]
+    return Order(order.step, ({"heal": file_names},))

@@ -1,0 +1,117 @@
+"""A keeper's live run on the page: the page's server passes on what is asked about it.
+
+The page knows its own server alone, whose guards stand before this as before all else.
+"""
+
+import asyncio
+import contextlib
+import os
+from collections.abc import AsyncIterator, Mapping
+from typing import Any
+from urllib.parse import urlencode
+
+from starlette.concurrency import run_in_threadpool
+from starlette.requests import Request
+from starlette.responses import Response, StreamingResponse
+
+from orchestrator.admin.live_client import Holder, KeeperPlan, holders, keep
+from orchestrator.admin.live_session import as_seen_here
+from orchestrator.utils.command_hints import typed
+from orchestrator.utils.errors import LabError
+from orchestrator.web.live.feed import BATCH_BYTES
+from orchestrator.web.live.terminal_api import SharedWorld
+from orchestrator.web.security import Refusal, said, sentence
+
+
+class Relay:
+    """Passes requests on to the keeper of a cluster that this server's world could mean."""
+
+    def __init__(self, shared: SharedWorld) -> None:
+        self._shared = shared
+        self._begun: Holder | None = None
+        self.last_words = ""
+
+    def keeper(self) -> Holder | None:
+        """Whose run the page shows; none while the server has one of its own."""
+        live = self._shared.desk.live
+        if live is not None and live.ended is None:
+            return None
+        return next((one for one in self._keepers() if self._shared.world.means(one)), None)
+
+    async def answer(self, request: Request, data: Mapping[str, Any] | None) -> Response | None:
+        """What the keeper answers; ``None`` where it is for the server's own desk.
+
+        Raises:
+            Refusal: no keeper could be started, or it has ended before it answered a command.
+        """
+        keeper, path = self.keeper(), request.url.path
+        if keeper is None:
+            return await run_in_threadpool(self._begin) if path == "/live/begin" else None
+        query = dict(request.query_params)
+        if cursor := request.headers.get("last-event-id"):
+            query["after"] = cursor
+        try:
+            return await self._pass_on(keeper, keeper.request(f"{path}?{urlencode(query)}", data))
+        except (OSError, EOFError) as error:
+            if data is None:
+                return None
+            raise Refusal(503, "The live run ended before it answered.") from error
+
+    def let_go(self) -> None:
+        """End the run that the page began, unless a terminal has commanded it.
+
+        Raises:
+            LabError: it could not be ended as it should.
+        """
+        if self._begun is not None and self._begun in self._keepers():
+            told = self._begun.ask("/terminal/let-go")
+            self.last_words = as_seen_here(self._shared.places, self._begun, told)
+            if not told["ok"] or not told.get("is_undone", True):
+                raise LabError(self.last_words)
+        elif keeper := self.keeper():
+            self.last_words = typed(f"The live run on {keeper.cluster} stands until `make down`.")
+
+    def _keepers(self) -> list[Holder]:
+        try:
+            return [one for one in holders(self._shared.places, tidies=False) if one.is_keeper]
+        except LabError:
+            # Another user's run is not for this page.
+            return []
+
+    def _begin(self) -> Response | None:
+        """Containers that are up outlive the server, and so may what is ordered there."""
+        try:
+            count = self._shared.world.containers_up()
+            if count is None:
+                return None
+            self._begun = keep(self._shared.places, KeeperPlan("docker", count, lender=os.getpid()))
+            state, run = self._begun.state(), self._begun.run
+        except LabError as error:
+            raise Refusal(503, sentence(f"No live run can be begun: {error}")) from error
+        return said(200, sentence=f"The live run {run} has begun.", run=run, live=state)
+
+    async def _pass_on(self, keeper: Holder, request: bytes) -> Response:
+        reader, writer = await asyncio.open_connection("127.0.0.1", keeper.port)
+        with contextlib.ExitStack() as opened:
+            opened.callback(writer.close)
+            writer.write(request)
+            first, *rows = (await reader.readuntil(b"\r\n\r\n")).decode().strip().split("\r\n")
+            status = int(first.split()[1])
+            kept = ("content-type:", "x-accel-buffering:")
+            headers = dict(row.split(": ", 1) for row in rows if row.startswith(kept))
+            if not headers["content-type"].startswith("text/event-stream"):
+                return Response(await reader.read(), status, headers)
+            opened.pop_all()
+        return StreamingResponse(self._stream(reader, writer), status, headers)
+
+    async def _stream(
+        self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
+    ) -> AsyncIterator[bytes]:
+        stopping = asyncio.create_task(self._shared.desk.stopping())
+        stopping.add_done_callback(lambda _: writer.close())
+        try:
+            with contextlib.suppress(OSError):
+                while data := await reader.read(BATCH_BYTES):
+                    yield data
+        finally:
+            stopping.cancel()

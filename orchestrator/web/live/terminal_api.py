@@ -1,0 +1,196 @@
+"""A live run that terminals find and command, too: the side of who holds it.
+
+What changes something goes through the desk's queue, as the page's commands do. What waits
+does so on a thread of the server: else a wish without a majority would keep off the ``heal``
+that answers it.
+"""
+
+import contextlib
+import os
+import time
+from collections.abc import Callable, Mapping
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, Final
+
+from orchestrator.admin.live_client import Holder, KeeperPlan, noted
+from orchestrator.utils.paths import Places
+from orchestrator.web.live.backend import LabWorld
+from orchestrator.web.live.controller import AtWork, Desk, Offer
+from orchestrator.web.live.feed import Bells
+from orchestrator.web.security import Refusal, sentence
+from paxos.lab.script import row_names
+from paxos.scenario import model as do
+from paxos.scenario import verbs
+
+if TYPE_CHECKING:
+    from orchestrator.web.live.run import LiveRun
+
+Answer = dict[str, Any]
+
+_EXIT_CODES: Final = {"ok": 0, "failed": 1, "unknown": 3}
+_LONGEST_WAIT_S: Final = 600
+
+
+class SharedWorld:
+    """A world whose live run has a note while it goes on. Implements ``World`` and ``AtWork``.
+
+    Args:
+        plan: of a keeper, whose desk stops with its run; ``None`` in a page's server.
+    """
+
+    _run: "LiveRun"
+    _note: Path
+
+    def __init__(self, places: Places, world: LabWorld, plan: KeeperPlan | None = None) -> None:
+        self.places, self.world, self.plan = places, world, plan
+        self.desk = Desk(self)
+        self.address = (0, "")
+        """The server's port and token."""
+        self._noting = contextlib.ExitStack()
+        self._lender = plan.lender if plan else 0
+
+    # --- for the desk ---------------------------------------------------------
+
+    def offer(self) -> Offer:
+        """What there is."""
+        return self.world.offer()
+
+    def begin(self, bells: Bells) -> AtWork:
+        """Begin a live run, and let it be found."""
+        self._run = self.world.begin(bells)
+        self.live = self._run.live
+        try:
+            state, plan = self.state(), self.plan
+            cluster = (state["world"], len(state["members"]), plan.port_base if plan else None)
+            holder = Holder(
+                self.live.run,
+                *cluster,
+                plan is not None,
+                os.getpid(),
+                *self.address,
+                plan.unsafe if plan else "",
+            )
+            self._note = self._noting.enter_context(noted(self.places, holder))
+        except BaseException:
+            self._run.end()
+            raise
+        return self
+
+    def state(self) -> Answer:
+        """The part of ``live.json`` that is this run's own."""
+        return self._run.state()
+
+    def command(self, data: Mapping[str, Any]) -> str:
+        """Carry out one step."""
+        return self._run.command(data)
+
+    def look(self) -> bool:
+        """Notice what happened by itself; a keeper ends that nobody can find, or wants."""
+        if self.plan and (not self._note.exists() or self._lender not in {0, os.getppid()}):
+            self.desk.stop()
+        return self._run.look()
+
+    def end(self) -> Answer:
+        """Undo every fault, write the run's folder."""
+        if self.plan:
+            self.desk.stop()
+        with self._noting:
+            return self._run.end()
+
+    # --- for the server's threads -----------------------------------------------
+
+    def answers(self) -> dict[str, Callable[[Mapping[str, Any]], Answer]]:
+        """What answers a POST below ``terminal/``; each may raise :class:`Refusal`."""
+        return {"order": self._order, "look": self._look_inside, "let-go": self._let_go}
+
+    def _look_inside(self, _data: Mapping[str, Any]) -> Answer:
+        return self.desk.do(lambda: {"sentence": "", **self._run.inside()}).result()
+
+    def _let_go(self, _data: Mapping[str, Any]) -> Answer:
+        """The page's server that began the run ends."""
+        if self._lender:
+            return self.desk.ask("end", {}).result()
+        return {"sentence": "A terminal has commanded the live run: it stands until `make down`."}
+
+    def _order(self, data: Mapping[str, Any]) -> Answer:
+        if data.keys() & verbs.WAITS:
+            return self._waiting(self.desk.do(lambda: {"run": self._run}).result()["run"], data)
+
+        def command() -> Answer:
+            done = self.desk.command(data)
+            self._lender = 0
+            return {**done, "run": self._run, "name": self._run.last_wish}
+
+        done = self.desk.do(command).result()
+        run, name = done.pop("run"), done.pop("name")
+        if "propose" in data:
+            if not data["propose"].get("background", run.manual):
+                return _wait(run, {"await": name, "limit_s": _LONGEST_WAIT_S})
+            done |= {"name": name, "sentence": f"{done['sentence']} Its wish is named {name!r}."}
+        return {**done, "exit_code": 0}
+
+    def _waiting(self, run: "LiveRun", data: Mapping[str, Any]) -> Answer:
+        step = run.read_wait(data)
+        match step.action:
+            case do.Refuses(node):
+                told = self.desk.do(lambda: {"sentence": run.see_refusal(step, node)}).result()
+                return {**told, "exit_code": 0}
+            case do.Measure():
+                return self._measure(run, step.action)
+            case _:
+                return _wait(run, data)
+
+    def _measure(self, run: "LiveRun", measure: do.Measure) -> Answer:
+        """Each wish is an order of its own, so that another terminal can hurt nodes meanwhile."""
+        wish = {"at": measure.at, "instance": "new", "timeout_ms": measure.timeout_ms}
+        names, began = [], time.monotonic()
+        for number, value in enumerate(row_names(measure)):
+            time.sleep(max(0, began + number * measure.every_ms / 1000 - time.monotonic()))
+            asked = self._order({"propose": {**wish, "value": value, "background": True}})
+            names.append(asked["name"])
+            if not measure.every_ms:
+                _wait(run, {"await": names[-1], "limit_s": _LONGEST_WAIT_S})
+        _wait(run, {"await": names, "limit_s": _LONGEST_WAIT_S})
+        found = run.figures_of(names)
+        told = f"{measure.row}: {found['ok']} of {len(names)} values are chosen"
+        if found["ok"]:
+            told += f", half of them within {found['p50_ms']} ms"
+        return {"sentence": f"{told}.", "figures": found, "exit_code": 0}
+
+
+def _wait(run: "LiveRun", data: Mapping[str, Any]) -> Answer:
+    try:
+        action = run.wait(data)
+    except TimeoutError as in_vain:
+        if run.live.ended is not None:
+            raise Refusal(409, "The live run has ended meanwhile.") from in_vain
+        told = str(in_vain)
+        return {"sentence": sentence(told[0].upper() + told[1:]), "exit_code": 1}
+    match action:
+        case do.Await(names):
+            answers = [run.answer_to(name) for name in names]
+            return {
+                "sentence": " ".join(map(_told, answers)),
+                "answers": answers,
+                "exit_code": max(_EXIT_CODES[one["outcome"]] for one in answers),
+            }
+        case do.Learned(by=by, value=value, instance=instance):
+            who = f"{', '.join(by) or 'Every node'} {'have' if len(by) > 1 else 'has'}"
+            told = f"{who} learned {repr(value) if value else 'a value'} in {instance}."
+        case do.Exits(node=node, code=code):
+            told = f"{node} has ended with exit code {code}."
+        case _:
+            told = "The log shows it."
+    return {"sentence": told, "exit_code": 0}
+
+
+def _told(answer: Answer) -> str:
+    wanted = repr(answer["wanted"])
+    if answer["outcome"] == "ok":
+        chosen = f"{answer['value']!r} is chosen in instance {answer['instance']}"
+        other = f", not {wanted}; `--instance new` begins the next"
+        return f"{chosen}{'' if answer['value'] == answer['wanted'] else other}."
+    fate = (
+        "will not be chosen by this wish" if answer["outcome"] == "failed" else "may yet be chosen"
+    )
+    return sentence(f"{wanted} {fate}: {answer['reason']}")
