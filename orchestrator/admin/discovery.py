@@ -8,7 +8,7 @@ from typing import Any, Final
 import docker
 from docker.errors import APIError
 
-from orchestrator.admin.live_client import Holder, keeper_of
+from orchestrator.admin.live_client import LiveClient, keeper_of
 from orchestrator.backends.base import SAFE, Unsafe
 from orchestrator.backends.docker import engine
 from orchestrator.backends.docker.images import NODE_IMAGE
@@ -37,7 +37,7 @@ class FoundCluster:
     world: str
     node_count: int
     why: str
-    keeper: Holder | None = None
+    keeper: LiveClient | None = None
 
     @property
     def unsafe(self) -> Unsafe:
@@ -92,7 +92,7 @@ def _in_docker(counts: Sequence[int]) -> list[int]:
 
 
 @dataclass(slots=True)
-class Inside:
+class ClusterInspector:
     """The containers and volumes of one cluster, as they are: half up, down, frozen or whole.
 
     Attributes:
@@ -157,7 +157,7 @@ class Inside:
 
 
 @contextlib.contextmanager
-def inside(node_count: int, unsafe: Unsafe = SAFE) -> Iterator[Inside]:
+def inside(node_count: int, unsafe: Unsafe = SAFE) -> Iterator[ClusterInspector]:
     """Look at a cluster of containers.
 
     Raises:
@@ -166,7 +166,7 @@ def inside(node_count: int, unsafe: Unsafe = SAFE) -> Iterator[Inside]:
     layout = engine.unsafe_layout_of(node_count, unsafe) if unsafe else engine.layout_of(node_count)
     with engine.connect() as api:
         there = engine.containers_of(api, layout)
-        found = Inside(api, layout, layout.members)
+        found = ClusterInspector(api, layout, layout.members)
         for node in layout.members:
             name = layout.container_name(node_key(node))
             if name in there:

@@ -49,7 +49,7 @@ class KeeperPlan:
 
 
 @dataclass(frozen=True, slots=True)
-class Holder:
+class LiveClient:
     """What a note says; ``port`` is the holder's own, ``port_base`` that of its :class:`KeeperPlan`."""
 
     run: str
@@ -123,7 +123,7 @@ def _folder(places: Places) -> Path:
 
 
 @contextlib.contextmanager
-def noted(places: Places, holder: Holder) -> Iterator[Path]:
+def noted(places: Places, holder: LiveClient) -> Iterator[Path]:
     """Let this process be found; the note."""
     folder = _folder(places)
     folder.mkdir(parents=True, exist_ok=True)
@@ -142,7 +142,7 @@ def noted(places: Places, holder: Holder) -> Iterator[Path]:
 
 def holders(
     places: Places, world: str | None = None, node_count: int | None = None, *, tidies: bool = True
-) -> list[Holder]:
+) -> list[LiveClient]:
     """Those that live, of this world and size if these are given.
 
     Args:
@@ -162,7 +162,7 @@ def holders(
                 path.unlink()
                 _tell_gone(places, text)
         except BlockingIOError:
-            found.append(Holder(**json.loads(text)))
+            found.append(LiveClient(**json.loads(text)))
         except FileNotFoundError:
             continue
         except PermissionError:
@@ -173,7 +173,7 @@ def holders(
     return [h for h in found if world in {None, h.world} and node_count in {None, h.node_count}]
 
 
-def keeper_of(places: Places, world: str | None, node_count: int | None) -> Holder | None:
+def keeper_of(places: Places, world: str | None, node_count: int | None) -> LiveClient | None:
     """The keeper of such a cluster, if it has one."""
     return next((one for one in holders(places, world, node_count) if one.is_keeper), None)
 
@@ -181,7 +181,7 @@ def keeper_of(places: Places, world: str | None, node_count: int | None) -> Hold
 def _tell_gone(places: Places, note: bytes) -> None:
     # A loss of power may have left any part of it.
     with contextlib.suppress(ValueError, TypeError):
-        gone = Holder(**json.loads(note))
+        gone = LiveClient(**json.loads(note))
         drop_empty(complaints_of(places, gone))
         left = "ended with it" if gone.world == "local" else "are made whole by the next run"
         print(
@@ -191,7 +191,7 @@ def _tell_gone(places: Places, note: bytes) -> None:
         )
 
 
-def keep(places: Places, plan: KeeperPlan) -> Holder:
+def keep(places: Places, plan: KeeperPlan) -> LiveClient:
     """The keeper of a cluster, which is started unless somebody else was first.
 
     Raises:
@@ -221,7 +221,7 @@ def drop_empty(path: Path) -> None:
             path.unlink()
 
 
-def complaints_of(places: Places, plan: KeeperPlan | Holder) -> Path:
+def complaints_of(places: Places, plan: KeeperPlan | LiveClient) -> Path:
     """Where a keeper's standard error goes."""
     return _folder(places) / f"{plan.world}-{plan.node_count}.stderr"
 

@@ -8,7 +8,7 @@ from typing import Any
 
 import click
 
-from orchestrator.admin.live_client import Holder, KeeperPlan, keep, keeper_of
+from orchestrator.admin.live_client import KeeperPlan, LiveClient, keep, keeper_of
 from orchestrator.console.spinner import waiting
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
@@ -22,7 +22,7 @@ def tell(*sentences: str, aside: bool = False) -> None:
         click.echo("\n".join(wrapped(typed(sentence), text_width())), err=aside)
 
 
-def end(places: Places, holder: Holder, *, aside: bool = False) -> int:
+def end(places: Places, holder: LiveClient, *, aside: bool = False) -> int:
     """End a live run, and tell its verdict; the exit code of ``down``.
 
     A run in which nothing happened has the verdict unknown, which is no failure of its end.
@@ -43,7 +43,7 @@ def end(places: Places, holder: Holder, *, aside: bool = False) -> int:
     return 0 if code == 3 else code
 
 
-def as_seen_here(places: Places, holder: Holder, ended: Mapping[str, Any]) -> str:
+def as_seen_here(places: Places, holder: LiveClient, ended: Mapping[str, Any]) -> str:
     """The sentence about a run's end, in which a keeper names its folder from the lab's home."""
     folder = Places.shown(places.logs / holder.run)
     return str(ended["sentence"]).replace(f" logs/{holder.run}", f" {folder}")
@@ -76,7 +76,7 @@ def borrowed(
         yield
 
 
-def _need_consent(keeper: Holder, orders: list[str]) -> None:
+def _need_consent(keeper: LiveClient, orders: list[str]) -> None:
     stands = f"was ordered by hand stands on the {keeper.cluster}: {'; '.join(orders)}"
     if sys.stdin.isatty() and sys.stderr.isatty():
         tell(f"What {stands}.", aside=True)
@@ -88,7 +88,7 @@ def _need_consent(keeper: Holder, orders: list[str]) -> None:
     )
 
 
-def _give_back(places: Places, keeper: Holder) -> None:
+def _give_back(places: Places, keeper: LiveClient) -> None:
     try:
         keep(places, KeeperPlan(keeper.world, keeper.node_count, keeper.port_base))
     except LabError as error:

@@ -18,7 +18,7 @@ from orchestrator.backends.docker.teardown import stop_nodes
 from orchestrator.backends.docker.volumes import replace_volume, survey_volumes
 from orchestrator.backends.incarnations import highest_in, highest_in_files, logs_of_runs
 from orchestrator.backends.local.cluster import LocalCluster
-from orchestrator.backends.membership import Roster
+from orchestrator.backends.membership import Membership
 from orchestrator.backends.readiness import running
 from orchestrator.backends.rpc import Clients, NodeSilent
 from orchestrator.backends.topology import Layout
@@ -40,7 +40,7 @@ class Recovery:
 
     incarnation: int
     kept: str
-    roster: Roster
+    roster: Membership
 
 
 def recover(places: Places, found: FoundCluster, node: str, say: Say) -> Recovery:
@@ -89,7 +89,7 @@ def _of_local(places: Places, count: int, node: str, say: Say) -> Recovery:
         logs = [*folder.glob("n*.log*"), *logs_of_runs(places.logs, "local", count)]
         done = replace_disk(*cluster.disks, node_key(node), highest_in_files(node, logs))
         kept = done.aside and Places.shown(folder / node / done.aside)
-        return Recovery(done.incarnation, kept, Roster.of("local", survey(*cluster.disks)))
+        return Recovery(done.incarnation, kept, Membership.of("local", survey(*cluster.disks)))
 
 
 def _of_docker(places: Places, count: int, node: str, say: Say) -> Recovery:

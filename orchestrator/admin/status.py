@@ -9,12 +9,18 @@ from rich.text import Text
 
 from node.state.inspection import survey
 from node.wire import control_pb2
-from orchestrator.admin.discovery import IN_A_RUN, NO_PROCESS, FoundCluster, Inside, inside
+from orchestrator.admin.discovery import (
+    IN_A_RUN,
+    NO_PROCESS,
+    ClusterInspector,
+    FoundCluster,
+    inside,
+)
 from orchestrator.backends.base import Cluster, Condition, Pair
 from orchestrator.backends.docker.cluster import DockerCluster
 from orchestrator.backends.docker.networks import DockerCables
 from orchestrator.backends.docker.volumes import survey_volumes
-from orchestrator.backends.membership import Roster
+from orchestrator.backends.membership import Membership
 from orchestrator.backends.rpc import Clients, NodeSilent, at_once
 from orchestrator.backends.state_directory import read_state_directory
 from orchestrator.console.report import new_table, paragraph, show_table
@@ -54,7 +60,7 @@ def read_status(places: Places, found: FoundCluster) -> dict[str, Any]:
         }
         for node in cluster.members
     ]
-    roster = Roster.of("local", survey(*cluster.disks))
+    roster = Membership.of("local", survey(*cluster.disks))
     return {**_of_running(cluster, cluster.disks[1], nodes, roster, []), **live}
 
 
@@ -70,16 +76,16 @@ def _of_local(places: Places, found: FoundCluster) -> dict[str, Any]:
             node["incarnation"] = disk["incarnation"]
             node["highest_instance"] = max((i["instance"] for i in disk["instances"]), default=0)
         nodes.append(node)
-    roster = Roster.of("local", survey(*found.local(places).disks))
+    roster = Membership.of("local", survey(*found.local(places).disks))
     return {"world": "local", **_at_rest(nodes, roster)}
 
 
-def _at_rest(nodes: list[dict[str, Any]], roster: Roster) -> dict[str, Any]:
+def _at_rest(nodes: list[dict[str, Any]], roster: Membership) -> dict[str, Any]:
     links: dict[str, list[str]] = {"ready": [], "missing": []}
     return {"nodes": nodes, "links": links, "faults": [], **_of_roster(roster)}
 
 
-def _of_roster(roster: Roster) -> dict[str, Any]:
+def _of_roster(roster: Membership) -> dict[str, Any]:
     return {**roster.as_json(), "remarks": [typed(told) for told in roster.sentences()]}
 
 
@@ -89,7 +95,7 @@ def _of_docker(places: Places, found: FoundCluster) -> dict[str, Any]:
         name = cluster.layout.project
         if not cluster.runs:
             disks = survey_volumes(cluster.api, cluster.layout, cluster.layout.image)
-            roster = Roster.of("docker", disks)
+            roster = Membership.of("docker", disks)
             return {"world": "docker", "cluster": name, **_at_rest(nodes, roster)}
         unplugged = DockerCables(cluster.api, cluster.layout, cluster.removed).unplugged()
     with contextlib.closing(
@@ -102,7 +108,7 @@ def _of_running(
     cluster: Cluster,
     name: str,
     nodes: list[dict[str, Any]],
-    roster: Roster,
+    roster: Membership,
     unplugged: Iterable[Pair],
 ) -> dict[str, Any]:
     infos = _ask(cluster, nodes)
@@ -126,7 +132,7 @@ def _of_running(
     }
 
 
-def _outside(cluster: Inside, node: str) -> dict[str, Any]:
+def _outside(cluster: ClusterInspector, node: str) -> dict[str, Any]:
     found: dict[str, Any] = {"node": node, "condition": str(cluster.condition(node))}
     if node in cluster.containers:
         state = cluster.containers[node]["State"]

@@ -12,7 +12,7 @@ from enum import StrEnum
 from pathlib import Path
 from typing import Any, Protocol
 
-from orchestrator.backends.membership import Roster
+from orchestrator.backends.membership import Membership
 from paxos.events import Line
 from paxos.lab.world import Exit
 from paxos.scenario import Scenario
@@ -142,13 +142,13 @@ class Cluster(Protocol):
 
     world: str
     members: tuple[str, ...]
-    roster: Roster
+    roster: Membership
     outlives_run: bool
     cables: Cables | None
     state_place: str
     process_mechanism: str
 
-    def muster(self) -> Roster:
+    def muster(self) -> Membership:
         """Find out who may be started, and who votes; nothing is changed."""
 
     def endpoints(self, node: str) -> Endpoints:

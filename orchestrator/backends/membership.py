@@ -30,7 +30,7 @@ class Absence:
 
 
 @dataclass(frozen=True, slots=True)
-class Roster:
+class Membership:
     """The members of a cluster, as far as no fault that can be undone is concerned.
 
     Attributes:

@@ -2,14 +2,14 @@
 
 from dataclasses import replace
 
-from orchestrator.backends.membership import Roster
+from orchestrator.backends.membership import Membership
 from orchestrator.results.metrics import figures
 from paxos.scenario import Lines, Run, Scenario, judge
 from paxos.scenario import model as do
 from paxos.simulator.player import play
 
 
-def rehearse(scenario: Scenario, roster: Roster, seed: int) -> set[int]:
+def rehearse(scenario: Scenario, roster: Membership, seed: int) -> set[int]:
     """What fails: expectations by their place, from 1, and 0 for the steps."""
     before = [do.Step(action) for action in _losses(roster)]
     played = play(replace(scenario, steps=(*before, *scenario.steps)), len(roster.members), seed)
@@ -22,7 +22,7 @@ def rehearse(scenario: Scenario, roster: Roster, seed: int) -> set[int]:
     return {place for place, is_met in enumerate(met) if not is_met}
 
 
-def _losses(roster: Roster) -> list[do.Action]:
+def _losses(roster: Membership) -> list[do.Action]:
     """What makes such a cluster of a whole one."""
     losses: list[do.Action] = []
     for node in roster.voteless:

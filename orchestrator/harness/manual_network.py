@@ -31,7 +31,7 @@ class _Waiting:
     delivered: bool = False
 
 
-class ByHand:
+class ManualNetwork:
     """Delivers messages and lets timers run out, one at a time.
 
     Args:

@@ -8,7 +8,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 from typing import Final
 
-from orchestrator.backends.membership import Roster
+from orchestrator.backends.membership import Membership
 from orchestrator.utils.errors import LabError
 from paxos.scenario import model as do
 
@@ -16,14 +16,14 @@ ONLY_VIRTUAL: Final = "a node is recovered within a run in virtual time only (WO
 _SEEDS: Final = range(3)
 
 
-class Miscast(LabError):
+class NodesUnavailable(LabError):
     """A scenario needs a node that stays out, or the vote of one that has none.
 
     Attributes:
         lack: what it needs, in a sentence without the way out.
     """
 
-    def __init__(self, scenario: do.Scenario, roster: Roster, needed: Iterable[str]) -> None:
+    def __init__(self, scenario: do.Scenario, roster: Membership, needed: Iterable[str]) -> None:
         needs = ", and ".join(
             f"{node}, which stays out"
             if node in roster.out
@@ -35,21 +35,21 @@ class Miscast(LabError):
         super().__init__(f"{self.lack} Nothing was played. {self.way_out}")
 
 
-def cast(scenario: do.Scenario, roster: Roster) -> do.Scenario:
+def cast(scenario: do.Scenario, roster: Membership) -> do.Scenario:
     """The scenario in which "all" are those that take part.
 
     Raises:
-        Miscast: they can't play it.
+        NodesUnavailable: they can't play it.
     """
     if roster.is_whole:
         return scenario
     named = {node for step in scenario.steps for node in commanded(step.action)}
     if needed := [node for node in roster.out if node in named]:
-        raise Miscast(scenario, roster, needed)
+        raise NodesUnavailable(scenario, roster, needed)
     if _falls_short(scenario, roster):
         lacking = [node for node in roster.members if node not in roster.voters]
         alone = [node for node in lacking if _falls_short(scenario, _but_for(node, roster))]
-        raise Miscast(scenario, roster, alone or lacking)
+        raise NodesUnavailable(scenario, roster, alone or lacking)
     return _narrowed(scenario, roster)
 
 
@@ -71,11 +71,11 @@ def commanded(action: do.Action) -> tuple[str, ...]:
             return ()
 
 
-def _falls_short(scenario: do.Scenario, roster: Roster) -> bool:
+def _falls_short(scenario: do.Scenario, roster: Membership) -> bool:
     """Whether something fails that would not on a whole cluster."""
     from orchestrator.harness.dry_run import rehearse  # noqa: PLC0415 - slow to load, seldom needed
 
-    whole = Roster(roster.world, roster.members)
+    whole = Membership(roster.world, roster.members)
     for seed in _SEEDS:
         failed = rehearse(_narrowed(scenario, roster), roster, seed)
         if failed and failed - rehearse(scenario, whole, seed):
@@ -83,14 +83,14 @@ def _falls_short(scenario: do.Scenario, roster: Roster) -> bool:
     return False
 
 
-def _but_for(node: str, roster: Roster) -> Roster:
+def _but_for(node: str, roster: Membership) -> Membership:
     """A cluster that is whole but for one node."""
     if node in roster.out:
         return replace(roster, out={node: roster.out[node]}, voteless=())
     return replace(roster, out={}, voteless=(node,))
 
 
-def _narrowed(scenario: do.Scenario, roster: Roster) -> do.Scenario:
+def _narrowed(scenario: do.Scenario, roster: Membership) -> do.Scenario:
     def step(one: do.Step) -> do.Step:
         match one.action:
             case do.Learned(by=()):

@@ -15,7 +15,7 @@ from orchestrator.backends.topology import DEFAULT_NODE_COUNT
 from orchestrator.console import report
 from orchestrator.console.narrator import Narrator, make_console
 from orchestrator.console.summary import digest
-from orchestrator.harness.preflight import ONLY_VIRTUAL, Miscast, cast, is_virtual
+from orchestrator.harness.preflight import ONLY_VIRTUAL, NodesUnavailable, cast, is_virtual
 from orchestrator.harness.runner import Runner
 from orchestrator.results.writer import Result, collect, new_run_name
 from orchestrator.utils.errors import LabError
@@ -90,7 +90,7 @@ class Session:
         for play in plays:
             try:
                 self.play(*play)
-            except Miscast as miscast:
+            except NodesUnavailable as miscast:
                 if len(plays) == 1:
                     raise
                 self._warn(f"Left out: {miscast.lack}")

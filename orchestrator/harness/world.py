@@ -11,7 +11,7 @@ from orchestrator.backends.readiness import SERVE_LIMIT_S, await_serving, runnin
 from orchestrator.backends.rpc import Clients, NodeSilent, at_once
 from orchestrator.backends.state_directory import corrupt_directory, empty_directory
 from orchestrator.harness.log_watcher import Watch
-from orchestrator.harness.manual_network import ByHand
+from orchestrator.harness.manual_network import ManualNetwork
 from orchestrator.harness.message_filters import rules_of
 from orchestrator.harness.network import Network
 from orchestrator.results.journal import Journal
@@ -91,7 +91,7 @@ class RealWorld(WatchedWorld):
         self._clients = clients
         self._manual = manual
         self._network = Network(cluster, clients, self.instances)
-        self._by_hand = ByHand(cluster, clients, self.instances)
+        self._by_hand = ManualNetwork(cluster, clients, self.instances)
         self.settings: dict[str, Any] = {}
         self._behind: set[str] = set()
         self._armed_power: dict[str, bool] = {}
@@ -105,7 +105,7 @@ class RealWorld(WatchedWorld):
         return self._network
 
     @property
-    def hand(self) -> ByHand:
+    def hand(self) -> ManualNetwork:
         return self._by_hand
 
     @property

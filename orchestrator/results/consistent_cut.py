@@ -20,7 +20,7 @@ LAB_LATE_NS: Final = 1_000_000_000
 At = tuple[int, int]
 
 
-class ClosedPart:
+class ConsistentCut:
     """The closed part, kept up to date as lines come.
 
     Args:

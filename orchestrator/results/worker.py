@@ -12,7 +12,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, BinaryIO, Final
 
-from orchestrator.results.consistent_cut import At, ClosedPart, pieces_of
+from orchestrator.results.consistent_cut import At, ConsistentCut, pieces_of
 from orchestrator.utils.json_io import compact
 from paxos.checker.reader import USED, collect
 from paxos.checker.table import Run
@@ -43,7 +43,7 @@ class Judgement:
 
     def __init__(self, feed: BinaryIO, members: tuple[str, ...]) -> None:
         self._feed = feed
-        self._part = ClosedPart(members)
+        self._part = ConsistentCut(members)
         self._at = 0
         self._line_count = 0
         self._judged_count = 0

@@ -12,7 +12,7 @@ from docker.errors import NotFound
 
 from node.wire import paxos_pb2 as pb
 from orchestrator.backends.docker import engine
-from orchestrator.backends.docker.trial_resources import Rack, abandoned
+from orchestrator.backends.docker.trial_resources import TrialResources, abandoned
 from orchestrator.backends.local.cluster import free_ports
 from orchestrator.trial.report import Result
 from orchestrator.trial.runner import Part, Trial
@@ -31,7 +31,7 @@ class Image:
 
     world = "docker"
 
-    rack: Rack
+    rack: TrialResources
     image_id: str
     words: Sequence[str]
     _is_heard: bool | None = None
@@ -103,7 +103,7 @@ def opened(name: str, words: Sequence[str] = ()) -> Iterator[Image]:
         # Another trial may be at it just now; and nothing of it is in this one's way.
         with contextlib.suppress(LabError):
             abandoned(api).remove(api)
-        rack = Rack(api)
+        rack = TrialResources(api)
         try:
             yield Image(rack, image, words)
         finally:

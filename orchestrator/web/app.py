@@ -20,7 +20,7 @@ from starlette.types import ASGIApp, Message, Receive, Scope, Send
 from orchestrator.web import files, security
 from orchestrator.web.derived import NAMES, CannotMake, Derived
 from orchestrator.web.generated import Made, on_thread
-from orchestrator.web.live.controller import STREAM_LIMIT_COUNT, Desk, NoWorld
+from orchestrator.web.live.controller import STREAM_LIMIT_COUNT, LiveController, NoWorld
 from orchestrator.web.live.proxy import Relay
 from orchestrator.web.live.sse import EventStream
 from orchestrator.web.live.terminal_api import SharedWorld
@@ -34,7 +34,7 @@ _Work = Callable[[Mapping[str, Any]], Awaitable[dict[str, Any]]]
 
 def create_app(
     logs: Path,
-    desk: Desk | None = None,
+    desk: LiveController | None = None,
     token: str = "",
     host_names: Sequence[str] = (),
     *,
@@ -54,7 +54,7 @@ def create_app(
     Raises:
         PageError: the page's files are missing.
     """
-    desk = desk or Desk(NoWorld("This server has no cluster to show."))
+    desk = desk or LiveController(NoWorld("This server has no cluster to show."))
     token = token or secrets.token_urlsafe()
     made = Made()
     app = Starlette(
@@ -87,7 +87,7 @@ def create_app(
 class _LastWords:
     """Answers who still waits when the server ends, where the server would call it an error."""
 
-    def __init__(self, app: ASGIApp, desk: Desk) -> None:
+    def __init__(self, app: ASGIApp, desk: LiveController) -> None:
         self._app = app
         self._desk = desk
 
@@ -153,7 +153,7 @@ def _derived_file(derived: Derived, folder: Path | None, file: str) -> Response:
 
 
 def _live_routes(
-    desk: Desk,
+    desk: LiveController,
     token: str,
     host_names: Sequence[str],
     shared: SharedWorld | None,
@@ -201,12 +201,12 @@ async def _apart(
     return await asyncio.wrap_future(on_thread(partial(do, data)))
 
 
-def _run_now(desk: Desk) -> dict[str, str]:
+def _run_now(desk: LiveController) -> dict[str, str]:
     live = desk.live
     return {} if live is None or live.ended is not None else {"run": live.run}
 
 
-def _stream(desk: Desk, request: Request) -> EventStream:
+def _stream(desk: LiveController, request: Request) -> EventStream:
     """The stream from a client's cursor on.
 
     Raises:

@@ -15,7 +15,7 @@ from orchestrator.results.staging import clear_leftovers
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from orchestrator.web.live.backend import LabWorld
-from orchestrator.web.live.controller import Desk
+from orchestrator.web.live.controller import LiveController
 from orchestrator.web.live.terminal_api import SharedWorld
 from orchestrator.web.security import Refusal
 from orchestrator.web.serve import serve
@@ -46,7 +46,7 @@ def main(plan: KeeperPlan) -> None:
             os.write(starter, said.encode(errors="replace"))
         os.close(starter)
 
-    def begin(_address: str, desk: Desk) -> None:
+    def begin(_address: str, desk: LiveController) -> None:
         desk.ask("begin", {}).add_done_callback(begun)
 
     serve(places.logs, 0, shared.desk, begin, shared=shared)

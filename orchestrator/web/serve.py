@@ -14,7 +14,7 @@ from starlette.applications import Starlette
 from orchestrator.utils.signals import interruptible_once, undisturbed
 from orchestrator.web.app import create_app
 from orchestrator.web.files import PageError
-from orchestrator.web.live.controller import Desk
+from orchestrator.web.live.controller import LiveController
 from orchestrator.web.live.proxy import Relay
 from orchestrator.web.live.terminal_api import SharedWorld
 
@@ -26,8 +26,8 @@ _TOKEN_BYTES: Final = 24
 def serve(
     logs: Path,
     port: int,
-    desk: Desk | None = None,
-    tell: Callable[[str, Desk], None] | None = None,
+    desk: LiveController | None = None,
+    tell: Callable[[str, LiveController], None] | None = None,
     host_names: Sequence[str] = (),
     *,
     shared: SharedWorld | None = None,
@@ -76,7 +76,7 @@ def serve(
                 thread.join(_END_LIMIT_S)
 
 
-def _tell(address: str, _desk: Desk) -> None:
+def _tell(address: str, _desk: LiveController) -> None:
     print(f"The page is at {address} (Ctrl-C ends it).", flush=True)
 
 

@@ -24,7 +24,7 @@ from orchestrator.backends.docker.logs import ContainerFollower
 from orchestrator.backends.docker.networks import DockerCables
 from orchestrator.backends.docker.ownership import need_own
 from orchestrator.backends.docker.volumes import survey_volumes
-from orchestrator.backends.membership import Roster
+from orchestrator.backends.membership import Membership
 from orchestrator.backends.rpc import Clients, NodeSilent, at_once
 from orchestrator.backends.state_directory import read_state_directory
 from orchestrator.backends.topology import CONTROL_PORT, DEFAULT_PROJECT, PAXOS_PORT, Layout
@@ -99,7 +99,7 @@ class DockerCluster:
     ) -> None:
         self._layout = layout or engine.layout_of(node_count)
         self.members = self._layout.members
-        self.roster = Roster(self.world, self.members)
+        self.roster = Membership(self.world, self.members)
         self.state_place = (
             f"the volumes {self._layout.volume_name(1)} to {self._layout.volume_name(node_count)}"
         )
@@ -115,14 +115,14 @@ class DockerCluster:
             raise
         self.cables: Cables | None = DockerCables(self._api, self._layout, self._removed)
 
-    def muster(self) -> Roster:
+    def muster(self) -> Membership:
         """Ask the nodes, or where one does not answer the volumes, which takes longer."""
         # Unsafe nodes are to meet whatever was done to their disks.
         if not self._layout.unsafe:
             self.roster = self._by_nodes() or self._by_volumes()
         return self.roster
 
-    def _by_nodes(self) -> Roster | None:
+    def _by_nodes(self) -> Membership | None:
         if set(at_once(self.condition, self.members)) != {Condition.RUNNING}:
             return None
         with contextlib.closing(Clients(self)) as clients:
@@ -133,13 +133,15 @@ class DockerCluster:
         if len({reply.identity for reply in said.values()}) > 1:
             return None
         voteless = tuple(node for node, reply in said.items() if reply.never_votes)
-        return Roster(self.world, self.members, voteless=voteless)
+        return Membership(self.world, self.members, voteless=voteless)
 
-    def _by_volumes(self) -> Roster:
+    def _by_volumes(self) -> Membership:
         # The nodes' own image: its name may have passed to another checkout's.
         node = next(node for node in self.members if node not in self._removed)
         image = engine.inspect(self._api, self._container(node), node)["Image"]
-        return Roster.of(self.world, survey_volumes(self._api, self._layout, image), self._removed)
+        return Membership.of(
+            self.world, survey_volumes(self._api, self._layout, image), self._removed
+        )
 
     def endpoints(self, node: str) -> Endpoints:
         """Where a node is asked: at the ports that its container publishes."""

@@ -16,7 +16,7 @@ from orchestrator.backends.docker.compose_cli import OTHER_PORTS, Compose, compo
 from orchestrator.backends.docker.images import Say, build_images
 from orchestrator.backends.docker.ownership import claim, need_own, other_owner, release
 from orchestrator.backends.docker.volumes import answer_of
-from orchestrator.backends.membership import Roster
+from orchestrator.backends.membership import Membership
 from orchestrator.backends.readiness import make_whole
 from orchestrator.backends.rpc import Clients, at_once
 from orchestrator.backends.topology import Layout
@@ -37,7 +37,7 @@ def bring_up(places: Places, node_count: int, say: Say) -> Layout:
     return engine.layout_of(node_count)
 
 
-def start_majority(places: Places, node_count: int, say: Say) -> Roster:
+def start_majority(places: Places, node_count: int, say: Say) -> Membership:
     """Start the nodes whose disks are sound; returns when they are healthy, and their links ready.
 
     Raises:
@@ -51,7 +51,7 @@ def start_majority(places: Places, node_count: int, say: Say) -> Roster:
         return start_cluster(api, places, layout, say)
 
 
-def start_cluster(api: docker.APIClient, places: Places, layout: Layout, say: Say) -> Roster:
+def start_cluster(api: docker.APIClient, places: Places, layout: Layout, say: Say) -> Membership:
     """:func:`start_majority`, for who holds the lock and has built the image."""
     # Compose can start what has ended, but not what is frozen.
     for name, container in engine.containers_of(api, layout).items():

@@ -37,7 +37,7 @@ class Network(NamedTuple):
     subnet: IPv4Network
 
 
-class Rack:
+class TrialResources:
     """Networks are made when first needed, and serve all containers of the trial."""
 
     def __init__(self, api: docker.APIClient) -> None:

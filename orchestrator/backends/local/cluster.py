@@ -17,7 +17,7 @@ from node.state.formatting import DiskLost, make_ready
 from orchestrator.backends import base
 from orchestrator.backends.local.fork_server import TETHER, Process
 from orchestrator.backends.log_files import FileFollower
-from orchestrator.backends.membership import Roster
+from orchestrator.backends.membership import Membership
 from orchestrator.backends.state_directory import read_state_directory
 from orchestrator.backends.topology import PORT_BASE_VARIABLE
 from orchestrator.utils.errors import LabError
@@ -66,7 +66,7 @@ class LocalCluster:
         port_base: int | None = None,
     ) -> None:
         self.members = tuple(f"n{number}" for number in range(1, node_count + 1))
-        self.roster = Roster(self.world, self.members)
+        self.roster = Membership(self.world, self.members)
         self._identity = ""
         self._places = places
         self._unsafe = unsafe
@@ -117,7 +117,7 @@ class LocalCluster:
             self._roll_log(node)
         self.start(self.roster.present)
 
-    def muster(self) -> Roster:
+    def muster(self) -> Membership:
         """As it was when the disks were opened: they are this lab's since."""
         return self.roster
 
@@ -244,7 +244,7 @@ class LocalCluster:
             raise LabError(f"{error}. `make clean` removes all of them") from error
         except StorageError as error:
             raise LabError(str(error)) from error
-        self.roster, self._identity = Roster.of(self.world, found), found.identity
+        self.roster, self._identity = Membership.of(self.world, found), found.identity
 
     def _choose_ports(self) -> None:
         if self._has_fixed_ports:

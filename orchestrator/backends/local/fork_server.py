@@ -108,7 +108,7 @@ class Process:
         return int.from_bytes(told, "little", signed=True) if told else None
 
 
-class Tether:
+class ForkServer:
     """The process whose forks are nodes; it begins with the first of them.
 
     Args:
@@ -168,7 +168,7 @@ class Tether:
         return self._socket
 
 
-TETHER: Final = Tether()
+TETHER: Final = ForkServer()
 """The one of this lab."""
 atexit.register(TETHER.close)
 

@@ -20,7 +20,7 @@ from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import PROJECT, Places
 
 if TYPE_CHECKING:
-    from orchestrator.backends.membership import Roster
+    from orchestrator.backends.membership import Membership
 
 # What is slow to load is imported by the command that needs it: --help is fast.
 # ruff: noqa: PLC0415
@@ -144,7 +144,7 @@ def _tell_verbs(verbs: dict[str, str]) -> None:
         print(f"  {command(words):<{width}}  {meaning}")
 
 
-def _tell_what_next(layout: Layout, roster: "Roster", elapsed_s: float) -> None:
+def _tell_what_next(layout: Layout, roster: "Membership", elapsed_s: float) -> None:
     count = layout.node_count
     sized = "" if count == DEFAULT_NODE_COUNT else f" NODES={count}"
     scenario = "partition" if count == DEFAULT_NODE_COUNT and roster.is_whole else "sizes"

@@ -13,7 +13,7 @@ from typing import Any, Final
 
 import click
 
-from orchestrator.admin.live_client import Holder, KeeperPlan, holders, keep
+from orchestrator.admin.live_client import KeeperPlan, LiveClient, holders, keep
 from orchestrator.admin.live_session import tell
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
 from orchestrator.cli.options import JSON, NODES, REAL_WORLD
@@ -228,7 +228,7 @@ def _finish(answer: dict[str, Any], *, as_json: bool) -> None:
     sys.exit(code)
 
 
-def _holder(places: Places, world: str | None, node_count: int | None) -> Holder:
+def _holder(places: Places, world: str | None, node_count: int | None) -> LiveClient:
     """Of the live run that is meant; on containers that are up the first command begins one."""
     found = holders(places, world, node_count)
     if len(found) > 1:

@@ -16,7 +16,7 @@ from orchestrator.web.assets.pyodide import fetch
 from orchestrator.web.files import list_runs
 from orchestrator.web.generated import sandbox_state
 from orchestrator.web.live.backend import LabWorld
-from orchestrator.web.live.controller import Desk
+from orchestrator.web.live.controller import LiveController
 from orchestrator.web.live.proxy import Relay
 from orchestrator.web.live.terminal_api import SharedWorld
 from orchestrator.web.security import host_name
@@ -50,7 +50,7 @@ def run_web(
     shared = SharedWorld(places, LabWorld(places, world, node_count, disk_faults=disk_faults))
     desk, relay = shared.desk, Relay(shared)
 
-    def tell(address: str, _desk: Desk) -> None:
+    def tell(address: str, _desk: LiveController) -> None:
         # First of all, whole and on a row of its own: it is copied.
         click.echo(f"The page is at {address}")
         keeper = relay.keeper()

@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import Final
 
 from orchestrator.trial.acceptor import failures, kill_at_write, power_loss, sequences
-from orchestrator.trial.acceptor.driver import Hearing, Silence, Transcript
+from orchestrator.trial.acceptor.driver import AcceptorDriver, Silence, Transcript
 from orchestrator.trial.acceptor.failures import Failure
 from orchestrator.trial.acceptor.sequences import PLAIN, TRICKY, Crash, Questions
 from orchestrator.trial.report import Outcome, Result
@@ -40,7 +40,7 @@ def killed_at_reply(trial: Trial) -> Result:
     kinds = sequences.around(Crash.AT_REPLY)
     count = 0
     with trial.program.node() as node:
-        hearing = Hearing(trial, node, PLAIN)
+        hearing = AcceptorDriver(trial, node, PLAIN)
         while count < len(kinds) or (count < _KILL_LIMIT_COUNT and trial.has_time()):
             if failure := _failure(trial, hearing.play([kinds[count % len(kinds)]])):
                 node.kill()
@@ -116,7 +116,7 @@ def _played(
     trial: Trial, batch: Sequence[Questions], ballots: Sequence[Ballot], **how: int
 ) -> Transcript:
     with trial.program.node() as node:
-        return Hearing(trial, node, ballots, **how).play(batch)
+        return AcceptorDriver(trial, node, ballots, **how).play(batch)
 
 
 def _failure(trial: Trial, played: Transcript) -> Failure | None:

@@ -67,7 +67,7 @@ class Transcript:
 
 
 @dataclass
-class Hearing:
+class AcceptorDriver:
     """One node that is asked.
 
     Attributes:

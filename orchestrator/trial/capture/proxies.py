@@ -20,7 +20,7 @@ from node.codec import WireError
 from node.rpc.message_filter import Gate
 from node.wire import paxos_pb2 as wire
 from orchestrator.trial.capture import codec
-from orchestrator.trial.capture.recorder import Flight, Witness
+from orchestrator.trial.capture.recorder import Flight, TrafficRecorder
 from orchestrator.trial.targets.base import CHANNEL_OPTIONS
 from paxos import protocol
 from paxos.chance import Chance
@@ -91,7 +91,7 @@ class Relays:
         bug: what a relay has raised: then its lines prove nothing.
     """
 
-    def __init__(self, witness: Witness, seed: int) -> None:
+    def __init__(self, witness: TrafficRecorder, seed: int) -> None:
         self._witness = witness
         self.gates: Final = {
             node: Gate(partial(self._write, node), Chance(seed + node_key(node)), _CALL_LIMIT_COUNT)

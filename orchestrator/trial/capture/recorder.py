@@ -91,7 +91,7 @@ class _Member:
     )
 
 
-class Witness:
+class TrafficRecorder:
     """Writes the nodes' lines of one run, from their first start. Safe to use from any thread.
 
     Args:

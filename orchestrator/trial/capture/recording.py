@@ -1,6 +1,6 @@
 """A witnessed run that no scenario plays: its lines, its verdict, and its folder.
 
-A cluster that the lab's player drives needs only the :class:`Witness`, and ``keep_log``.
+A cluster that the lab's player drives needs only the :class:`TrafficRecorder`, and ``keep_log``.
 """
 
 from collections.abc import Mapping
@@ -12,7 +12,7 @@ from orchestrator.harness.log_watcher import Start, Watch
 from orchestrator.results.journal import NODE as LAB
 from orchestrator.results.journal import Journal
 from orchestrator.results.writer import keep_log, new_run_name
-from orchestrator.trial.capture.recorder import Witness
+from orchestrator.trial.capture.recorder import TrafficRecorder
 from orchestrator.trial.targets.base import MECHANISMS, MEMBERS
 from orchestrator.utils.paths import Places
 from paxos.checker import Verdict, check_lines, merge
@@ -41,7 +41,7 @@ class Recording:
         self._watch = Watch(instances)
         self._watch.begin({member: Start(1, 1) for member in MEMBERS})
         self._journal = Journal(self._watch.put)
-        self.witness: Final = Witness(
+        self.witness: Final = TrafficRecorder(
             MEMBERS, self._put, played=set(MEMBERS) - {node}, acceptors_only=acceptors_only
         )
         self._step_count = 0

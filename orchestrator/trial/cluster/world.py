@@ -14,7 +14,7 @@ from orchestrator.backends.rpc import at_once
 from orchestrator.harness.log_watcher import Start, Watch
 from orchestrator.harness.world import WatchedWorld
 from orchestrator.trial.capture.proxies import Relays
-from orchestrator.trial.capture.recorder import Witness
+from orchestrator.trial.capture.recorder import TrafficRecorder
 from orchestrator.trial.targets.base import MECHANISMS, Program, ProgramNode, Trouble
 from orchestrator.utils.signals import undisturbed
 from paxos.events import Line, node_key
@@ -60,7 +60,7 @@ class RelayedWorld(WatchedWorld):
         super().__init__(Watch({}))
         self.name, self.members = name, tuple(nodes)
         self.watch.begin({node: Start(1, 1) for node in self.members})
-        self.witness: Final = Witness(self.members, self.watch.put)
+        self.witness: Final = TrafficRecorder(self.members, self.watch.put)
         self._nodes = nodes
         self._cabled = {at: node for at, node in nodes.items() if isinstance(node, Cabled)}
         self._until = until

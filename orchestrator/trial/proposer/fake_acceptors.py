@@ -17,7 +17,7 @@ from node.codec import WireError
 from node.wire import paxos_pb2 as wire
 from node.wire import paxos_pb2_grpc
 from orchestrator.trial.capture import codec
-from orchestrator.trial.capture.recorder import Flight, Witness
+from orchestrator.trial.capture.recorder import Flight, TrafficRecorder
 from orchestrator.trial.proposer.cases import STRANGER, Case
 from orchestrator.trial.targets.base import MEMBERS
 from paxos import protocol
@@ -43,7 +43,9 @@ class Acceptors:
         has_told: set by its first Learn.
     """
 
-    def __init__(self, case: Case, instance: int, witness: Witness, own: Ask | None) -> None:
+    def __init__(
+        self, case: Case, instance: int, witness: TrafficRecorder, own: Ask | None
+    ) -> None:
         self.case: Final = case
         self.instance: Final = instance
         self.ballots: list[protocol.Ballot] = []

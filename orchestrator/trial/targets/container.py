@@ -15,10 +15,10 @@ from docker.types import LogConfig, NetworkingConfig, Ulimit
 
 from orchestrator.backends.docker import engine
 from orchestrator.backends.docker.compose_file import LIMITS
-from orchestrator.backends.docker.trial_resources import Rack, Remains
+from orchestrator.backends.docker.trial_resources import Remains, TrialResources
 from orchestrator.backends.topology import PAXOS_PORT
 from orchestrator.trial.targets.base import MEMBERS, ProgramNode, Trouble, contract
-from orchestrator.trial.targets.forwarder import Door
+from orchestrator.trial.targets.forwarder import Forwarder
 from orchestrator.trial.targets.process import LocalProgram, last_rows
 from orchestrator.utils.signals import undisturbed
 
@@ -35,7 +35,13 @@ class Container(ProgramNode):
     state_dir = None
 
     def __init__(
-        self, rack: Rack, image: str, words: Sequence[str], name: str, slot: int, port: int
+        self,
+        rack: TrialResources,
+        image: str,
+        words: Sequence[str],
+        name: str,
+        slot: int,
+        port: int,
     ) -> None:
         self.name = name
         self.address = f"127.0.0.1:{port}"
@@ -48,7 +54,7 @@ class Container(ProgramNode):
         self._port = port
         self._lock = threading.RLock()
         self._made_for: dict[str, str] | None = None
-        self._doors: dict[str, Door] = {}
+        self._doors: dict[str, Forwarder] = {}
         self._unplugged: set[str] = set()
         self._ended: str | None = "was not started"
 
@@ -191,7 +197,7 @@ class Container(ProgramNode):
             old.close()
             port = old.port
         try:
-            self._doors[peer] = Door(str(subnet[1]), str(subnet[self._slot]), relay, port)
+            self._doors[peer] = Forwarder(str(subnet[1]), str(subnet[self._slot]), relay, port)
         except OSError as error:
             raise Trouble(
                 f"Containers cannot reach the lab's relays ({subnet[1]} cannot be listened on): "

@@ -8,7 +8,7 @@ from typing import Final
 _CHUNK_BYTES: Final = 1 << 16
 
 
-class Door:
+class Forwarder:
     """Listens at this machine's address on a network of Docker's, for one caller alone.
 
     A container whose cable is out still has a default route to this address. It then comes

@@ -28,7 +28,7 @@ _KILL_LIMIT_S: Final = 30.0
 _BLOCK_BYTES: Final = 512
 
 
-class Keeper:
+class Supervisor:
     """One node's processes, and the limits of what they may take."""
 
     def __init__(self, folder: str, disk_limit_bytes: int, process_limit_count: int) -> None:
@@ -162,7 +162,7 @@ def _main(folder: str, *limits: str) -> None:
         ctypes.CDLL(None).prctl(_PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
     # Whoever ends the lab with all its children must leave this one the time to clear up.
     signal.signal(signal.SIGTERM, lambda *_: None)
-    keeper = Keeper(folder, *map(int, limits))
+    keeper = Supervisor(folder, *map(int, limits))
     try:
         keeper.serve()
     finally:

@@ -6,7 +6,7 @@ for it: these have disks that may be hurt.
 
 from typing import TYPE_CHECKING, Final
 
-from orchestrator.admin.live_client import Holder
+from orchestrator.admin.live_client import LiveClient
 from orchestrator.backends.base import Cluster, Unsafe
 from orchestrator.backends.selection import clusters_up, engine_answers
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
@@ -56,7 +56,7 @@ class LabWorld:
         self._unsafe = Unsafe.live(unsafe or ("disk-faults" if is_made else ""))
         self._port_base = port_base
 
-    def means(self, holder: Holder) -> bool:
+    def means(self, holder: LiveClient) -> bool:
         """Whether another's live run is on a cluster such as was asked for."""
         fits = self._world in {None, holder.world} and self._count in {None, holder.node_count}
         return fits and not self._disk_faults

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
 from orchestrator.backends.base import Condition
-from orchestrator.backends.membership import Roster
+from orchestrator.backends.membership import Membership
 from orchestrator.harness.preflight import ONLY_VIRTUAL, commanded, is_virtual
 from orchestrator.utils.command_hints import typed
 from orchestrator.web.security import Refusal, sentence
@@ -80,7 +80,7 @@ class Situation:
     hurts_disks: bool
     operations: set[str] = field(default_factory=set)
     in_force: dict[str, InForce] = field(default_factory=dict)
-    roster: Roster | None = None
+    roster: Membership | None = None
     manual: bool = False
 
     @property
@@ -204,7 +204,7 @@ def said_of(action: do.Action) -> str:
             return "Done."
 
 
-def _need_possible(action: do.Action, roster: Roster | None) -> None:
+def _need_possible(action: do.Action, roster: Membership | None) -> None:
     """Refuse what no command of this run could make possible."""
     if is_virtual(action):
         raise Refusal(400, sentence(ONLY_VIRTUAL))

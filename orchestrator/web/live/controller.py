@@ -1,7 +1,7 @@
 """The live run: at most one, and what the page may do to it, one thing after another.
 
 Requests come on the server's threads; whatever touches a cluster is done on
-one thread, the lab's (:meth:`Desk.work`), in the order in which it was asked
+one thread, the lab's (:meth:`LiveController.work`), in the order in which it was asked
 for. Local processes live only as long as the thread that started them, and
 faults are undone by the thread that an interrupt reaches: so that thread is
 the process's main one (see ``serve``).
@@ -127,7 +127,7 @@ class _Job:
     answer: "Future[dict[str, Any]]" = field(default_factory=Future)
 
 
-class Desk:
+class LiveController:
     """One live run at most, its listeners, and the queue of what is to be done to it."""
 
     def __init__(self, world: World) -> None:

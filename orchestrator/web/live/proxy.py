@@ -14,7 +14,7 @@ from starlette.concurrency import run_in_threadpool
 from starlette.requests import Request
 from starlette.responses import Response, StreamingResponse
 
-from orchestrator.admin.live_client import Holder, KeeperPlan, holders, keep
+from orchestrator.admin.live_client import KeeperPlan, LiveClient, holders, keep
 from orchestrator.admin.live_session import as_seen_here
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
@@ -28,10 +28,10 @@ class Relay:
 
     def __init__(self, shared: SharedWorld) -> None:
         self._shared = shared
-        self._begun: Holder | None = None
+        self._begun: LiveClient | None = None
         self.last_words = ""
 
-    def keeper(self) -> Holder | None:
+    def keeper(self) -> LiveClient | None:
         """Whose run the page shows; none while the server has one of its own."""
         live = self._shared.desk.live
         if live is not None and live.ended is None:
@@ -71,7 +71,7 @@ class Relay:
         elif keeper := self.keeper():
             self.last_words = typed(f"The live run on {keeper.cluster} stands until `make down`.")
 
-    def _keepers(self) -> list[Holder]:
+    def _keepers(self) -> list[LiveClient]:
         try:
             return [one for one in holders(self._shared.places, tidies=False) if one.is_keeper]
         except LabError:
@@ -90,7 +90,7 @@ class Relay:
             raise Refusal(503, sentence(f"No live run can be begun: {error}")) from error
         return said(200, sentence=f"The live run {run} has begun.", run=run, live=state)
 
-    async def _pass_on(self, keeper: Holder, request: bytes) -> Response:
+    async def _pass_on(self, keeper: LiveClient, request: bytes) -> Response:
         reader, writer = await asyncio.open_connection("127.0.0.1", keeper.port)
         with contextlib.ExitStack() as opened:
             opened.callback(writer.close)

@@ -14,7 +14,7 @@ from starlette.responses import Response
 from starlette.types import Receive, Scope, Send
 
 from orchestrator.utils import json_io
-from orchestrator.web.live.controller import Desk, Live
+from orchestrator.web.live.controller import Live, LiveController
 from orchestrator.web.live.feed import Bell
 
 BATCH_S: Final = 0.016
@@ -30,7 +30,7 @@ class EventStream(Response):
         after: how many lines the client has had.
     """
 
-    def __init__(self, desk: Desk, live: Live, after: int) -> None:
+    def __init__(self, desk: LiveController, live: Live, after: int) -> None:
         super().__init__()
         self._desk = desk
         self._live = live

@@ -12,10 +12,10 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
-from orchestrator.admin.live_client import Holder, KeeperPlan, noted
+from orchestrator.admin.live_client import KeeperPlan, LiveClient, noted
 from orchestrator.utils.paths import Places
 from orchestrator.web.live.backend import LabWorld
-from orchestrator.web.live.controller import AtWork, Desk, Offer
+from orchestrator.web.live.controller import AtWork, LiveController, Offer
 from orchestrator.web.live.feed import Bells
 from orchestrator.web.security import Refusal, sentence
 from paxos.lab.script import row_names
@@ -43,7 +43,7 @@ class SharedWorld:
 
     def __init__(self, places: Places, world: LabWorld, plan: KeeperPlan | None = None) -> None:
         self.places, self.world, self.plan = places, world, plan
-        self.desk = Desk(self)
+        self.desk = LiveController(self)
         self.address = (0, "")
         """The server's port and token."""
         self._noting = contextlib.ExitStack()
@@ -62,7 +62,7 @@ class SharedWorld:
         try:
             state, plan = self.state(), self.plan
             cluster = (state["world"], len(state["members"]), plan.port_base if plan else None)
-            holder = Holder(
+            holder = LiveClient(
                 self.live.run,
                 *cluster,
                 plan is not None,
