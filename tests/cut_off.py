@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-import node.files
+import node.state.files
 from paxos.storage import StorageError
 
 FAULTS = ("kill", "full disk", "power loss", "power loss that keeps names")
@@ -99,7 +99,7 @@ def _work_until(step, fault, durable, work):
         for name in ("mkdir", "rename", "pwrite"):
             patch.setattr(os, name, failing(getattr(os, name)))
         for name in ("sync_content", "sync_names"):
-            patch.setattr(node.files, name, failing(durable.sync))
+            patch.setattr(node.state.files, name, failing(durable.sync))
         try:
             work()
         except (_Killed, StorageError):

@@ -19,11 +19,11 @@ from typing import Any, Final
 import docker
 import pytest
 
-from orchestrator.clusters import bring_up
-from orchestrator.engine import connect, layout_of
-from orchestrator.layout import Layout
-from orchestrator.places import HOME_VARIABLE, Places
-from orchestrator.removal import everything, remove, take_over
+from orchestrator.backends.docker.engine import connect, layout_of
+from orchestrator.backends.docker.provision import bring_up
+from orchestrator.backends.docker.teardown import everything, remove, take_over
+from orchestrator.backends.topology import Layout
+from orchestrator.utils.paths import HOME_VARIABLE, Places
 
 PROJECT: Final = "paxos-test"
 COMMAND_LIMIT_S: Final = 400

@@ -19,9 +19,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final
 
-from orchestrator.web.desk import AtWork, Desk, Live, Offer
-from orchestrator.web.feed import Bells, Feed
-from orchestrator.web.safety import Refusal
+from orchestrator.web.live.controller import AtWork, Live, LiveController, Offer
+from orchestrator.web.live.feed import Bells, Feed
+from orchestrator.web.security import Refusal
 from tests.big_log import write_log
 from tests.web_server import Listener, Page, serving
 
@@ -119,7 +119,7 @@ class SimulatedWorld:
 
 
 @contextlib.contextmanager
-def serving_desk(logs: Path, desk: Desk) -> Iterator[Page]:
+def serving_desk(logs: Path, desk: LiveController) -> Iterator[Page]:
     """A server whose desk is worked on a thread of its own."""
     thread = threading.Thread(target=desk.work, daemon=True)
     thread.start()
@@ -147,7 +147,7 @@ def serving_feed(
     path = write_log(folder / f"simulated-{count}.jsonl", count)
     lines = path.read_bytes().splitlines(keepends=True)
     world = SimulatedWorld(folder, lines, rate)
-    with serving_desk(logs or folder / "logs", Desk(world)) as page:
+    with serving_desk(logs or folder / "logs", LiveController(world)) as page:
         status, told = page.post("live/begin", {})
         assert status == 200, told
         yield page, world.runs[0]

@@ -14,9 +14,9 @@ from typing import Any, Final, Self
 
 import grpc
 
-from node.directories import format_all
+from node.state.formatting import format_all
 from node.wire import control_pb2, control_pb2_grpc, paxos_pb2, paxos_pb2_grpc
-from orchestrator.tether import TETHER, Process
+from orchestrator.backends.local.fork_server import TETHER, Process
 from paxos.events import Line, problems
 
 PATIENCE_S: Final = 60.0

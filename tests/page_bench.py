@@ -26,7 +26,7 @@ from typing import Any, Final
 
 from playwright.sync_api import Browser, CDPSession, Page, sync_playwright
 
-from orchestrator.columns import is_current, write_columns
+from orchestrator.results.index.file import is_current, write_columns
 from tests.big_log import write_log
 from tests.conftest import browser_path
 from tests.web_page import choose

@@ -5,8 +5,8 @@ from typing import Any
 
 import pytest
 
-from orchestrator.core_archive import scenario_data
-from orchestrator.pyodide import pyodide_files
+from orchestrator.web.assets.core_archive import scenario_data
+from orchestrator.web.assets.pyodide import pyodide_files
 from paxos import sandbox
 from paxos.sandbox import run
 

@@ -14,7 +14,7 @@ from typing import Any, Final
 
 import pytest
 
-from orchestrator.tether import Tether
+from orchestrator.backends.local.fork_server import ForkServer
 
 _SHIFT: Final = "SHIFTED_CLOCK"
 
@@ -31,14 +31,14 @@ def nodes_shifted(ahead_s: float, step_s: float = 0, after: int = 0) -> Iterator
     begun = subprocess.Popen
 
     def begin(command: list[str], **how: Any) -> "subprocess.Popen[bytes]":
-        if command[-1] == "orchestrator.tether":
+        if command[-1] == "orchestrator.backends.local.fork_server":
             command = [*command[:-1], "tests.shifted_clock"]
             how["env"] = {**os.environ, _SHIFT: f"{ahead_s} {step_s} {after}"}
         return begun(command, **how)
 
-    with pytest.MonkeyPatch.context() as patch, contextlib.closing(Tether()) as tether:
-        patch.setattr("orchestrator.local.TETHER", tether)
-        patch.setattr("orchestrator.tether.subprocess.Popen", begin)
+    with pytest.MonkeyPatch.context() as patch, contextlib.closing(ForkServer()) as tether:
+        patch.setattr("orchestrator.backends.local.cluster.TETHER", tether)
+        patch.setattr("orchestrator.backends.local.fork_server.subprocess.Popen", begin)
         yield
 
 
@@ -51,7 +51,7 @@ def _main() -> None:
 
     # Before a node's log is loaded, which keeps the function.
     time.time_ns = shifted
-    runpy.run_module("orchestrator.tether", run_name="__main__")
+    runpy.run_module("orchestrator.backends.local.fork_server", run_name="__main__")
 
 
 if __name__ == "__main__":

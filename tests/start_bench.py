@@ -13,9 +13,9 @@ from pathlib import Path
 from statistics import median
 
 from node.config import read_config
-from node.directories import owned
-from node.driver import BATCH_LIMIT_CHARACTERS
-from node.room import LEARNED_BYTES, OPEN_BYTES
+from node.runtime.driver import BATCH_LIMIT_CHARACTERS
+from node.runtime.memory_limit import LEARNED_BYTES, OPEN_BYTES
+from node.state.formatting import owned
 from paxos.protocol import AcceptorRecord, Ballot, LearnedRecord, Proposal
 from paxos.storage import open_storage
 from tests.node_cluster import cluster

@@ -13,8 +13,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from orchestrator.places import Places
-from orchestrator.terminal.holder import holders
+from orchestrator.admin.live_client import holders
+from orchestrator.utils.paths import Places
 
 
 @dataclass(frozen=True)

@@ -9,8 +9,8 @@ from typing import Final
 
 import pytest
 
-from orchestrator import base_image
-from orchestrator.base_image import ImageError
+from orchestrator.backends.docker import images
+from orchestrator.backends.docker.images import ImageError
 from tests.pretended import Programs
 
 WARNING: Final = "echo 'WARNING: Error loading config file' >&2"
@@ -20,7 +20,7 @@ NO_IMAGE: Final = 'case "$*" in *inspect*) exit 1;; esac'
 @pytest.fixture
 def programs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Programs:
     """Nothing is installed yet, and no image is named."""
-    monkeypatch.delenv(base_image.BASE_IMAGE_VARIABLE, raising=False)
+    monkeypatch.delenv(images.BASE_IMAGE_VARIABLE, raising=False)
     return Programs(tmp_path / "bin", monkeypatch)
 
 
@@ -51,26 +51,26 @@ def test_a_pull_that_fails_is_told_in_its_own_words(
     """With a way out that this system has: no apt-get is named on a Mac."""
     programs.add("docker", f"{NO_IMAGE}\necho Pulling\n{WARNING}\necho '{last_line}' >&2\nexit 1")
     with pytest.raises(ImageError, match=way_out) as caught:
-        base_image.base_image(print)
+        images.base_image(print)
     assert last_line in str(caught.value)
     assert "WORLD=local" in str(caught.value)
     assert "apt-get" not in str(caught.value)
     programs.add("apt-get")
     with pytest.raises(ImageError, match="apt-get install mmdebstrap"):
-        base_image.base_image(print)
+        images.base_image(print)
 
 
 def test_a_missing_program_is_named(programs: Programs) -> None:
     """The sentence says what to install, and no traceback is shown."""
     with pytest.raises(ImageError, match=r"mmdebstrap, which is not installed: set PAXOS"):
-        base_image.make_base_image(print)
+        images.make_base_image(print)
     with pytest.raises(
         ImageError, match=r"'docker' is not installed.*: install it, or .*WORLD=local"
     ):
-        base_image.has_image("any")
+        images.has_image("any")
     programs.add("apt-get")
     with pytest.raises(ImageError, match="apt-get install mmdebstrap"):
-        base_image.make_base_image(print)
+        images.make_base_image(print)
 
 
 @pytest.mark.parametrize(
@@ -87,9 +87,9 @@ def test_a_warning_is_no_answer(
     programs.add("docker", f"{WARNING}\necho {said}")
     programs.add("python")
     monkeypatch.setattr(sys, "executable", "python")
-    base_image.fill_wheelhouse(tree, print)
+    images.fill_wheelhouse(tree, print)
     assert f"--platform=manylinux2014_{machine} " in programs.calls[-1]
-    assert base_image.image_id("any") == said
+    assert images.image_id("any") == said
 
 
 def test_a_python_without_pip_makes_one_for_the_wheels(
@@ -101,10 +101,10 @@ def test_a_python_without_pip_makes_one_for_the_wheels(
     programs.add("docker", "echo amd64")
     programs.add("python", "echo No module named ensurepip >&2; exit 1")
     with pytest.raises(ImageError, match=r"has no pip .* ensurepip .*WORLD=local"):
-        base_image.fill_wheelhouse(tree, print)
+        images.fill_wheelhouse(tree, print)
     made = '/bin/mkdir "$3/bin" && /bin/cp "$0" "$3/bin/python"'
     programs.add("python", f'case "$*" in "-m venv "*) {made};; "-m pip "*) ;; *) exit 1;; esac')
-    base_image.fill_wheelhouse(tree, print)
+    images.fill_wheelhouse(tree, print)
     assert programs.calls[-2].startswith("python -m venv ")
     assert programs.calls[-1].startswith("python -m pip download ")
     assert not Path(programs.calls[-2].split()[-1]).exists(), "it is made for the moment"
@@ -120,11 +120,11 @@ def test_a_build_without_a_network_gets_its_wheels_from_here(
     programs.add("python")
     monkeypatch.setattr(sys, "executable", "python")
     told: list[str] = []
-    base_image.build_images(tree, told.append)
+    images.build_images(tree, told.append)
     assert "the build could not fetch its packages, so the lab does" in told
     kinds = [call.split()[1] for call in programs.calls]
     assert kinds.count("build") == 2
-    base_image.build_images(tree, told.append)
+    images.build_images(tree, told.append)
     kinds = [call.split()[1] for call in programs.calls]
     assert kinds.count("build") == 3
 
@@ -133,7 +133,7 @@ def test_a_build_that_fails_otherwise_is_not_repeated(programs: Programs, tree: 
     """Wheels would not help it."""
     programs.add("docker", 'case "$*" in build*) echo "no space left" >&2; exit 1;; esac')
     with pytest.raises(ImageError, match="no space left"):
-        base_image.build_images(tree, print)
+        images.build_images(tree, print)
     assert [call.split()[1] for call in programs.calls].count("build") == 1
 
 

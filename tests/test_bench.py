@@ -11,11 +11,11 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from orchestrator import bench, bench_load, bench_run, bench_told
 from orchestrator.__main__ import app
-from orchestrator.bench_load import Contender, Rate
-from orchestrator.cluster import LabError
-from orchestrator.places import HOME_VARIABLE
+from orchestrator.benchmarks import latency, report, suite, throughput
+from orchestrator.benchmarks.throughput import Contender, Rate
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import HOME_VARIABLE
 
 
 def test_decisions_stand_beside_their_limit_and_faults_come_and_go(
@@ -46,7 +46,7 @@ needs_etcd = pytest.mark.skipif(not shutil.which("etcd"), reason="needs Debian's
 def run(tmp_path, monkeypatch):
     """A short run, after which nothing may be left."""
     monkeypatch.setenv(HOME_VARIABLE, str(tmp_path))
-    monkeypatch.setattr(bench_load, "TURN_COUNT", 1)
+    monkeypatch.setattr(throughput, "TURN_COUNT", 1)
     short = ["bench", "--nodes", "3", "--decisions", "1", "--rounds", "0", "--burst-ms", "1"]
     yield lambda *words: CliRunner().invoke(app, [*short, *words])
     assert list(tmp_path.glob("state/*")) == []
@@ -89,7 +89,7 @@ def test_an_interrupt_leaves_no_process(run, monkeypatch):
         pids.extend(pid for one in contenders for pid in one.pids)
         signal.raise_signal(signal.SIGINT)
 
-    monkeypatch.setattr(bench_load, "rates", interrupted)
+    monkeypatch.setattr(throughput, "rates", interrupted)
     assert run().exit_code != 0
     assert len(pids) == 6
     for pid in pids:
@@ -114,30 +114,30 @@ def test_all_clients_ask_at_once_and_a_failure_is_no_decision():
         raise LabError("full")
 
     with pytest.raises(LabError, match="full"):
-        bench_load.burst(Contender(refuse, []), 64, 0)
+        throughput.burst(Contender(refuse, []), 64, 0)
 
 
 def test_contenders_take_turns_and_the_median_counts(monkeypatch):
     """One burst that met noise changes nothing."""
     figures = iter([1, 50, 900, 60, 2, 7] * 3)
-    monkeypatch.setattr(bench_load, "burst", lambda _, count, _s: Rate(count, next(figures), None))
-    first, second = bench_load.rates(["nodes", "etcd"], 0, lambda _: None)
+    monkeypatch.setattr(throughput, "burst", lambda _, count, _s: Rate(count, next(figures), None))
+    first, second = throughput.rates(["nodes", "etcd"], 0, lambda _: None)
     assert (first[2], second[2]) == (Rate(64, 2, None), Rate(64, 50, None))
 
 
 def test_the_table_has_a_column_for_each_size_and_fits_a_terminal():
     """A ratio is ours by the other's."""
-    peer = bench_run.PeerFigures(1000, 4000, [Rate(64, 12_000, 100)])
+    peer = suite.PeerFigures(1000, 4000, [Rate(64, 12_000, 100)])
     sizes = [
-        bench_run.SizeFigures(
-            bench.DecisionTimes("local", count, 300, 400, 400, 2000, count * 1000, 20_000, 1, 10),
+        suite.SizeFigures(
+            latency.DecisionTimes("local", count, 300, 400, 400, 2000, count * 1000, 20_000, 1, 10),
             [Rate(64, 600, 4000)],
             peer,
         )
         for count in (3, 5, 7, 9)
     ]
-    plan = bench_run.Plan("local", (3, 5, 7, 9), 300, 1, 5, 0)
-    rows = list(bench_told.rows(plan, bench_run.Figures(128, 100.25, 100.25, sizes)))
+    plan = suite.Plan("local", (3, 5, 7, 9), 300, 1, 5, 0)
+    rows = list(report.rows(plan, suite.Figures(128, 100.25, 100.25, sizes)))
     assert max(map(len, rows)) <= 80
     ratios = [[*map(float, row.split()[2:])] for row in rows if "times etcd" in row]
     assert ratios == [[3, 5, 7, 9], [5] * 4, [0.05] * 4, [40] * 4]

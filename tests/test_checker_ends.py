@@ -7,9 +7,9 @@ from typing import Any, cast
 
 import pytest
 
-from orchestrator.core_archive import scenario_data
-from orchestrator.runner import RealRun, Runner
-from orchestrator.watch import Start, Watch
+from orchestrator.harness.log_watcher import Start, Watch
+from orchestrator.harness.runner import RealRun, Runner
+from orchestrator.web.assets.core_archive import scenario_data
 from paxos.chance import Chance
 from paxos.checker import Verdict, check_lines, merge
 from paxos.events import Line, closing_fields

@@ -9,7 +9,7 @@ import pytest
 from click.testing import CliRunner
 
 from orchestrator.__main__ import app
-from orchestrator.core_archive import scenario_data
+from orchestrator.web.assets.core_archive import scenario_data
 from paxos.chance import Chance
 from paxos.checker import Verdict, check_lines, check_path, explain_path
 from paxos.events import encode

@@ -9,14 +9,14 @@ from typing import Any
 import pytest
 from rich.console import Console
 
-from orchestrator.follow import Printer
-from orchestrator.journal import NODE as LAB
-from orchestrator.journal import Journal
-from orchestrator.narrate import Narrator
-from orchestrator.places import Places
-from orchestrator.play import Session
-from orchestrator.watch import Start, Watch
-from orchestrator.yaml_file import FOLDER, read_scenario
+from orchestrator.admin.logs import Printer
+from orchestrator.console.narrator import Narrator
+from orchestrator.harness.log_watcher import Start, Watch
+from orchestrator.harness.session import Session
+from orchestrator.results.journal import NODE as LAB
+from orchestrator.results.journal import Journal
+from orchestrator.scenarios.files import FOLDER, read_scenario
+from orchestrator.utils.paths import Places
 from paxos.checker import check_path, merge
 from paxos.events import Line, decode, line_id
 from tests.shifted_clock import nodes_shifted

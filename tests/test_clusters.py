@@ -10,22 +10,22 @@ from typing import Any, Final
 
 import pytest
 
-from node.survey import Finding, Health, Survey
-from orchestrator import clusters, compose_program, removal
+from node.state.inspection import Finding, Health, Survey
 from orchestrator.__main__ import app
-from orchestrator.cluster import LabError
-from orchestrator.clusters import bring_up
-from orchestrator.commands import run_scenarios
-from orchestrator.containers import _Progress
-from orchestrator.docker_world import DockerCluster
-from orchestrator.engine import connect, layout_of
-from orchestrator.layout import TAKE_OVER_VARIABLE
-from orchestrator.owner import claim
-from orchestrator.places import HOME_VARIABLE, Places
-from orchestrator.play import Session
-from orchestrator.removal import everything, remove, take_down
-from orchestrator.worlds import choose_world
-from orchestrator.yaml_file import find_scenario, read_scenario
+from orchestrator.backends.docker import compose_cli, provision, teardown
+from orchestrator.backends.docker.cluster import DockerCluster
+from orchestrator.backends.docker.engine import connect, layout_of
+from orchestrator.backends.docker.ownership import claim
+from orchestrator.backends.docker.provision import bring_up
+from orchestrator.backends.docker.teardown import everything, remove, take_down
+from orchestrator.backends.selection import choose_world
+from orchestrator.backends.topology import TAKE_OVER_VARIABLE
+from orchestrator.cli.commands.cluster import _Progress
+from orchestrator.cli.commands.scenario import run_scenarios
+from orchestrator.harness.session import Session
+from orchestrator.scenarios.files import find_scenario, read_scenario
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import HOME_VARIABLE, Places
 from tests.pretended import Engine, Programs, pretended_engine
 
 NAME: Final = "pretended-3"
@@ -37,9 +37,9 @@ def engine(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Engine]:
     """An engine for a cluster of three nodes, whose images are there."""
     monkeypatch.setenv("PAXOS_LAB_PROJECT", "pretended")
     monkeypatch.setenv("PAXOS_LAB_PORT_BASE", "18900")
-    for module in (clusters, compose_program, removal):
+    for module in (provision, compose_cli, teardown):
         monkeypatch.setattr(module, "PROJECT", tmp_path)
-    monkeypatch.setattr(clusters, "build_images", lambda *_: None)
+    monkeypatch.setattr(provision, "build_images", lambda *_: None)
     with pretended_engine() as engine:
         monkeypatch.setenv("DOCKER_HOST", engine.address)
         yield engine
@@ -57,7 +57,7 @@ def programs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Programs:
 def sound_disks(monkeypatch: pytest.MonkeyPatch) -> None:
     """A pretended Compose runs nothing that could look at them."""
     found = Survey("", tuple(Finding(number, Health.SOUND, votes=True) for number in (1, 2, 3)))
-    monkeypatch.setattr(clusters, "make_disks_ready", lambda *_: found)
+    monkeypatch.setattr(provision, "make_disks_ready", lambda *_: found)
 
 
 def add_compose(programs: Programs, up: str, version: str = "1.29.2") -> None:
@@ -132,7 +132,7 @@ def test_an_engine_that_never_answers_keeps_nobody_for_long(
     engine: Engine, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     """Its address is shown meanwhile; what an engine does later may take its time."""
-    monkeypatch.setattr("orchestrator.engine._FIRST_LIMIT_S", 0.2)
+    monkeypatch.setattr("orchestrator.backends.docker.engine._FIRST_LIMIT_S", 0.2)
     answer = engine.answer
 
     def slowly(method: str, path: str, body: dict[str, Any]) -> Any:
@@ -210,7 +210,7 @@ def test_a_compose_that_is_too_old_is_told_so(
     ("said", "advised"),
     [
         ("error: Put a disk back, or format all nodes of the cluster anew", True),
-        ("PermissionError: [Errno 13] Permission denied: '/app/node/files.py'", False),
+        ("PermissionError: [Errno 13] Permission denied: '/app/node/state/files.py'", False),
     ],
 )
 def test_clean_is_advised_for_a_lost_disk_only(
@@ -229,7 +229,7 @@ def test_clean_is_advised_for_a_lost_disk_only(
         engine.add("containers", f"{NAME}_format", labels(), "exited")
         engine.things["containers"][f"{NAME}_format"] |= {"said": said, "ended": {"StatusCode": 3}}
 
-    monkeypatch.setattr(clusters, "compose_up", refuse)
+    monkeypatch.setattr(provision, "compose_up", refuse)
     told = refusal(tmp_path)
     assert said.removeprefix("error: ") in told
     assert ("make clean" in told) == advised
@@ -298,7 +298,7 @@ def test_a_cluster_that_compose_refuses_to_make_leaves_nothing(
         raise LabError("Compose refused")
 
     add_compose(programs, "exit 1")
-    monkeypatch.setattr(clusters, "compose_up", half)
+    monkeypatch.setattr(provision, "compose_up", half)
     assert refusal(tmp_path / "theirs") == "Compose refused"
     assert set(engine.things["volumes"]) >= before
     if not disks:

@@ -9,14 +9,14 @@ from pathlib import Path
 
 import pytest
 
-from orchestrator import collect as collecting
-from orchestrator.collect import Result, collect
-from orchestrator.judging import Work, begun, judge_and_explain
-from orchestrator.leftovers import aside_of, clear_leftovers, held, made, part_of
-from orchestrator.places import Places
-from orchestrator.sim import play_sim
-from orchestrator.worker import COLUMNS, CONFORMANCE
-from orchestrator.yaml_file import find_scenario, read_scenario
+from orchestrator.harness.simulation import play_sim
+from orchestrator.results import writer as collecting
+from orchestrator.results.checking import Work, begun, judge_and_explain
+from orchestrator.results.staging import aside_of, clear_leftovers, held, made, part_of
+from orchestrator.results.worker import COLUMNS, CONFORMANCE
+from orchestrator.results.writer import Result, collect
+from orchestrator.scenarios.files import find_scenario, read_scenario
+from orchestrator.utils.paths import Places
 from paxos.checker import explain_path
 from paxos.judging import judge_path
 

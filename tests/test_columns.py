@@ -1,6 +1,6 @@
 """The index of a run: Python and the page write the same bytes, and they tell what a fold tells.
 
-``orchestrator/columns.py`` and ``web/log/{columns,indexer,reading}.js`` are
+``orchestrator/results/index/file.py`` and ``web/log/{columns,indexer,reading}.js`` are
 twins. The page's half runs in Node; where that is missing these tests are
 skipped, and under CI=true they fail instead.
 """
@@ -15,12 +15,18 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from orchestrator.collect import collect
-from orchestrator.columns import NAME, ColumnsError, encode_columns, is_current, write_columns
-from orchestrator.places import Places
-from orchestrator.sim import play_sim
-from orchestrator.stories import story_files
-from orchestrator.yaml_file import FOLDER, read_scenario
+from orchestrator.harness.simulation import play_sim
+from orchestrator.results.index.file import (
+    NAME,
+    ColumnsError,
+    encode_columns,
+    is_current,
+    write_columns,
+)
+from orchestrator.results.writer import collect
+from orchestrator.scenarios.files import FOLDER, read_scenario
+from orchestrator.utils.paths import Places
+from orchestrator.web.assets.stories import story_files
 from paxos.events import CATALOGUE, Line, encode, line_id
 from paxos.simulator.fuzz import run_seed
 from tests.big_log import log_lines
@@ -375,6 +381,6 @@ def test_a_long_run_is_indexed_when_it_is_collected(
     """The page's first visitor does not wait for it; a short run needs no index."""
     place, played = play_sim(read_scenario(FOLDER / "basic.yaml"), 5, 7, "short")
     assert not (collect(Places(tmp_path), place, played).folder / NAME).exists()
-    monkeypatch.setattr("orchestrator.collect._LONG_COUNT", 50)
+    monkeypatch.setattr("orchestrator.results.writer._LONG_COUNT", 50)
     place, played = play_sim(read_scenario(FOLDER / "basic.yaml"), 5, 7, "long")
     assert is_current(collect(Places(tmp_path), place, played).folder)

@@ -13,9 +13,9 @@ from typing import Any
 import pytest
 from ruamel.yaml import YAML
 
-from node.callers import is_within
-from orchestrator.compose import compose_document, compose_file
-from orchestrator.layout import (
+from node.rpc.deny_list import is_within
+from orchestrator.backends.docker.compose_file import compose_document, compose_file
+from orchestrator.backends.topology import (
     DEFAULT_SETTINGS,
     NODE_COUNTS,
     PAXOS_PORT,

@@ -9,7 +9,7 @@ import docker
 import pytest
 from docker.errors import APIError
 
-from orchestrator.container_logs import ContainerFollower
+from orchestrator.backends.docker.logs import ContainerFollower
 from paxos.events import Line, encode
 
 LIMIT_S = 60.0

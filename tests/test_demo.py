@@ -13,9 +13,10 @@ from typing import Any, Final
 
 import pytest
 
-from orchestrator import commands, listing
 from orchestrator.__main__ import DEMO, app, main
-from orchestrator.yaml_file import read_scenario
+from orchestrator.cli.commands import scenario
+from orchestrator.scenarios import catalog
+from orchestrator.scenarios.files import read_scenario
 
 ROOT: Final = Path(__file__).parents[1]
 LIMIT_S: Final = 500
@@ -226,7 +227,7 @@ def test_what_is_broken_on_purpose_leaves_logs_alone(
 ) -> None:
     """Nobody needs the disks of some forty clusters; the end says where the logs are."""
     monkeypatch.setattr(
-        commands, "broken_names", lambda: ["one-promise-shortest", "sync-lies-shortest"]
+        scenario, "broken_names", lambda: ["one-promise-shortest", "sync-lies-shortest"]
     )
     code, told, _ = call("broken")
     assert code == 0
@@ -275,7 +276,7 @@ def test_of_many_runs_one_row_says_where_the_disks_are(
     call: Called, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Those that a run hurt are its own, and no command reads them."""
-    monkeypatch.setattr(listing, "scenario_names", lambda: ["basic", "disk-faults"])
+    monkeypatch.setattr(catalog, "scenario_names", lambda: ["basic", "disk-faults"])
     code, told, _ = call("scenarios", "--world", "local")
     assert code == 0
     assert told.count("Disks: ") == 1
@@ -303,7 +304,9 @@ def test_the_list_shows_scenarios_and_what_breaks_them(
 ) -> None:
     """In words, and as JSON."""
     # To read all files takes longer than all else here.
-    monkeypatch.setattr("orchestrator.commands.read_scenario", functools.cache(read_scenario))
+    monkeypatch.setattr(
+        "orchestrator.cli.commands.scenario.read_scenario", functools.cache(read_scenario)
+    )
     assert "late-proposer" in call("list")[1]
     entries = json.loads(call("list", "--json")[1])
     assert {entry["breaks"] for entry in entries} == {

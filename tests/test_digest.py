@@ -8,10 +8,10 @@ import pytest
 from click.testing import CliRunner
 
 from orchestrator.__main__ import app
-from orchestrator.digest import digest
-from orchestrator.places import HOME_VARIABLE
-from orchestrator.stories import story_files
-from orchestrator.turns import turns
+from orchestrator.console.milestones import turns
+from orchestrator.console.summary import digest
+from orchestrator.utils.paths import HOME_VARIABLE
+from orchestrator.web.assets.stories import story_files
 from paxos.events import Line
 from tests.web_server import recorded
 

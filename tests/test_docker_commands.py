@@ -10,17 +10,17 @@ from typing import Any, Final
 
 import pytest
 
-from orchestrator.base_image import NODE_IMAGE
-from orchestrator.clients import Clients
-from orchestrator.cluster import LabError
-from orchestrator.clusters import bring_up
-from orchestrator.collect import Result
-from orchestrator.docker_world import DockerCluster
-from orchestrator.engine import containers_of, layout_of, networks_of, volumes_of
-from orchestrator.places import Places
-from orchestrator.play import Session
-from orchestrator.runner import make_whole
-from orchestrator.yaml_file import FOLDER, read_scenario
+from orchestrator.backends.docker.cluster import DockerCluster
+from orchestrator.backends.docker.engine import containers_of, layout_of, networks_of, volumes_of
+from orchestrator.backends.docker.images import NODE_IMAGE
+from orchestrator.backends.docker.provision import bring_up
+from orchestrator.backends.readiness import make_whole
+from orchestrator.backends.rpc import Clients
+from orchestrator.harness.session import Session
+from orchestrator.results.writer import Result
+from orchestrator.scenarios.files import FOLDER, read_scenario
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import Places
 from paxos.checker import OK
 from paxos.events import decode, problems
 from tests.docker_lab import PROJECT, Lab, lab_of

@@ -5,14 +5,14 @@ import shutil
 
 import pytest
 
-from node.directories import make_ready
-from orchestrator.clients import Clients
-from orchestrator.clusters import start_majority
-from orchestrator.docker_world import DockerCluster
-from orchestrator.places import HOME_VARIABLE, Places
-from orchestrator.state_directory import corrupt_directory
-from orchestrator.web.feed import Bells
-from orchestrator.web.world import LabWorld
+from node.state.formatting import make_ready
+from orchestrator.backends.docker.cluster import DockerCluster
+from orchestrator.backends.docker.provision import start_majority
+from orchestrator.backends.rpc import Clients
+from orchestrator.backends.state_directory import corrupt_directory
+from orchestrator.utils.paths import HOME_VARIABLE, Places
+from orchestrator.web.live.backend import LabWorld
+from orchestrator.web.live.feed import Bells
 from paxos.storage.segments import segment_name
 from tests.docker_lab import lab_that_is_up
 

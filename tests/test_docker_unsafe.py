@@ -5,12 +5,18 @@ from collections.abc import Iterator
 
 import pytest
 
-from orchestrator.cluster import LabError, Unsafe
-from orchestrator.clusters import UnsafeDockerCluster
-from orchestrator.engine import containers_of, networks_of, unsafe_layout_of, volumes_of
-from orchestrator.places import Places
-from orchestrator.play import Session
-from orchestrator.yaml_file import BROKEN, read_scenario
+from orchestrator.backends.base import Unsafe
+from orchestrator.backends.docker.engine import (
+    containers_of,
+    networks_of,
+    unsafe_layout_of,
+    volumes_of,
+)
+from orchestrator.backends.docker.provision import UnsafeDockerCluster
+from orchestrator.harness.session import Session
+from orchestrator.scenarios.files import BROKEN, read_scenario
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import Places
 from paxos.checker import VIOLATED
 from tests.docker_lab import Lab, lab_of
 from tests.terminal import Terminal, play_by_hand

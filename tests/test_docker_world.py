@@ -13,16 +13,17 @@ import grpc
 import pytest
 
 from node.wire import paxos_pb2, paxos_pb2_grpc
-from orchestrator.clients import Clients
-from orchestrator.cluster import Condition, LabError
-from orchestrator.clusters import bring_up
-from orchestrator.docker_world import DockerCluster, clusters_up
-from orchestrator.faults import Faults
-from orchestrator.journal import Journal
-from orchestrator.places import Places
-from orchestrator.play import Session
-from orchestrator.runner import make_whole
-from orchestrator.yaml_file import FOLDER, read_scenario, scenario_names
+from orchestrator.backends.base import Condition
+from orchestrator.backends.docker.cluster import DockerCluster, clusters_up
+from orchestrator.backends.docker.provision import bring_up
+from orchestrator.backends.readiness import make_whole
+from orchestrator.backends.rpc import Clients
+from orchestrator.harness.legacy_faults import Faults
+from orchestrator.harness.session import Session
+from orchestrator.results.journal import Journal
+from orchestrator.scenarios.files import FOLDER, read_scenario, scenario_names
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import Places
 from paxos.checker import OK
 from paxos.events import Line
 from paxos.scenario.model import Cut

@@ -9,14 +9,15 @@ from pathlib import Path
 
 import pytest
 
-from orchestrator.cluster import LabError, Unsafe
-from orchestrator.clusters import UnsafeDockerCluster, bring_up
-from orchestrator.docker_world import DockerCluster
-from orchestrator.engine import connect
-from orchestrator.engine_place import engine_address, other_machine
-from orchestrator.places import Places
-from orchestrator.removal import take_down
-from orchestrator.worlds import clusters_up, engine_answers
+from orchestrator.backends.base import Unsafe
+from orchestrator.backends.docker.cluster import DockerCluster
+from orchestrator.backends.docker.context import engine_address, other_machine
+from orchestrator.backends.docker.engine import connect
+from orchestrator.backends.docker.provision import UnsafeDockerCluster, bring_up
+from orchestrator.backends.docker.teardown import take_down
+from orchestrator.backends.selection import clusters_up, engine_answers
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import Places
 from tests.pretended import pretended_engine
 
 
@@ -112,7 +113,7 @@ def test_nothing_begins_on_an_engine_of_another_machine(
 ) -> None:
     """Its nodes could not be asked; but what is there can be taken down."""
     monkeypatch.setenv("DOCKER_HOST", engine)
-    for module in ("engine", "docker_world"):
+    for module in ("backends.docker.engine", "backends.docker.cluster"):
         monkeypatch.setattr(f"orchestrator.{module}.other_machine", lambda _address: "nas")
     places = Places(tmp_path)
     refusal = r"another machine, nas, .*`docker context ls` .*WORLD=local"

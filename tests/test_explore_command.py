@@ -14,8 +14,8 @@ from typing import Any
 import pytest
 
 from orchestrator.__main__ import main
-from orchestrator.explore import _Progress
-from orchestrator.wrapping import WIDTH
+from orchestrator.utils.wrapping import WIDTH
+from orchestrator.verification.explore import _Progress
 from paxos.explorer import Progress
 
 QUICK = ["--nodes", "2", "--proposing", "1", "--values", "1", "--ballots", "1", "--crashes", "0"]

@@ -9,7 +9,7 @@ from random import Random
 
 import pytest
 
-from orchestrator.parts import parts_of
+from orchestrator.harness.variants import parts_of
 from paxos.checker import check_lines
 from paxos.explorer import ALWAYS, Accused, Action, Envelope, Model, Move, Trace, explore
 from paxos.explorer.node import Local

@@ -1,6 +1,6 @@
 """What faults decide, and that scenarios and the wire know the same ones."""
 
-from node.gate import wire_rule
+from node.rpc.message_filter import wire_rule
 from node.wire import control_pb2 as wire
 from paxos.chance import Chance
 from paxos.events.failpoints import Failpoint

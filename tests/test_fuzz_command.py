@@ -8,17 +8,17 @@ import pytest
 from click.testing import CliRunner
 
 from orchestrator.__main__ import app
-from orchestrator.fuzzing import Found, Wish, fuzz
-from orchestrator.places import HOME_VARIABLE
+from orchestrator.utils.paths import HOME_VARIABLE
+from orchestrator.verification.fuzz_batches import FuzzOrder, FuzzResult, fuzz
 from paxos.simulator.fuzz import SOMETIMES
 
 
-def wish(**changes: object) -> Wish:
+def wish(**changes: object) -> FuzzOrder:
     """A small fuzz."""
-    return replace(Wish(1, 40, (), None, None, 1), **changes)  # type: ignore[arg-type]
+    return replace(FuzzOrder(1, 40, (), None, None, 1), **changes)  # type: ignore[arg-type]
 
 
-def ignore(_: Found) -> None:
+def ignore(_: FuzzResult) -> None:
     """Nobody looks."""
 
 
@@ -35,7 +35,7 @@ def test_any_number_of_processes_finds_the_same() -> None:
 def test_ctrl_c_gives_what_is_known_so_far() -> None:
     """Blocks that came back are counted."""
 
-    def interrupt(found: Found) -> None:
+    def interrupt(found: FuzzResult) -> None:
         if found.tally.seed_count >= 20:
             raise KeyboardInterrupt
 

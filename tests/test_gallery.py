@@ -8,10 +8,10 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from orchestrator import variants_trials as trials
 from orchestrator.__main__ import app
-from orchestrator.parts import parts_of
-from orchestrator.variants_told import diff, markdown
+from orchestrator.harness.variants import parts_of
+from orchestrator.verification import variant_checks as trials
+from orchestrator.verification.variant_docs import diff, markdown
 from paxos.explorer import Explored
 from paxos.explorer.messages import AGREEMENT, explore_messages
 from paxos.protocol import ROLES

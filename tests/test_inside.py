@@ -11,21 +11,21 @@ from rich.console import Console
 
 from node.wire import control_pb2
 from orchestrator.__main__ import app
-from orchestrator.clients import Clients
-from orchestrator.cluster import LabError
-from orchestrator.clusters import everything, remove
-from orchestrator.follow import Printer, _of_local
-from orchestrator.inside import Found, find
-from orchestrator.layout import PROJECT_VARIABLE
-from orchestrator.local import LocalCluster
-from orchestrator.places import HOME_VARIABLE, Places
-from orchestrator.runner import make_whole
-from orchestrator.state import read_cluster, show_state
-from orchestrator.status import read_status, rule_in_words
+from orchestrator.admin.discovery import FoundCluster, find
+from orchestrator.admin.logs import Printer, _of_local
+from orchestrator.admin.state import read_cluster, show_state
+from orchestrator.admin.status import read_status, rule_in_words
+from orchestrator.backends.docker.teardown import everything, remove
+from orchestrator.backends.local.cluster import LocalCluster
+from orchestrator.backends.readiness import make_whole
+from orchestrator.backends.rpc import Clients
+from orchestrator.backends.topology import PROJECT_VARIABLE
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import HOME_VARIABLE, Places
 from paxos.events import Line, decode, encode
 from tests.web_server import recorded
 
-FOUND = Found("local", 3, "")
+FOUND = FoundCluster("local", 3, "")
 
 
 @pytest.fixture(scope="module")

@@ -12,8 +12,8 @@ from pathlib import Path
 
 import pytest
 
-from orchestrator.checkout import CODE, standing_in
-from orchestrator.typed import command, typed
+from orchestrator.utils.command_hints import command, typed
+from orchestrator.utils.resources import CODE, standing_in
 from tests.library_scripts import SCRIPTS, printed
 from tests.test_own_scenario import schema_of
 

@@ -13,14 +13,15 @@ from typing import Any
 
 import pytest
 
-from orchestrator.clients import Clients
-from orchestrator.cluster import Condition, Unsafe
-from orchestrator.collect import Result, collect
-from orchestrator.interrupts import braked
-from orchestrator.local import LocalCluster
-from orchestrator.places import Places
-from orchestrator.runner import Runner, make_whole
-from orchestrator.yaml_file import FOLDER, read_scenario
+from orchestrator.backends.base import Condition, Unsafe
+from orchestrator.backends.local.cluster import LocalCluster
+from orchestrator.backends.readiness import make_whole
+from orchestrator.backends.rpc import Clients
+from orchestrator.harness.runner import Runner
+from orchestrator.results.writer import Result, collect
+from orchestrator.scenarios.files import FOLDER, read_scenario
+from orchestrator.utils.paths import Places
+from orchestrator.utils.signals import braked
 from paxos.lab.stage import Stage
 from paxos.scenario import Step
 

@@ -5,11 +5,12 @@ import re
 
 import pytest
 
-from orchestrator.clients import Clients
-from orchestrator.cluster import Unsafe
-from orchestrator.local import LocalCluster
-from orchestrator.places import Places
-from orchestrator.runner import Runner, make_whole
+from orchestrator.backends.base import Unsafe
+from orchestrator.backends.local.cluster import LocalCluster
+from orchestrator.backends.readiness import make_whole
+from orchestrator.backends.rpc import Clients
+from orchestrator.harness.runner import Runner
+from orchestrator.utils.paths import Places
 from paxos import simulator
 from paxos.events import narrate
 from paxos.lab.errors import NotPossible

@@ -7,19 +7,19 @@ import shutil
 
 import pytest
 
-from node.directories import make_ready, read_directory
-from orchestrator.casting import Miscast, cast
-from orchestrator.clients import Clients
-from orchestrator.command_line import run
-from orchestrator.incarnations import highest_in
-from orchestrator.local import LocalCluster
-from orchestrator.places import HOME_VARIABLE, Places
-from orchestrator.roster import Absence, Roster
-from orchestrator.typed import typed
-from orchestrator.web.feed import Bells
-from orchestrator.web.live_run import LiveRun
-from orchestrator.web.safety import Refusal
-from orchestrator.yaml_file import find_scenario, read_scenario
+from node.state.formatting import make_ready, read_directory
+from orchestrator.backends.incarnations import highest_in
+from orchestrator.backends.local.cluster import LocalCluster
+from orchestrator.backends.membership import Absence, Membership
+from orchestrator.backends.rpc import Clients
+from orchestrator.cli.main import run
+from orchestrator.harness.preflight import NodesUnavailable, cast
+from orchestrator.scenarios.files import find_scenario, read_scenario
+from orchestrator.utils.command_hints import typed
+from orchestrator.utils.paths import HOME_VARIABLE, Places
+from orchestrator.web.live.feed import Bells
+from orchestrator.web.live.run import LiveRun
+from orchestrator.web.security import Refusal
 from paxos.storage.segments import PREPARED, segment_name
 
 FIVE = ("n1", "n2", "n3", "n4", "n5")
@@ -168,8 +168,10 @@ def test_an_incarnation_is_found_wherever_a_log_is_cut_into_chunks():
 )
 def test_a_scenario_is_told_whom_it_needs(name, out, voteless, lack):
     """Before anything is played."""
-    roster = Roster("local", FIVE, dict.fromkeys(out, LOST), tuple(voteless))
-    refused = pytest.raises(Miscast, match=rf"needs {lack}\. .*WORLD=sim.*make clean NODES=5")
+    roster = Membership("local", FIVE, dict.fromkeys(out, LOST), tuple(voteless))
+    refused = pytest.raises(
+        NodesUnavailable, match=rf"needs {lack}\. .*WORLD=sim.*make clean NODES=5"
+    )
     with refused if lack else contextlib.nullcontext():
         cast(read_scenario(find_scenario(name)), roster)
 
@@ -179,7 +181,9 @@ def test_a_series_leaves_out_what_it_cannot_play_and_says_so(lab, tmp_path, monk
     where = LocalCluster(Places(tmp_path), 5).disks
     make_ready(*where)
     _flip(where[0] / "n3")
-    monkeypatch.setattr("orchestrator.listing.scenario_names", lambda: ["partition", "basic"])
+    monkeypatch.setattr(
+        "orchestrator.scenarios.catalog.scenario_names", lambda: ["partition", "basic"]
+    )
     said = lab("scenarios", "--json", nodes="5")
     assert "Left out: partition needs n3" in said
     assert "1 of 2 scenarios were left out" in said

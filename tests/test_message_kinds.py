@@ -2,9 +2,9 @@
 
 import pytest
 
-from node import handed
 from node.codec import Codec
 from node.log import LineName
+from node.rpc import manual_codec
 from node.wire import paxos_pb2
 from paxos import recorder
 from paxos.conformance import inputs
@@ -68,13 +68,13 @@ def test_every_type_of_field_can_be_logged_and_handed(type_: str) -> None:
     """Also one that no message has yet."""
     sample = SAMPLES[type_]
     assert inputs._FROM_LOG[type_](recorder._TO_LOG[type_](sample)) == sample
-    assert handed._FROM_WIRE[type_](handed._TO_WIRE[type_](sample)) == sample
+    assert manual_codec._FROM_WIRE[type_](manual_codec._TO_WIRE[type_](sample)) == sample
 
 
 @pytest.mark.parametrize("kind", kinds.KINDS)
 def test_every_field_travels_by_hand(kind: str) -> None:
     """Else ``HandedMessage`` of ``control.proto`` lacks it."""
-    assert handed.message_in(handed.message_out(filled(kind))) == filled(kind)
+    assert manual_codec.message_in(manual_codec.message_out(filled(kind))) == filled(kind)
 
 
 @pytest.mark.parametrize("kind", kinds.ANSWERED_BY)

@@ -3,8 +3,8 @@
 import grpc
 import pytest
 
-from node.control import CONTROL
-from node.ending import EXIT_CONFIGURATION
+from node.rpc.control_service import CONTROL
+from node.runtime.shutdown import EXIT_CONFIGURATION
 from node.wire import control_pb2
 from tests.node_cluster import PATIENCE_S, cluster, prepare
 

@@ -8,10 +8,17 @@ from contextlib import closing, suppress
 import pytest
 
 from node.__main__ import main
-from node.directories import DiskLost, format_all, format_one, make_ready, owned, read_directory
-from node.files import LOCK, InUse, RealFiles
-from node.replacement import NotReplaced, replace_disk
-from node.survey import Health, survey
+from node.state.files import LOCK, InUse, RealFiles
+from node.state.formatting import (
+    DiskLost,
+    format_all,
+    format_one,
+    make_ready,
+    owned,
+    read_directory,
+)
+from node.state.inspection import Health, survey
+from node.state.recovery import NotReplaced, replace_disk
 from paxos.storage import NotCommitted, StorageError, open_storage
 from paxos.storage.damage import corrupt
 from paxos.storage.formatting import prepare_directory

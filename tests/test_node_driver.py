@@ -9,12 +9,12 @@ from typing import cast
 
 import pytest
 
-from node.arrivals import Arrival, Reply
-from node.disk import DiskThread
-from node.driver import CALM_COUNT, Driver
-from node.failpoints import Failpoints
-from node.files import RealFiles
 from node.log import LineName, Log, Output
+from node.runtime.driver import CALM_COUNT, Driver
+from node.runtime.failpoints import Failpoints
+from node.runtime.inputs import Arrival, Reply
+from node.state.files import RealFiles
+from node.state.io_thread import DiskThread
 from paxos.chance import Chance
 from paxos.events import Line, decode
 from paxos.protocol import (
@@ -425,7 +425,7 @@ def test_an_error_of_the_disk_ends_the_driver(tmp_path: Path) -> None:
 
 def test_a_crowd_that_comes_one_by_one_shares_syncs(tmp_path, monkeypatch):
     """So grpc.aio lets calls in. And one that never ends holds nobody up for ever."""
-    monkeypatch.setattr("node.driver.DOOR_S", 0)
+    monkeypatch.setattr("node.runtime.driver.DOOR_S", 0)
     sizes = []
 
     async def sync(records):

@@ -10,12 +10,12 @@ from typing import Final, cast
 import grpc
 import pytest
 
-from node.arrivals import Arrival, Reply
-from node.driver import Driver
-from node.ending import EXIT_DISK_FAILED
-from node.hand import Hand as NodeHand
-from node.handed import message_in, message_out
 from node.log import LineName
+from node.rpc.manual_codec import message_in, message_out
+from node.rpc.manual_transport import Hand as NodeHand
+from node.runtime.driver import Driver
+from node.runtime.inputs import Arrival, Reply
+from node.runtime.shutdown import EXIT_DISK_FAILED
 from node.wire import control_pb2, paxos_pb2
 from paxos.events import line_id
 from paxos.protocol import (

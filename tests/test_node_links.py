@@ -10,9 +10,9 @@ import pytest
 
 from node.codec import IDENTITY_KEY
 from node.config import read_config
-from node.directories import format_all, read_directory
-from node.ending import EXIT_STATE_REFUSED
-from node.peers import channel_options
+from node.rpc.peer_client import channel_options
+from node.runtime.shutdown import EXIT_STATE_REFUSED
+from node.state.formatting import format_all, read_directory
 from node.wire import control_pb2, paxos_pb2
 from tests.node_cluster import PATIENCE_S, cluster, prepare
 

@@ -13,13 +13,13 @@ from unittest import mock
 import grpc
 import pytest
 
-from node.catchup import ranges
-from node.directories import DiskLost, format_all, format_one, read_directory
-from node.ending import EXIT_DISK_FAILED
-from node.files import InUse, RealFiles
-from node.gate import Gate
 from node.log import LineName, Log, LogBroken, Output
-from node.refusals import Refusals, Refused
+from node.rpc.catchup import ranges
+from node.rpc.message_filter import Gate
+from node.rpc.rejections import Refusals, Refused
+from node.runtime.shutdown import EXIT_DISK_FAILED
+from node.state.files import InUse, RealFiles
+from node.state.formatting import DiskLost, format_all, format_one, read_directory
 from paxos.chance import Chance
 from paxos.events import SCHEMA_VERSION, Line, encode, problems
 from paxos.faults.gate import Action, Passage, Rule
@@ -307,7 +307,7 @@ class TestFiles:
     def test_a_lock_is_free_again_when_its_process_is_gone(self, tmp_path: Path) -> None:
         """However it ended: the kernel lets go of it."""
         command = (
-            "import sys, os; from pathlib import Path; from node.files import RealFiles; "
+            "import sys, os; from pathlib import Path; from node.state.files import RealFiles; "
             "RealFiles(Path(sys.argv[1])).lock(); print('locked', flush=True); sys.stdin.read()"
         )
         with subprocess.Popen(

@@ -10,7 +10,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from node.files import LOCK, Loss, RealFiles
+from node.state.files import LOCK, Loss, RealFiles
 from paxos.protocol import AcceptorRecord, Ballot
 from paxos.storage import StorageFailed, format_directory, open_storage, read_storage
 from paxos.storage.virtual import Verb, VirtualFiles

@@ -14,7 +14,7 @@ from pathlib import Path
 import grpc
 import pytest
 
-from node.ending import (
+from node.runtime.shutdown import (
     EXIT_CONFIGURATION,
     EXIT_DISK_FAILED,
     EXIT_STATE_REFUSED,

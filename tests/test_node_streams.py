@@ -9,9 +9,9 @@ from types import SimpleNamespace
 import grpc
 import pytest
 
-from node import outbox
 from node.codec import IDENTITY_KEY, VALUE_LIMIT_BYTES
-from node.stream import Stream
+from node.rpc import outbox
+from node.rpc.stream import Stream
 from node.wire import control_pb2, paxos_pb2_grpc, peers_pb2_grpc
 from node.wire import paxos_pb2 as wire
 from node.wire.peers_pb2 import Batch, Parcel, Receipt, Refusal

@@ -6,7 +6,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from node.disk import QUICK_COUNT, QUICK_S, DiskThread
+from node.state.io_thread import QUICK_COUNT, QUICK_S, DiskThread
 from paxos.protocol import RoundRecord
 from paxos.storage import KEEPING, StorageFailed, read_storage
 from paxos.storage.virtual import Verb, VirtualFiles
@@ -36,7 +36,7 @@ class Watched(VirtualFiles):
 def quick(monkeypatch):
     """A disk that has just shown to be quick, on the thread."""
     files = Watched()
-    monkeypatch.setattr("node.disk.time", SimpleNamespace(monotonic=lambda: files.now_s))
+    monkeypatch.setattr("node.state.io_thread.time", SimpleNamespace(monotonic=lambda: files.now_s))
     KEEPING.format(files, "c", 1, (1,))
     files.disk = DiskThread(KEEPING.open(files, "c", 1, (1,))[0], lambda: files.is_calm)
     assert not any(files.persist(QUICK_COUNT))

@@ -5,7 +5,7 @@ import shutil
 import grpc
 import pytest
 
-from node.replacement import replace_disk
+from node.state.recovery import replace_disk
 from node.wire import control_pb2, paxos_pb2
 from paxos.conformance.replay import NodeReplay
 from paxos.events import line_id

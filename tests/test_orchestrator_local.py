@@ -15,17 +15,19 @@ from typing import Any, Final
 import pytest
 
 from orchestrator.__main__ import main
-from orchestrator.clients import Clients
-from orchestrator.cluster import Condition, LabError
-from orchestrator.collect import collect
-from orchestrator.faults import Faults
-from orchestrator.gate import GateTable
-from orchestrator.journal import Journal
-from orchestrator.local import LocalCluster
-from orchestrator.places import HOME_VARIABLE, Places
-from orchestrator.runner import Runner, make_whole
-from orchestrator.tail import FileFollower
-from orchestrator.yaml_file import read_scenario
+from orchestrator.backends.base import Condition
+from orchestrator.backends.local.cluster import LocalCluster
+from orchestrator.backends.log_files import FileFollower
+from orchestrator.backends.readiness import make_whole
+from orchestrator.backends.rpc import Clients
+from orchestrator.harness.legacy_faults import Faults
+from orchestrator.harness.message_filters import GateTable
+from orchestrator.harness.runner import Runner
+from orchestrator.results.journal import Journal
+from orchestrator.results.writer import collect
+from orchestrator.scenarios.files import read_scenario
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import HOME_VARIABLE, Places
 from paxos.checker import check_path
 from paxos.events import Line, problems
 from paxos.lab.ledger import Ledger

@@ -7,13 +7,13 @@ from typing import Any, Final
 import pytest
 from rich.console import Console
 
-from orchestrator.collect import Result
-from orchestrator.interrupts import interruptible, interruptible_once, undisturbed
-from orchestrator.journal import Journal
-from orchestrator.measure import figures
-from orchestrator.narrate import Narrator, make_console
-from orchestrator.watch import Start, Watch
-from orchestrator.wrapping import WIDTH
+from orchestrator.console.narrator import Narrator, make_console
+from orchestrator.harness.log_watcher import Start, Watch
+from orchestrator.results.journal import Journal
+from orchestrator.results.metrics import figures
+from orchestrator.results.writer import Result
+from orchestrator.utils.signals import interruptible, interruptible_once, undisturbed
+from orchestrator.utils.wrapping import WIDTH
 from paxos.events import Line
 
 ESCAPE: Final = "\x1b"

@@ -6,9 +6,9 @@ import shutil
 import pytest
 from click.testing import CliRunner
 
-from orchestrator.command_line import app
-from orchestrator.own.acceptor import parts, power, sequences, tracing
-from orchestrator.own.report import Outcome
+from orchestrator.cli.main import app
+from orchestrator.trial.acceptor import checks, kill_at_write, power_loss, sequences
+from orchestrator.trial.report import Outcome
 from tests.own.programs import EXAMPLES, HERE, javascript, lab_node, python, trial
 
 
@@ -43,12 +43,12 @@ DISKS = ["acceptor.py", "acceptor.js", "sqlite", "sqlite wal", "log literal", "l
 @pytest.mark.parametrize(
     ("part", "name"),
     [
-        *((parts.short_sequences, name) for name in [*DISKS, "threads", "log parliament busy"]),
-        *((parts.power_lost, name) for name in DISKS),
-        *((parts.killed_at_write, name) for name in DISKS),
+        *((checks.short_sequences, name) for name in [*DISKS, "threads", "log parliament busy"]),
+        *((checks.power_lost, name) for name in DISKS),
+        *((checks.killed_at_write, name) for name in DISKS),
         # A power loss is such a kill, too.
-        (parts.killed_at_reply, "threads"),
-        (parts.longer_sequences, "log literal"),
+        (checks.killed_at_reply, "threads"),
+        (checks.longer_sequences, "log literal"),
     ],
 )
 def test_a_correct_acceptor_is_not_accused(part, name):
@@ -60,20 +60,20 @@ def test_a_correct_acceptor_is_not_accused(part, name):
 @pytest.mark.parametrize(
     ("part", "name", "rule", "row_count"),
     [
-        (parts.short_sequences, "log keeps-nothing", "R2", 3),
-        (parts.short_sequences, "log omits-pair", "R2", 2),
-        (parts.short_sequences, "log greater", "useless", 2),
-        (parts.short_sequences, "nonsense", "contract", 1),
-        (parts.short_sequences, "raises", "contract", 1),
-        (parts.longer_sequences, "log third-spoils", "R2", None),
-        (parts.short_sequences, "lab accept-below-promise", "R1", 2),
-        (parts.short_sequences, "lab promise-not-raised", "R2", 3),
-        (parts.short_sequences, "lab promise-omits-accepted", "R2", 2),
-        (parts.short_sequences, "lab promised-as-accepted", "R2", 3),
-        (parts.short_sequences, "lab strict-accept", "useless", 2),
-        (parts.short_sequences, "lab accepts-once", "useless", 3),
-        (parts.short_sequences, "lab promise-forgotten", "R1", 3),
-        (parts.short_sequences, "lab accepted-forgotten", "R2", 3),
+        (checks.short_sequences, "log keeps-nothing", "R2", 3),
+        (checks.short_sequences, "log omits-pair", "R2", 2),
+        (checks.short_sequences, "log greater", "useless", 2),
+        (checks.short_sequences, "nonsense", "contract", 1),
+        (checks.short_sequences, "raises", "contract", 1),
+        (checks.longer_sequences, "log third-spoils", "R2", None),
+        (checks.short_sequences, "lab accept-below-promise", "R1", 2),
+        (checks.short_sequences, "lab promise-not-raised", "R2", 3),
+        (checks.short_sequences, "lab promise-omits-accepted", "R2", 2),
+        (checks.short_sequences, "lab promised-as-accepted", "R2", 3),
+        (checks.short_sequences, "lab strict-accept", "useless", 2),
+        (checks.short_sequences, "lab accepts-once", "useless", 3),
+        (checks.short_sequences, "lab promise-forgotten", "R1", 3),
+        (checks.short_sequences, "lab accepted-forgotten", "R2", 3),
     ],
 )
 def test_a_mistake_is_caught(part, name, rule, row_count):
@@ -86,12 +86,12 @@ def test_a_mistake_is_caught(part, name, rule, row_count):
 @pytest.mark.parametrize(
     ("part", "name", "advice"),
     [
-        (parts.killed_at_reply, "saves-late", "Save first"),
+        (checks.killed_at_reply, "saves-late", "Save first"),
         *(
-            (parts.power_lost, name, "fsync")
+            (checks.power_lost, name, "fsync")
             for name in ("no-fsync", "log no-fsync", "sqlite no-fsync")
         ),
-        (parts.killed_at_write, "in-place", "Write beside"),
+        (checks.killed_at_write, "in-place", "Write beside"),
     ],
 )
 def test_a_mistake_in_saving_is_caught(part, name, advice):
@@ -103,9 +103,9 @@ def test_a_mistake_in_saving_is_caught(part, name, advice):
 @pytest.mark.parametrize(
     ("part", "right", "wrong"),
     [
-        (parts.power_lost, "fs.fsyncSync(file);", ""),
-        (parts.killed_at_write, "`${place}.new`", "place"),
-        (parts.short_sequences, "longs: Number,", "longs: String,"),
+        (checks.power_lost, "fs.fsyncSync(file);", ""),
+        (checks.killed_at_write, "`${place}.new`", "place"),
+        (checks.short_sequences, "longs: Number,", "longs: String,"),
     ],
 )
 def test_a_mistake_in_javascript_is_caught(part, right, wrong, tmp_path):
@@ -117,7 +117,7 @@ def test_a_mistake_in_javascript_is_caught(part, right, wrong, tmp_path):
 
 def test_a_failure_is_told_with_plain_ballots_and_leaves_a_run():
     """`check` finds the same rule in its folder."""
-    result = _judged(parts.short_sequences, "log forgets-pair")
+    result = _judged(checks.short_sequences, "log forgets-pair")
     assert result.told(80)[:4] == [
         "It forgets what it accepted when it is killed.",
         "  1. Accept 'apple' at 1.g1   accepted",
@@ -139,7 +139,7 @@ def test_a_failure_is_told_with_plain_ballots_and_leaves_a_run():
 )
 def test_what_a_plain_repetition_does_not_show_is_told_with_a_hint(name, hint):
     """The way in which it fails to repeat says where to look."""
-    result = _judged(parts.short_sequences, name)
+    result = _judged(checks.short_sequences, name)
     assert result.outcome is Outcome.BROKEN
     assert hint in result.sentence
 
@@ -151,21 +151,21 @@ def test_no_sequence_is_left_out():
 
 def test_what_the_system_cannot_show_is_not_judged(monkeypatch):
     """As on tmpfs, and without strace."""
-    monkeypatch.setattr(power, "_dirty_count", lambda _: 0)
+    monkeypatch.setattr(power_loss, "_dirty_count", lambda _: 0)
     monkeypatch.setenv("PATH", "/nowhere")
-    assert not tracing.works()
-    assert _judge(parts.power_lost, "no-fsync").outcome is Outcome.NOT_JUDGED
-    assert _judge(parts.killed_at_write, "in-place").outcome is Outcome.NOT_JUDGED
+    assert not kill_at_write.works()
+    assert _judge(checks.power_lost, "no-fsync").outcome is Outcome.NOT_JUDGED
+    assert _judge(checks.killed_at_write, "in-place").outcome is Outcome.NOT_JUDGED
 
 
 @pytest.mark.parametrize("size", [0, 10, 4096, 300_000])
 def test_a_power_loss_spares_a_synced_record_in_a_page_that_is_dirty_again(tmp_path, size):
     """O_DSYNC syncs the record's own pages, and no others."""
-    if not power.can_be_lost(tmp_path):
+    if not power_loss.can_be_lost(tmp_path):
         pytest.skip("this system shows no unsynced pages")
     log = tmp_path / "log"
     log.write_bytes(bytes(size))
-    with power.Power(tmp_path) as supply:
+    with power_loss.Power(tmp_path) as supply:
         for flags, data in ((os.O_DSYNC, b"record"), (0, b"note")):
             file = os.open(log, os.O_WRONLY | os.O_APPEND | flags)
             os.write(file, data)

@@ -7,9 +7,9 @@ from dataclasses import replace
 
 import pytest
 
-from orchestrator.own import cluster, plays
-from orchestrator.own.processes import LocalProgram, Processes
-from orchestrator.own.report import Outcome
+from orchestrator.trial.cluster import checks, schedules
+from orchestrator.trial.report import Outcome
+from orchestrator.trial.targets.process import LocalProgram, Processes
 from paxos.checker import check_lines
 from paxos.lab.script import script_of
 from paxos.scenario import model as do
@@ -37,10 +37,10 @@ def lines(result, event=None):
 
 def play(*actions):
     """Some actions, on the instance ``fruit``."""
-    return plays.Play("test", ["fruit"], script_of(map(do.Step, actions)))
+    return schedules.Play("test", ["fruit"], script_of(map(do.Step, actions)))
 
 
-@pytest.mark.parametrize("part", cluster.PARTS, ids=lambda part: part.name)
+@pytest.mark.parametrize("part", checks.PARTS, ids=lambda part: part.name)
 def test_the_example_is_kept_in_all_but_its_disk(example, part):
     """And the run can be judged again from its folder."""
     result = part.play(trial(example()))
@@ -53,10 +53,10 @@ def test_the_example_is_kept_in_all_but_its_disk(example, part):
     assert ("power-loss, disk-faults" in result.detail) == (part.name == "cluster.scenarios")
 
 
-@pytest.mark.parametrize("part", cluster.PARTS, ids=lambda part: part.name)
+@pytest.mark.parametrize("part", checks.PARTS, ids=lambda part: part.name)
 def test_the_labs_node_is_not_accused(part, monkeypatch):
     """It answers itself inside: some scenarios go another way, and some rules are not judged."""
-    monkeypatch.setattr(cluster, "_patience_s", lambda _: 1)
+    monkeypatch.setattr(checks, "_patience_s", lambda _: 1)
     result = part.play(trial(lab_node()))
     assert result.outcome is Outcome.NOT_JUDGED, result
     assert "may accept inside" in result.detail
@@ -73,7 +73,7 @@ def test_the_labs_node_is_not_accused(part, monkeypatch):
 )
 def test_other_ways_to_be_right_are_not_accused(example, habits, unseen):
     """What they hide from the wire is named."""
-    result = cluster.random_faults(trial(example(*habits)))
+    result = checks.random_faults(trial(example(*habits)))
     is_blind = "answers itself inside" in habits
     assert result.outcome is (Outcome.NOT_JUDGED if is_blind else Outcome.KEPT), result
     assert unseen in result.detail.partition("Not judged")[2]
@@ -101,14 +101,14 @@ def test_traps_catch_a_node_that_uses_its_own_link(example, mistake, name, rule)
 
 def test_a_cluster_that_decides_nothing_is_not_kept(example, monkeypatch):
     """Nor is it broken: it may be slow."""
-    monkeypatch.setattr(cluster, "_READ_LIMIT_MS", 100)
+    monkeypatch.setattr(checks, "_READ_LIMIT_MS", 100)
     given = trial(example("never decides"))
 
     def once_they_serve():
         object.__setattr__(given, "deadline", time.monotonic() + 1)
         yield play()
 
-    result = cluster.judge(given, "plays", 3, once_they_serve())
+    result = checks.judge(given, "plays", 3, once_they_serve())
     assert result.outcome is Outcome.OUT_OF_TIME
     assert "before n1 told a client a chosen value" in result.sentence
 
@@ -122,7 +122,7 @@ def test_the_end_of_the_time_may_cut_an_extra_round(example):
         object.__setattr__(given, "deadline", 0)
         yield replace(play(), name="extra", is_extra=True)
 
-    result = cluster.judge(given, "rounds", 3, rounds())
+    result = checks.judge(given, "rounds", 3, rounds())
     assert result.outcome is Outcome.KEPT
     assert result.detail.startswith("1 ")
 
@@ -133,8 +133,8 @@ def test_the_end_of_the_time_may_cut_an_extra_round(example):
 )
 def test_a_node_that_cannot_be_played_with_gets_a_sentence(example, monkeypatch, mistake, words):
     """No rule is broken by that, and none is kept."""
-    monkeypatch.setattr(cluster, "_READ_LIMIT_MS", 300)
-    result = cluster.judge(trial(example(mistake)), "plays", 3, itertools.repeat(play()))
+    monkeypatch.setattr(checks, "_READ_LIMIT_MS", 300)
+    result = checks.judge(trial(example(mistake)), "plays", 3, itertools.repeat(play()))
     assert result.outcome is Outcome.UNUSABLE
     assert words in result.sentence
 
@@ -148,7 +148,7 @@ def test_every_fault_of_messages_befalls_the_calls(example):
         do.GateRule("reorder", "mixed", percent=100, delay_most_ms=5),
     ]
     played = play(*rules, do.Propose("a", "n1", "apple", "fruit"), do.Command("stop", ("n2",)))
-    result = cluster.judge(trial(example()), "plays", 3, [played])
+    result = checks.judge(trial(example()), "plays", 3, [played])
     assert result.outcome is Outcome.KEPT, result
     assert lines(result, "message_delayed")
     assert lines(result, "message_reordered")
@@ -167,17 +167,17 @@ def test_a_cable_stays_out_while_any_cut_needs_it(example, monkeypatch):
     monkeypatch.setattr(
         Processes, "plug", lambda at, to: plugged.append({at.name, to}), raising=False
     )
-    members = plays.RANDOM_MEMBERS
+    members = schedules.RANDOM_MEMBERS
     cuts = do.Cut.link("one", "n1", "n2", members), do.Cut.isolation("all", "n1", members)
-    cluster.judge(trial(example()), "plays", 3, [play(*cuts)])
+    checks.judge(trial(example()), "plays", 3, [play(*cuts)])
     assert plugged == [{"n1", "n3"}] * 2 + [{"n1", "n2"}] * 2
 
 
 def test_a_seed_decides_the_random_faults_and_all_kinds_come_soon():
     """Five rounds fit into the time on a slow machine, too."""
     first, again, other = (
-        list(itertools.islice(plays.random_plays(seed), 5))
-        for seed in (cluster.SEED, cluster.SEED, cluster.SEED + 1)
+        list(itertools.islice(schedules.random_plays(seed), 5))
+        for seed in (checks.SEED, checks.SEED, checks.SEED + 1)
     )
     assert first == again != other
     actions = [cue.command.action for one in first for cue in one.script]

@@ -13,12 +13,12 @@ from xml.etree import ElementTree as ET
 import pytest
 from click.testing import CliRunner
 
-from orchestrator.own import keeper, program
-from orchestrator.own.acceptor import hearing, parts, sequences
-from orchestrator.own.command import PARTS, try_command
-from orchestrator.own.processes import LocalProgram
-from orchestrator.own.report import Outcome, Report, Result
-from orchestrator.own.trial import Part, Trial, play, served
+from orchestrator.cli.commands.trial import PARTS, try_command
+from orchestrator.trial.acceptor import checks, driver, sequences
+from orchestrator.trial.report import Outcome, Report, Result
+from orchestrator.trial.runner import Part, Trial, play, served
+from orchestrator.trial.targets import base, supervisor
+from orchestrator.trial.targets.process import LocalProgram
 from tests.own.programs import HERE, python, trial
 
 ACCEPTOR = [sys.executable, str(HERE / "acceptor.py")]
@@ -85,11 +85,11 @@ def test_a_program_that_hangs_is_not_accused():
     """Nobody can tell it from a slow one."""
     hangs = python(HERE / "acceptor.py", "hangs")
     with hangs.node() as node:
-        asked = hearing.Hearing(trial(hangs), node, sequences.PLAIN)
+        asked = driver.AcceptorDriver(trial(hangs), node, sequences.PLAIN)
         asked.play([])
         asked.trial = Trial(hangs, 0, time.monotonic() + 1)
         played = asked.play(sequences.every(1))
-    assert isinstance(played.trouble, program.TimeIsUp)
+    assert isinstance(played.trouble, base.TimeIsUp)
     assert not played.unanswered
 
 
@@ -104,7 +104,7 @@ def test_a_program_that_takes_too_much_is_ended(script, told, tmp_path):
     """With all that it started."""
     words = ["sh", "-c", f'echo $$ >> "$PIDS"; {script}; sleep 170']
     greedy = LocalProgram(words, disk_limit_bytes=1 << 20, process_limit_count=5)
-    with pytest.raises(program.Trouble, match=told):
+    with pytest.raises(base.Trouble, match=told):
         served(greedy, trial(greedy).deadline)
     _assert_all_gone(tmp_path)
 
@@ -113,10 +113,10 @@ def test_a_program_that_chatters_and_forks_is_judged_like_any_other(tmp_path):
     """A kill reaches what has left its group; of its output a harmless end is kept."""
     noisy = python(HERE / "acceptor.py", "chatters", "forks")
     with noisy.node() as node:
-        played = hearing.Hearing(trial(noisy), node, sequences.PLAIN).play(sequences.every(2))
+        played = driver.AcceptorDriver(trial(noisy), node, sequences.PLAIN).play(sequences.every(2))
         node.kill()
         _assert_all_gone(tmp_path)
-    assert parts._failure(trial(noisy), played) is None
+    assert checks._failure(trial(noisy), played) is None
     assert played.output.split("\n")[:-1] == ["chatter?\ufffd"] * 7
 
 
@@ -139,7 +139,7 @@ def test_nothing_outlives_the_lab(number, code, tmp_path, temporary, monkeypatch
 def test_without_proc_a_family_is_known_by_group_and_environment():
     """As on macOS."""
     table = " 7 7 node a.js\n 8 8 sleep PAXOS_STATE_DIR=/t/a/state\n 9 9 x PAXOS_STATE_DIR=/t/ab/state\n"
-    assert keeper.marked(table, 7, "/t/a") == [7, 8]
+    assert supervisor.marked(table, 7, "/t/a") == [7, 8]
 
 
 def test_json_names_every_part_and_tells_the_failure():

@@ -15,15 +15,17 @@ from pathlib import Path
 
 import pytest
 
-from orchestrator import places
-from orchestrator.base_image import build_images
-from orchestrator.own import cluster, image, plays, rack
-from orchestrator.own.command import PARTS
-from orchestrator.own.door import Door
-from orchestrator.own.program import MEMBERS, Trouble
-from orchestrator.own.report import Outcome
-from orchestrator.own.trial import Part
-from orchestrator.own.world import RelayedWorld
+from orchestrator.backends.docker import trial_resources
+from orchestrator.backends.docker.images import build_images
+from orchestrator.cli.commands.trial import PARTS
+from orchestrator.trial import image
+from orchestrator.trial.cluster import checks, schedules
+from orchestrator.trial.cluster.world import RelayedWorld
+from orchestrator.trial.report import Outcome
+from orchestrator.trial.runner import Part
+from orchestrator.trial.targets.base import MEMBERS, Trouble
+from orchestrator.trial.targets.forwarder import Forwarder
+from orchestrator.utils import paths
 from tests.docker_lab import PROJECT, lab_of
 from tests.own import programs
 from tests.own.whole_node import whole_node
@@ -65,7 +67,7 @@ def built(tmp_path_factory):
         (folder / f"{name}.py").write_text(text.replace(*STUBS))
         (folder / f"{name}.py").chmod(0o644)
     with lab_of(3, tmp_path_factory.mktemp("home")) as lab, contextlib.ExitStack() as held:
-        build_images(places.PROJECT, print)
+        build_images(paths.PROJECT, print)
         first = f'FROM {lab.layout.image}\nCOPY *.py ./\nENTRYPOINT ["python", "acceptor.py"]\n'
         for tag, text in {AS_USER: first, AS_ROOT: f"{first}USER 0\nVOLUME /more\n"}.items():
             (folder / "Dockerfile").write_text(text)
@@ -151,8 +153,8 @@ class TestOnTheEngine:
             return mend(*arguments)
 
         monkeypatch.setattr(RelayedWorld, "mend", look_and_mend)
-        halves = [play for play in plays.traps(10) if play.name == "two halves"]
-        part = Part("", lambda it: cluster.judge(it, "traps", 4, halves), 1, {"Propose"})
+        halves = [play for play in schedules.traps(10) if play.name == "two halves"]
+        part = Part("", lambda it: checks.judge(it, "traps", 4, halves), 1, {"Propose"})
         with image.opened(AS_USER, ["python", f"{name}.py"]) as program:
             result = program.guarded(part).play(programs.trial(program))
         assert result.outcome == outcome, result
@@ -230,8 +232,8 @@ class TestOnTheEngine:
     @pytest.mark.usefixtures("lab")
     def test_an_engine_whose_networks_are_elsewhere_accuses_nobody(self, monkeypatch):
         """As in Docker Desktop's virtual machine: the bridge's address is not this machine's."""
-        elsewhere = rack.Network("elsewhere", IPv4Network("10.219.255.224/27"))
-        monkeypatch.setattr(rack.Rack, "towards", lambda *_: elsewhere)
+        elsewhere = trial_resources.Network("elsewhere", IPv4Network("10.219.255.224/27"))
+        monkeypatch.setattr(trial_resources.TrialResources, "towards", lambda *_: elsewhere)
         with pytest.raises(Trouble, match="cannot reach the lab's relays"):
             played(PARTS[-1].name, AS_USER, "python", "whole.py")
 
@@ -265,7 +267,7 @@ def test_without_an_engine_or_a_name_nothing_runs(name, said, monkeypatch, tmp_p
 @pytest.mark.parametrize(("caller", "heard"), [("127.0.0.1", b"hello"), ("127.0.0.2", b"")])
 def test_a_door_lets_in_its_caller_alone(relay, caller, heard):
     """Whoever comes from another address gets nothing of the relay."""
-    with contextlib.closing(Door("127.0.0.1", caller, relay)) as door:
+    with contextlib.closing(Forwarder("127.0.0.1", caller, relay)) as door:
         host, port = door.address.split(":")
         with socket.create_connection((host, port), LIMIT_S) as way:
             assert way.recv(5) == heard

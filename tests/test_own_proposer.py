@@ -2,11 +2,11 @@
 
 import pytest
 
-from orchestrator.own.processes import LocalProgram
-from orchestrator.own.program import TimeIsUp
-from orchestrator.own.proposer import part
-from orchestrator.own.proposer.cases import CASES
-from orchestrator.own.report import Outcome
+from orchestrator.trial.proposer import checks
+from orchestrator.trial.proposer.cases import CASES
+from orchestrator.trial.report import Outcome
+from orchestrator.trial.targets.base import TimeIsUp
+from orchestrator.trial.targets.process import LocalProgram
 from paxos.judging import judge_path
 from tests.own.programs import lab_node, trial
 from tests.own.whole_node import whole_node
@@ -16,14 +16,14 @@ from tests.own.whole_node import whole_node
 def tried(tmp_path, monkeypatch):
     """Play the cases that fit on the example with a patch, or on ``lab VARIANT``."""
     monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
-    monkeypatch.setattr(part, "PATIENCE_S", 120)
+    monkeypatch.setattr(checks, "PATIENCE_S", 120)
 
     def play(name, fits=None, serves=("Prepare", "Accept", "Propose")):
         if name.startswith("lab"):
             program = lab_node(*name.split()[1:])
         else:
             program = LocalProgram(whole_node(tmp_path, *filter(None, [name])))
-        return part.play(trial(program, serves), list(filter(fits, CASES)))
+        return checks.play(trial(program, serves), list(filter(fits, CASES)))
 
     return play
 
@@ -85,6 +85,6 @@ def test_the_simplest_case_is_told_in_words(tried):
 
 def test_a_proposer_that_never_decides_has_not_passed(tried, monkeypatch):
     """It breaks no rule, and nobody can tell it from a slow one."""
-    monkeypatch.setattr(part, "PATIENCE_S", 0)
+    monkeypatch.setattr(checks, "PATIENCE_S", 0)
     with pytest.raises(TimeIsUp, match="Asked to propose, n3 "):
         tried("never decides", two_answer)

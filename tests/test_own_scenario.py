@@ -10,17 +10,17 @@ import pytest
 from click.testing import CliRunner
 from jsonschema import Draft7Validator
 
-from orchestrator.checkout import SCHEMA
-from orchestrator.command_line import app
-from orchestrator.lab_error import LabError
-from orchestrator.new_command import TEMPLATE
-from orchestrator.yaml_file import (
+from orchestrator.cli.commands.new import TEMPLATE
+from orchestrator.cli.main import app
+from orchestrator.scenarios.files import (
     FOLDER,
     find_scenario,
     read_with_data,
     schema_comment,
     write_scenario,
 )
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.resources import SCHEMA
 from paxos.scenario.schema import json_schema
 
 TEXT = TEMPLATE.read_text("utf-8")

@@ -5,12 +5,12 @@ import re
 import pytest
 from click.testing import CliRunner
 
-from orchestrator.checkout import CODE
-from orchestrator.lab_error import LabError
-from orchestrator.own.acceptor import parts
-from orchestrator.own.command import PARTS, try_command
-from orchestrator.own.report import Outcome
-from orchestrator.own.skeleton import LANGUAGES, write_skeleton
+from orchestrator.cli.commands.trial import PARTS, try_command
+from orchestrator.trial.acceptor import checks
+from orchestrator.trial.report import Outcome
+from orchestrator.trial.skeleton import LANGUAGES, write_skeleton
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.resources import CODE
 from tests.own import programs
 
 # What the comments ask for, place by place.
@@ -75,7 +75,7 @@ def _home(tmp_path_factory, monkeypatch):
 )
 def test_the_red_line_points_to_the_next_place(language, count, story, tmp_path):
     """Accept, then Prepare; once it keeps the rules, only a kill breaks it."""
-    result = parts.short_sequences(programs.trial(filled(language, tmp_path, count)))
+    result = checks.short_sequences(programs.trial(filled(language, tmp_path, count)))
     assert result.outcome is Outcome.BROKEN
     assert re.fullmatch(story, " ".join(step.split()[0] for step in result.story)), result
 
@@ -84,8 +84,8 @@ def test_the_red_line_points_to_the_next_place(language, count, story, tmp_path)
 def test_filled_in_it_is_kept(language, tmp_path):
     """Also through a power loss, where this machine can show one."""
     trial = programs.trial(filled(language, tmp_path, 4))
-    assert parts.short_sequences(trial).outcome is Outcome.KEPT
-    assert parts.power_lost(trial).outcome in {Outcome.KEPT, Outcome.NOT_JUDGED}
+    assert checks.short_sequences(trial).outcome is Outcome.KEPT
+    assert checks.power_lost(trial).outcome in {Outcome.KEPT, Outcome.NOT_JUDGED}
 
 
 @pytest.mark.parametrize("language", LANGUAGES)

@@ -4,10 +4,10 @@ from dataclasses import replace
 
 import pytest
 
-from orchestrator.own.command import PARTS
-from orchestrator.own.proposer import part as proposer
-from orchestrator.own.proposer.cases import CASES
-from orchestrator.own.report import Outcome
+from orchestrator.cli.commands.trial import PARTS
+from orchestrator.trial.proposer import checks as proposer
+from orchestrator.trial.proposer.cases import CASES
+from orchestrator.trial.report import Outcome
 from paxos.variants import VARIANTS
 from tests.own.clusters import scenario, trap
 from tests.own.programs import lab_node, trial

@@ -5,9 +5,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from orchestrator.own.recording import Recording
-from orchestrator.places import Places
-from orchestrator.runs import kept_runs
+from orchestrator.results.store import kept_runs
+from orchestrator.trial.capture.recording import Recording
+from orchestrator.utils.paths import Places
 from paxos.checker import check_lines
 from paxos.judging import judge_path
 from paxos.lab.world import ClientAnswer

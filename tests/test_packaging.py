@@ -17,7 +17,7 @@ import grimp
 import pytest
 from packaging.requirements import Requirement
 
-from orchestrator import base_image
+from orchestrator.backends.docker import images
 
 LOCKS = ("node/requirements.txt", "requirements.txt", "requirements-dev.txt")
 
@@ -374,7 +374,7 @@ class TestImportContracts:
         graph = grimp.build_graph("paxos", "node", "orchestrator", cache_dir=None)
         imports = {name: graph.find_modules_directly_imported_by(name) for name in graph.modules}
         order = list(TopologicalSorter(imports).static_order())
-        assert order.index("paxos.protocol.ballot") < order.index("node.driver")
+        assert order.index("paxos.protocol.ballot") < order.index("node.runtime.driver")
 
     def test_the_contracts_hold(self, root: Path) -> None:
         """Every package imports only what its row in pyproject.toml gives it."""
@@ -533,7 +533,7 @@ class TestImages:
         line = "deb [signed-by=key] mirror bookworm-security main"
         lines = f"# a remark\n{line}\ndeb vendor sdk-bookworm main\ndeb-src mirror bookworm main\n"
         (tmp_path / "sources.list").write_text(lines, encoding="utf-8")
-        assert base_image.own_apt_sources(tmp_path) == {
+        assert images.own_apt_sources(tmp_path) == {
             "own.sources": ours + "\n",
             "own.list": line + "\n",
         }
@@ -542,7 +542,7 @@ class TestImages:
     @pytest.mark.timeout(600)
     def test_only_the_unsafe_image_holds_the_variants(self, root: Path) -> None:
         """The image that `make up` starts cannot be told to break the protocol."""
-        base_image.build_images(root, print, ("node", "unsafe"))
+        images.build_images(root, print, ("node", "unsafe"))
         question = "import importlib.util as u; print(u.find_spec('paxos.variants') is not None)"
         run = ["docker", "run", "--rm", "--network=none", "--entrypoint=python"]
         answers = {
@@ -553,9 +553,9 @@ class TestImages:
                 check=True,
                 timeout=240,
             ).stdout.strip()
-            for image in (base_image.NODE_IMAGE, base_image.UNSAFE_IMAGE)
+            for image in (images.NODE_IMAGE, images.UNSAFE_IMAGE)
         }
-        assert answers == {base_image.NODE_IMAGE: "False", base_image.UNSAFE_IMAGE: "True"}
+        assert answers == {images.NODE_IMAGE: "False", images.UNSAFE_IMAGE: "True"}
         settings = {
             "NODE": "n1",
             "MEMBERS": "n1",
@@ -570,7 +570,7 @@ class TestImages:
                 [
                     *("docker", "run", "--rm", "--network=none", *given),
                     f"--env=PAXOS_UNSAFE_{setting}",
-                    base_image.NODE_IMAGE,
+                    images.NODE_IMAGE,
                 ],
                 capture_output=True,
                 text=True,

@@ -15,11 +15,11 @@ from rich.console import Console
 from rich.table import Table
 
 from orchestrator.__main__ import main
-from orchestrator.places import HOME_VARIABLE, PROJECT
-from orchestrator.show import paragraph, show_table
-from orchestrator.waiting import waiting
-from orchestrator.web.command import _row
-from orchestrator.wrapping import wrapped
+from orchestrator.cli.commands.web import _row
+from orchestrator.console.report import paragraph, show_table
+from orchestrator.console.spinner import waiting
+from orchestrator.utils.paths import HOME_VARIABLE, PROJECT
+from orchestrator.utils.wrapping import wrapped
 from paxos.events import Line
 
 COMMAND: Final = "`make state WORLD=local NODES=3`"
@@ -200,7 +200,7 @@ def test_an_error_of_the_one_who_tells_ends_the_command(
     def broken(_lines: list[Line]) -> NoReturn:
         raise ValueError("no such sentence")
 
-    monkeypatch.setattr("orchestrator.narrate.bundled", broken)
+    monkeypatch.setattr("orchestrator.console.narrator.bundled", broken)
     monkeypatch.setenv(HOME_VARIABLE, str(tmp_path))
     with pytest.raises(SystemExit) as ended:
         main(["scenario", "basic", "--world", world, "-v"])

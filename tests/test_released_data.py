@@ -13,8 +13,8 @@ from typing import Any, Final
 
 import pytest
 
-from node.directories import read_directory
-from node.files import RealFiles
+from node.state.files import RealFiles
+from node.state.formatting import read_directory
 from paxos.events import Line, node_key
 from paxos.events.fold import empty, fold
 from paxos.judging import judge_path

@@ -7,13 +7,14 @@ from pathlib import Path
 import pytest
 
 from node.codec import NUMBER_LIMIT
-from orchestrator import runner
-from orchestrator.clients import Clients
-from orchestrator.collect import Result, collect
-from orchestrator.local import LocalCluster
-from orchestrator.places import Places
-from orchestrator.runner import Runner, make_whole
-from orchestrator.yaml_file import read_scenario
+from orchestrator.backends.local.cluster import LocalCluster
+from orchestrator.backends.readiness import make_whole
+from orchestrator.backends.rpc import Clients
+from orchestrator.harness import runner
+from orchestrator.harness.runner import Runner
+from orchestrator.results.writer import Result, collect
+from orchestrator.scenarios.files import read_scenario
+from orchestrator.utils.paths import Places
 from paxos.checker import check_path
 
 PATIENT = """\

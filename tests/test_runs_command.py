@@ -8,9 +8,9 @@ import pytest
 from click.testing import CliRunner
 
 from orchestrator.__main__ import app, main
-from orchestrator.leftovers import held
-from orchestrator.places import HOME_VARIABLE
-from orchestrator.runs import kept_runs
+from orchestrator.results.staging import held
+from orchestrator.results.store import kept_runs
+from orchestrator.utils.paths import HOME_VARIABLE
 from tests.pretended import pretend_disk_of_windows
 
 OLD, NEW, LIVE = "20260101-120000-basic", "20260102-120000-duel", "20260103-120000-tour"

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 from playwright.sync_api import Browser, Page, Route
 
-from orchestrator.core_archive import scenario_data
+from orchestrator.web.assets.core_archive import scenario_data
 from paxos.sandbox import run, whatif
 from tests.sandbox_recipes import MANY, PEAR, need_pyodide, recipe
 from tests.test_sandbox_repair import ACCEPT

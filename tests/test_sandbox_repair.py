@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from orchestrator.core_archive import scenario_data
-from orchestrator.stories import variants_json
+from orchestrator.web.assets.core_archive import scenario_data
+from orchestrator.web.assets.stories import variants_json
 from paxos.protocol import Acceptor
 from paxos.sandbox import SandboxError, repair
 from paxos.sandbox.handler import _home, repaired_parts

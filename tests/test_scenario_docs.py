@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from orchestrator.new_command import TEMPLATE
-from orchestrator.parts import parts_of
-from orchestrator.yaml_file import BROKEN, FOLDER, broken_names, read_scenario, scenario_names
+from orchestrator.cli.commands.new import TEMPLATE
+from orchestrator.harness.variants import parts_of
+from orchestrator.scenarios.files import BROKEN, FOLDER, broken_names, read_scenario, scenario_names
 from paxos.checker import check_lines
 from paxos.scenario import model
 from paxos.scenario.field_tables import with_fields

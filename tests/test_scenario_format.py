@@ -5,9 +5,8 @@ from typing import Any
 
 import pytest
 
-from orchestrator.cluster import LabError
-from orchestrator.listing import ORDER
-from orchestrator.yaml_file import (
+from orchestrator.scenarios.catalog import ORDER
+from orchestrator.scenarios.files import (
     BROKEN,
     FOLDER,
     broken_names,
@@ -15,6 +14,7 @@ from orchestrator.yaml_file import (
     read_scenario,
     scenario_names,
 )
+from orchestrator.utils.errors import LabError
 from paxos.scenario import ScenarioError, parse
 from paxos.scenario.model import (
     Command,

@@ -12,11 +12,11 @@ from pathlib import Path
 
 import pytest
 
-from orchestrator.collect import Result
-from orchestrator.core_archive import scenario_data
-from orchestrator.places import Places
-from orchestrator.play import Session
-from orchestrator.yaml_file import BROKEN, FOLDER, broken_names, read_scenario, scenario_names
+from orchestrator.harness.session import Session
+from orchestrator.results.writer import Result
+from orchestrator.scenarios.files import BROKEN, FOLDER, broken_names, read_scenario, scenario_names
+from orchestrator.utils.paths import Places
+from orchestrator.web.assets.core_archive import scenario_data
 from paxos.checker import OK, VIOLATED
 from paxos.judging import judge_path
 from paxos.variants import GROUPS

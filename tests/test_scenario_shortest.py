@@ -10,8 +10,8 @@ from typing import Final
 
 import pytest
 
-from orchestrator.explore import accused_of, write_scenario
-from orchestrator.yaml_file import BROKEN, read_scenario
+from orchestrator.scenarios.files import BROKEN, read_scenario
+from orchestrator.verification.explore import accused_of, write_scenario
 from paxos.explorer import ALWAYS, Model, explore
 from paxos.explorer.schedule import scenario
 from paxos.scenario import parse

@@ -3,7 +3,7 @@
 import pytest
 from jsonschema import Draft7Validator
 
-from orchestrator.yaml_file import FOLDER, read_with_data
+from orchestrator.scenarios.files import FOLDER, read_with_data
 from paxos.protocol.config import CORE_NAMES
 from paxos.scenario import Names, ScenarioError, parse, read_step, shapes, verbs
 from paxos.scenario.model import CARRIED

@@ -14,11 +14,11 @@ import pytest
 from click.testing import CliRunner
 
 from orchestrator.__main__ import app
-from orchestrator.collect import Result
-from orchestrator.parts import parts_of
-from orchestrator.places import HOME_VARIABLE, PROJECT, Places
-from orchestrator.play import Session
-from orchestrator.yaml_file import BROKEN, FOLDER, broken_names, read_scenario, scenario_names
+from orchestrator.harness.session import Session
+from orchestrator.harness.variants import parts_of
+from orchestrator.results.writer import Result
+from orchestrator.scenarios.files import BROKEN, FOLDER, broken_names, read_scenario, scenario_names
+from orchestrator.utils.paths import HOME_VARIABLE, PROJECT, Places
 from paxos.checker import OK, check_path, merge
 from paxos.events import encode
 from paxos.scenario import Lines, Run, judge, parse

@@ -21,10 +21,11 @@ import pytest
 from click.testing import CliRunner
 from playwright.sync_api import Browser, Page, expect
 
-from orchestrator import pyodide, site, started_python
 from orchestrator.__main__ import app
-from orchestrator.cluster import LabError
-from orchestrator.core_archive import core_zip, scenario_data
+from orchestrator.utils.errors import LabError
+from orchestrator.web import static_site
+from orchestrator.web.assets import pyodide, pyodide_snapshot
+from orchestrator.web.assets.core_archive import core_zip, scenario_data
 from paxos.sandbox import run
 from tests.sandbox_recipes import MANY, need_pyodide
 from tests.thorough import IN_CI
@@ -45,11 +46,13 @@ def made(tmp_path_factory: pytest.TempPathFactory) -> Path:
     write_run(logs, "20260102-another", recorded("local-crash-after-promise"))
     out = tmp_path_factory.mktemp("published") / "some" / "where"
     # A third of all lines is in one of them, which is written as others are.
-    entries = [one for one in site.stories.list_stories() if IN_CI or one["name"] != "degrade"]
+    entries = [
+        one for one in static_site.stories.list_stories() if IN_CI or one["name"] != "degrade"
+    ]
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(site.stories, "list_stories", lambda: entries)
-        patch.setattr(site.stories, "stories_json", lambda: {"v": 1, "stories": entries})
-        site.make_site(out, logs, ["20260101-a-run"])
+        patch.setattr(static_site.stories, "list_stories", lambda: entries)
+        patch.setattr(static_site.stories, "stories_json", lambda: {"v": 1, "stories": entries})
+        static_site.make_site(out, logs, ["20260101-a-run"])
     return out
 
 
@@ -148,7 +151,7 @@ class TestMaking:
     @pytest.fixture
     def bare(self, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Path:
         """Where a site is made with no stories, for they take seconds."""
-        monkeypatch.setattr(site, "_write_stories", lambda _out: 0)
+        monkeypatch.setattr(static_site, "_write_stories", lambda _out: 0)
         return tmp_path / "site"
 
     def test_without_pyodide_it_has_no_sandbox_and_says_so(
@@ -156,10 +159,10 @@ class TestMaking:
     ) -> None:
         """Everything else is there."""
         why = "Pyodide is not here."
-        monkeypatch.setattr(site, "pyodide_files", lambda: why)
+        monkeypatch.setattr(static_site, "pyodide_files", lambda: why)
         state = {"available": False, "why": why, "pyodide": "1"}
-        monkeypatch.setattr(site, "sandbox_json", lambda: state)
-        made = site.make_site(bare, bare.parent / "logs")
+        monkeypatch.setattr(static_site, "sandbox_json", lambda: state)
+        made = static_site.make_site(bare, bare.parent / "logs")
         assert json.loads((bare / "sandbox.json").read_bytes()) == state
         assert not (bare / "core.zip").exists()
         assert not (bare / "pyodide" / "pyodide.mjs").exists()
@@ -170,9 +173,9 @@ class TestMaking:
 
     def test_making_it_again_replaces_it(self, bare: Path) -> None:
         """What was left of the one before is gone."""
-        site.make_site(bare, bare.parent / "logs")
+        static_site.make_site(bare, bare.parent / "logs")
         (bare / "old.js").write_text("old", "utf-8")
-        site.make_site(bare, bare.parent / "logs")
+        static_site.make_site(bare, bare.parent / "logs")
         assert not (bare / "old.js").exists()
         assert (bare / "index.html").exists()
 
@@ -181,14 +184,14 @@ class TestMaking:
         bare.mkdir()
         (bare / "thesis.tex").write_text("years", "utf-8")
         with pytest.raises(LabError, match="was not made by this command"):
-            site.make_site(bare, bare.parent / "logs")
+            static_site.make_site(bare, bare.parent / "logs")
         assert (bare / "thesis.tex").exists()
 
     @pytest.mark.parametrize("name", ["nonsense", "../logs", "/etc", ""])
     def test_a_run_that_is_not_there_is_refused(self, bare: Path, name: str) -> None:
         """Before anything is written."""
         with pytest.raises(LabError, match="there is no run"):
-            site.make_site(bare, bare.parent / "logs", [name])
+            static_site.make_site(bare, bare.parent / "logs", [name])
         assert not bare.exists()
 
     def test_the_command_says_what_it_made(
@@ -206,7 +209,7 @@ class TestMaking:
 class TestCore:
     def test_equal_sources_give_equal_bytes(self) -> None:
         """Made in another process, with another hash of texts, at another time."""
-        code = "import sys; from orchestrator.core_archive import core_zip; sys.stdout.buffer.write(core_zip())"
+        code = "import sys; from orchestrator.web.assets.core_archive import core_zip; sys.stdout.buffer.write(core_zip())"
         env = {**os.environ, "PYTHONHASHSEED": "7", "TZ": "Asia/Tokyo"}
         done = subprocess.run(
             [sys.executable, "-c", code], capture_output=True, env=env, check=True
@@ -346,15 +349,15 @@ class TestStartedAhead:
         self, folder: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
         """A memory with yesterday's core in it would run yesterday's protocol."""
-        assert started_python.started_python(folder) is None
+        assert pyodide_snapshot.started_python(folder) is None
         pyodide.start_ahead(folder)
-        first = started_python.started_python(folder)
+        first = pyodide_snapshot.started_python(folder)
         assert first is not None
         assert first.read_text("utf-8") == "core.zip"
-        monkeypatch.setattr(started_python, "core_zip", lambda: b"another")
-        assert started_python.started_python(folder) is None
+        monkeypatch.setattr(pyodide_snapshot, "core_zip", lambda: b"another")
+        assert pyodide_snapshot.started_python(folder) is None
         pyodide.start_ahead(folder)
-        assert list(first.parent.iterdir()) == [started_python.started_python(folder)]
+        assert list(first.parent.iterdir()) == [pyodide_snapshot.started_python(folder)]
 
     @pytest.mark.parametrize("node", [None, "#!/bin/sh\nexit 1\n"])
     def test_without_a_node_that_can_there_is_none(
@@ -366,7 +369,7 @@ class TestStartedAhead:
         else:
             (tmp_path / "node").write_text(node, "utf-8")
         pyodide.start_ahead(folder)
-        assert started_python.started_python(folder) is None
+        assert pyodide_snapshot.started_python(folder) is None
         assert not list(folder.glob("node_modules/.started/*"))
 
 

@@ -6,7 +6,7 @@ from typing import Any, Final
 
 import pytest
 
-from orchestrator.stories import list_stories
+from orchestrator.web.assets.stories import list_stories
 from paxos.events import CATALOGUE
 from tests.web_learn import write_story
 from tests.web_node import ask_node

@@ -8,8 +8,8 @@ from collections.abc import Iterator
 import pytest
 from playwright.sync_api import Page, expect
 
-from orchestrator.places import HOME_VARIABLE
-from orchestrator.stories import list_stories
+from orchestrator.utils.paths import HOME_VARIABLE
+from orchestrator.web.assets.stories import list_stories
 from tests.stage_page import CALM, ON_DISK, SIZES, flaws, guided, node, ready, walk
 from tests.thorough import IN_CI
 from tests.web_axe import assert_accessible, assert_clean

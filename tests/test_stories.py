@@ -6,8 +6,10 @@ from typing import Any
 
 import pytest
 
-from orchestrator.places import PROJECT
-from orchestrator.stories import (
+from orchestrator.scenarios.files import BROKEN, FOLDER, broken_names, read_scenario, scenario_names
+from orchestrator.utils.paths import PROJECT
+from orchestrator.verification.variant_docs import diff
+from orchestrator.web.assets.stories import (
     FILES,
     UnknownStory,
     _played,
@@ -16,8 +18,6 @@ from orchestrator.stories import (
     story_files,
     variants_json,
 )
-from orchestrator.variants_told import diff
-from orchestrator.yaml_file import BROKEN, FOLDER, broken_names, read_scenario, scenario_names
 from paxos.checker import check_lines
 from paxos.events import decode
 from paxos.scenario import parse

@@ -11,13 +11,13 @@ from click.testing import CliRunner
 from starlette.types import ASGIApp, Message, Scope
 
 from orchestrator.__main__ import app as command_line
-from orchestrator.cluster import LabError
-from orchestrator.columns import ColumnsError, encode_columns
-from orchestrator.explore import accused_of
-from orchestrator.stories import story_files
+from orchestrator.results.index.file import ColumnsError, encode_columns
+from orchestrator.utils.errors import LabError
+from orchestrator.verification.explore import accused_of
+from orchestrator.verification.whatif import run_whatif
 from orchestrator.web.app import create_app
-from orchestrator.web.desk import Desk, NoWorld
-from orchestrator.whatif import run_whatif
+from orchestrator.web.assets.stories import story_files
+from orchestrator.web.live.controller import LiveController, NoWorld
 from paxos.checker import LogFormatError, check_lines, check_path
 from paxos.events import Line, decode, problems
 from paxos.events.fold import NO_BALLOT, empty, fold
@@ -418,7 +418,7 @@ class TestServer:
         self, logs: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
         """Who still waits when the server ends is answered like everybody."""
-        desk = Desk(NoWorld("This server has no cluster to show."))
+        desk = LiveController(NoWorld("This server has no cluster to show."))
         app = create_app(logs, desk)
 
         def cancelled() -> dict[str, Any]:

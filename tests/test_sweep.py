@@ -14,17 +14,17 @@ import distributed
 import pytest
 from click.testing import CliRunner
 
-from orchestrator import sweep
 from orchestrator.__main__ import app
-from orchestrator.fuzzing import Wish, fuzz
-from orchestrator.lab_error import LabError
-from orchestrator.places import HOME_VARIABLE
-from orchestrator.sweep import dask, parcel
-from orchestrator.sweep.workers import go_on
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import HOME_VARIABLE
+from orchestrator.verification import parallel
+from orchestrator.verification.fuzz_batches import FuzzOrder, fuzz
+from orchestrator.verification.parallel import dask, serialization
+from orchestrator.verification.parallel.base import go_on
 
 ENDLESS = partial(all, map(go_on, range(10**18)))
 """A task that ends only when it is cancelled."""
-BILLION = Wish(1, 10**9, (3,), None, None, 1)
+BILLION = FuzzOrder(1, 10**9, (3,), None, None, 1)
 
 
 def local_cluster(workers, threads=1):
@@ -93,7 +93,7 @@ def test_a_cluster_answers_as_one_process_does(lab, client, address, words, code
 
 def test_a_worker_that_is_killed_loses_no_seed(client, address, monkeypatch):
     """Nor is one counted twice."""
-    monkeypatch.setattr("orchestrator.fuzzing.CLUSTER_BLOCK", 1)
+    monkeypatch.setattr("orchestrator.verification.fuzz_batches.CLUSTER_BLOCK", 1)
     wish, before = replace(BILLION, count=30), client.run(os.getpid)
 
     def kill(found):
@@ -110,7 +110,7 @@ def test_a_worker_that_is_killed_loses_no_seed(client, address, monkeypatch):
 def test_an_interrupt_or_the_time_frees_the_workers(client, address, seconds):
     """Of tasks that run, too: each worker's only thread takes another."""
     tasks = itertools.chain([int], itertools.repeat(ENDLESS))
-    results = sweep.results(tasks, scheduler=address, seconds=seconds)
+    results = parallel.results(tasks, scheduler=address, seconds=seconds)
     if seconds is None:
         assert next(results) == 0
         with pytest.raises(KeyboardInterrupt):
@@ -123,28 +123,28 @@ def test_an_interrupt_or_the_time_frees_the_workers(client, address, seconds):
 
 def test_local_processes_give_up_what_runs():
     """Else this would never end."""
-    with closing(sweep.results([os.getpid, ENDLESS, ENDLESS], jobs=2)) as results:
+    with closing(parallel.results([os.getpid, ENDLESS, ENDLESS], jobs=2)) as results:
         assert next(results) != os.getpid()
 
 
 def test_other_code_is_refused_by_each_task_and_at_the_start(address, monkeypatch):
     """A worker may join after the start."""
-    results = sweep.results(itertools.repeat(int, 100), scheduler=address)
+    results = parallel.results(itertools.repeat(int, 100), scheduler=address)
     next(results)
-    monkeypatch.setattr(parcel, "CODE", "other")
+    monkeypatch.setattr(serialization, "CODE", "other")
     with pytest.raises(LabError, match="a worker has other code"):
         list(results)
     with pytest.raises(LabError, match=r"the worker at tcp://\S+ has other code"):
-        list(sweep.results([int], scheduler=address))
+        list(parallel.results([int], scheduler=address))
 
 
 def test_a_worker_without_the_lab_is_named(client, address):
     """Before any work is done."""
-    worker, name = min(client.nthreads()), parcel.__name__
+    worker, name = min(client.nthreads()), serialization.__name__
     client.run(lambda: sys.modules.update({name: None}), workers=[worker])
     try:
         with pytest.raises(LabError, match=f"{worker} cannot load the lab"):
-            list(sweep.results([int], scheduler=address))
+            list(parallel.results([int], scheduler=address))
     finally:
         client.run(lambda: sys.modules.pop(name), workers=[worker])
 
@@ -153,12 +153,14 @@ def test_a_worker_without_the_lab_is_named(client, address):
 def test_a_late_worker_is_waited_for_and_its_threads_take_turns(monkeypatch):
     """Both are said; and when the scheduler goes, how far the fuzz has come."""
     notes = []
-    monkeypatch.setattr("orchestrator.fuzzing.CLUSTER_BLOCK", 2)
+    monkeypatch.setattr("orchestrator.verification.fuzz_batches.CLUSTER_BLOCK", 2)
     with local_cluster(0, threads=2) as cluster:
         address = cluster.scheduler_address
         monkeypatch.setattr("click.echo", lambda note, **_: (notes.append(note), cluster.scale(1)))
-        locked = partial(eval, f"__import__('sys').modules['{parcel.__name__}']._ALONE.locked()")
-        assert list(sweep.results([locked], scheduler=address)) == [True]
+        locked = partial(
+            eval, f"__import__('sys').modules['{serialization.__name__}']._ALONE.locked()"
+        )
+        assert list(parallel.results([locked], scheduler=address)) == [True]
         monkeypatch.setattr("click.echo", lambda note, **_: notes.append(note))
         with pytest.raises(LabError, match=r"is gone.*Nothing was found in seeds 1\.\.\d"):
             fuzz(replace(BILLION, scheduler=address), lambda _: cluster.close())

@@ -15,17 +15,20 @@ from pathlib import Path
 
 import pytest
 
-from node import durable
-from node.directories import format_all
-from node.files import NoLock, RealFiles
-from orchestrator import local, locks, machine, tether
+from node.state import fsync
+from node.state.files import NoLock, RealFiles
+from node.state.formatting import format_all
 from orchestrator.__main__ import main
-from orchestrator.clients import Clients
-from orchestrator.cluster import Condition, LabError
-from orchestrator.interrupts import interruptible_once
-from orchestrator.local import LocalCluster
-from orchestrator.places import HOME_VARIABLE, Places
-from orchestrator.ready import await_serving
+from orchestrator.backends.base import Condition
+from orchestrator.backends.local import cluster as local
+from orchestrator.backends.local import fork_server
+from orchestrator.backends.local.cluster import LocalCluster
+from orchestrator.backends.readiness import await_serving
+from orchestrator.backends.rpc import Clients
+from orchestrator.utils import locks, system
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import HOME_VARIABLE, Places
+from orchestrator.utils.signals import interruptible_once
 from paxos.explorer import Ended, Model, ModelError, explore, search
 from paxos.explorer.plain import PlainSearch
 from tests.pretended import pretend_disk_of_windows
@@ -46,7 +49,7 @@ class Apple:
         monkeypatch.setattr(os, "fsync", self.synced.append)
         monkeypatch.setattr(fcntl, "F_FULLFSYNC", self.COMMAND, raising=False)
         monkeypatch.setattr(fcntl, "fcntl", self.fcntl)
-        durable._say_weaker.cache_clear()
+        fsync._say_weaker.cache_clear()
 
     def fcntl(self, descriptor: int, command: int) -> int:
         """Apple's call, as far as it concerns a disk."""
@@ -82,7 +85,7 @@ class TestSync:
         """The second call would lie: the pages may count as clean."""
         apple = Apple(monkeypatch, errno.EIO)
         with pytest.raises(OSError, match="Input/output"):
-            durable.sync_content(7)
+            fsync.sync_content(7)
         assert apple.synced == []
 
     def test_nothing_syncs_in_another_way(self, root: Path) -> None:
@@ -101,7 +104,7 @@ class TestProcesses:
         self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
         """As on macOS, which has no /proc either: there each is a Python of its own."""
-        other = tether.Tether(loads_ahead=False)
+        other = fork_server.ForkServer(loads_ahead=False)
         monkeypatch.setattr(local, "TETHER", other)
         monkeypatch.setattr(local, "_PROCESSES", tmp_path / "none")
         cluster = LocalCluster(Places(tmp_path), 3)
@@ -132,14 +135,14 @@ class TestProcesses:
         """Only Linux has the call that says to which."""
         monkeypatch.delattr(os, "sched_getaffinity")
         monkeypatch.setattr(os, "cpu_count", lambda: 7)
-        assert machine.core_count() == 7
+        assert system.core_count() == 7
 
     def test_apple_counts_memory_in_bytes(self, monkeypatch: pytest.MonkeyPatch) -> None:
         """Others in KiB."""
-        here = machine.peak_mib()
+        here = system.peak_mib()
         assert here > 10
         monkeypatch.setattr(sys, "platform", "darwin")
-        assert machine.peak_mib() <= here / 1000
+        assert system.peak_mib() <= here / 1000
 
 
 class TestWithoutNumpy:

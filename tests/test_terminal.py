@@ -15,11 +15,11 @@ import pytest
 from click.shell_completion import ShellComplete
 from playwright.sync_api import expect
 
-from orchestrator.command_line import app
-from orchestrator.lab_error import LabError
-from orchestrator.places import HOME_VARIABLE, Places
-from orchestrator.terminal.commands import command_of, in_own_words, step_of
-from orchestrator.terminal.holder import Holder, holders, noted
+from orchestrator.admin.live_client import LiveClient, holders, noted
+from orchestrator.cli.commands.steps import command_of, in_own_words, step_of
+from orchestrator.cli.main import app
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import HOME_VARIABLE, Places
 from paxos.scenario import Names, ScenarioError, read_step, verbs
 from paxos.scenario.verb import Place
 from tests.conftest import ROOT
@@ -243,7 +243,7 @@ def test_another_users_run_is_named(tmp_path, monkeypatch):
     def forbidden(*_):
         raise PermissionError
 
-    with noted(Places(tmp_path), Holder("run", "local", 3, None, True, 1, 1, "")):
+    with noted(Places(tmp_path), LiveClient("run", "local", 3, None, True, 1, 1, "")):
         monkeypatch.setattr(Path, "open", forbidden)
         with pytest.raises(LabError, match=f"another user's.*{HOME_VARIABLE}"):
             holders(Places(tmp_path))
@@ -252,8 +252,10 @@ def test_another_users_run_is_named(tmp_path, monkeypatch):
 def test_down_does_not_claim_an_end_that_was_refused(tmp_path, monkeypatch):
     """As it is while another ``down`` is at work."""
     monkeypatch.setenv(HOME_VARIABLE, str(tmp_path))
-    monkeypatch.setattr(Holder, "ask", lambda *_: {"ok": False, "sentence": "No.", "run": "run"})
-    note = noted(Places(tmp_path), Holder("run", "local", 3, None, True, 1, 1, ""))
+    monkeypatch.setattr(
+        LiveClient, "ask", lambda *_: {"ok": False, "sentence": "No.", "run": "run"}
+    )
+    note = noted(Places(tmp_path), LiveClient("run", "local", 3, None, True, 1, 1, ""))
     with note, pytest.raises(LabError, match="another command is ending"):
         app.main(["down", "--world", "local"], standalone_mode=False)
 

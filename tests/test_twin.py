@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from orchestrator import tlc
+from orchestrator.benchmarks import tlc
 from paxos.explorer import Model, explore
 from tests.thorough import IN_CI
 

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from orchestrator.variants_told import bare_source, changes
+from orchestrator.verification.variant_docs import bare_source, changes
 from paxos import variants
 from paxos.protocol import ROLES
 from paxos.storage import KEEPING

@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from orchestrator.core_archive import scenario_data
-from orchestrator.stories import story_files
+from orchestrator.web.assets.core_archive import scenario_data
+from orchestrator.web.assets.stories import story_files
 from paxos.sandbox import SandboxError, run, whatif
 from paxos.sandbox.recipe import read_recipe
 from paxos.sandbox.ways import BY_ITSELF, UNDER_WAY

@@ -5,8 +5,8 @@ from typing import Any
 
 import pytest
 
-from orchestrator.parts import parts_of
-from orchestrator.stories import story_files
+from orchestrator.harness.variants import parts_of
+from orchestrator.web.assets.stories import story_files
 from paxos.checker import check_lines, merge
 from paxos.events import Line, decode, line_id, narrate
 from paxos.simulator.fuzz import run_seed

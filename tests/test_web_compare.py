@@ -10,7 +10,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from playwright.sync_api import Browser, Page, expect
 
-from orchestrator.stories import story_files
+from orchestrator.web.assets.stories import story_files
 from paxos.events import Line, encode, narrate
 from paxos.simulator import World
 from tests.web_axe import assert_accessible

@@ -16,10 +16,10 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from ruamel.yaml import YAML
 
-from orchestrator.core_archive import scenario_data
-from orchestrator.stories import stories_json, story_files
-from orchestrator.yaml_file import BROKEN as BROKEN_FOLDER
-from orchestrator.yaml_file import FOLDER, read_scenario, read_with_data
+from orchestrator.scenarios.files import BROKEN as BROKEN_FOLDER
+from orchestrator.scenarios.files import FOLDER, read_scenario, read_with_data
+from orchestrator.web.assets.core_archive import scenario_data
+from orchestrator.web.assets.stories import stories_json, story_files
 from paxos.events import Line, line_id, narrate
 from paxos.sandbox import run as play
 from paxos.scenario import parse

@@ -10,9 +10,9 @@ from collections.abc import Iterator, Sequence
 import pytest
 from playwright.sync_api import Browser, Page, expect
 
-from orchestrator.places import Places
-from orchestrator.web.desk import Desk
-from orchestrator.web.world import LabWorld
+from orchestrator.utils.paths import Places
+from orchestrator.web.live.backend import LabWorld
+from orchestrator.web.live.controller import LiveController
 from tests.feed_load import serving_desk
 from tests.thorough import IN_CI
 from tests.web_faults import FAULTS, Fault, Step, missing, press
@@ -60,7 +60,7 @@ def node(page: Page, name: str, state: str) -> None:
 def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
     """A live run of three local processes."""
     places = Places(tmp_path_factory.mktemp("home"))
-    with serving_desk(places.logs, Desk(LabWorld(places, "local", 3))) as found:
+    with serving_desk(places.logs, LiveController(LabWorld(places, "local", 3))) as found:
         assert found.post("live/begin", {})[0] == 200
         yield found
 

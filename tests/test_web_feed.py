@@ -11,10 +11,10 @@ from pathlib import Path
 
 import pytest
 
-from orchestrator.cluster import LabError
-from orchestrator.web.desk import Desk
-from orchestrator.web.feed import BATCH_BYTES, Bell, Bells, Feed
-from orchestrator.web.stream import EventStream, message
+from orchestrator.utils.errors import LabError
+from orchestrator.web.live.controller import LiveController
+from orchestrator.web.live.feed import BATCH_BYTES, Bell, Bells, Feed
+from orchestrator.web.live.sse import EventStream, message
 from tests.feed_load import Simulated, SimulatedWorld, serving_desk, serving_feed
 from tests.thorough import IN_CI
 from tests.web_server import Listener
@@ -235,7 +235,7 @@ class TestStream:
 
     def test_a_stream_ends_with_its_client_though_nothing_happens(self, tmp_path: Path) -> None:
         """A generator that waits for lines alone would wait for ever."""
-        desk = Desk(SimulatedWorld(tmp_path, [], 0))
+        desk = LiveController(SimulatedWorld(tmp_path, [], 0))
 
         async def listen() -> list[str]:
             told: list[str] = []
@@ -293,7 +293,7 @@ class TestStream:
             return real(run)
 
         monkeypatch.setattr(Simulated, "end", end)
-        desk = Desk(SimulatedWorld(tmp_path, [], 0))
+        desk = LiveController(SimulatedWorld(tmp_path, [], 0))
         for verb in ("begin", "end"):
             desk.ask(verb, {})
         with pytest.raises(KeyboardInterrupt):
@@ -315,7 +315,7 @@ class TestStream:
             raise RuntimeError("unforeseen")
 
         monkeypatch.setattr(Simulated, "end", end)
-        desk = Desk(SimulatedWorld(tmp_path, [], 0))
+        desk = LiveController(SimulatedWorld(tmp_path, [], 0))
         desk.ask("begin", {})
         desk.stop()
         desk.work()

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 from playwright.sync_api import Page, expect
 
-from orchestrator.stories import stories_json, story_files
+from orchestrator.web.assets.stories import stories_json, story_files
 from tests.thorough import IN_CI
 from tests.web_node import ask_node
 from tests.web_page import drop

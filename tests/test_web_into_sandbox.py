@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 import pytest
 from playwright.sync_api import Browser, Page, expect
 
-from orchestrator.stories import story_files, variants_json
+from orchestrator.web.assets.stories import story_files, variants_json
 from paxos.events import Line, line_id
 from tests.web_learn import VISIT, stage
 from tests.web_page import choose, drop

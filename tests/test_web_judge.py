@@ -15,11 +15,11 @@ from typing import Any
 
 import pytest
 
-from orchestrator.closed import At, ClosedPart, pieces_of
-from orchestrator.journal import NODE as LAB
-from orchestrator.judging import Judge
-from orchestrator.web.feed import Bells, Feed
-from orchestrator.worker import Judgement, serve
+from orchestrator.results.checking import Judge
+from orchestrator.results.consistent_cut import At, ConsistentCut, pieces_of
+from orchestrator.results.journal import NODE as LAB
+from orchestrator.results.worker import Judgement, serve
+from orchestrator.web.live.feed import Bells, Feed
 from paxos.checker import check_lines, explain
 from paxos.events import Line, encode
 from tests.web_server import recorded, scripted
@@ -34,7 +34,7 @@ def closed(
     starts: Mapping[str, At] | None = None,
 ) -> list[Line]:
     """The closed part of lines that came all at once, when this clock was at 0."""
-    part = ClosedPart(members)
+    part = ConsistentCut(members)
     part.add(lines)
     return part.advance(now_ns, starts)
 
@@ -204,7 +204,7 @@ class TestJudge:
             pipe = subprocess.PIPE
             return subprocess.Popen([sys.executable, "-c", text], stdin=pipe, stdout=pipe)
 
-        monkeypatch.setattr("orchestrator.judging._begin", begin)
+        monkeypatch.setattr("orchestrator.results.checking._begin", begin)
         said: list[dict[str, bytes]] = []
         judge = Judge(tmp_path / "events.jsonl", lambda: feed.size, dict, said.append)
         with contextlib.closing(judge):
@@ -221,7 +221,7 @@ class TestClosedPart:
         """After every single line."""
         lines = shuffled(recorded("local-partition"), seed)
         members = ["n1", "n2", "n3", "n4", "n5"]
-        growing = ClosedPart(members)
+        growing = ConsistentCut(members)
         for end, line in enumerate(lines, 1):
             growing.add([line])
             found = growing.advance(LATE_NS)

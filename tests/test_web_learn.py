@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from orchestrator.core_archive import scenario_data
+from orchestrator.web.assets.core_archive import scenario_data
 from paxos.sandbox import run
 from tests.web_learn import EXHIBITS, places_of, told, write_stories
 

@@ -7,7 +7,7 @@ from typing import Any, Literal
 import pytest
 from playwright.sync_api import Browser, Page, expect
 
-from orchestrator.core_archive import scenario_data
+from orchestrator.web.assets.core_archive import scenario_data
 from paxos.sandbox import run
 from paxos.variants import VARIANTS
 from tests.thorough import IN_CI

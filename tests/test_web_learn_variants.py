@@ -9,8 +9,8 @@ from typing import Any
 import pytest
 from playwright.sync_api import Browser, Page, Route, expect
 
-from orchestrator.core_archive import scenario_data
-from orchestrator.stories import variants_json
+from orchestrator.web.assets.core_archive import scenario_data
+from orchestrator.web.assets.stories import variants_json
 from paxos.sandbox import border
 from tests.thorough import IN_CI
 from tests.web_learn import VISIT, at_event, go, stage

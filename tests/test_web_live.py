@@ -13,14 +13,14 @@ import pytest
 from ruamel.yaml import YAML
 
 from orchestrator.__main__ import main
-from orchestrator.cluster import LabError
-from orchestrator.network import Network
-from orchestrator.places import HOME_VARIABLE, Places
-from orchestrator.web.command import run_web
-from orchestrator.web.desk import AtWork, Desk, Live
-from orchestrator.web.feed import Bells, Feed
-from orchestrator.web.world import LabWorld
-from orchestrator.yaml_file import read_scenario
+from orchestrator.cli.commands.web import run_web
+from orchestrator.harness.network import Network
+from orchestrator.scenarios.files import read_scenario
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import HOME_VARIABLE, Places
+from orchestrator.web.live.backend import LabWorld
+from orchestrator.web.live.controller import AtWork, Live, LiveController
+from orchestrator.web.live.feed import Bells, Feed
 from paxos.checker import OK
 from paxos.events import Line
 from paxos.judging import judge_path
@@ -41,7 +41,7 @@ def home(tmp_path_factory: pytest.TempPathFactory) -> Path:
 def site(home: Path) -> Iterator[Page]:
     """The page's server in this process, with five local processes to be live on."""
     places = Places(home)
-    with serving_desk(places.logs, Desk(LabWorld(places, "local", None))) as found:
+    with serving_desk(places.logs, LiveController(LabWorld(places, "local", None))) as found:
         yield found
 
 
@@ -442,7 +442,7 @@ class TestOwnFaults:
 
     @pytest.mark.parametrize(
         ("broken", "is_collected"),
-        [("collect.judge_and_explain", False), ("web.live_run.as_yaml", True)],
+        [("results.writer.judge_and_explain", False), ("web.live.run.as_yaml", True)],
     )
     def test_a_folder_is_a_whole_run_or_what_had_come(
         self,
@@ -473,12 +473,14 @@ class TestOwnFaults:
     ) -> None:
         """Whoever ended it: the exit code must say so."""
 
-        def broke_off(_logs: Path, _port: int, desk: Desk, *_: object, **__: object) -> None:
+        def broke_off(
+            _logs: Path, _port: int, desk: LiveController, *_: object, **__: object
+        ) -> None:
             desk.live = Live("run", Feed(tmp_path / "feed.jsonl", Bells()))
             desk.live.ended = {"run": "run", "sentence": "The run broke off."}
             desk.live.feed.close()
 
-        monkeypatch.setattr("orchestrator.web.command.serve", broke_off)
+        monkeypatch.setattr("orchestrator.cli.commands.web.serve", broke_off)
         with pytest.raises(LabError, match="The run broke off"):
             run_web(Places(tmp_path), 0, "local", 3)
 
@@ -487,7 +489,7 @@ class TestOwnFaults:
     ) -> None:
         """The run was collected, and something is still broken: that takes a person."""
 
-        def served(_logs: Path, _port: int, desk: Desk, *_: object, **__: object) -> None:
+        def served(_logs: Path, _port: int, desk: LiveController, *_: object, **__: object) -> None:
             desk._begin()
             desk.command({"pause": "n1"})
             monkeypatch.setattr(Ledger, "undo_all", not_undone)
@@ -496,7 +498,7 @@ class TestOwnFaults:
         def not_undone(_ledger: Ledger, _notice: object) -> None:
             raise LabError("n1 is still paused")
 
-        monkeypatch.setattr("orchestrator.web.command.serve", served)
+        monkeypatch.setattr("orchestrator.cli.commands.web.serve", served)
         with pytest.raises(LabError, match="not all could be undone: n1 is still paused"):
             run_web(Places(tmp_path), 0, "local", 3)
         (run,) = (path for path in (tmp_path / "logs").glob("*-live"))
@@ -520,7 +522,7 @@ class TestOwnFaults:
             (logs / f".{run}.lab-part.{process.pid}").mkdir()
         found: list[str] = []
         monkeypatch.setattr(
-            "orchestrator.web.command.serve",
+            "orchestrator.cli.commands.web.serve",
             lambda *_, **__: found.extend(path.name for path in logs.iterdir()),
         )
         run_web(Places(place), 0, "local", 3)
@@ -561,7 +563,7 @@ class TestCommand:
         """All but the live mode works."""
         monkeypatch.setenv("DOCKER_HOST", f"unix://{home}/no-engine.sock")
         places = Places(home / "engine")
-        with serving_desk(places.logs, Desk(LabWorld(places, None, None))) as site:
+        with serving_desk(places.logs, LiveController(LabWorld(places, None, None))) as site:
             live = site.live()
             assert live["available"] is False
             assert live["why"].startswith("No Docker engine answers")

@@ -8,11 +8,11 @@ from typing import Final
 
 import pytest
 
-from orchestrator.cluster import Unsafe
-from orchestrator.clusters import bring_up
-from orchestrator.engine import containers_of, unsafe_layout_of, volumes_of
-from orchestrator.places import Places
-from orchestrator.terminal.holder import holders
+from orchestrator.admin.live_client import holders
+from orchestrator.backends.base import Unsafe
+from orchestrator.backends.docker.engine import containers_of, unsafe_layout_of, volumes_of
+from orchestrator.backends.docker.provision import bring_up
+from orchestrator.utils.paths import Places
 from paxos.checker import OK
 from paxos.judging import judge_path
 from tests.docker_lab import Lab, lab_that_is_up

@@ -7,10 +7,10 @@ from typing import Any
 
 import pytest
 
-from orchestrator.places import Places
-from orchestrator.web.desk import Desk
-from orchestrator.web.world import LabWorld
-from orchestrator.yaml_file import read_scenario
+from orchestrator.scenarios.files import read_scenario
+from orchestrator.utils.paths import Places
+from orchestrator.web.live.backend import LabWorld
+from orchestrator.web.live.controller import LiveController
 from paxos.checker import OK
 from paxos.events import Line
 from paxos.judging import judge_path
@@ -32,7 +32,7 @@ def home(tmp_path_factory: pytest.TempPathFactory) -> Path:
 def site(home: Path) -> Iterator[Page]:
     """The page's server in this process, with three local processes to be live on."""
     places = Places(home)
-    with serving_desk(places.logs, Desk(LabWorld(places, "local", 3))) as found:
+    with serving_desk(places.logs, LiveController(LabWorld(places, "local", 3))) as found:
         yield found
 
 

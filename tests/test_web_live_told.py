@@ -10,8 +10,8 @@ import pytest
 from playwright.sync_api import Browser, expect
 from playwright.sync_api import Page as Tab
 
-from orchestrator.web.desk import Desk, Offer
-from orchestrator.web.feed import Bells
+from orchestrator.web.live.controller import LiveController, Offer
+from orchestrator.web.live.feed import Bells
 from paxos.checker import VIOLATED, check_lines
 from paxos.events import Line, encode, line_id, narrate
 from tests.feed_load import Simulated, serving_desk
@@ -34,7 +34,7 @@ class Told(Simulated):
 
 
 class World:
-    """Where one such run is. Implements ``orchestrator.web.desk.World``."""
+    """Where one such run is. Implements ``orchestrator.web.live.controller.World``."""
 
     def __init__(self, folder: Path, lines: list[Line], said: Mapping[str, Any]) -> None:
         self._folder = folder
@@ -58,7 +58,7 @@ class World:
 def going(folder: Path, lines: list[Line], **said: Any) -> Iterator[tuple[Page, Told]]:
     """A live run that has begun, brings these lines by hand, and says this of itself."""
     world = World(folder, lines, said)
-    with serving_desk(folder / "logs", Desk(world)) as site:
+    with serving_desk(folder / "logs", LiveController(world)) as site:
         status, told = site.post("live/begin", {})
         assert status == 200, told
         yield site, world.runs[0]

@@ -7,9 +7,9 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 from ruamel.yaml import YAML
 
-from orchestrator.cluster import Condition
-from orchestrator.web.notes import Notes, as_yaml
-from orchestrator.web.seen import Seen, Sight, Waits, cut_off
+from orchestrator.backends.base import Condition
+from orchestrator.web.live.scenario_export import Notes, as_yaml
+from orchestrator.web.live.wait_conditions import Seen, Sight, Waits, cut_off
 from paxos.scenario import Lines, learners
 from paxos.scenario import model as do
 from tests.web_server import recorded

@@ -10,8 +10,8 @@ from typing import Any, Final
 import pytest
 from playwright.sync_api import Page, expect
 
-from orchestrator.columns import encode_columns
-from orchestrator.stories import story_files
+from orchestrator.results.index.file import encode_columns
+from orchestrator.web.assets.stories import story_files
 from paxos.events import Line, decode, encode, line_id
 from tests.test_checker_sources import FORMS, OTHERS, PLAIN
 from tests.web_drawing import long_run

@@ -12,11 +12,11 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from playwright.sync_api import Page, expect
 
-from orchestrator.journal import NODE as LAB
-from orchestrator.places import Places
-from orchestrator.play import Session
-from orchestrator.stories import story_files
-from orchestrator.yaml_file import FOLDER, read_scenario
+from orchestrator.harness.session import Session
+from orchestrator.results.journal import NODE as LAB
+from orchestrator.scenarios.files import FOLDER, read_scenario
+from orchestrator.utils.paths import Places
+from orchestrator.web.assets.stories import story_files
 from paxos.checker.order import merge
 from paxos.events import Line, decode, encode, line_id
 from paxos.simulator.fuzz import run_seed

@@ -5,7 +5,7 @@ import json
 import pytest
 from playwright.sync_api import Page, expect
 
-from orchestrator.stories import story_files
+from orchestrator.web.assets.stories import story_files
 from paxos.events import Line, line_id
 from tests.web_page import Visit
 

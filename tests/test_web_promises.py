@@ -12,15 +12,15 @@ import pytest
 from click.testing import CliRunner
 
 from orchestrator.__main__ import app
-from orchestrator.layout import Layout
-from orchestrator.places import Places
-from orchestrator.roster import Roster
+from orchestrator.backends.membership import Membership
+from orchestrator.backends.topology import Layout
+from orchestrator.utils.paths import Places
 from orchestrator.web import serve
-from orchestrator.web.desk import Desk, Live, NoWorld
-from orchestrator.web.feed import Feed
-from orchestrator.web.made import Made
-from orchestrator.web.stream import BATCH_S, EventStream
-from orchestrator.web.world import LabWorld
+from orchestrator.web.generated import Made
+from orchestrator.web.live.backend import LabWorld
+from orchestrator.web.live.controller import Live, LiveController, NoWorld
+from orchestrator.web.live.feed import Feed
+from orchestrator.web.live.sse import BATCH_S, EventStream
 from paxos.scenario.steps import VERBS
 from paxos.scenario.verbs import WAITS
 from tests.feed_load import serving_desk
@@ -80,7 +80,7 @@ class TestToken:
     ) -> None:
         """Of 24 bytes that nobody can guess; that of an earlier start commands nothing."""
         printed: list[str] = []
-        monkeypatch.setattr(Desk, "work", lambda _: None)
+        monkeypatch.setattr(LiveController, "work", lambda _: None)
         monkeypatch.setattr(Made, "warm", lambda _: None)
         for _ in range(2):
             serve(tmp_path, 0, None, lambda address, _: printed.append(address))
@@ -153,7 +153,7 @@ def stream(folder: Path, lines: list[bytes], every_s: float) -> list[tuple[float
     Returns:
         For each message with lines: when it was sent, in seconds, and those lines.
     """
-    desk = Desk(NoWorld("Nothing is up."))
+    desk = LiveController(NoWorld("Nothing is up."))
     live = Live("a run", Feed(folder / "feed.jsonl", desk.bells))
     sent: list[tuple[float, bytes]] = []
 
@@ -205,7 +205,7 @@ def test_a_live_run_waits_for_nothing(tmp_path: Path) -> None:
     assert set(waits) == set(WAITS)
     assert set(waits) <= set(VERBS)
     places = Places(tmp_path)
-    desk = Desk(LabWorld(places, "local", 3))
+    desk = LiveController(LabWorld(places, "local", 3))
     with serving_desk(places.logs, desk) as site, live_run(site):
         before = site.live()
         for verb, fields in waits.items():
@@ -219,8 +219,8 @@ def test_a_live_run_waits_for_nothing(tmp_path: Path) -> None:
 @pytest.mark.parametrize(("count", "sized"), [(5, "make web "), (3, "make web NODES=3 ")])
 def test_up_offers_the_page(monkeypatch: pytest.MonkeyPatch, count: int, sized: str) -> None:
     """Whoever has a cluster is told how to see it, at its size."""
-    roster = Roster("docker", tuple(f"n{number}" for number in Layout(count).node_ids))
-    monkeypatch.setattr("orchestrator.clusters.start_majority", lambda *_: roster)
+    roster = Membership("docker", tuple(f"n{number}" for number in Layout(count).node_ids))
+    monkeypatch.setattr("orchestrator.backends.docker.provision.start_majority", lambda *_: roster)
     done = CliRunner().invoke(app, ["up", "--nodes", str(count)])
     assert done.exit_code == 0, done.output
     (row,) = [row for row in done.output.splitlines() if "make web" in row]

@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from orchestrator.stories import story_files, variants_json
-from orchestrator.yaml_file import broken_names
+from orchestrator.scenarios.files import broken_names
+from orchestrator.web.assets.stories import story_files, variants_json
 from paxos.checker import Verdict, check_lines
 from paxos.events import Line, decode, line_id
 from tests.web_node import ask_node

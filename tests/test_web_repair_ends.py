@@ -6,7 +6,7 @@ What one does to its worker is in test_sandbox_browser.py.
 import pytest
 from playwright.sync_api import Page, expect
 
-from orchestrator.core_archive import scenario_data
+from orchestrator.web.assets.core_archive import scenario_data
 from paxos.sandbox import SandboxError, repair
 from tests.web_learn import go, stage
 

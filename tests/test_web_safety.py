@@ -13,10 +13,10 @@ import pytest
 from playwright.sync_api import Browser
 from starlette.datastructures import Headers
 
-from orchestrator.typed import typed
-from orchestrator.web.desk import Desk
+from orchestrator.utils.command_hints import typed
 from orchestrator.web.files import PageError
-from orchestrator.web.safety import BODY_LIMIT_BYTES, _is_foreign, host_name, policy_of, said
+from orchestrator.web.live.controller import LiveController
+from orchestrator.web.security import BODY_LIMIT_BYTES, _is_foreign, host_name, policy_of, said
 from tests.feed_load import Simulated, serving_feed
 from tests.web_server import Listener, Page, lab_web
 
@@ -281,10 +281,10 @@ def _has_place(site: Page) -> bool:
 
 def test_without_a_world_nothing_can_be_begun(tmp_path: Path) -> None:
     """The page says why, and everything else works."""
-    from orchestrator.web.desk import NoWorld  # noqa: PLC0415
+    from orchestrator.web.live.controller import NoWorld  # noqa: PLC0415
     from tests.feed_load import serving_desk  # noqa: PLC0415
 
-    with serving_desk(tmp_path, Desk(NoWorld("No cluster is up"))) as site:
+    with serving_desk(tmp_path, LiveController(NoWorld("No cluster is up"))) as site:
         live = site.live()
         assert (live["available"], live["why"], live["run"]) == (False, "No cluster is up", None)
         status, told = site.post("live/begin", {})
@@ -363,7 +363,7 @@ def test_a_strangers_page_in_the_same_browser_can_do_nothing(
                 more.notify_all()
         return found
 
-    monkeypatch.setattr("orchestrator.web.safety._is_foreign", is_foreign)
+    monkeypatch.setattr("orchestrator.web.security._is_foreign", is_foreign)
 
     class Handler(_Strange):
         body = STRANGER.format(url=site.url).encode()

@@ -19,7 +19,7 @@ import pytest
 
 from orchestrator.web import PAGE, PageError, find_file, list_runs, serve
 from orchestrator.web.files import page_files
-from orchestrator.web.made import Kept
+from orchestrator.web.generated import Kept
 from paxos.events import CATALOGUE
 from tests.web_node import node_path
 from tests.web_server import HERE, recorded, scripted, serving, write_run
@@ -295,7 +295,7 @@ class TestWhatIsMadeOnDemand:
             asked.set()
             never.wait()
 
-        monkeypatch.setattr("orchestrator.stories.stories_json", endless)
+        monkeypatch.setattr("orchestrator.web.assets.stories.stories_json", endless)
         with ThreadPoolExecutor(1) as pool:
             with serving(tmp_path) as url:
                 answer = pool.submit(ask, urllib.parse.urlsplit(url).netloc, "/stories.json")
@@ -374,7 +374,7 @@ class TestWhatIsNot:
             "/types.d.ts",
             "/vendor/lit-html/LICENSE",
             "/node_modules/lit-html/lit-html.js",
-            "/../orchestrator/places.py",
+            "/../orchestrator/utils/paths.py",
             "/..%2forchestrator/places.py",
             "//etc/passwd",
         ],

@@ -17,7 +17,7 @@ from typing import Any, Literal
 import pytest
 from playwright.sync_api import Browser, Page, expect
 
-from orchestrator.yaml_file import FOLDER, read_scenario
+from orchestrator.scenarios.files import FOLDER, read_scenario
 from paxos.checker import merge
 from paxos.events import Line, encode, line_id, narrate
 from paxos.sandbox import run as run_in_python

@@ -7,8 +7,8 @@ import pytest
 from axe_playwright_python.sync_playwright import Axe
 from playwright.sync_api import Browser, Page, Route, expect
 
-from orchestrator.site import with_policy
 from orchestrator.web.files import page_files
+from orchestrator.web.static_site import with_policy
 from tests.web_page import MARKUP, Visit, choose, settled, visiting
 from tests.web_replay import reopened, run, sentence, shared
 from tests.web_rooms import PARTITION

@@ -16,8 +16,8 @@ from typing import Any
 import pytest
 from playwright.sync_api import Browser, Page, expect
 
-from orchestrator.stories import story_files
-from orchestrator.yaml_file import read_scenario
+from orchestrator.scenarios.files import read_scenario
+from orchestrator.web.assets.stories import story_files
 from paxos.checker import merge
 from paxos.events import Line, line_id, narrate
 from tests.big_log import log_lines

@@ -6,7 +6,7 @@ from typing import Any, Final
 
 import pytest
 
-from orchestrator.stories import story_files
+from orchestrator.web.assets.stories import story_files
 from paxos.events import Line, decode
 from tests.web_drawing import drawn
 from tests.web_node import ask_node

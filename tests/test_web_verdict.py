@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Page, expect
 
-from orchestrator.stories import story_files
+from orchestrator.web.assets.stories import story_files
 from paxos.events import line_id, narrate
 from tests.web_page import choose, settled
 from tests.web_replay import place, reopened, run, shared

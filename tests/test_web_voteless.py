@@ -6,7 +6,7 @@ from functools import reduce
 import pytest
 from playwright.sync_api import expect
 
-from orchestrator.columns import encode_columns
+from orchestrator.results.index.file import encode_columns
 from paxos.events import line_id
 from paxos.events.fold import empty, fold
 from paxos.scenario.model import GateRule

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 from playwright.sync_api import Browser, Page, expect
 
-from orchestrator.stories import story_files
+from orchestrator.web.assets.stories import story_files
 from paxos.checker.why import explain_path
 from paxos.events import Line, encode, line_id, narrate
 from tests.web_replay import reopened, shared

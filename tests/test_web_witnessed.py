@@ -3,7 +3,7 @@
 import pytest
 from playwright.sync_api import expect
 
-from orchestrator.places import Places
+from orchestrator.utils.paths import Places
 from tests.stage_page import CALM, SIZES, walk
 from tests.test_own_witness import acceptor, proposer
 from tests.web_replay import run

@@ -10,11 +10,11 @@ from typing import Any
 
 import pytest
 
-from orchestrator.explore import accused_of
-from orchestrator.parts import parts_of
-from orchestrator.places import PROJECT
-from orchestrator.stories import story_files
-from orchestrator.yaml_file import broken_names
+from orchestrator.harness.variants import parts_of
+from orchestrator.scenarios.files import broken_names
+from orchestrator.utils.paths import PROJECT
+from orchestrator.verification.explore import accused_of
+from orchestrator.web.assets.stories import story_files
 from paxos.checker import check_lines, merge
 from paxos.conformance.inputs import INPUTS, body_of, comparable, input_of
 from paxos.events import Line, decode, line_id

@@ -7,10 +7,10 @@ import pytest
 from click.testing import CliRunner, Result
 
 from orchestrator.__main__ import app
-from orchestrator.cluster import LabError
-from orchestrator.places import HOME_VARIABLE
-from orchestrator.stories import story_files
-from orchestrator.why_told import why_text
+from orchestrator.console.explanations import why_text
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import HOME_VARIABLE
+from orchestrator.web.assets.stories import story_files
 from paxos.checker import explain_path
 from paxos.scenario import parse
 

@@ -18,7 +18,7 @@ from grpc_reflection.v1alpha.proto_reflection_descriptor_database import (
     ProtoReflectionDescriptorDatabase,
 )
 
-from orchestrator.local import PORT_BASE
+from orchestrator.backends.local.cluster import PORT_BASE
 from tests.conftest import ROOT
 from tests.node_cluster import PATIENCE_S, Cluster, cluster
 from tests.terminal import terminal_in

@@ -8,8 +8,8 @@ from typing import Any
 import pytest
 from playwright.sync_api import Browser, Page, expect
 
-from orchestrator.pyodide import sandbox_json
-from orchestrator.stories import story_files
+from orchestrator.web.assets.pyodide import sandbox_json
+from orchestrator.web.assets.stories import story_files
 from tests.conftest import no_browser_reason
 from tests.web_node import ask_node, without
 from tests.web_page import visiting

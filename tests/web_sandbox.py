@@ -13,8 +13,8 @@ from typing import Any
 
 from playwright.sync_api import Browser, Locator, Page, expect
 
-from orchestrator.core_archive import scenario_data
-from orchestrator.pyodide import sandbox_json
+from orchestrator.web.assets.core_archive import scenario_data
+from orchestrator.web.assets.pyodide import sandbox_json
 from paxos.events import Line
 from paxos.sandbox import run
 from tests.web_node import without

@@ -17,9 +17,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final, Self
 
-from orchestrator.places import HOME_VARIABLE
+from orchestrator.utils.paths import HOME_VARIABLE
 from orchestrator.web import configuration, create_app
-from orchestrator.web.desk import Desk
+from orchestrator.web.live.controller import LiveController
 from orchestrator.web.serve import Server
 from paxos.checker import check_lines
 from paxos.events import Line, encode
@@ -32,7 +32,7 @@ _OWN_FILE: Final = re.compile(r"\.(?:js|mjs|css|svg|wasm)$|/python_stdlib\.zip$"
 
 
 @contextlib.contextmanager
-def serving(logs: Path, desk: Desk | None = None) -> Iterator[str]:
+def serving(logs: Path, desk: LiveController | None = None) -> Iterator[str]:
     """Serve the runs in a folder on a port of the system's choice; the page's address.
 
     Commands need :data:`TOKEN`. Whoever gives a desk works it.

@@ -4,8 +4,8 @@ import sys
 import time
 from pathlib import Path
 
-from orchestrator.own.processes import LocalProgram
-from orchestrator.own.trial import Trial
+from orchestrator.trial.runner import Trial
+from orchestrator.trial.targets.process import LocalProgram
 from tests.web_node import node_path, without
 
 HERE = Path(__file__).parent

@@ -9,9 +9,9 @@ from pathlib import Path
 
 import pytest
 
-from node import classes
-from orchestrator.own.classes.guard import Guard
-from orchestrator.own.classes.judges import _ON_PROCESSES, Judges
+from node import custom_roles
+from orchestrator.trial.classes.checks import _ON_PROCESSES, Judges
+from orchestrator.trial.classes.purity import Guard
 from paxos import explorer
 from paxos.protocol import ROLES, Roles
 from paxos.scenario import parse
@@ -99,7 +99,7 @@ def test_the_papers_acceptor_is_kept(tried, lab):
 
 def test_the_labs_own_acceptors_are_still_bound_by_what_they_accept():
     """The explorer is lenient only where it is told to be."""
-    accused = explorer.Accused(Roles(**classes.load(EXAMPLE)))
+    accused = explorer.Accused(Roles(**custom_roles.load(EXAMPLE)))
     model = explorer.Model(3, 1, 1, 2, whole_steps=True)
     assert explorer.explore(model, accused, limit=20_000).first_broken == "R1"
     lenient = replace(accused, only_promises_bind=True)
@@ -129,7 +129,7 @@ def test_a_higher_pair_that_was_never_told_excuses_a_lower_one_from_the_disk():
     ]
     data = _ON_PROCESSES | {"manual": True, "steps": steps, "expectations": []}
     scenario = replace(parse("late", data), variant="own-classes")
-    played = play(scenario, 3, 1, Parts(Roles(**classes.load(EXAMPLE)), name="own-classes"))
+    played = play(scenario, 3, 1, Parts(Roles(**custom_roles.load(EXAMPLE)), name="own-classes"))
     assert played.failure is None
     assert not played.world.verdict().violations
 
@@ -181,8 +181,8 @@ class AsksTwice(Proposer):
 )
 def test_to_differ_from_the_core_is_no_fault(judges, monkeypatch, name, outcomes):
     """What a judge has no place for is not judged, and never broken."""
-    monkeypatch.setattr("orchestrator.own.classes.judges._SEED_COUNT", 20)
-    monkeypatch.setattr("orchestrator.own.classes.judges._STATE_LIMIT_COUNT", 3_000)
+    monkeypatch.setattr("orchestrator.trial.classes.checks._SEED_COUNT", 20)
+    monkeypatch.setattr("orchestrator.trial.classes.checks._STATE_LIMIT_COUNT", 3_000)
     mine = judges(HEAD + DIFFERENT[name])
     assert [part().outcome for part in (mine.explore, mine.fuzz, mine.processes)] == outcomes
 
@@ -200,7 +200,7 @@ BROKEN = {
 @pytest.mark.parametrize("name", BROKEN)
 def test_a_broken_variant_is_caught_as_a_file(judges, monkeypatch, name):
     """Its own file is given, as it stands."""
-    monkeypatch.setattr("orchestrator.own.classes.judges._SHRINK_LINE_COUNT", 2_000)
+    monkeypatch.setattr("orchestrator.trial.classes.checks._SHRINK_LINE_COUNT", 2_000)
     mine = judges(Path(sys.modules[BROKEN[name].__module__].__file__).read_text())
     variant = VARIANTS[name]
     result = (
@@ -292,7 +292,7 @@ UNUSABLE = {
 @pytest.mark.parametrize("sentence", UNUSABLE)
 def test_what_cannot_be_played_is_told_with_its_line(judges, sentence):
     """It is not accused of breaking a rule."""
-    with pytest.raises(classes.BadClass, match=sentence) as raised:
+    with pytest.raises(custom_roles.BadClass, match=sentence) as raised:
         judges(UNUSABLE[sentence]).explore()
     assert "mine.py" in str(raised.value)
 
