@@ -125,14 +125,31 @@ bench-explorer: setup-dev ## Measure the explorer beside TLC (needs Java)
 
 ##@ Work on it
 
+# The tests that `make test` runs. `make test-slow` runs exactly the others.
+default_tier := not slow and (smoke or not (docker or browser))
+quick_tier := $(addprefix tests/unit/paxos/,protocol storage checker simulator)
+update_pyodide := [ ! -d web/pyodide/node_modules ] || $(PY) -m orchestrator.web.assets.pyodide || true
+# Tests that PYTEST_ARGS selects by path or by -k run whatever their tier.
+selection := $(if $(filter tests% ./tests% -k%,$(PYTEST_ARGS)),,-m '$(default_tier)')
+
 .PHONY: test
-test: setup-dev ## Run all tests (CI=true fails what would be skipped; PYTEST_ARGS=)
-	@[ ! -d web/pyodide/node_modules ] || $(PY) -m orchestrator.web.assets.pyodide || true
-	@$(paced) $(PYTEST_ARGS)
+test: setup-dev ## Test every part, in a few minutes (PYTEST_ARGS=)
+	@$(update_pyodide)
+	@$(paced) $(selection) $(PYTEST_ARGS)
 
 .PHONY: test-quick
-test-quick: setup-dev ## Run the tests of core, checker, storage and simulator (PYTEST_ARGS=)
-	@$(paced) $$($(PY) -m tests.quick) $(PYTEST_ARGS)
+test-quick: setup-dev ## Test only protocol, storage, checker and simulator
+	@$(paced) $(quick_tier) $(PYTEST_ARGS)
+
+.PHONY: test-slow
+test-slow: setup-dev ## Run the tests that `make test` leaves out
+	@$(update_pyodide)
+	@$(paced) --thorough -m 'not ($(default_tier))' $(PYTEST_ARGS)
+
+.PHONY: test-all
+test-all: setup-dev ## Run all tests, with their full lists of cases
+	@$(update_pyodide)
+	@$(paced) --thorough $(PYTEST_ARGS)
 
 .PHONY: lint
 lint: setup-dev ## Check style and format

@@ -1,12 +1,9 @@
-"""What all tests share: where they are, and what they need of the machine."""
+"""Options, markers and fixtures that all tests share."""
 
 import asyncio
 import contextlib
-import functools
 import os
-import shutil
 import signal
-import subprocess
 from collections.abc import Generator, Iterator
 from functools import partial
 from pathlib import Path
@@ -16,17 +13,16 @@ import pytest
 from hypothesis import settings
 from playwright.sync_api import Browser, Page, expect
 
-from tests import pace, quiet_browser
-from tests.web_page import LIMIT_MS, Visit, keep_pictures, visiting
-from tests.web_rooms import write_three_runs
-from tests.web_sandbox import engine_started, need_engine
-from tests.web_server import serving
-
-ROOT = Path(__file__).resolve().parents[1]
+from tests.support import pace, skips, thorough
+from tests.support.machine import browser_path, no_browser_reason, no_docker_reason
+from tests.support.paths import ROOT
+from tests.support.web import quiet_browser
+from tests.support.web.page import LIMIT_MS, Visit, keep_pictures, visiting
+from tests.support.web.sandbox import engine_started, need_engine
+from tests.support.web.server import serving
+from tests.support.web.tools import write_three_runs
 
 BROWSER_LIMIT_S = 600
-# The first is the engine without a window's parts, and draws a page in half the time.
-BROWSER_NAMES = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome")
 
 # A deadline in wall time would make a law depend on what else the machine does.
 settings.register_profile("local", deadline=None)
@@ -35,50 +31,18 @@ settings.register_profile("ci", deadline=None, derandomize=True, print_blob=True
 settings.load_profile("ci" if os.environ.get("CI") == "true" else "local")
 
 
-@functools.cache
-def no_docker_reason() -> str | None:
-    """Why tests on containers cannot run here; ``None`` where they can."""
-    if shutil.which("docker") is None:
-        return "the docker command is not installed"
-    try:
-        done = subprocess.run(
-            ["docker", "info", "--format", "{{.ServerVersion}}"],
-            stdin=subprocess.DEVNULL,
-            capture_output=True,
-            text=True,
-            timeout=20,
-            check=False,
-        )
-    except subprocess.TimeoutExpired:
-        return "the Docker engine did not answer within 20 s"
-    if done.returncode != 0:
-        # Older clients print the refusal and then their own usage.
-        lines = (done.stderr or done.stdout).strip().splitlines()
-        return f"no Docker engine answers: {lines[0] if lines else 'no reason given'}"
-    return None
-
-
-@functools.cache
-def browser_path() -> str | None:
-    """The path of the Chromium on this machine, if there is one."""
-    found = (shutil.which(name) for name in BROWSER_NAMES)
-    return next((path for path in found if path), None)
-
-
-def no_browser_reason() -> str | None:
-    """Why tests in a browser cannot run here; ``None`` where they can."""
-    if browser_path() is None:
-        return f"none of {', '.join(BROWSER_NAMES)} is installed"
-    return None
-
-
 def pytest_addoption(parser: pytest.Parser) -> None:
-    """Options of :mod:`tests.pace`."""
+    """Add ``--thorough`` and the options of :mod:`tests.support.pace`."""
+    parser.addoption(
+        "--thorough", action="store_true", help="run the full lists of cases, as CI does"
+    )
     pace.add_options(parser)
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    """Hear Ctrl-C wherever the tests were started, and tell how far they are."""
+    """Apply the options, and let Ctrl-C through however the tests were started."""
+    thorough.THOROUGH |= config.getoption("--thorough")
+    config.pluginmanager.register(skips)
     # A shell has its background jobs ignore SIGINT, and so would each process that a test starts.
     if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
         signal.signal(signal.SIGINT, signal.default_int_handler)
@@ -92,6 +56,13 @@ def pytest_xdist_auto_num_workers(config: pytest.Config) -> Generator[None, int,
     workers = yield
     everything = config.args_source is pytest.Config.ArgsSource.TESTPATHS
     return workers + (everything and no_docker_reason() is None)
+
+
+def pytest_itemcollected(item: pytest.Item) -> None:
+    """Mark the tests in ``tests/browser/`` and ``tests/docker/`` with the folder's name."""
+    kind = item.path.relative_to(ROOT / "tests").parts[0]
+    if kind in {"browser", "docker"}:
+        item.add_marker(kind)
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:

@@ -3,7 +3,7 @@
 (* The node model of this project, once more and in another language: an   *)
 (* oracle for the explorer (docs/exploring.md, "The model").  TLC's number *)
 (* of distinct states must be the explorer's, configuration by             *)
-(* configuration; tests/test_twin.py says so.                              *)
+(* configuration; tests/integration/verification/test_tlc.py says so.                              *)
 (*                                                                         *)
 (* The unit is the node: acceptor, proposer and learner together, with one *)
 (* memory and one disk.  The network is the set of all messages ever sent, *)

@@ -6,7 +6,7 @@ one names its instance. Who sent it stands beside it, never inside.
 A new field stands in six files: here, the role that fills it, both events of its
 message in ``catalogue.json`` (whose sentences the page shows), ``paxos.proto``,
 ``HandedMessage`` in ``control.proto``, and ``node/codec.py``. All else goes by the
-table in ``kinds``; ``tests/test_message_kinds.py`` fails where one is forgotten.
+table in ``kinds``; ``tests/unit/paxos/test_message_kinds.py`` fails where one is forgotten.
 Give it a default here and a ``?`` behind its name in the catalogue: older logs lack it.
 """
 

@@ -7,7 +7,7 @@ format gains something, it is used here, and so the next release is pinned with 
 from typing import Any, Final
 
 from orchestrator.core_archive import scenario_data
-from tests.sandbox_recipes import APPLE, MANY, PEAR, fork, recipe
+from tests.support.core.sandbox_recipes import APPLE, MANY, PEAR, fork, recipe
 
 Scenario = dict[str, Any]
 Recipe = dict[str, Any]

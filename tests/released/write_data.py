@@ -41,7 +41,7 @@ from tests.released.played import (
     play_seed,
     story_lines,
 )
-from tests.web_node import ask_node
+from tests.support.web.nodejs import ask_node
 
 Played = dict[str, tuple[list[Line], Mapping[str, Any]]]
 """Lines by name, and what else is told of them."""
@@ -178,7 +178,7 @@ def _write_links(made: Path, recipes: dict[str, Any], runs: Played) -> None:
         story = {"source": {"kind": "story", "name": name}}
         shown = {"recipe": recipes[name]} if name in recipes else story
         moments[name] = {**shown, "at": line_id(lines[len(lines) // 2]), "instance": 1}
-    written = ask_node("released/page.mjs", {"moments": list(moments.values())})["written"]
+    written = ask_node("../../released/page.mjs", {"moments": list(moments.values())})["written"]
     links = {
         name: {"link": link, **moment}
         for (name, moment), link in zip(moments.items(), written, strict=True)

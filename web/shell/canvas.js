@@ -68,7 +68,7 @@ export function paintCanvases(app, resized) {
 /** The run that was drawn last. @type {WeakRef<object> | null} */
 let drawn = null;
 
-/** Leave a mark when a run stands there for the first time: tests/page_bench.py reads it. @param {object} run */
+/** Leave a mark when a run stands there for the first time: tests/benchmarks/web_ui.py reads it. @param {object} run */
 function markFirst(run) {
   if (drawn?.deref() === run) return;
   drawn = new WeakRef(run);

@@ -1,0 +1,171 @@
+"""What a moment has to say is there to be read, and what one presses stays in its place."""
+
+import re
+from typing import Any, Final
+
+import pytest
+from playwright.sync_api import Locator, Page, ViewportSize, expect
+
+from tests.support.thorough import THOROUGH
+from tests.support.web.page import settled
+from tests.support.web.replay import reopened, shared
+
+__all__ = ["shared"]
+
+DESK: Final[ViewportSize] = {"width": 1360, "height": 900}
+PHONE: Final[ViewportSize] = {"width": 390, "height": 844}
+APART: Final = 1 if THOROUGH else 4
+"""How many lines lie between the moments that are looked at."""
+
+
+def opened(page: Page, hash_: str, size: ViewportSize) -> Page:
+    """The page at a run, in a window of that size."""
+    page.set_viewport_size(size)
+    return reopened(page, hash_)
+
+
+def found_at(page: Page, at: int, look: str) -> Any:
+    """What a function finds at a line, to which the scrubber leads."""
+    return page.evaluate(
+        f"""async at => {{
+            const scrubber = document.querySelector(".scrubber");
+            scrubber.value = at;
+            scrubber.dispatchEvent(new Event("input", {{ bubbles: true }}));
+            for (let frame = 0; frame < 2; frame += 1) await new Promise(requestAnimationFrame);
+            return ({look})();
+        }}""",
+        at,
+    )
+
+
+def box(place: Locator) -> tuple[float, float, float]:
+    """Where something is: its left, its top and its width."""
+    found = place.bounding_box()
+    assert found is not None
+    return found["x"], found["y"], found["width"]
+
+
+@pytest.mark.parametrize("hash_", ["", "#story=basic"])
+def test_what_changes_in_memory_is_in_sight_on_a_desk(shared: Page, hash_: str) -> None:
+    """Nobody has to guess that its card scrolls: it is what the moment is about."""
+    page = opened(shared, hash_, DESK)
+    seen = 0
+    for at in range(10, 110, APART):
+        found = found_at(
+            page,
+            at,
+            """() => {
+                const [changes, detail] = [".changes", ".detail"].map(one => document.querySelector(one));
+                return changes && changes.getBoundingClientRect().bottom - detail.getBoundingClientRect().bottom;
+            }""",
+        )
+        seen += found is not None
+        assert found is None or found <= 1, at
+    assert seen > 20 / APART
+
+
+def test_play_stays_where_it_is_on_a_phone(shared: Page) -> None:
+    """Whatever sentence comes above it: the finger is there already."""
+    page = opened(shared, "#story=partition", PHONE)
+    heights, places = set(), set()
+    for at in range(15, 160, 3 * APART):
+        height, *found = found_at(
+            page,
+            at,
+            """() => [
+                document.querySelector(".say span").getBoundingClientRect().height,
+                ...[".go .primary", ".controls .primary"].map(
+                    one => document.querySelector(one).getBoundingClientRect().top + scrollY,
+                ),
+            ]""",
+        )
+        heights.add(height)
+        places.add(tuple(found))
+    assert len(heights) > 1
+    assert len(places) == 1
+    for play in (".go .primary", ".controls .primary"):
+        expect(page.locator(play)).to_have_text(re.compile("Play"))
+
+
+def test_the_ring_stays_where_it_is_when_the_welcome_is_closed(shared: Page) -> None:
+    """On a phone it stands first while a newcomer watches; it must not seem to vanish."""
+    page = opened(shared, "", PHONE)
+    expect(page.locator(".welcome")).to_be_visible()
+    ring, sentence = page.locator("#ring"), page.locator("#say")
+    before = box(ring)
+    assert before[1] < box(sentence)[1]
+    page.locator(".welcome .close").click()
+    expect(page.locator(".welcome")).to_have_count(0)
+    settled(page)
+    assert box(ring) == before
+    expect(ring).to_be_in_viewport()
+
+
+def test_the_table_shows_that_it_goes_on_to_the_right(shared: Page) -> None:
+    """A shade at its edge, which is gone where it ends."""
+    page = opened(shared, "#story=partition&at=n1/1/42", PHONE)
+    settled(page)
+    table = page.locator(".scroll-x")
+    assert (
+        page.evaluate(
+            "(one => one.scrollWidth - one.clientWidth)(document.querySelector('.scroll-x'))"
+        )
+        > 20
+    )
+
+    def edge() -> bytes:
+        # Beside the caption, where nothing is written.
+        table.scroll_into_view_if_needed()
+        left, top, width = box(table)
+        return page.screenshot(clip={"x": left + width - 4, "y": top + 2, "width": 4, "height": 10})
+
+    more = edge()
+    page.evaluate("document.querySelector('.scroll-x').scrollLeft = 10_000")
+    settled(page)
+    assert more != edge()
+
+
+@pytest.mark.parametrize(
+    ("hash_", "field"), [("#story=basic", "#filter-text"), ("#variants", "#variant-text")]
+)
+@pytest.mark.parametrize("size", [DESK, PHONE])
+def test_hints_in_fields_are_read_to_their_end(
+    shared: Page, hash_: str, field: str, size: ViewportSize
+) -> None:
+    """What a hint leaves out nobody can ask for."""
+    page = opened(shared, "#story=partition", size)
+    page.evaluate("hash => { location.hash = hash; }", hash_)
+    expect(page.locator(field)).to_be_visible()
+    room, wanted = page.evaluate(
+        """selector => {
+            const field = document.querySelector(selector);
+            const style = getComputedStyle(field);
+            const pen = new OffscreenCanvas(9, 9).getContext("2d");
+            pen.font = style.font;
+            const room = field.clientWidth - parseFloat(style.paddingLeft) - parseFloat(style.paddingRight);
+            return [room, pen.measureText(field.placeholder).width];
+        }""",
+        field,
+    )
+    assert room >= wanted
+
+
+def test_the_key_that_goes_on_goes_on_from_the_end_of_a_guide(shared: Page) -> None:
+    """As its button does: to the next exhibit, and out of the last one."""
+    page = opened(shared, "#tour=6.2", DESK)
+    guide = page.locator(".guide")
+    expect(guide.locator("[aria-current=step]")).to_have_text("6")
+    page.keyboard.press("n")
+    expect(page).to_have_url(re.compile("#exhibit=two-phases"))
+    page.evaluate("location.hash = '#exhibit=degradation'")
+    done = guide.get_by_role("button", name="Done")
+    for _ in range(4):
+        if done.is_visible():
+            break
+        if guide.locator(".guess").count():
+            page.keyboard.press("A")
+        page.keyboard.press("n")
+        settled(page)
+    expect(done).to_be_visible()
+    page.keyboard.press("n")
+    expect(guide).to_have_count(0)

@@ -1,0 +1,48 @@
+"""The page shows a stranger's run, says what is guessed, and counts nothing unseen as kept."""
+
+import pytest
+from playwright.sync_api import expect
+
+from orchestrator.utils.paths import Places
+from tests.support.web.replay import run
+from tests.support.web.server import serving
+from tests.support.web.stage import CALM, SIZES, walk
+from tests.unit.orchestrator.test_traffic_recorder import acceptor, proposer
+
+VISIT = CALM
+
+
+@pytest.fixture(scope="module")
+def folders(tmp_path_factory):
+    """An acceptor that forgets, and a proposer that does right."""
+    places = Places(tmp_path_factory.mktemp("home"))
+    return acceptor("a1 kill p2").keep(places), proposer(["n1", "n3"]).keep(places)
+
+
+@pytest.fixture(scope="module")
+def address(folders):
+    """The page, with both."""
+    with serving(folders[0].parent) as url:
+        yield url
+
+
+@pytest.mark.parametrize("size", ["laptop", "phone"])
+def test_the_stage_tells_each_reply_of_an_acceptor(visit, folders, size):
+    """And claims nothing of its disk."""
+    page = visit(run(folders[0].name), viewport=SIZES[size])
+    said = " ".join(walk(page))
+    assert "accepted apple at 1.g1. n1 is killed. n1 is back, and must keep its word." in said
+    assert "disk" not in said
+    expect(page.locator(".guessed")).to_contain_text("The lab plays n2 and n3")
+    expect(page.locator(".verdict-sign")).to_have_text("Safety broken")
+
+
+def test_the_verdict_says_what_is_not_judged(visit, folders):
+    """With the reason, and without a tick."""
+    page = visit(run(folders[1].name))
+    assert "disk" not in " ".join(walk(page))
+    page.keyboard.press("End")
+    page.get_by_role("button", name="No breach seen").click()
+    expect(page.locator(".rules .rule-ok")).to_have_count(6)
+    expect(page.locator(".rule-not-judged").last).to_contain_text("the wire shows no disk")
+    expect(page.locator(".verdict")).to_contain_text("6 of 9 rules judged")

@@ -1,0 +1,464 @@
+"""Tour and exhibits, in a real browser."""
+
+import re
+from collections.abc import Callable, Iterator
+from typing import Any, Literal
+
+import pytest
+from playwright.sync_api import Browser, Page, expect
+
+from orchestrator.web.assets.core_archive import scenario_data
+from paxos.sandbox import run
+from paxos.variants import VARIANTS
+from tests.support.thorough import THOROUGH
+from tests.support.web.accessibility import assert_accessible
+from tests.support.web.lessons import (
+    EXHIBITS,
+    VISIT,
+    at_event,
+    go,
+    places_of,
+    stage,
+    told,
+    write_stories,
+)
+from tests.support.web.page import VIEWPORT, awaited, settled, visiting
+
+browsed = pytest.mark.browser
+__all__ = ["VISIT"]
+
+
+@pytest.fixture(scope="module")
+def room(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Any]:
+    """All that it says, with the places of its moments."""
+    return told(write_stories(tmp_path_factory.mktemp("stories")))
+
+
+PHONE = {"width": 390, "height": 844}
+
+
+@pytest.fixture(scope="module")
+def wide(browser: Browser, address: str) -> Iterator[Page]:
+    """A page for whoever goes to a place of their own; each question is answered by one test."""
+    with visiting(browser, address) as open_page:
+        yield open_page("#tour=1", **VISIT)
+
+
+@pytest.fixture(scope="module")
+def phone(browser: Browser, address: str) -> Iterator[Page]:
+    """A page on a phone, where nobody answers a question."""
+    with visiting(browser, address) as open_page:
+        yield open_page("#tour=1", details=False, **{**VISIT, "viewport": PHONE})
+
+
+def at_step(page: Page, number: int) -> None:
+    """Wait until a step of the tour is the current one."""
+    expect(stage(page).locator(".guide-steps [aria-current=step]")).to_have_text(str(number))
+
+
+def walk(page: Page, places: list[dict[str, Any]]) -> None:
+    """Go through a guide by keyboard, predicting right; each scene must come."""
+    for number, place in enumerate(places):
+        if number:
+            page.keyboard.press("n")
+        at_event(page, place["scene"]["at"])
+        if place["question"] is not None:
+            page.keyboard.press("n")  # not before one has predicted
+            page.keyboard.press("ABCD"[place["question"]["right"]])
+            expect(stage(page).locator(".reveal").first).to_contain_text("Right.")
+            at_event(page, place["then"]["at"])
+
+
+@browsed
+def test_the_tour_goes_from_moment_to_moment_by_keyboard(
+    visit: Callable[..., Page], room: dict[str, Any]
+) -> None:
+    """Six steps, each with its moment on the screen; Back leads back, Escape leaves."""
+    page = visit("#tour=1")
+    walk(page, places_of(room, "tour"))
+    expect(page).to_have_url(re.compile(r"#tour=6\.2$"))
+    at_step(page, 6)
+    expect(stage(page).locator(".broken")).to_contain_text("R4")
+    expect(stage(page).locator(".broken")).to_contain_text("agreement")
+    page.keyboard.press("b")
+    expect(page).to_have_url(page.url.split("#")[0] + "#tour=6")
+    page.keyboard.press("Escape")
+    expect(stage(page)).to_have_count(0)
+
+
+@browsed
+@pytest.mark.parametrize("exhibit", EXHIBITS if THOROUGH else EXHIBITS[::2])
+def test_an_exhibit_goes_from_question_to_challenge(
+    wide: Page, room: dict[str, Any], exhibit: str
+) -> None:
+    """Predict, run, see, change."""
+    page = go(wide, f"#exhibit={exhibit}")
+    walk(page, places_of(room, f"exhibit/{exhibit}"))
+    (words,) = [one for one in room["exhibits"] if one["id"] == exhibit]
+    expect(stage(page)).to_contain_text(words["section"])
+    expect(stage(page).locator(".challenge")).to_contain_text(words["challenge"])
+    expect(stage(page).locator("[data-learn=sandbox]")).to_be_visible()
+
+
+@browsed
+def test_a_prediction_is_judged_once_and_then_explained(wide: Page, room: dict[str, Any]) -> None:
+    """Every answer stays, marked and with its reason; a second try is ignored."""
+    page = go(wide, "#tour=3")
+    (place,) = places_of(room, "tour/must-push")
+    at_event(page, place["scene"]["at"])
+    expect(stage(page).locator(".next")).to_have_count(0)
+    expect(stage(page).locator(".reveal")).to_have_count(0)
+    stage(page).locator(".guess").nth(0).click()
+    expect(stage(page).locator(".reveal").first).to_contain_text("Not so.")
+    expect(stage(page).locator(".guess.right")).to_contain_text("apple")
+    expect(stage(page).locator(".guess")).to_have_count(3)
+    expect(stage(page).locator(".guess.wrong")).to_have_count(2)
+    expect(stage(page).locator(".guess", has_text="you said this")).to_contain_text("pear")
+    (words,) = [one for one in room["tour"] if one["id"] == "must-push"]
+    expect(stage(page).locator(".reason").filter(visible=True)).to_have_text(words["asked"]["why"])
+    at_event(page, place["then"]["at"])
+    expect(page.locator(".sentence")).to_contain_text("must push 'apple'")
+    stage(page).locator(".guess.right").click(force=True)
+    settled(page)
+    expect(stage(page).locator(".reveal").first).to_contain_text("Not so.")
+    expect(stage(page).locator(".next")).to_contain_text("A wall, a crash, and a disk")
+    # What was predicted is kept when one comes back to it.
+    page.keyboard.press("n")
+    page.keyboard.press("b")
+    expect(stage(page).locator(".guess", has_text="you said this")).to_be_visible()
+
+
+@browsed
+def test_whoever_will_not_guess_is_shown_the_answer_and_not_judged(wide: Page) -> None:
+    """The way on is never barred."""
+    page = go(wide, "#tour=5")
+    stage(page).get_by_role("button", name="Show me the answer").click()
+    expect(stage(page).locator(".guess.right")).to_be_visible()
+    expect(stage(page).locator(".reveal")).not_to_contain_text(["Right."])
+    expect(stage(page).locator(".next")).to_be_visible()
+
+
+ON_TOP = """answers => answers.map(answer => {
+    const { left, top, width, height } = answer.getBoundingClientRect();
+    const hit = document.elementFromPoint(left + width / 2, top + height - 4);
+    return answer === hit || answer.contains(hit);
+})"""
+
+
+@browsed
+@pytest.mark.parametrize(
+    "hash_",
+    ["#tour=3", "#tour=5", *(f"#exhibit={one}" for one in EXHIBITS)][:: 1 if THOROUGH else 3],
+)
+def test_on_a_phone_nothing_covers_the_answers(phone: Page, hash_: str) -> None:
+    """All of them are in sight, where a finger meets them, before anything is scrolled."""
+    page = go(phone, hash_)
+    expect(page.locator("#ring .node").first).to_be_visible()
+    expect(stage(page).locator(".guess")).to_have_count(3)
+    for height in (667, 844):
+        page.set_viewport_size({"width": 390, "height": height})
+        awaited(page, f"innerHeight === {height}")
+        settled(page)
+        assert stage(page).locator(".guess").evaluate_all(ON_TOP) == [True] * 3
+
+
+UNCOVERED = """ring => {
+    const edge = document.querySelector(".guide").getBoundingClientRect().top;
+    const { top, bottom } = ring.getBoundingClientRect();
+    return [top > -1, bottom < edge + 1];
+}"""
+
+
+@browsed
+@pytest.mark.parametrize("hash_", ["#tour=1", "#tour=4", "#exhibit=minority"])
+def test_on_a_phone_the_text_does_not_cover_what_it_speaks_of(phone: Page, hash_: str) -> None:
+    """The ring stands between the screen's upper edge and the caption's."""
+    page = go(phone, hash_)
+    expect(page.locator("#ring .node").first).to_be_visible()
+    settled(page)
+    assert page.locator("#ring").evaluate(UNCOVERED) == [True, True]
+
+
+STICKY = """async guide => {
+    const before = guide.getBoundingClientRect().top;
+    scrollTo(0, 400);
+    await new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done)));
+    const { top, bottom } = guide.getBoundingClientRect();
+    return [scrollY > 300, before > 0, top >= 0 && top <= before, bottom <= innerHeight];
+}"""
+
+
+@browsed
+@pytest.mark.parametrize("hash_", ["#tour=2", "#tour=4.5", "#exhibit=persistence.3"])
+def test_the_caption_stays_in_sight_while_one_scrolls(wide: Page, hash_: str) -> None:
+    """Whoever looks further down still reads what to look for, and can go on."""
+    page = go(wide, hash_)
+    expect(page.locator("#now-title")).to_be_visible()
+    settled(page)
+    assert stage(page).evaluate(STICKY) == [True] * 4
+    expect(stage(page).get_by_role("button", name="Next")).to_be_in_viewport()
+
+
+@browsed
+def test_each_caption_of_the_tour_is_the_one_of_its_moment(
+    wide: Page, room: dict[str, Any]
+) -> None:
+    """The numbers that a caption names stand on the page beside it."""
+    page = go(wide, "#tour=2.4")
+    at_event(page, places_of(room, "tour/duel")[3]["scene"]["at"])
+    expect(stage(page).locator(".caption")).to_contain_text("requests reached n1, n2 and n3")
+    meter = page.locator(".meters li").first
+    expect(meter).to_contain_text("apple")
+    # Chosen, though its proposer has heard of none: both numbers are told.
+    expect(meter.locator(".dots.accepted .count")).to_have_text(["3", "0"])
+    expect(meter.locator(".dots.accepted .count.full")).to_have_text("3")
+    expect(page.locator(".meters h3")).to_contain_text("Quorum: 3 of 5")
+    page.evaluate("location.hash = '#tour=4.3'")
+    expect(stage(page).locator("#guide-title")).to_contain_text("Two of five are no majority")
+    expect(page.locator(".meters li").first.locator(".dots.accepted .count")).to_have_text(
+        ["2", "2"]
+    )
+
+
+@browsed
+def test_a_word_that_no_disk_keeps_is_told_as_such(wide: Page) -> None:
+    """Chosen by what was said is not chosen by what is on disk, and the exhibit says which."""
+    page = go(wide, "#exhibit=persistence.3")
+    row = page.locator(".acceptors tbody tr", has_text="n2")
+    expect(row).to_contain_text("power lost")
+    expect(row.locator(".ahead")).to_contain_text("apple")
+    expect(page.locator(".acceptors .ahead")).to_have_count(1)
+    expect(page.locator(".choice .by-word")).to_contain_text("n2 had said so before its disk")
+    kept = stage(page).locator("table.durable tbody tr")
+    expect(kept).to_contain_text(["in memory only", "written, not synced", "synced to disk"])
+    expect(kept.nth(1).locator("td")).to_have_text(["✓ kept", "✗ lost", "✗ not yet"])
+    # Where everybody writes first there is nothing to tell.
+    page.evaluate("location.hash = '#tour=1.3'")
+    expect(page.locator(".choice li.chosen")).to_contain_text("lemon")
+    expect(page.locator(".by-word, .acceptors .ahead")).to_have_count(0)
+
+
+@browsed
+def test_what_is_to_come_stays_hidden_in_the_tour(wide: Page) -> None:
+    """No arrow is drawn right of the cursor; out of the tour there are some."""
+    ink = """() => {
+        const canvas = document.getElementById("spacetime");
+        const { width, height } = canvas;
+        const copy = new OffscreenCanvas(width, height).getContext("2d", { willReadFrequently: true });
+        copy.drawImage(canvas, 0, 0);
+        const { data } = copy.getImageData(width * 0.6, height * 0.2, width * 0.38, height * 0.6);
+        const seen = new Set();
+        for (let at = 0; at < data.length; at += 4) seen.add(data.slice(at, at + 3).join());
+        return seen.size;
+    }"""
+    page = go(wide, "#tour=1")
+    at_event(page, 13)
+    settled(page)
+    hidden = page.evaluate(ink)
+    # Nor do words tell it: neither the list nor "leads to".
+    for place in (".events li.future", ".reasons", ".so"):
+        expect(page.locator(place).filter(visible=True)).to_have_count(0)
+    page.keyboard.press("Escape")
+    expect(stage(page)).to_have_count(0)
+    expect(page.locator(".events li.future").first).to_be_visible()
+    settled(page)
+    assert page.evaluate(ink) > hidden + 20
+    assert hidden < 5, "more than lanes and background"
+
+
+@browsed
+def test_a_link_leads_back_into_tour_exhibit_and_variant(
+    visit: Callable[..., Page], room: dict[str, Any]
+) -> None:
+    """The address follows, and is followed; nonsense leads to the beginning."""
+    page = visit("#tour=4.2")
+    at_event(page, places_of(room, "tour/wall")[1]["scene"]["at"])
+    page.keyboard.press("n")
+    expect(page).to_have_url(page.url.split("#")[0] + "#tour=4.3")
+    page.reload()
+    expect(stage(page)).to_contain_text("3 of 5")
+    at_event(page, places_of(room, "tour/wall")[2]["scene"]["at"])
+    page.evaluate("location.hash = '#exhibit=numbers'")
+    expect(stage(page)).to_contain_text("Numbers are used once")
+    at_event(page, places_of(room, "exhibit/numbers")[0]["scene"]["at"])
+    page.evaluate("location.hash = '#variants'")
+    expect(stage(page)).to_contain_text(f"{len(VARIANTS)} variants")
+    page.evaluate("location.hash = '#tour=99'")
+    at_step(page, 1)
+    page.evaluate("location.hash = '#variant=no-such'")
+    expect(stage(page)).to_contain_text("There is no variant named “no-such”")
+
+
+RECORD = """() => {
+    const places = window.places = [];
+    const look = () => {
+        if (window.places !== places) return;
+        const now = document.querySelector(".scrubber").value;
+        if (window.places.at(-1) !== now) window.places.push(now);
+        requestAnimationFrame(look);
+    };
+    look();
+}"""
+
+
+@browsed
+@pytest.mark.parametrize(("motion", "jumps"), [("reduce", True), ("no-preference", False)])
+def test_the_cursor_jumps_where_motion_is_unwelcome(
+    wide: Page, room: dict[str, Any], motion: Literal["reduce", "no-preference"], jumps: bool
+) -> None:
+    """And else goes line by line, so that one sees what led there."""
+    first, second = places_of(room, "tour/alone")[:2]
+    wide.emulate_media(reduced_motion=motion)
+    page = go(wide, "#tour=1")
+    at_event(page, first["scene"]["at"])
+    page.evaluate(RECORD)
+    page.keyboard.press("n")
+    at_event(page, second["scene"]["at"])
+    # The frame that keeps it may be the next one.
+    awaited(page, "window.places.at(-1) === document.querySelector('.scrubber').value")
+    seen = page.evaluate("window.places.length")
+    page.evaluate("window.places = null")
+    page.emulate_media(reduced_motion="reduce")
+    # From there to there at once; or past lines between, however few frames there are.
+    assert (seen == 2) == jumps, seen
+
+
+@browsed
+def test_each_caption_is_announced(wide: Page) -> None:
+    """In a live region that stays where it is, so that a screen reader reads each new one."""
+    page = go(wide, "#tour=1")
+    headline = stage(page).locator(".say[aria-live=polite]")
+    caption = stage(page).locator(".caption[aria-live=polite]")
+    expect(headline).to_contain_text("Five nodes must agree")
+    expect(caption).to_contain_text("A client asks n2")
+    page.evaluate("window.kept = [...document.querySelectorAll('.guide [aria-live]')]")
+    page.keyboard.press("n")
+    expect(headline).to_contain_text("n2 has heard three")
+    expect(caption).to_contain_text("In phase 1")
+    assert page.evaluate("window.kept.map(one => one.isConnected)") == [True, True]
+
+
+@browsed
+def test_a_story_that_is_not_there_gets_a_sentence(visit: Callable[..., Page]) -> None:
+    """The caption stays, and nothing is asked for again and again."""
+    page = visit("#tour=1")
+    at_event(page, 13)
+    asked: list[str] = []
+
+    def refuse(route: Any) -> None:
+        asked.append(route.request.url)
+        route.fulfill(status=200, body="{}")
+
+    page.route("**/stories/bridge/**", refuse)
+    page.evaluate("location.hash = '#exhibit=majorities'")
+    expect(page.get_by_role("alert").or_(stage(page).locator(".warn")).first).to_be_visible()
+    settled(page)
+    count = len(asked)
+    page.keyboard.press("Escape")
+    expect(stage(page)).to_have_count(0)
+    settled(page)
+    assert len(asked) == count
+
+
+@browsed
+def test_the_sandbox_opens_with_the_recipe_of_the_exhibit(
+    sandbox: Page, room: dict[str, Any]
+) -> None:
+    """What is handed over is what stands in the exhibit, and its run is shown."""
+    (recipe,) = [
+        place["open"]["recipe"]
+        for place in places_of(room, "exhibit/one-value")
+        if place["open"] is not None
+    ]
+    page = go(sandbox, "#exhibit=one-value.4")
+    expect(page.locator("main")).not_to_have_class(re.compile(r"\bmode-sandbox\b"))
+    stage(page).locator("[data-learn=sandbox]").click()
+    expect(stage(page)).to_have_count(0)
+    expect(page.locator("main")).to_have_class(re.compile(r"\bmode-sandbox\b"), timeout=120_000)
+    count = run(recipe, scenario_data())["line_count"]
+    expect(page.locator("#now-title")).to_contain_text(f"of {count:,}", timeout=120_000)
+
+
+# --- for everybody ---------------------------------------------------------------------------
+
+
+STICKS_OUT = """stage => {
+    const { right } = stage.getBoundingClientRect();
+    if (stage.scrollWidth <= stage.clientWidth) return [];
+    const wide = [...stage.querySelectorAll("*")].filter((one) => one.getBoundingClientRect().right > right);
+    return [`${stage.scrollWidth} > ${stage.clientWidth}`, ...wide.map((one) => one.outerHTML.slice(0, 120))];
+}"""
+
+
+@browsed
+@pytest.mark.parametrize(
+    ("hash_", "judged"),
+    [
+        ("#tour=3", 390),
+        ("#tour=6.2", 1360),
+        ("#exhibit=persistence", 390),
+        ("#variants", 1360),
+        ("#variant=number-reused", 390),
+    ],
+)
+def test_axe_finds_nothing(wide: Page, hash_: str, judged: int) -> None:
+    """Labels, contrast, roles and order, wide or on a phone, in CI both; on neither sticks anything out."""
+    page = go(wide, hash_)
+    expect(page.locator("#now-title, .variant-list").first).to_be_visible()
+    if hash_ == "#tour=3":
+        # Another answer may have been given before; only the first counts.
+        stage(page).locator(".guess").first.click(force=True)
+        expect(stage(page).locator(".reveal").first).to_be_visible()
+    if hash_ == "#variant=number-reused":
+        stage(page).get_by_role("button", name="Repair it").click()
+        stage(page).get_by_role("button", name="Show the correct one").click()
+    for width, height in (VIEWPORT["width"], VIEWPORT["height"]), (390, 844):
+        page.set_viewport_size({"width": width, "height": height})
+        awaited(page, f"innerWidth === {width}")
+        assert page.evaluate("document.documentElement.scrollWidth <= innerWidth")
+        assert stage(page).evaluate(STICKS_OUT) == []
+        if THOROUGH or width == judged:
+            assert_accessible(page)
+    page.emulate_media(color_scheme="light")
+    page.set_viewport_size({"width": 1360, "height": 900})
+
+
+@browsed
+def test_the_tour_is_taken_with_the_keyboard_alone(visit: Callable[..., Page]) -> None:
+    """From the menu to the first prediction, with Tab and Enter."""
+    page = visit("")
+    page.locator(".line .title").focus()
+    page.keyboard.press("Enter")
+    expect(page.locator(".menu")).to_be_visible()
+    page.keyboard.press("Tab")
+    page.keyboard.press("Enter")
+    at_step(page, 1)
+    button = stage(page).get_by_role("button", name="Next")
+    for _ in range(40):
+        if button.evaluate("button => button === document.activeElement"):
+            break
+        page.keyboard.press("Tab")
+    expect(button).to_be_focused()
+    page.keyboard.press("Enter")
+    expect(stage(page)).to_contain_text("In phase 1")
+    # The focus stays where it is: Enter goes on.
+    expect(stage(page).get_by_role("button", name="Next")).to_be_focused()
+    page.keyboard.press("Enter")
+    expect(stage(page)).to_contain_text("In phase 2")
+
+
+@browsed
+def test_the_side_tab_lists_tour_exhibits_and_variants(wide: Page) -> None:
+    """A table of contents, which opens each."""
+    page = wide
+    page.keyboard.press("Escape")
+    expect(stage(page)).to_have_count(0)
+    page.get_by_role("tab", name="Learn").click()
+    contents = page.locator(".contents")
+    expect(contents.get_by_role("list").nth(0).get_by_role("listitem")).to_have_count(6)
+    expect(contents.get_by_role("list").nth(1).get_by_role("listitem")).to_have_count(10)
+    contents.get_by_role("button", name="How numbers are made").click()
+    expect(stage(page)).to_contain_text("How numbers are made")
+    page.keyboard.press("Escape")
+    contents.get_by_role("button", name="See the broken variants").click()
+    expect(stage(page)).to_contain_text(f"{len(VARIANTS)} variants")

@@ -1,0 +1,52 @@
+"""A handler that would never end, or would end Python itself: the sandbox goes on.
+
+What one does to its worker is in test_pyodide.py.
+"""
+
+import pytest
+from playwright.sync_api import Page, expect
+
+from orchestrator.web.assets.core_archive import scenario_data
+from paxos.sandbox import SandboxError, repair
+from tests.support.web.lessons import go, stage
+
+REFUSES = "def on_accept(self, source, message):\n    return self, []\n"
+
+
+@pytest.mark.parametrize(
+    "ends", ["SystemExit(3)", "KeyboardInterrupt", "type('E', (BaseException,), {})"]
+)
+@pytest.mark.parametrize("is_called", [True, False])
+def test_what_ends_a_program_is_told_with_its_line(ends: str, *, is_called: bool) -> None:
+    """In a tab it would end Python itself."""
+    source = (
+        f"def on_accept(self, source, message):\n    raise {ends}\n"
+        if is_called
+        else f"import sys\nx = (one for one in ()).throw({ends})\n{REFUSES}"
+    )
+    with pytest.raises(SandboxError, match="line 2 of your handler fails"):
+        repair("accept-below-promise", source, scenario_data())
+
+
+@pytest.mark.browser
+def test_a_handler_that_never_ends_is_stopped(sandbox: Page) -> None:
+    """*Stop* ends it, says so, and the editor can be used again."""
+    page = go(sandbox, "#variant=ignore-accepted")
+    expect(stage(page).locator(".guide-name")).to_have_text("ignore-accepted")
+    stage(page).get_by_role("button", name="Repair it").click()
+    editor = page.get_by_label("The handler's source")
+    head = editor.input_value().split("\n")[0]
+    editor.fill(f"{head}\n    while True:\n        pass\n")
+    ways = stage(page).locator(".repair .guide-ways")
+    stop = ways.get_by_role("button", name="Stop", exact=True)
+    expect(stop).to_have_count(0)
+    ways.get_by_role("button", name="Run", exact=True).click()
+    expect(stage(page).locator(".repair [role=status]")).to_contain_text("is played again")
+    stop.click()
+    told = stage(page).locator(".repair [role=status]")
+    expect(told).to_contain_text("Stopped: your handler had not come to an end")
+    expect(stop).to_have_count(0)
+    editor.fill("def")
+    ways.get_by_role("button", name="Run", exact=True).click()
+    expect(told).to_contain_text("this is no Python", timeout=180_000)
+    page.keyboard.press("Escape")

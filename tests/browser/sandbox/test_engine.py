@@ -1,0 +1,58 @@
+"""The sandbox's engine, Python in a tab: it starts behind the page, judges what is dropped, and may be missing."""
+
+from playwright.sync_api import Browser, Page, expect
+
+from tests.support.web.page import choose, drop, visiting
+from tests.support.web.server import scripted, text_of
+
+
+class TestEngine:
+    def test_the_page_is_of_use_before_the_engine_is(
+        self, browser: Browser, sandbox_address: str
+    ) -> None:
+        """A story plays meanwhile, and how far the start has come is shown."""
+        with visiting(browser, sandbox_address) as visit:
+            page = visit()
+            expect(page.locator(".sentence")).to_be_visible()
+            choose(page, "A sandbox")
+            expect(page.get_by_role("progressbar")).to_be_visible()
+            choose(page, "Back to the recorded run")
+            page.keyboard.press("Shift+ArrowRight")
+            expect(page.locator(".chip.point").first).to_be_visible()
+
+    def test_what_is_missing_is_said(self, browser: Browser, sandbox_address: str) -> None:
+        """All but the sandbox works without Pyodide."""
+        with visiting(browser, sandbox_address) as visit:
+            missing = {"available": False, "why": "Pyodide is not there.", "pyodide": None}
+
+            def without(page: Page) -> None:
+                page.route("**/sandbox.json", lambda route: route.fulfill(json=missing))
+
+            page = visit(prepare=without)
+            choose(page, "A sandbox")
+            expect(page.locator(".start")).to_contain_text("Pyodide is not there.")
+            expect(page.get_by_role("button", name="Run it")).to_have_count(0)
+
+
+class TestDropped:
+    def test_a_dropped_log_is_judged_in_the_tab(self, sandbox: Page) -> None:
+        """It came without a verdict; the engine is there already."""
+        lines = scripted("R4-ignores-reported-values")
+        drop(sandbox, {"mine.jsonl": text_of(lines)})
+        expect(sandbox.locator(".run-bar .verdict-violated")).to_be_visible()
+        sandbox.get_by_role("tab", name="Verdict").click()
+        sandbox.keyboard.press("End")
+        expect(sandbox.locator(".violations")).to_contain_text("R4")
+        choose(sandbox, "A sandbox")
+
+    def test_logs_of_single_nodes_are_judged_together(self, sandbox: Page) -> None:
+        """What breaks the rule stands in two of them; each alone has nothing against it."""
+        lines = scripted("R4-ignores-reported-values")
+        files = {
+            f"{node}.jsonl": text_of(line for line in lines if line["node"] == node)
+            for node in {line["node"] for line in lines}
+        }
+        drop(sandbox, files)
+        expect(sandbox.locator(".happening")).to_contain_text(f"of {len(lines)}")
+        expect(sandbox.locator(".run-bar .verdict-violated")).to_be_visible()
+        choose(sandbox, "A sandbox")

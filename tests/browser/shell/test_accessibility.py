@@ -1,0 +1,158 @@
+"""Who has only a finger, a phone, a dark screen or a screen reader: the views that other tests leave out."""
+
+from collections.abc import Callable, Iterator
+from typing import Final
+
+import pytest
+from playwright.sync_api import Browser, FloatRect, Page, expect
+
+from paxos.events import line_id
+from tests.support.thorough import THOROUGH
+from tests.support.web.accessibility import assert_accessible
+from tests.support.web.drawing import long_run
+from tests.support.web.page import awaited, drop, settled, sight, visiting, watching_sight
+from tests.support.web.replay import reopened
+from tests.support.web.server import recorded, scripted, serving, text_of, write_run
+
+CRASH: Final = "20260101-crash"
+LATE: Final = "20260102-late"
+BROKEN: Final = "20260103-broken"
+PHONE: Final = {"viewport": {"width": 390, "height": 844}}
+
+
+@pytest.fixture(scope="module")
+def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
+    """The page, with two good runs and a violated one."""
+    logs = tmp_path_factory.mktemp("logs")
+    write_run(logs, CRASH, recorded("local-crash-after-promise"), title="A node is killed")
+    write_run(logs, LATE, recorded("local-late-proposer"), title="Wanted pear, pushes apple")
+    write_run(logs, BROKEN, scripted("R4-ignores-reported-values"), title="It ignores reports")
+    with serving(logs) as url:
+        yield url
+
+
+def crashed() -> str:
+    """The line at which a node has crashed."""
+    return next(
+        line_id(line)
+        for line in recorded("local-crash-after-promise")
+        if line["event"] == "failpoint_hit"
+    )
+
+
+VIEWS: Final = {
+    "crash and help": (f"#run={CRASH}&at={crashed()}", "?", ".sheet-help .legend"),
+}
+OTHER_VIEWS: Final = {
+    "crash": (f"#run={CRASH}&at={crashed()}", "", ".ring .node.down"),
+    "violated": (f"#run={BROKEN}", "", ".violations"),
+    "compare": (f"#compare=run:{CRASH},run:{LATE}", "", ".compare-told"),
+    "find": (f"#run={CRASH}", "/", "#find-text"),
+}
+"""Elsewhere the tests of each room judge it, and tests/browser/details/test_accessibility.py a violated run on a desk."""
+JUDGED: Final = VIEWS | (OTHER_VIEWS if THOROUGH else {})
+
+
+class TestAxe:
+    @pytest.mark.parametrize(("hash_", "keys", "seen"), JUDGED.values(), ids=JUDGED)
+    def test_on_a_phone(self, visit: Callable[..., Page], hash_: str, keys: str, seen: str) -> None:
+        """Each view stands there before it is judged, and is no wider than the screen."""
+        page = visit(hash_, reduced_motion="reduce", **PHONE)
+        expect(page.locator("h2").first).to_be_visible()
+        for key in keys:
+            page.keyboard.press(key)
+        expect(page.locator(seen).first).to_be_visible()
+        assert_accessible(page)
+        assert page.evaluate("document.documentElement.scrollWidth") <= 390
+
+    def test_from_far_out(self, visit: Callable[..., Page]) -> None:
+        """Where single messages can no longer be told apart."""
+        page = visit(reduced_motion="reduce")
+        drop(page, {"long.jsonl": text_of(long_run(16_000))})
+        expect(page.locator(".happening h2")).to_contain_text("of 16,")
+        page.keyboard.press("f")
+        assert_accessible(page)
+
+
+def swiped(page: Page, places: list[tuple[float, float]]) -> None:
+    """A finger goes down, from place to place, and up."""
+    client = page.context.new_cdp_session(page)
+    (first, *rest) = [{"x": x, "y": y} for x, y in places]
+    client.send("Input.dispatchTouchEvent", {"type": "touchStart", "touchPoints": [first]})
+    for place in rest:
+        client.send("Input.dispatchTouchEvent", {"type": "touchMove", "touchPoints": [place]})
+    client.send("Input.dispatchTouchEvent", {"type": "touchEnd", "touchPoints": []})
+
+
+def box_of(page: Page, selector: str) -> FloatRect:
+    """Where something is, once it has been scrolled to."""
+    found = page.locator(selector).first
+    # A drawing that is due might move it.
+    settled(page)
+    found.scroll_into_view_if_needed()
+    box = found.bounding_box()
+    assert box is not None
+    return box
+
+
+@pytest.fixture(scope="module")
+def phone(browser: Browser, address: str) -> Iterator[Page]:
+    """The page on a phone that knows fingers only."""
+    settings = {"has_touch": True, "is_mobile": True, **PHONE}
+    with visiting(browser, address) as visit:
+        yield visit(f"#run={CRASH}", prepare=watching_sight, **settings)
+
+
+class TestTouch:
+    @pytest.fixture
+    def touched(self, phone: Page) -> Page:
+        """A run there that nobody has touched."""
+        return reopened(phone, f"#run={CRASH}")
+
+    def test_a_finger_scrubs(self, touched: Page) -> None:
+        """A tap leads to a moment, and a finger that is drawn along to a later one."""
+        page = touched
+        scrubber = page.get_by_role("slider", name="Event")
+        box = box_of(page, ".scrubber")
+        y = box["y"] + box["height"] / 2
+        most = int(scrubber.get_attribute("max") or 0)
+        before = scrubber.input_value()
+        page.touchscreen.tap(box["x"] + box["width"] * 0.4, y)
+        expect(scrubber).not_to_have_value(before)
+        settled(page)
+        there = int(scrubber.input_value())
+        assert there == pytest.approx(most * 0.4, abs=most * 0.08)
+        expect(page.locator("#now-title")).to_contain_text(f"event {there + 1} of")
+        # What is told of the moment is longer or shorter than before, and moves what lies below.
+        box = box_of(page, ".scrubber")
+        y, knob = box["y"] + box["height"] / 2, box["x"] + box["width"] * 0.4
+        swiped(page, [(knob + step * box["width"] * 0.1, y) for step in range(4)])
+        awaited(page, f"Number(document.querySelector('.scrubber').value) > {there + most * 0.15}")
+
+    def test_a_finger_drags_the_view(self, touched: Page) -> None:
+        """To the left and back, at the same scale."""
+        page = touched
+        page.keyboard.press("Home")
+        box = box_of(page, "#spacetime")
+        y, right = box["y"] + box["height"] / 2, box["x"] + box["width"] * 0.8
+        left, wide = sight(page)
+        way = [(right - step * 30, y) for step in range(7)]
+        swiped(page, way)
+        awaited(page, f"window.sight[0] > {left + 2}")
+        there = sight(page)
+        assert there[1] == pytest.approx(wide, abs=1)
+        swiped(page, way[::-1])
+        awaited(page, f"window.sight[0] < {there[0] - 2}")
+
+    def test_a_finger_selects_a_node_on_the_ring_and_an_event_in_the_view(
+        self, touched: Page
+    ) -> None:
+        """A tap is a click."""
+        page = touched
+        box = box_of(page, ".ring .node:nth-of-type(3) .body")
+        page.touchscreen.tap(box["x"] + box["width"] / 2, box["y"] + box["height"] / 2)
+        expect(page.locator(".ring .node[aria-pressed=true]")).to_have_count(1)
+        before = page.locator("#now-title").inner_text()
+        canvas = box_of(page, "#spacetime")
+        page.touchscreen.tap(canvas["x"] + canvas["width"] * 0.8, canvas["y"] + 68)
+        expect(page.locator("#now-title")).not_to_have_text(before, use_inner_text=True)

@@ -1,0 +1,159 @@
+"""The page's address: a link leads to a run and its moment, and what is entered last is what is shown."""
+
+import re
+from itertools import pairwise
+
+import pytest
+from playwright.sync_api import Page, Route, expect
+
+from paxos.events import line_id, narrate
+from tests.support.web.page import Visit, choose, settled
+from tests.support.web.replay import moment, place, reopened, run, sentence, shared
+from tests.support.web.server import recorded
+from tests.support.web.tools import CRASH, PARTITION
+
+__all__ = ["shared"]
+
+
+@pytest.fixture(scope="module")
+def address(three_runs: str) -> str:
+    """The page, with the three runs that these tests share."""
+    return three_runs
+
+
+class TestAddress:
+    def test_a_link_restores_the_moment(self, shared: Page, visit: Visit) -> None:
+        """Run, line and instance are in the address."""
+        page = reopened(shared, run(CRASH))
+        for _ in range(5):
+            page.keyboard.press("Shift+ArrowRight")
+        options = page.get_by_label("Instance").locator("option")
+        assert options.count() > 2
+        page.get_by_label("Instance").select_option(index=1)
+        expect(page).to_have_url(re.compile("instance="))
+        other = visit(page.evaluate("location.hash"))
+        expect(other.locator(".sentence")).to_have_text(sentence(page), use_inner_text=True)
+        assert moment(other) == moment(page)
+        chosen = "element => element.value"
+        assert other.get_by_label("Instance").evaluate(chosen) != "0"
+
+    def test_a_changed_address_is_followed(self, shared: Page) -> None:
+        """Someone pastes a link into the open page."""
+        lines = recorded("local-partition")
+        at = place(lines, "value_learned")
+        page = reopened(shared, run(CRASH))
+        expect(page.locator(".sentence")).to_be_visible()
+        page.evaluate("hash => { location.hash = hash; }", run(PARTITION, at=line_id(lines[at])))
+        expect(page.locator(".sentence")).to_have_text(narrate(lines[at]), use_inner_text=True)
+
+    def test_an_address_that_was_just_entered_is_not_written_over(self, visit: Visit) -> None:
+        """The page may be drawn before the browser tells it of the new address."""
+        late = """
+            window.toldOf = new Promise((told) => {
+                window.addEventListener("hashchange", (event) => {
+                    if (event.isTrusted) event.stopImmediatePropagation();
+                    told();
+                });
+            });
+        """
+        page = visit(run(CRASH), prepare=lambda page: page.add_init_script(late))
+        expect(page).to_have_url(re.compile("#run="))
+        entered = run(PARTITION)
+        page.evaluate("hash => { location.hash = hash; }", entered)
+        page.evaluate("window.toldOf")
+        page.keyboard.press("ArrowRight")
+        settled(page)
+        assert page.evaluate("location.hash") == entered
+        page.evaluate("() => { window.dispatchEvent(new HashChangeEvent('hashchange')); }")
+        expect(page.locator(".run-title")).to_contain_text("Three nodes here, two there")
+        page.keyboard.press("End")
+        expect(page).to_have_url(re.compile(f"{entered}&at="))
+
+    def test_whoever_steps_fast_gets_the_address_of_where_they_rest(self, visit: Visit) -> None:
+        """One browser refuses to write it 100 times in half a minute, another forgets to."""
+        noted = """
+            window.writtenMs = [];
+            window.aheadMs = 0;
+            const now = performance.now.bind(performance);
+            performance.now = () => now() + window.aheadMs;
+            const write = history.replaceState;
+            history.replaceState = function (...given) {
+                window.writtenMs.push(performance.now());
+                return write.apply(this, given);
+            };
+        """
+        page = visit(run(CRASH), prepare=lambda page: page.add_init_script(noted))
+        for step in range(45):
+            if step == 40:
+                page.evaluate("window.aheadMs = 15_000")
+            page.keyboard.press("ArrowRight")
+            settled(page)
+        lines = recorded("local-crash-after-promise")
+        at = int(page.get_by_label("Event", exact=True).input_value())
+        expect(page).to_have_url(re.compile(f"{run(CRASH, at=line_id(lines[at]))}$"))
+        written = page.evaluate("window.writtenMs")
+        assert len(written) > 35
+        assert min(late - soon for soon, late in pairwise(written[34:])) > 400
+
+    def test_the_address_that_was_entered_last_is_what_is_shown(self, visit: Visit) -> None:
+        """A run waits for the list of runs; whoever goes elsewhere meanwhile stays there."""
+        held: list[Route] = []
+
+        def hold(route: Route) -> None:
+            held.append(route)
+
+        page = visit("#story=tour", prepare=lambda page: page.route("**/runs.json", hold))
+        page.evaluate("hash => { location.hash = hash; }", run(CRASH))
+        settled(page)
+        title = page.locator(".run-title").inner_text()
+        page.evaluate("() => { location.hash = '#story=tour&instance=1'; }")
+        settled(page)
+        assert len(held) == 1
+        with page.expect_response("**/runs.json"):
+            held[0].continue_()
+        # What it leads to is asked for at once, if at all.
+        page.evaluate("async () => { await fetch('catalogue.json'); }")
+        settled(page)
+        expect(page.locator(".busy")).to_have_count(0)
+        assert page.locator(".run-title").inner_text() == title
+        assert page.evaluate("location.hash").startswith("#story=tour")
+
+    def test_a_sheet_closes_when_a_link_or_a_choice_leads_elsewhere(self, shared: Page) -> None:
+        """It was about what was shown, and its own link would hide the new one."""
+        page = reopened(shared, run(CRASH))
+        sheet = page.locator(".sheet")
+        for name in ("Compare", "Share", "Keys and signs"):
+            choose(page, name)
+            expect(sheet).to_have_count(1)
+            page.evaluate("hash => { location.hash = hash; }", run(PARTITION))
+            expect(page.locator(".run-title")).to_contain_text("Three nodes here, two there")
+            expect(sheet).to_have_count(0)
+            page.evaluate("hash => { location.hash = hash; }", run(CRASH))
+            expect(page.locator(".run-title")).to_contain_text("An acceptor is killed")
+        lines = recorded("local-crash-after-promise")
+        choose(page, "Compare")
+        page.evaluate("hash => { location.hash = hash; }", run(CRASH, at=line_id(lines[9])))
+        expect(page.locator(".sentence")).to_have_text(narrate(lines[9]), use_inner_text=True)
+        expect(sheet).to_have_count(0)
+        choose(page, "Compare")
+        choose(page, "A sandbox")
+        expect(page.locator(".start")).to_be_visible()
+        expect(sheet).to_have_count(0)
+
+    def test_a_broken_link_gets_a_sentence_and_something_to_see(self, shared: Page) -> None:
+        """Nobody is left before an empty page."""
+        page = reopened(shared, "#nonsense=1")
+        expect(page.get_by_role("alert")).to_contain_text("This link leads nowhere")
+        expect(page.locator(".sentence")).to_be_visible()
+
+    def test_a_moment_that_is_not_in_the_run_is_named(self, shared: Page) -> None:
+        """The run is shown all the same."""
+        page = reopened(shared, run(PARTITION, at="n9/1/1"))
+        expect(page.locator(".notice")).to_contain_text("has no event n9/1/1")
+        expect(page.locator(".sentence")).to_be_visible()
+
+    def test_a_link_to_a_run_that_is_gone_says_so(self, visit: Visit) -> None:
+        """And offers the others."""
+        page = visit(run("20200101-gone"))
+        expect(page.get_by_role("alert")).to_contain_text("There is no run 20200101-gone here")
+        expect(page.locator(".runs .run")).to_have_count(3)

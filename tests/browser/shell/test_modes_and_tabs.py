@@ -1,0 +1,209 @@
+"""The page around a run: how it is loaded, its modes, tabs and sheets, and how its sentences are written."""
+
+import re
+from pathlib import Path
+
+import pytest
+from axe_playwright_python.sync_playwright import Axe
+from playwright.sync_api import Browser, Page, Route, expect
+
+from orchestrator.web.files import page_files
+from orchestrator.web.static_site import with_policy
+from tests.support.web.page import MARKUP, Visit, choose, settled, visiting
+from tests.support.web.replay import reopened, run, sentence, shared
+from tests.support.web.tools import PARTITION
+
+__all__ = ["shared"]
+
+
+@pytest.fixture(scope="module")
+def address(three_runs: str) -> str:
+    """The page, with the three runs that these tests share."""
+    return three_runs
+
+
+class TestLoading:
+    """A browser drops what it loads when the machine's networks change."""
+
+    def test_what_was_dropped_is_asked_for_again(self, browser: Browser, address: str) -> None:
+        """A module, one that it imports, and a style sheet: the page comes whole."""
+        lost = ["main.js", "shell/page.js", "style.css"]
+        asked: list[str] = []
+
+        def answer(route: Route) -> None:
+            name = route.request.url.removeprefix(address)
+            asked.append(name)
+            if asked.count(name) == 1:
+                route.abort("failed")
+            else:
+                route.continue_()
+
+        def drop_once(page: Page) -> None:
+            for name in lost:
+                page.route(f"{address}{name}", answer)
+
+        with visiting(browser, address, complains=False) as open_page:
+            page = open_page(run(PARTITION), prepare=drop_once)
+            expect(page.locator(".sentence")).to_be_visible()
+            assert sorted(asked) == sorted([*lost, *lost])
+            expect(page.locator("body")).to_have_css("margin", "0px")
+
+    def test_what_does_not_come_at_all_is_said(self, browser: Browser, address: str) -> None:
+        """With what to do; and then it works."""
+        with visiting(browser, address, complains=False) as open_page:
+            page = open_page(
+                prepare=lambda page: page.route("**/main.js", lambda route: route.abort())
+            )
+            expect(page.get_by_role("alert")).to_contain_text("load the page again")
+            results = Axe().run(page)
+            assert results.violations_count == 0, results.generate_report()
+            page.unroute_all()
+            page.get_by_role("button", name="Load it again").click()
+            expect(page.locator(".sentence")).to_be_visible()
+
+    def test_a_file_that_does_not_fit_is_told_apart(self, browser: Browser, address: str) -> None:
+        """Waiting does not help then."""
+        with visiting(browser, address, complains=False) as open_page:
+            body = "export const header = 1;"
+            page = open_page(
+                prepare=lambda page: page.route(
+                    "**/view/frame.js",
+                    lambda route: route.fulfill(body=body, content_type="text/javascript"),
+                )
+            )
+            expect(page.get_by_role("alert")).to_contain_text("files may be of two versions")
+
+
+class TestNoScript:
+    """No script of the page has come that could say why."""
+
+    SHOWN = "document.getAnimations().forEach(one => one.finish())"
+
+    def test_a_first_script_that_is_lost_is_told_by_the_page(
+        self, browser: Browser, address: str
+    ) -> None:
+        """After a while, with what to do."""
+        page = browser.new_page()
+        page.route("**/boot.js", lambda route: route.abort())
+        page.goto(address)
+        page.evaluate(self.SHOWN)
+        expect(page.get_by_text("load the page again")).to_be_visible()
+        page.close()
+
+    def test_a_page_that_is_opened_as_a_file_says_what_it_needs(
+        self, browser: Browser, tmp_path: Path
+    ) -> None:
+        """Browsers load no module from there; with the policy of a published page, too."""
+        for name, path in page_files().items():
+            (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+            (tmp_path / name).write_bytes(path.read_bytes())
+        index = tmp_path / "index.html"
+        index.write_text(with_policy(index.read_text("utf-8")), "utf-8")
+        page = browser.new_page()
+        page.goto(index.as_uri())
+        page.evaluate(self.SHOWN)
+        expect(page.get_by_text("python3 -m http.server")).to_be_visible()
+        page.close()
+
+
+NO_SITE_DATA = """
+    for (const name of ["localStorage", "sessionStorage"]) {
+        Object.defineProperty(window, name, {
+            get() { throw new DOMException("Access is denied.", "SecurityError"); },
+        });
+    }
+"""
+
+
+def test_a_browser_that_keeps_no_site_data_shows_the_page(visit: Visit) -> None:
+    """Theme and token are kept as long as it is open."""
+    page = visit("#token=given", prepare=lambda page: page.add_init_script(NO_SITE_DATA))
+    expect(page.locator(".say")).not_to_be_empty()
+    theme = page.locator("html").get_attribute("data-theme")
+    page.get_by_role("button", name=re.compile("(Dark|Light) theme")).click()
+    expect(page.locator("html")).not_to_have_attribute("data-theme", str(theme))
+    # Whoever has not chosen follows the system.
+    page.emulate_media(color_scheme="dark" if theme == "light" else "light")
+    page.emulate_media(color_scheme="light" if theme == "light" else "dark")
+    settled(page)
+    expect(page.locator("html")).not_to_have_attribute("data-theme", str(theme))
+    assert page.evaluate("import('./link.js').then(link => link.keptToken())") == "given"
+
+
+class TestShell:
+    def test_without_a_link_a_story_is_shown_at_once(self, visit: Visit) -> None:
+        """And the address leads to it, once a person has begun to go through it."""
+        page = visit()
+        expect(page.locator(".run-title")).to_have_text("Six steps over one run")
+        expect(page.locator("main.mode-story")).to_be_visible()
+        assert page.evaluate("location.hash") == ""
+        page.keyboard.press("End")
+        expect(page).to_have_url(re.compile("#story=tour"))
+
+    def test_a_mode_keeps_what_it_showed(self, shared: Page) -> None:
+        """Going to another one and back loses nothing."""
+        page = reopened(shared, run(PARTITION))
+        for _ in range(4):
+            page.keyboard.press("Shift+ArrowRight")
+        settled(page)
+        said_then = sentence(page)
+        choose(page, "A live cluster")
+        expect(page.locator(".start")).to_contain_text("Watch a live cluster")
+        choose(page, "Back to the recorded run")
+        expect(page.locator(".sentence")).to_have_text(said_then, use_inner_text=True)
+
+    def test_the_side_panels_are_tabs(self, shared: Page) -> None:
+        """One at a time; the arrows go from one to the next."""
+        page = reopened(shared, run(PARTITION))
+        for name in ("Do", "Learn", "Find", "Verdict"):
+            page.get_by_role("tab", name=name).click()
+            expect(page.get_by_role("tab", name=name)).to_have_attribute("aria-selected", "true")
+        page.keyboard.press("ArrowLeft")
+        expect(page.get_by_role("tab", name="Do")).to_be_focused()
+
+    def test_sheets_open_one_at_a_time_and_close_with_escape(self, shared: Page) -> None:
+        """Runs, share, compare, help."""
+        page = reopened(shared, run(PARTITION))
+        for name in ("Another run", "Share", "Compare", "Keys and signs"):
+            choose(page, name)
+            expect(page.locator(".sheet")).to_have_count(1)
+        expect(page.locator(".sheet")).to_contain_text("part the marked nodes from the others")
+        page.keyboard.press("Escape")
+        expect(page.locator(".sheet")).to_have_count(0)
+
+    def test_a_recorded_run_cannot_be_commanded(self, shared: Page) -> None:
+        """It says so, and what can be asked about it."""
+        page = reopened(shared, run(PARTITION))
+        page.get_by_role("tab", name="Do").click()
+        expect(page.locator("#panel")).to_contain_text("This run is recorded")
+        expect(page.locator("#panel pre")).to_contain_text(f"paxos-lab whatif {PARTITION} --at ")
+
+
+SENTENCES = {
+    "Run `make up` first.": ["make up"],
+    "`make up`, else `make demo`": ["make up", "make demo"],
+    "a lone ` is one": [],
+    "``": [""],
+    f"`{MARKUP}`": [MARKUP],
+}
+"""Sentences, and what of each is code."""
+AS_SHOWN = """async (text) => {
+    const { prose } = await import("./shell/prose.js");
+    const { render } = await import("./vendor/lit-html/lit-html.js");
+    const place = document.createElement("p");
+    render(prose(text), place);
+    const codes = [...place.querySelectorAll("code")].map((one) => one.textContent);
+    const tags = [...place.querySelectorAll("*")].map((one) => one.localName);
+    return [codes, place.textContent, tags];
+}"""
+
+
+class TestSentences:
+    def test_commands_in_them_are_shown_as_code(self, shared: Page) -> None:
+        """What stands between backticks; and only text ever comes of it."""
+        page = reopened(shared, run(PARTITION))
+        for text, shown in SENTENCES.items():
+            codes, whole, tags = page.evaluate(AS_SHOWN, text)
+            assert codes == shown
+            assert whole == (text.replace("`", "") if shown else text)
+            assert set(tags) <= {"code"}

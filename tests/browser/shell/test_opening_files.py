@@ -1,0 +1,112 @@
+"""Which run is shown: chosen from the list, dropped or picked as files; and what is said of a file that holds none."""
+
+import re
+from pathlib import Path
+
+import pytest
+from playwright.sync_api import Page, expect
+
+from tests.support.web.page import choose, drop
+from tests.support.web.replay import reopened, run, shared
+from tests.support.web.server import recorded, scripted, text_of, write_run
+from tests.support.web.tools import PARTITION
+
+__all__ = ["shared"]
+
+
+@pytest.fixture(scope="module")
+def address(three_runs: str) -> str:
+    """The page, with the three runs that these tests share."""
+    return three_runs
+
+
+class TestChoosing:
+    def test_a_run_is_chosen_from_the_list(self, shared: Page) -> None:
+        """Each with its title and verdict; then the address leads to it."""
+        page = reopened(shared, "#story=basic")
+        choose(page, "Another run")
+        expect(page.locator(".runs .run")).to_have_count(3)
+        page.locator(".runs").get_by_role("button", name="Three here, two there").click()
+        expect(page.locator(".run-title")).to_contain_text("both sides propose")
+        expect(page.locator(".chooser")).to_have_count(0)
+        expect(page).to_have_url(re.compile(run(PARTITION)))
+
+    def test_another_run_can_be_chosen_afterwards(self, shared: Page) -> None:
+        """The list opens again, and going back is one press of Escape."""
+        page = reopened(shared, run(PARTITION))
+        choose(page, "Another run")
+        page.keyboard.press("Escape")
+        expect(page.locator(".chooser")).to_have_count(0)
+        choose(page, "Another run")
+        page.locator(".runs").get_by_role("button", name="A node is killed").click()
+        expect(page.locator(".run-title")).to_contain_text("killed")
+
+    def test_a_log_can_be_dropped(self, shared: Page) -> None:
+        """It needs no server's knowledge, so no link leads to it."""
+        lines = recorded("local-late-proposer")
+        page = reopened(shared, run(PARTITION))
+        drop(page, {"mine.jsonl": text_of(lines)})
+        expect(page.locator(".run-title")).to_contain_text("late proposer")
+        expect(page.locator(".verdict .chip")).to_have_text("not judged")
+        expect(page).to_have_url(re.compile("^[^#]*$"))
+
+    def test_the_nodes_own_logs_are_merged(self, shared: Page) -> None:
+        """Each node's order kept, and no line before its cause."""
+        lines = recorded("local-late-proposer")
+        nodes = {line["node"] for line in lines}
+        files = {
+            f"{node}.jsonl": text_of([line for line in lines if line["node"] == node])
+            for node in nodes
+        }
+        page = reopened(shared, run(PARTITION))
+        drop(page, files)
+        expect(page.locator(".happening h2")).to_contain_text(f"of {len(lines)}")
+        page.keyboard.press("End")
+        expect(page.locator(".acceptors tbody tr").first).to_contain_text("apple")
+        expect(page.locator(".choice")).to_contain_text("accepted by")
+
+    def test_files_can_be_picked_verdict_and_all(self, shared: Page, tmp_path: Path) -> None:
+        """The keyboard's way to drop a run."""
+        folder = write_run(tmp_path, "picked", scripted("R4-ignores-reported-values"))
+        page = reopened(shared, run(PARTITION))
+        choose(page, "Another run")
+        page.locator("input[type=file]").set_input_files(sorted(folder.iterdir()))
+        expect(page.locator(".verdict > h3").first).to_contain_text("violated")
+
+    @pytest.mark.parametrize(
+        ("name", "text", "expected"),
+        [
+            ("photo.jsonl", "GIF89a\n", "photo.jsonl is no log of Paxos Lab"),
+            ("other.jsonl", '{"level":"info"}\n', "no such event"),
+            ("notes.md", "# Notes\n", "notes.md is no log of Paxos Lab: it is plain text"),
+            ("empty.jsonl", "", "empty.jsonl is empty"),
+            ("history.jsonl", "{}\n", "history.jsonl holds no log"),
+        ],
+    )
+    def test_a_foreign_file_gets_a_sentence(
+        self, shared: Page, name: str, text: str, expected: str
+    ) -> None:
+        """It says what is wrong, and leaves what was shown in place."""
+        page = shared
+        page.keyboard.press("Escape")
+        expect(page.get_by_role("alert")).to_have_count(0)
+        expect(page.locator(".sentence")).to_be_visible()
+        drop(page, {name: text})
+        expect(page.get_by_role("alert")).to_contain_text(expected)
+        expect(page.locator(".sentence")).to_be_visible()
+
+    def test_a_broken_line_is_named(self, shared: Page) -> None:
+        """A log with a hole would tell a false story, so nothing of it is shown."""
+        rows = text_of(recorded("local-late-proposer")).splitlines()
+        rows[16] = rows[16][:40]
+        page = reopened(shared, run(PARTITION))
+        drop(page, {"mine.jsonl": "\n".join(rows) + "\n"})
+        expect(page.get_by_role("alert")).to_contain_text("mine.jsonl is broken at line 17")
+
+    def test_an_unfinished_last_line_is_left_out(self, shared: Page) -> None:
+        """A run that goes on, or was killed, can be watched as far as it has come."""
+        text = text_of(recorded("local-late-proposer"))
+        page = reopened(shared, run(PARTITION))
+        drop(page, {"mine.jsonl": text[:-30]})
+        expect(page.locator(".notice")).to_contain_text("never finished")
+        expect(page.locator(".sentence")).to_be_visible()

@@ -1,0 +1,94 @@
+"""The look: colour for values only, one typeface, whole lines, and the verdict said once."""
+
+import re
+
+import pytest
+from playwright.sync_api import Page, Route, expect
+
+from tests.support.paths import ROOT
+from tests.support.web.page import Visit, awaited, in_both_themes, settled
+from tests.support.web.replay import reopened, shared
+
+__all__ = ["shared"]
+
+WEB = ROOT / "web"
+
+_COLOURED = """() => [...document.querySelectorAll("#page *")].filter(one => {
+    const style = getComputedStyle(one);
+    if (style.getPropertyValue("--of-value") !== "") return false;
+    return [style.color, style.backgroundColor, style.borderLeftColor, style.fill, style.stroke].some(colour => {
+        const parts = colour.match(/[\\d.]+/g)?.slice(0, 3) ?? [0];
+        return Math.max(...parts) - Math.min(...parts) > 40;
+    });
+}).map(one => one.cloneNode().outerHTML)"""
+
+_WRITTEN = """{
+    const draw = CanvasRenderingContext2D.prototype;
+    const { fillText } = draw;
+    window.written = {};
+    draw.fillText = function (...given) {
+        window.written[this.canvas.id] = this.font.includes("Inter") && document.fonts.check(this.font);
+        fillText.apply(this, given);
+    };
+}"""
+"""Keeps of each canvas whether its last text was written in Inter."""
+
+
+def test_each_variable_of_the_styles_is_set() -> None:
+    """A browser passes over one that is not, and says nothing."""
+    styles = "".join(one.read_text("utf-8") for one in [WEB / "style.css", *WEB.glob("*/*.css")])
+    assert set(re.findall(r"var\((--[\w-]+)", styles)) <= set(re.findall(r"(--[\w-]+):", styles))
+
+
+@pytest.mark.browser
+class TestInABrowser:
+    @pytest.mark.parametrize("hash_", ["#story=partition&at=n1/1/42", "#tour=3"])
+    def test_only_values_have_a_colour(self, shared: Page, hash_: str) -> None:
+        """While nothing is broken; a lost message's cross is red."""
+        page = reopened(shared, hash_)
+        expect(page.locator(".acceptors")).to_be_visible()
+        for _ in in_both_themes(page):
+            assert [one for one in page.evaluate(_COLOURED) if '"cross"' not in one] == []
+
+    def test_that_all_is_well_so_far_is_said_once(self, shared: Page) -> None:
+        """The bar speaks of the whole run, and says so."""
+        page = reopened(shared, "#story=partition&at=n1/1/42")
+        expect(page.locator(".rules")).to_be_visible()
+        expect(page.get_by_text("safe so far")).to_have_count(1)
+        expect(page.locator("#tab-verdict .mark")).to_be_hidden()
+        expect(page.locator(".run-bar")).to_contain_text("whole run: safety held")
+
+    def test_reasons_end_at_a_whole_line(self, shared: Page) -> None:
+        """Their room, and each of them, is a whole number of lines high."""
+        page = reopened(shared, "#story=partition&at=n1/1/42")
+        for _ in range(20):
+            page.keyboard.press("ArrowRight")
+            settled(page)
+            rests = page.locator(".detail, .detail > *").evaluate_all(
+                "all => all.map(one => one.offsetHeight % parseFloat(getComputedStyle(one).lineHeight))"
+            )
+            assert set(rests) == {0}
+
+    @pytest.mark.parametrize(
+        ("hash_", "canvas"),
+        [("#story=basic", "spacetime"), ("#compare=story:basic,story:partition", "compare-a")],
+    )
+    def test_lanes_are_drawn_anew_when_the_typeface_comes(
+        self, visit: Visit, hash_: str, canvas: str
+    ) -> None:
+        """However late that is."""
+        held: list[Route] = []
+        page = visit("#story=basic")
+        address = page.url.split("#")[0]
+        page.goto("about:blank")
+        page.add_init_script(_WRITTEN)
+        page.route("**/*.woff2", lambda route: held.append(route))  # noqa: PLW0108 - Playwright marks its handler
+        page.goto(address + hash_, wait_until="domcontentloaded")
+        awaited(page, f"window.written['{canvas}'] === false")
+        settled(page)
+        (route,) = held
+        route.continue_()
+        awaited(page, "document.fonts.status === 'loaded'")
+        page.evaluate("document.fonts.ready.then(() => {})")
+        settled(page)
+        assert page.evaluate("window.written")[canvas]

@@ -1,0 +1,159 @@
+"""The stage from a phone to a projector: nothing is covered or cut, and it shows what it says."""
+
+import os
+import subprocess
+import sys
+from collections.abc import Iterator
+
+import pytest
+from playwright.sync_api import Page, expect
+
+from orchestrator.utils.paths import HOME_VARIABLE
+from orchestrator.web.assets.stories import list_stories
+from tests.support.thorough import THOROUGH
+from tests.support.web.accessibility import assert_accessible, assert_clean
+from tests.support.web.lessons import EXHIBITS
+from tests.support.web.page import Visit
+from tests.support.web.sandbox import played, propose, recipe
+from tests.support.web.server import scripted, serving, write_run
+from tests.support.web.stage import CALM, ON_DISK, SIZES, flaws, guided, node, ready, walk
+
+STORIES = [story["name"] for story in list_stories()] if THOROUGH else ["tour"]
+"""All of them are gone through in CI, and elsewhere the longest."""
+SHARES = min(len(STORIES), 19)
+"""So many tests share them, so that none is long."""
+LONG = ("W" * 200, "a wish of very many words " * 7)
+
+
+@pytest.fixture(scope="module")
+def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
+    """The stories; ten instances on other numbers of nodes; long values; a guest."""
+    logs = tmp_path_factory.mktemp("logs")
+    for nodes in (3, 7, 9):
+        home = tmp_path_factory.mktemp("home")
+        command = [
+            "scenario",
+            "sizes",
+            "--world",
+            "sim",
+            "--nodes",
+            str(nodes),
+            "--seed",
+            "1",
+            "-q",
+        ]
+        subprocess.run(
+            [sys.executable, "-m", "orchestrator", *command],
+            env={**os.environ, HOME_VARIABLE: str(home)},
+            check=True,
+            capture_output=True,
+        )
+        (run,) = (run for run in (home / "logs").iterdir() if not run.is_symlink())
+        run.rename(logs / f"of-{nodes}")
+    for nodes in (5, 9):
+        wishes = [propose(LONG[0], "n1"), propose(LONG[1], "n2")]
+        write_run(logs, f"long-{nodes}", played(recipe(nodes=nodes, commands=wishes))[1])
+    write_run(logs, "guest", scripted("legal-guest"))
+    with serving(logs) as url:
+        yield url
+
+
+@pytest.mark.parametrize("share", range(SHARES))
+@pytest.mark.parametrize("size", SIZES)
+def test_every_stop_of_every_story(visit: Visit, size: str, share: int) -> None:
+    """Each at its own number of nodes; axe looks at its end."""
+    names = STORIES[share::SHARES]
+    page = visit(f"#story={names[0]}", viewport=SIZES[size], **CALM)
+    for name in names:
+        page.evaluate("name => { location.hash = `story=${name}`; }", name)
+        expect(page.locator(f'.title[data-run="{name}"]')).to_be_visible()
+        assert len(walk(page)) > 1
+        assert_clean(page, "light")
+
+
+@pytest.mark.parametrize("nodes", [3, 7, 9])
+@pytest.mark.parametrize("size", SIZES if THOROUGH else ["phone"])
+def test_ten_instances_on_other_numbers_of_nodes(visit: Visit, size: str, nodes: int) -> None:
+    """The ring shows the instance that is spoken of: its disks are counted ten times."""
+    page = visit(f"#run=of-{nodes}", viewport=SIZES[size], **CALM)
+    expect(page.locator("#ring .node")).to_have_count(nodes)
+    assert len({said for said in walk(page) if ON_DISK.match(said)}) == 10
+    assert_accessible(page)
+
+
+@pytest.mark.parametrize("nodes", [5, 9])
+@pytest.mark.parametrize("size", SIZES)
+def test_long_values_are_shortened(visit: Visit, size: str, nodes: int) -> None:
+    """Two neighbours want the longest that one can type."""
+    page = visit(f"#run=long-{nodes}", viewport=SIZES[size], **CALM)
+    assert any("WWW…" in said for said in walk(page))
+
+
+@pytest.mark.parametrize("size", SIZES)
+def test_a_guest_has_a_seat_and_no_disk(visit: Visit, size: str) -> None:
+    """It keeps no log: it is known from what the others say."""
+    page = visit("#run=guest", viewport=SIZES[size], **CALM)
+    assert any(map(ON_DISK.match, walk(page)))
+    expect(node(page, "g1")).to_be_visible()
+    expect(node(page, "g1").locator(".lower, .chord")).to_have_count(0)
+
+
+def test_the_duel_shows_its_messages_on_a_phone(visit: Visit) -> None:
+    """Those of both, with their words; what has been outbid is faint."""
+    page = visit("#tour=2", viewport=SIZES["phone"], **CALM)
+    alive, outbid = set(), set()
+    for place in guided(page):
+        if "/duel/" not in place:
+            break
+        assert flaws(page) == []
+        alive |= {*page.locator("#ring .flight:not(.late) text").all_text_contents()}
+        outbid |= {*page.locator("#ring .flight.late text").all_text_contents()}
+    assert {"apple ?", "pear ?"} <= alive
+    assert "apple ?" in outbid
+
+
+def test_a_phone_shows_what_the_tour_counts(visit: Visit) -> None:
+    """All five have apple: only numbers and dots tell why n5 waits."""
+    page = visit("#tour=4.3", viewport=SIZES["phone"], **CALM)
+    expect(node(page, "n3")).to_contain_text("2.n1")
+    expect(page.locator("#ring .wish .heard")).to_have_count(2)
+
+
+GUIDES = [("tour=1", zoom) for zoom in ([0.5, 1, 2] if THOROUGH else [2])]
+if THOROUGH:
+    GUIDES += [(f"exhibit={name}", 3) for name in EXHIBITS]
+
+
+def projected(visit: Visit, link: str, zoom: float) -> Page:
+    """In full screen at 1920x1080: a browser's zoom makes pixels larger, and fewer."""
+    viewport = {"width": round(1920 / zoom), "height": round(1080 / zoom)}
+    page = visit(f"#{link}", viewport=viewport, device_scale_factor=zoom, **CALM)
+    ready(page)
+    page.keyboard.press("f")
+    expect(page.locator(":root:fullscreen")).to_have_count(1)
+    ready(page)
+    box = page.locator("#ring .rim").bounding_box()
+    assert box is not None
+    assert box["height"] * zoom > 800
+    return page
+
+
+@pytest.mark.parametrize(("link", "zoom"), GUIDES)
+def test_full_screen_cuts_nothing_of_a_guide(visit: Visit, link: str, zoom: float) -> None:
+    """Caption, question, reasons and the way on are in sight, and not by being tiny."""
+    page = projected(visit, link, zoom)
+    sizes = []
+    for _ in guided(page):
+        assert flaws(page) == []
+        size = "one => parseFloat(getComputedStyle(one).fontSize) * one.currentCSSZoom"
+        sizes.append(page.locator(".say").evaluate(size) * zoom)
+    assert len(sizes) > 2
+    assert min(sizes) > 36
+
+
+@pytest.mark.parametrize("zoom", [1, 1.5, 3] if THOROUGH else [3])
+def test_full_screen_cuts_nothing_of_a_story(visit: Visit, zoom: float) -> None:
+    """With its reasons, and with what proves its breach."""
+    page = projected(visit, "story=tour--ignore-accepted", zoom)
+    page.keyboard.press("w")
+    assert len(walk(page)) > 10

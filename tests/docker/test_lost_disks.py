@@ -1,0 +1,131 @@
+"""Containers of which one has lost its container or its disk; and whom control answers."""
+
+import contextlib
+import shutil
+
+import pytest
+
+from node.state.formatting import make_ready
+from orchestrator.backends.docker.cluster import DockerCluster
+from orchestrator.backends.docker.provision import start_majority
+from orchestrator.backends.rpc import Clients
+from orchestrator.backends.state_directory import corrupt_directory
+from orchestrator.utils.paths import HOME_VARIABLE, Places
+from orchestrator.web.live.backend import LabWorld
+from orchestrator.web.live.feed import Bells
+from paxos.storage.segments import segment_name
+from tests.support.docker_lab import lab_that_is_up
+
+SIZE = ("--nodes", "3")
+HERE = (*SIZE, "--world", "docker")
+ASK = """
+import sys, grpc
+from node.wire.control_pb2 import InfoRequest
+from node.wire.control_pb2_grpc import ControlStub
+channel = grpc.insecure_channel(sys.argv[1], [("grpc.enable_http_proxy", 0)])
+print(ControlStub(channel).Info.future(InfoRequest(), timeout=60).code().name)
+"""
+
+pytestmark = [pytest.mark.docker, pytest.mark.timeout(600)]
+
+
+@pytest.fixture(scope="module")
+def lab(tmp_path_factory):
+    """Three nodes that have chosen values. Each test leaves them up, and n1 and n2 voters."""
+    with lab_that_is_up(3, tmp_path_factory.mktemp("home")) as found:
+        found.done("scenario", "sizes", *HERE)
+        yield found
+
+
+def _said(lab, *words):
+    return " ".join(lab.done(*words).split())
+
+
+def _hurt(lab, node, how):
+    with contextlib.closing(DockerCluster(Places(lab.home), 3)) as cluster:
+        cluster.kill(node)
+        cluster.hurt_disk(node, how)
+
+
+def _inside(lab, number, *words):
+    return lab.api.exec_start(
+        lab.api.exec_create(lab.layout.container_name(number), words)
+    ).decode()
+
+
+def test_control_answers_the_lab_and_not_a_peers_container(lab):
+    """Both ask the same of n2."""
+    address = f"{lab.layout.control_address(2)}:7000"
+    assert "PERMISSION_DENIED" in _inside(lab, 1, "python", "-c", ASK, address)
+    cluster = DockerCluster(Places(lab.home), 3)
+    with contextlib.closing(cluster), contextlib.closing(Clients(cluster)) as clients:
+        assert clients.info("n2").node_id == 2
+
+
+def test_a_container_removed_by_hand_stays_out_and_the_others_are_asked(lab):
+    """Until `up` makes it anew."""
+    lab.api.remove_container(lab.layout.container_name(3), force=True)
+    status = lab.json("status")
+    assert status["links"] == {"ready": ["n1-n2"], "missing": []}
+    assert [(out["node"], out["next"]) for out in status["out"]] == [("n3", "make up NODES=3")]
+    assert lab.json("state")["instances"][-1]["nodes"]["n1"]["memory"]
+    assert "n1" in lab.done("logs", *HERE, "--no-follow")
+    live = LabWorld(Places(lab.home), "docker", 3).begin(Bells())
+    with contextlib.closing(live.live.feed):
+        live.command({"propose": {"at": "n1", "value": "apple"}})
+        assert not live._played.operations.await_all(("apple",), 60)
+        live.command({"isolate": "n1"})
+        ended = live.end()
+    assert (ended["verdict"], ended["is_undone"]) == ("ok", True)
+    assert not start_majority(Places(lab.home), 3, print).out
+
+
+def test_a_foreign_disk_never_serves_and_its_own_may_be_put_back(lab, tmp_path):
+    """Neither a scenario nor `up` lets its node write a line."""
+    make_ready(tmp_path, lab.layout.project, (1, 2, 3))
+
+    def swap(disk):
+        shutil.move(disk, tmp_path / "between")
+        shutil.move(tmp_path / "n3", disk)
+        (tmp_path / "between").rename(tmp_path / "n3")
+
+    _hurt(lab, "n3", swap)
+    lines = lab.api.logs(lab.layout.container_name(3), stderr=False)
+    for words in (("scenario", "sizes", *HERE), ("up", *SIZE)):
+        assert "n3 stays out: its disk is of another cluster" in _said(lab, *words)
+    assert lab.api.logs(lab.layout.container_name(3), stderr=False) == lines
+    _hurt(lab, "n3", swap)
+    assert "n3 was down and is started" in _said(lab, "scenario", "sizes", *HERE)
+
+
+def test_a_damaged_disk_is_kept_aside_and_its_node_comes_back_without_a_vote(lab, tmp_path):
+    """Only by its own lab's hand; and the old disk is not taken for the state."""
+    before = lab.json("status")["nodes"][2]["incarnation"]
+    _hurt(lab, "n3", corrupt_directory)
+    assert "n3 stays out: its disk is damaged" in _said(lab, "up", *SIZE)
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv(HOME_VARIABLE, str(tmp_path))
+        assert "belongs to the lab in" in lab.run("recover", "n3", *HERE).stderr
+    told = _said(lab, "recover", "n3", *HERE)
+    assert f"aside-1/ of the volume {lab.layout.volume_name(3)}" in told
+    assert segment_name(1) in _inside(lab, 3, "ls", "/state/aside-1")
+    n3 = lab.json("state")["nodes"][2]
+    assert (n3["condition"], n3["incarnation"], n3["remark"]) == ("running", before + 1, "")
+    assert "n3 never votes" in _said(lab, "scenario", "sizes", *HERE)
+
+
+def test_a_removed_volume_stays_out_until_it_is_recovered_above_what_peers_know(lab):
+    """Its own log is gone, and no run knows its last start."""
+    name = lab.layout.container_name(3)
+    lab.api.kill(name)
+    lab.api.wait(name)
+    start_majority(Places(lab.home), 3, print)
+    before = lab.json("status")["nodes"][2]["incarnation"]
+    lab.api.remove_container(name, force=True)
+    lab.api.remove_container(f"{lab.layout.project}_format")
+    lab.api.remove_volume(lab.layout.volume_name(3))
+    told = _said(lab, "up", *SIZE)
+    assert "n3 stays out: its disk is lost. `make recover NODE=n3 NODES=3`" in told
+    assert f"as incarnation {before + 1}." in _said(lab, "recover", "n3", *HERE)
+    status = lab.json("status")
+    assert (status["out"], status["never_vote"], status["can_choose"]) == ([], ["n3"], True)

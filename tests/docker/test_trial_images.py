@@ -1,0 +1,273 @@
+"""``try --image``: strangers' programs in containers, on images made of the node's."""
+
+import contextlib
+import json
+import re
+import signal
+import socket
+import socketserver
+import subprocess
+import sys
+import threading
+import time
+from ipaddress import IPv4Network
+from pathlib import Path
+
+import pytest
+
+from orchestrator.backends.docker import trial_resources
+from orchestrator.backends.docker.images import build_images
+from orchestrator.cli.commands.trial import PARTS
+from orchestrator.trial import image
+from orchestrator.trial.cluster import checks, schedules
+from orchestrator.trial.cluster.world import RelayedWorld
+from orchestrator.trial.report import Outcome
+from orchestrator.trial.runner import Part
+from orchestrator.trial.targets.base import MEMBERS, Trouble
+from orchestrator.trial.targets.forwarder import Forwarder
+from orchestrator.utils import paths
+from tests.support.docker_lab import PROJECT, lab_of
+from tests.support.trial import programs
+from tests.support.trial.patched_node import whole_node
+
+AS_USER, AS_ROOT = f"{PROJECT}/own:user", f"{PROJECT}/own:root"
+LIMIT_S = 120
+# The node's image has the stubs, and no compiler.
+STUBS = (
+    'pb, rpc = grpc.protos_and_services("paxos.proto")',
+    "from node.wire import paxos_pb2 as pb, paxos_pb2_grpc as rpc",
+)
+CALL = """import os, socket, sys
+host, port = dict(it.split("=") for it in os.environ["PAXOS_ACCEPTORS"].split(","))[sys.argv[1]].split(":")
+way = socket.create_connection((host, port), 20)
+print(way.recv(5).decode())"""
+HOLD = f"""import sys
+from orchestrator.interrupts import interruptible
+from orchestrator.own.image import opened
+with interruptible(), opened({AS_ROOT!r}) as program, program.node() as node:
+    node.start()
+    node.pause()
+    print("up", flush=True)
+    sys.stdin.read()"""
+
+
+@pytest.fixture(scope="module")
+def built(tmp_path_factory):
+    """A lab, and two images with all programs; each runs the correct acceptor."""
+    folder = tmp_path_factory.mktemp("image")
+    texts = {"acceptor": (programs.EXAMPLES / "acceptor.py").read_text()}
+    texts["frame"] = (programs.EXAMPLES / "skeletons/python/acceptor.py").read_text()
+    for name, patches in {"whole": (), "small_quorum": ("small quorum",)}.items():
+        whole_node(folder, *patches)
+        texts[name] = (folder / "patched_node.py").read_text()
+    texts["mute"] = texts["whole"].replace(
+        "insecure_channel(address)", 'insecure_channel("unix:x")'
+    )
+    for name, text in texts.items():
+        (folder / f"{name}.py").write_text(text.replace(*STUBS))
+        (folder / f"{name}.py").chmod(0o644)
+    with lab_of(3, tmp_path_factory.mktemp("home")) as lab, contextlib.ExitStack() as held:
+        build_images(paths.PROJECT, print)
+        first = f'FROM {lab.layout.image}\nCOPY *.py ./\nENTRYPOINT ["python", "acceptor.py"]\n'
+        for tag, text in {AS_USER: first, AS_ROOT: f"{first}USER 0\nVOLUME /more\n"}.items():
+            (folder / "Dockerfile").write_text(text)
+            subprocess.run(["docker", "build", "-qt", tag, folder], check=True, timeout=LIMIT_S)
+            held.callback(lab.api.remove_image, tag)
+        yield lab
+
+
+def made(api):
+    """What trials of the tests have on the engine."""
+    names = [one["Names"][0][1:] for one in api.containers(all=True)]
+    names += [one["Name"] for one in api.networks() + (api.volumes()["Volumes"] or [])]
+    return {name for name in names if name.startswith(f"{PROJECT}_try-")}
+
+
+@pytest.fixture
+def lab(built):
+    """No test leaves anything behind."""
+    yield built
+    assert not made(built.api)
+
+
+def played(name, tag, *words):
+    """What comes of a part."""
+    (part,) = (part for part in PARTS if part.name == name)
+    with image.opened(tag, words) as program:
+        serves = {"Prepare", "Accept", "Propose", "Learn"}
+        return program.guarded(part).play(programs.trial(program, serves))
+
+
+@pytest.fixture
+def relay():
+    """The address of a server that says hello."""
+
+    class Hello(socketserver.BaseRequestHandler):
+        def handle(self):
+            self.request.sendall(b"hello")
+
+    with socketserver.TCPServer(("127.0.0.1", 0), Hello) as server:
+        threading.Thread(target=server.serve_forever, args=(0.01,)).start()
+        yield f"127.0.0.1:{server.server_address[1]}"
+        server.shutdown()
+
+
+@pytest.mark.docker
+@pytest.mark.timeout(600)
+class TestOnTheEngine:
+    @pytest.mark.usefixtures("lab")
+    @pytest.mark.parametrize("tag", [AS_USER, AS_ROOT])
+    def test_a_correct_acceptor_is_kept(self, tag):
+        """Whoever the image runs as can write the volume, and it outlives kills."""
+        result = played("acceptor.sequences", tag)
+        assert result.outcome is Outcome.KEPT, result
+
+    def test_a_broken_acceptor_is_caught(self, lab):
+        """By the command, and its run says where it was played."""
+        done = lab.run(
+            "try", "--json", "--time=300", "--image", AS_USER, "--", "python", "frame.py"
+        )
+        assert done.returncode == 1, done.stdout + done.stderr
+        first = json.loads(done.stdout)["parts"][0]
+        assert first["outcome"] == "broken"
+        assert lines_of(first["run"], "run_started")[0]["world"] == "docker"
+
+    @pytest.mark.usefixtures("lab")
+    @pytest.mark.parametrize("name", ["killed", "power", "overwrite"])
+    def test_what_a_container_hides_is_not_judged(self, name):
+        """Not kept, then, for an acceptor that keeps nothing."""
+        result = played(f"acceptor.{name}", AS_USER, "python", "frame.py")
+        assert result.outcome is Outcome.NOT_JUDGED
+        assert result.detail
+
+    @pytest.mark.parametrize(("name", "outcome"), [("whole", "kept"), ("small_quorum", "broken")])
+    def test_whole_nodes_are_parted_by_their_cables(self, lab, name, outcome, monkeypatch):
+        """Two halves of two: the engine itself tells that each has the cable to its mate alone."""
+        mend, cables = RelayedWorld.mend, []
+
+        def look_and_mend(*arguments):
+            for one in lab.api.containers(filters={"name": program.rack.name}):
+                node = one["Names"][0].rpartition("_")[2][:2]
+                networks = one["NetworkSettings"]["Networks"]
+                cables.extend(f"{node} {it[-2:]}" for it in networks if "_to-" in it)
+            return mend(*arguments)
+
+        monkeypatch.setattr(RelayedWorld, "mend", look_and_mend)
+        halves = [play for play in schedules.traps(10) if play.name == "two halves"]
+        part = Part("", lambda it: checks.judge(it, "traps", 4, halves), 1, {"Propose"})
+        with image.opened(AS_USER, ["python", f"{name}.py"]) as program:
+            result = program.guarded(part).play(programs.trial(program))
+        assert result.outcome == outcome, result
+        assert sorted(cables) == ["n1 n2", "n2 n1", "n3 n4", "n4 n3"]
+        assert lines_of(result.run, "fault_applied")[0]["mechanism"] == "cable"
+
+    def test_a_cable_is_really_out_and_stays_out_through_a_kill(self, lab, relay):
+        """No gate stands here: only the engine can keep the call from the relay."""
+        with image.opened(AS_USER, ["sleep", "600"]) as program, program.node() as node:
+
+            def reaches(peer):
+                call = lab.api.exec_create(node.container_name, ["python", "-c", CALL, peer])
+                return lab.api.exec_start(call) == b"hello\n"
+
+            node.start(dict.fromkeys(MEMBERS, relay))
+            assert reaches("n2")
+            node.unplug("n2")
+            node.kill()
+            node.start(dict.fromkeys(MEMBERS, relay))
+            found = lab.api.inspect_container(node.container_name)["NetworkSettings"]["Networks"]
+            assert {name.rpartition("_")[2] for name in found} == {"control", "to-n3"}
+            assert [peer for peer in MEMBERS if reaches(peer)] == ["n1", "n3"]
+            node.plug("n2")
+            assert reaches("n2")
+
+    def test_a_container_is_confined_and_published_on_loopback(self, lab):
+        """And a volume that its image asks for goes with it."""
+        with image.opened(AS_ROOT) as program, program.node() as node:
+            node.start()
+            found = lab.api.inspect_container(node.container_name)
+            node.pause()
+            node.kill()
+            assert node.ended() == "was killed"
+        host, ports = found["HostConfig"], found["NetworkSettings"]["Ports"]
+        assert (host["ReadonlyRootfs"], host["CapDrop"]) == (True, ["ALL"])
+        assert [at["HostIp"] for port in ports.values() for at in port] == ["127.0.0.1"]
+        volumes = {mount["Name"] for mount in found["Mounts"]}
+        assert len(volumes) == 2
+        assert not volumes & {one["Name"] for one in lab.api.volumes()["Volumes"] or []}
+
+    @pytest.mark.parametrize("end", ["Ctrl-C", "next run", "clean"])
+    def test_an_ended_lab_leaves_nothing_and_a_living_one_is_left_alone(self, lab, end):
+        """What a killed one left goes with the next trial, or by ``clean``."""
+        pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
+        with subprocess.Popen([sys.executable, "-c", HOLD], **pipes) as other:
+            assert other.stdout.readline() == b"up\n"
+            theirs = made(lab.api)
+            with image.opened(AS_USER) as beside:
+                beside.rack.control()
+            assert made(lab.api) == theirs != set()
+            other.send_signal(signal.SIGINT if end == "Ctrl-C" else signal.SIGKILL)
+            other.wait(LIMIT_S)
+        assert bool(made(lab.api)) == (end != "Ctrl-C")
+        if end == "clean":
+            assert min(theirs) in lab.done("clean", "--nodes", "3", "--force")
+        elif end == "next run":
+            with image.opened(AS_USER):
+                assert not made(lab.api)
+
+    @pytest.mark.usefixtures("lab")
+    def test_a_program_that_does_not_start_is_quoted(self):
+        """With its exit code."""
+        with image.opened(AS_USER, ["python", "absent.py"]) as program, program.node() as node:
+            node.start()
+            with pytest.raises(Trouble, match="ended with exit code 2") as caught:
+                node.await_ready(time.monotonic() + LIMIT_S)
+        assert "absent.py" in caught.value.output
+
+    def test_no_such_image(self, lab):
+        """None is pulled."""
+        done = lab.run("try", "--image", f"{PROJECT}/absent")
+        assert done.returncode == 2
+        assert "has no image" in done.stderr
+
+    @pytest.mark.usefixtures("lab")
+    def test_an_engine_whose_networks_are_elsewhere_accuses_nobody(self, monkeypatch):
+        """As in Docker Desktop's virtual machine: the bridge's address is not this machine's."""
+        elsewhere = trial_resources.Network("elsewhere", IPv4Network("10.219.255.224/27"))
+        monkeypatch.setattr(trial_resources.TrialResources, "towards", lambda *_: elsewhere)
+        with pytest.raises(Trouble, match="cannot reach the lab's relays"):
+            played(PARTS[-1].name, AS_USER, "python", "whole.py")
+
+    @pytest.mark.usefixtures("lab")
+    def test_a_node_whose_calls_never_come_is_not_accused(self, monkeypatch):
+        """The lab cannot tell it from one behind a firewall."""
+        monkeypatch.setattr(image, "_CALL_LIMIT_S", 1)
+        with pytest.raises(Trouble, match="firewall"):
+            played(PARTS[-1].name, AS_USER, "python", "mute.py")
+
+
+def lines_of(run, event):
+    """The lines of a kind in a run's folder."""
+    rows = (row for file in Path(run).glob("*.jsonl") for row in file.read_text().splitlines())
+    return [line for line in map(json.loads, rows) if line["event"] == event]
+
+
+@pytest.mark.parametrize(
+    ("name", "said"), [("mine", "no Docker engine.*try -- COMMAND"), ("", "--image is empty")]
+)
+def test_without_an_engine_or_a_name_nothing_runs(name, said, monkeypatch, tmp_path):
+    """Least of all on this machine; the advice is that of ``try``, which has no WORLD."""
+    monkeypatch.setenv("DOCKER_HOST", f"unix://{tmp_path}/none")
+    words = [sys.executable, "-m", "orchestrator", "try", "--image", name, "--", "true"]
+    done = subprocess.run(words, capture_output=True, text=True, timeout=LIMIT_S, check=False)
+    assert done.returncode == 2
+    assert re.search(said, " ".join(done.stderr.split()))
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="only there does the lab open doors")
+@pytest.mark.parametrize(("caller", "heard"), [("127.0.0.1", b"hello"), ("127.0.0.2", b"")])
+def test_a_door_lets_in_its_caller_alone(relay, caller, heard):
+    """Whoever comes from another address gets nothing of the relay."""
+    with contextlib.closing(Forwarder("127.0.0.1", caller, relay)) as door:
+        host, port = door.address.split(":")
+        with socket.create_connection((host, port), LIMIT_S) as way:
+            assert way.recv(5) == heard

@@ -1,0 +1,341 @@
+"""The command line as a user meets it: the demo, its story, and every way to end."""
+
+import functools
+import json
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import Any, Final
+
+import pytest
+
+from orchestrator.__main__ import DEMO, app, main
+from orchestrator.cli.commands import scenario
+from orchestrator.scenarios import catalog
+from orchestrator.scenarios.files import read_scenario
+from tests.support.paths import ROOT
+
+LIMIT_S: Final = 500
+NOBODY: Final = 65534
+ESCAPE: Final = "\x1b"
+
+# A whole demo takes its time on a busy machine.
+pytestmark = pytest.mark.timeout(600)
+
+
+def lab(
+    *words: str, home: Path, cwd: Path = ROOT, user: int | None = None, **variables: str
+) -> "subprocess.CompletedProcess[str]":
+    """Run the command line, and wait for its end."""
+    kept = {name: text for name, text in os.environ.items() if name not in {"NO_COLOR", "WORLD"}}
+    return subprocess.run(
+        [sys.executable, "-m", "orchestrator", *words],
+        cwd=cwd,
+        user=user,
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        text=True,
+        env={**kept, "PAXOS_LAB_HOME": str(home), **variables},
+        timeout=LIMIT_S,
+        check=False,
+    )
+
+
+Called = Callable[..., tuple[int, str, str]]
+
+
+@pytest.fixture
+def call(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> Called:
+    """Run the command line in this process: its exit code, and what it printed on both ways."""
+    monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
+    monkeypatch.delenv("WORLD", raising=False)
+
+    def called(*words: str) -> tuple[int, str, str]:
+        try:
+            main(words)
+        except SystemExit as ended:
+            return int(ended.code or 0), *capsys.readouterr()
+        return 0, *capsys.readouterr()
+
+    return called
+
+
+@pytest.fixture(scope="module")
+def copy() -> Iterator[Path]:
+    """The project in a path with blanks, readable by everybody."""
+    with tempfile.TemporaryDirectory() as folder:
+        top = Path(folder)
+        top.chmod(0o755)
+        project = top / "a path with blanks"
+        project.mkdir()
+        for name in ("orchestrator", "node", "paxos", "scenarios"):
+            ignored = shutil.ignore_patterns("__pycache__")
+            shutil.copytree(ROOT / name, project / name, ignore=ignored)
+        yield project
+
+
+@pytest.fixture(scope="module")
+def first(copy: Path) -> "subprocess.CompletedProcess[str]":
+    """The first demo of a fresh copy."""
+    return lab("demo", home=copy, cwd=copy)
+
+
+def instances_of(home: Path) -> list[int]:
+    """The instances of every run."""
+    tables = [json.loads(path.read_text()) for path in home.glob("logs/2*/run.json")]
+    return [number for table in tables for number in table["instances"].values()]
+
+
+def test_the_demo_shows_every_headline_scenario_and_ends_with_the_verdict(
+    first: "subprocess.CompletedProcess[str]", copy: Path
+) -> None:
+    """In a path with blanks: exit code 0, one table, and where the logs and disks are."""
+    assert first.returncode == 0, first.stdout + first.stderr
+    table = first.stdout.split("as expected", 1)[1]
+    for name in DEMO:
+        assert name in table
+        assert f"{name}, 5 nodes, local" in first.stdout
+    assert "Safety held: 9 rules over" in table
+    assert "Logs:" in table
+    assert "state/local/5" in table
+    assert not first.stderr
+    assert (copy / "logs" / "latest" / "verdict.json").is_file()
+
+
+def test_the_demo_tells_who_lost_who_gave_up_and_what_is_lacking(
+    first: "subprocess.CompletedProcess[str]",
+) -> None:
+    """The sentences that the lesson is made of, in plain words."""
+    told = " ".join(first.stdout.split())
+    for sentence in (
+        "n5 wanted 'pear' but must push 'apple'",
+        "n5 tells its client: 'apple' is chosen; your value 'pear' is not.",
+        "promise 1.n5. They refuse 1.n1 from now on.",
+        "and needs 3; no promise came from n3, n4 and n5.",
+        "n3 reads from disk: promised 1.n5, accepted nothing.",
+        "n3, n4 and n5 killed: exit code 137 (SIGKILL).",
+        "The network is partitioned: n1, n2, n3 | n4, n5; all 12 probes over it failed.",
+    ):
+        assert sentence in told, sentence
+
+
+def test_the_demo_fits_two_screens_and_ends_with_verdict_and_next_step(
+    first: "subprocess.CompletedProcess[str]",
+) -> None:
+    """Of 44 rows each: who reads it is to see what decided, and then how it ended."""
+    rows = first.stdout.splitlines()
+    assert len(rows) <= 2 * 44
+    assert rows[-2].startswith("Safety held: 9 rules over ")
+    assert rows[-1].startswith("Next: ")
+    # With containers up, the same command without the world shows those.
+    assert "`make state WORLD=local` reads them." in first.stdout
+
+
+def test_what_is_told_fits_80_columns_and_a_pipe_gets_no_escape(
+    first: "subprocess.CompletedProcess[str]",
+) -> None:
+    """A pipe is no terminal. A path or a command may stand out, for it is in one piece."""
+    assert ESCAPE not in first.stdout
+    sentences = [row for row in first.stdout.splitlines() if not row.startswith(("Logs", "Disks"))]
+    assert max(len(row) for row in sentences) <= 80
+
+
+def test_its_scenarios_run_again_on_the_same_disks(
+    first: "subprocess.CompletedProcess[str]", copy: Path
+) -> None:
+    """Fresh instances above all that any node has heard of; nothing is wiped."""
+    assert first.returncode == 0
+    again = lab("scenario", DEMO[0], "--world", "local", home=copy, cwd=copy)
+    assert again.returncode == 0, again.stdout + again.stderr
+    assert len(instances_of(copy)) > len(DEMO)
+    numbers = instances_of(copy)
+    assert sorted(numbers) == list(range(1, len(numbers) + 1))
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can become another user")
+def test_the_demo_needs_no_root(copy: Path) -> None:
+    """Nobody can run it, with state and logs in a folder of their own."""
+    try:
+        subprocess.run([sys.executable, "-c", ""], user=NOBODY, check=True, capture_output=True)
+    except (OSError, subprocess.CalledProcessError):
+        pytest.skip("this Python lies where only root can read it")
+    with tempfile.TemporaryDirectory() as home:
+        os.chown(home, NOBODY, NOBODY)
+        run = lab("demo", home=Path(home), cwd=copy, user=NOBODY, HOME=home)
+        assert run.returncode == 0, run.stdout + run.stderr
+
+
+def test_json_is_for_programs(tmp_path: Path, call: Called) -> None:
+    """One object a run, with the verdict's keys, and nothing else on standard output."""
+    code, told, complaint = call("scenario", "basic", "--world", "local", "--json")
+    assert code == 0, complaint
+    (entry,) = json.loads(told)
+    keys = {
+        "verdict",
+        "scenario",
+        "world",
+        "rules",
+        "chosen",
+        "violations",
+        "unknown",
+        "expectations",
+    }
+    assert entry.keys() >= keys
+    assert entry["exit_code"] == 0
+    assert all(one["met"] for one in entry["expectations"])
+    folder = Path(entry["folder"])
+
+    # The same folder, judged again; then without a node's log; then no log at all.
+    assert call("check", str(folder))[0] == 0
+    code, told, _ = call("check")
+    assert code == 0
+    assert told.startswith(f"Run: {folder.name}\n")
+    (folder / "n2.jsonl").unlink()
+    code, unknown, _ = call("check", str(folder), "--json")
+    assert (code, json.loads(unknown)["verdict"]) == (3, "unknown")
+    code, _, complaint = call("check", str(tmp_path / "none"))
+    assert code == 2
+    assert complaint.startswith("error: ")
+
+
+def test_a_violation_ends_with_1_and_quotes_its_evidence(tmp_path: Path, call: Called) -> None:
+    """A broken variant is loud about being unsafe, and caught.
+
+    What such a node wrote must never become the past of a correct one: its disks are apart.
+    """
+    code, told, _ = call("scenario", "basic", "--variant", "reply-before-write")
+    assert code == 1
+    assert "UNSAFE" in told
+    assert "R6 (a) durable before reply" in told
+    assert [path.name for path in (tmp_path / "state" / "local").iterdir()] == [
+        "5-reply-before-write"
+    ]
+    # Its own scenario says which rule it is to break.
+    code, told, _ = call("scenario", "reply-before-write", "--world", "sim")
+    assert code == 1
+    assert "Caught: R6 was broken first" in told
+
+
+def test_what_is_broken_on_purpose_leaves_logs_alone(
+    tmp_path: Path, call: Called, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Nobody needs the disks of some forty clusters; the end says where the logs are."""
+    monkeypatch.setattr(
+        scenario, "broken_names", lambda: ["one-promise-shortest", "sync-lies-shortest"]
+    )
+    code, told, _ = call("broken")
+    assert code == 0
+    caught, logs, step = told.splitlines()[-3:]
+    assert caught == "2 of 2 caught."
+    assert logs.startswith("Logs: ")
+    assert logs.endswith("logs")
+    assert step.startswith("Next: ")
+    assert len([path for path in (tmp_path / "logs").iterdir() if not path.is_symlink()]) == 2
+    assert list((tmp_path / "state" / "local").iterdir()) == []
+
+
+@pytest.mark.parametrize(
+    ("words", "part"),
+    [
+        (("scenario", "partitoin"), "no scenario 'partitoin'; did you mean partition?"),
+        (("scenario", "moon"), "there is no scenario 'moon'; there are: basic, "),
+        (("scenario", "none.yaml"), "none.yaml cannot be read"),
+        (("scenario", "basic", "--world", "local", "--nodes", "3"), "written for 5 nodes"),
+        (("scenario", "basic", "--world", "moon"), "'moon' is not one of"),
+        (("scenario",), "Missing argument 'NAME'"),
+        (("demo", "--nodes", "4"), "'4' is not one of"),
+        (("demo", "--nodes", "3"), "basic is written for 5 nodes, not for 3"),
+        (("nonsense",), "No such command 'nonsense'"),
+    ],
+)
+def test_a_wrong_call_ends_with_2_and_a_sentence(
+    call: Called, words: tuple[str, ...], part: str
+) -> None:
+    """No traceback, and what to type instead."""
+    code, _, complaint = call(*words)
+    assert code == 2
+    assert part in complaint
+    assert "Traceback" not in complaint
+
+
+def test_of_many_scenarios_those_that_fit_are_played(call: Called) -> None:
+    """Most are written for five nodes; that is said, and no reason to end."""
+    code, told, _ = call("scenarios", "--world", "sim", "--nodes", "9")
+    assert code == 0
+    assert "Left out, for they need another number of nodes: basic, " in told
+    assert "Safety held" in told
+
+
+def test_of_many_runs_one_row_says_where_the_disks_are(
+    call: Called, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Those that a run hurt are its own, and no command reads them."""
+    monkeypatch.setattr(catalog, "scenario_names", lambda: ["basic", "disk-faults"])
+    code, told, _ = call("scenarios", "--world", "local")
+    assert code == 0
+    assert told.count("Disks: ") == 1
+    assert "`make state WORLD=local` reads them." in told
+
+
+def test_help_says_what_every_command_does() -> None:
+    """Each has a sentence, and the exit codes are explained."""
+    context: Any = app.make_context("paxos-lab", [], resilient_parsing=True)
+    for name in app.list_commands(context):
+        command = app.get_command(context, name)
+        assert command is not None
+        assert command.help, f"{name} has no help"
+        # Some are loaded when they are called.
+        loaded = command.make_context(name, [], parent=context, resilient_parsing=True).command
+        assert loaded.help, f"{name} has no help of its own"
+    text = context.get_help()
+    assert "Exit codes: 0 safety held" in text
+    assert max(len(row) for row in text.splitlines()) <= 80
+    assert "..." not in text.partition("Commands:")[2]
+
+
+def test_the_list_shows_scenarios_and_what_breaks_them(
+    call: Called, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """In words, and as JSON."""
+    # To read all files takes longer than all else here.
+    monkeypatch.setattr(
+        "orchestrator.cli.commands.scenario.read_scenario", functools.cache(read_scenario)
+    )
+    assert "late-proposer" in call("list")[1]
+    entries = json.loads(call("list", "--json")[1])
+    assert {entry["breaks"] for entry in entries} == {
+        None,
+        *(f"R{number}" for number in range(1, 8)),
+    }
+
+
+@pytest.mark.parametrize("shell", ["bash", "zsh", "fish"])
+def test_a_shell_is_given_what_it_needs(call: Called, shell: str) -> None:
+    """`paxos-lab completion SHELL` prints it."""
+    code, script, _ = call("completion", shell)
+    assert code == 0
+    assert "_PAXOS_LAB_COMPLETE" in script
+
+
+@pytest.mark.parametrize(
+    ("typed", "completed"),
+    [
+        ("scenario crash-m", ["plain,crash-minority", "plain,crash-majority"]),
+        ("explore --whole", ["plain,--whole-steps"]),
+    ],
+)
+def test_shells_complete_names_and_flags(tmp_path: Path, typed: str, completed: list[str]) -> None:
+    """Names come from the folder of scenarios, flags from a command that is loaded for it."""
+    asked = lab(
+        home=tmp_path,
+        _PAXOS_LAB_COMPLETE="bash_complete",
+        COMP_WORDS=f"paxos-lab {typed}",
+        COMP_CWORD="2",
+    )
+    assert asked.stdout.split() == completed

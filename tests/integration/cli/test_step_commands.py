@@ -1,0 +1,306 @@
+"""A cluster that stays, and the verbs of a scenario as commands."""
+
+import fcntl
+import json
+import os
+import re
+import shlex
+import shutil
+import signal
+import socket
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+from click.shell_completion import ShellComplete
+from playwright.sync_api import expect
+
+from orchestrator.admin.live_client import LiveClient, holders, noted
+from orchestrator.cli.commands.steps import command_of, in_own_words, step_of
+from orchestrator.cli.main import app
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import HOME_VARIABLE, Places
+from paxos.scenario import Names, ScenarioError, read_step, verbs
+from paxos.scenario.verb import Place
+from tests.support.paths import ROOT
+from tests.support.terminal import ended, play_by_hand, terminal_in
+from tests.support.web.page import visiting
+from tests.support.web.server import Listener, lab_web
+
+UP = "up --world local --nodes 3"
+
+
+@pytest.fixture
+def terminal(tmp_path, monkeypatch):
+    """Nothing is up yet."""
+    monkeypatch.setenv("DOCKER_HOST", "unix:///nowhere/docker.sock")
+    with terminal_in(tmp_path) as found:
+        yield found
+
+
+@pytest.fixture(scope="module")
+def up(tmp_path_factory):
+    """Three nodes, started by two commands at once; each test leaves them whole."""
+    with terminal_in(tmp_path_factory.mktemp("home")) as found:
+        for process in [found.begin(UP), found.begin(UP)]:
+            ended(process)
+        assert len(holders(Places(found.home))) == 1
+        yield found
+
+
+def test_every_verb_is_a_command_and_none_hides_another():
+    """The help has them in a section of their own."""
+    wanted = {*verbs.allowed(Place.FILE), *verbs.allowed(Place.LIVE)}
+    section = app.make_context("lab", [], resilient_parsing=True).get_help().split("By hand")[1]
+    listed = set(re.findall(r"^  (\S+)", section, flags=re.MULTILINE))
+    assert listed == {name.replace("_", "-") for name in wanted}
+    assert listed.isdisjoint(app.commands)
+
+
+@pytest.mark.parametrize(
+    ("words", "content"),
+    [
+        ("propose n1 5", {"at": "n1", "value": "5"}),
+        ("kill n1,n2 n3", ["n1", "n2", "n3"]),
+        ("pause all", "all"),
+        ("heal", "all"),
+        ("await a,b", ["a,b"]),
+        ("isolate n1", "n1"),
+        ("partition n1,n2 n3", [["n1", "n2"], ["n3"]]),
+        ("drop x 20 --from n1,n2", {"name": "x", "percent": 20, "from": ["n1", "n2"]}),
+        ("configure --no-backoff", {"backoff": False}),
+        (
+            "wait value_learned value=5 count=2",
+            [{"event": "value_learned", "value": "5", "count": 2}],
+        ),
+        ("wait '{event: value_learned}'", {"event": "value_learned"}),
+    ],
+)
+def test_words_become_the_step_of_a_file(words, content):
+    """Which the scenario's own reader takes."""
+    name, *arguments = shlex.split(words)
+    verb = verbs.VERBS[name]
+    step = step_of(verb, command_of(verb).make_context(name, arguments).params)
+    assert step == {name: content}
+    assert verb.makes(read_step(step, Names(("n1", "n2", "n3"), ("one",))).action)
+
+
+@pytest.mark.parametrize(
+    ("words", "told"),
+    [
+        ("deliver prepare n1 n2", "deliver: --ballot is missing."),
+        ("deliver prepare n1 n2 --ballot 1.n1 --value a", "deliver --value: it does not go with"),
+        ("propose value a", "propose AT: 'value' is none of n1"),
+        ("power_loss n1 n9", "power-loss: 'n9' is none of n1"),
+        ("hold x --to n1,n9", "hold --to: 'n9' is none of n1"),
+        ("delay x 9 --delay-most-ms 5", "delay --delay-most-ms: 5 is not from 9"),
+        ("release x --to n1", "release: --kinds, --from and --to choose the --first so many"),
+        ("learned --limit-s 0", "learned --limit-s: 0 is not from"),
+    ],
+)
+def test_a_refusal_names_arguments_and_flags(words, told):
+    """As the help does, and not as a file would."""
+    name, *arguments = shlex.split(words)
+    verb = verbs.VERBS[name]
+    step = step_of(verb, command_of(verb).make_context(name, arguments).params)
+    with pytest.raises(ScenarioError) as refused:
+        read_step(step, Names(("n1", "n2"), ("one",), manual=bool(verb.manual)))
+    assert in_own_words(verb, str(refused.value)).startswith(told)
+
+
+def test_a_hand_is_the_network_and_hurts_a_disk(terminal):
+    """On disks of their own; another kind of cluster does not take its place."""
+    terminal.done(f"{UP} --manual")
+    assert "up already, with --manual" in terminal.done(UP, 2)
+    assert "--ballot is missing" in terminal.done("deliver prepare n1 n2", 2)
+    play_by_hand(terminal)
+    assert not (terminal.home / "state" / "local" / "3").exists()
+
+
+def test_a_row_is_measured_and_what_needs_another_cluster_names_it(up):
+    """One after another, and at a pace."""
+    assert up.json("measure calm n1 3")["figures"]["ok"] == 3
+    assert "2 of 2 values are chosen" in up.done("measure calm n2 2 --every-ms 1")
+    assert "up --manual" in up.done("deliver prepare n1 n2", 2)
+    assert "up --disk-faults" in up.done("disk-fault n1 lose", 2)
+
+
+def test_the_shell_completes_verbs_choices_and_the_nodes_that_there_are(up, monkeypatch):
+    """Also behind a comma."""
+    monkeypatch.setenv(HOME_VARIABLE, str(up.home))
+
+    def offered(*words):
+        found = ShellComplete(app, {}, "lab", "").get_completions(list(words[:-1]), words[-1])
+        return [one.value for one in found]
+
+    assert offered("pa") == ["pause", "partition"]
+    assert offered("kill", "") == ["all", "n1", "n2", "n3"]
+    assert offered("hold", "x", "--kinds", "accept,prep") == ["accept,prepare"]
+
+
+def test_the_documented_session_ends_as_a_run_and_leaves_nothing(terminal):
+    """Every command of docs/terminal.md, and then its scenario."""
+    text = (ROOT / "docs" / "terminal.md").read_text(encoding="utf-8")
+    said = [terminal.done(words) for words in re.findall(r"^paxos-lab (.*)", text, re.MULTILINE)]
+    assert "'pear' is chosen in instance 2." in said
+    assert "safety is ok" in said[-1]
+    folder = terminal.home / "logs" / "latest"
+    assert json.loads((folder / "verdict.json").read_bytes())["verdict"] == "ok"
+    terminal.done(f"scenario '{folder}/scenario.yaml' --world sim --seed 1")
+    assert "no cluster is up" in terminal.done("kill n1", 2)
+    assert not list((terminal.home / "state" / "live").glob("*.json"))
+
+
+def test_a_wish_that_waits_does_not_keep_off_what_answers_it(up):
+    """And exit codes tell failed, in vain and refused from done."""
+    up.done("isolate n1")
+    failed = up.json("propose n1 fig --instance new --timeout-ms 50", 1)
+    assert failed["answers"][0]["outcome"] == "failed"
+    waiting = up.begin("propose n1 plum --timeout-ms 200000")
+    assert "known: nothing" in up.done("learned --limit-s 1", 1)
+    up.done("wait propose_invoked value=plum --limit-s 200")
+    up.done("heal")
+    assert "'plum' is chosen" in ended(waiting)
+    assert "No wish is named 'lime'" in up.json("await lime", 2)["sentence"]
+
+
+def test_status_and_state_ask_the_nodes(up):
+    """One of which has ended at a failpoint."""
+    up.done("failpoint n3 after_sync --instance new")
+    up.done("propose n1 kiwi")
+    up.done("exits n3")
+    status = up.json("status")
+    assert (status["standing"], status["links"]["ready"]) == (["n3 is down"], ["n1-n2"])
+    nodes = up.json("state")["instances"][-1]["nodes"]
+    assert (nodes["n1"]["memory"]["learned"]["value"], nodes["n3"]["memory"]) == ("kiwi", None)
+    up.done("start")
+
+
+def test_a_scenario_refuses_what_stands_and_asks_at_a_terminal(up):
+    """After a yes it is played, and the cluster is up again."""
+    scenario = "scenario sizes --nodes 3"
+    up.done("pause n2")
+    for words in (scenario, "bench --nodes 3"):
+        assert "n2 is paused. Nothing was done" in up.done(words, 2)
+    keys, screen = os.openpty()
+    with os.fdopen(keys, "wb", buffering=0) as keyboard, os.fdopen(screen) as seat:
+        keyboard.write(b"y\n")
+        # Nobody reads the screen, which a spinner would fill.
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setenv("TERM", "dumb")
+            assert "Safety held" in ended(up.begin(scenario, stdin=seat, stderr=seat))
+    assert up.json("status")["standing"] == []
+
+
+def test_a_page_commands_the_same_run_and_its_end_undoes_nothing(up):
+    """Its stream goes on from a cursor, and its token is asked for as ever."""
+    up.done("cut n1 n2")
+    with lab_web(up.home) as (site, server), Listener(site, 2, resumed=True) as listener:
+        first = listener.message("lines")
+        assert first.cursor == 2 + len(first.lines)
+        assert site.post("live/commands", {"kill": "n1"}, X_Paxos_Lab_Token="old")[0] == 403
+        site.command(pause="n3")
+        up.done("resume n3")
+        listener.until("fault_undone", targets=["n3"])
+        server.send_signal(signal.SIGINT)
+        assert server.wait(240) == 0
+        assert not server.stderr.read()
+    assert "healed" in up.done("heal 'cut n1-n2'")
+
+
+@pytest.mark.browser
+def test_a_page_that_is_open_finds_the_run(terminal, browser):
+    """Without a click, and it hears of its end."""
+    with lab_web(terminal.home) as (site, _), visiting(browser, site.url) as visit:
+        page = visit(f"#live&token={site.token}")
+        expect(page.locator(".card.start")).to_contain_text("No Docker engine")
+        terminal.done(UP)
+        expect(page.locator(".run-bar .now")).to_be_visible()
+        terminal.done("down")
+        expect(page.locator(".card.ended")).to_be_visible()
+
+
+def test_a_run_that_the_page_began_is_commanded_too(terminal):
+    """Its disks are made for it, and may be hurt."""
+    with lab_web(terminal.home, "--world", "local", "--nodes", "3") as (site, _):
+        run = site.post("live/begin", {})[1]["run"]
+        assert terminal.json("disk-fault n3 tear")["run"] == run
+
+
+def test_only_who_can_read_the_note_commands(up):
+    """Which is its user alone."""
+    (note,) = (up.home / "state" / "live").glob("*.json")
+    assert note.stat().st_mode & 0o077 == 0
+    (keeper,) = holders(Places(up.home))
+    refused = replace(keeper, token="other").ask("/terminal/order", {"kill": "n1"})
+    assert "token" in refused["sentence"]
+    assert keeper.look()["standing"] == []
+
+
+def test_another_users_run_is_named(tmp_path, monkeypatch):
+    """With the way to a lab of one's own."""
+
+    def forbidden(*_):
+        raise PermissionError
+
+    with noted(Places(tmp_path), LiveClient("run", "local", 3, None, True, 1, 1, "")):
+        monkeypatch.setattr(Path, "open", forbidden)
+        with pytest.raises(LabError, match=f"another user's.*{HOME_VARIABLE}"):
+            holders(Places(tmp_path))
+
+
+def test_down_does_not_claim_an_end_that_was_refused(tmp_path, monkeypatch):
+    """As it is while another ``down`` is at work."""
+    monkeypatch.setenv(HOME_VARIABLE, str(tmp_path))
+    monkeypatch.setattr(
+        LiveClient, "ask", lambda *_: {"ok": False, "sentence": "No.", "run": "run"}
+    )
+    note = noted(Places(tmp_path), LiveClient("run", "local", 3, None, True, 1, 1, ""))
+    with note, pytest.raises(LabError, match="another command is ending"):
+        app.main(["down", "--world", "local"], standalone_mode=False)
+
+
+def test_a_killed_keeper_takes_its_nodes_and_its_note_is_not_believed(terminal):
+    """Nor is one that a loss of power has emptied."""
+    terminal.done(UP)
+    terminal.done("pause n1")
+    folder = terminal.home / "state" / "live"
+    (keeper,) = holders(Places(terminal.home))
+    node = socket.create_connection(("127.0.0.1", terminal.port_base + 1), 240)
+    with node, next(folder.glob("*.json")).open("rb") as note:
+        os.kill(keeper.process, signal.SIGKILL)
+        fcntl.flock(note, fcntl.LOCK_SH)
+        with pytest.raises(ConnectionResetError):
+            node.recv(1)
+    (folder / "torn.json").touch()
+    said = terminal.done("heal", 2)
+    assert "was killed" in said
+    assert keeper.run in said
+    assert not list(folder.iterdir())
+
+
+def test_a_taken_port_is_named_and_nothing_begins(terminal):
+    """No disk is made either."""
+    with socket.create_server(("127.0.0.1", terminal.port_base + 2)):
+        assert f"{terminal.port_base + 2} is taken" in terminal.done(UP, 2)
+    assert [path.name for path in terminal.home.rglob("*") if path.is_file()] == ["lab.lock"]
+
+
+def test_recover_brings_a_node_back_and_clean_ends_all(terminal):
+    """The run is not ended for a disk that is sound."""
+    terminal.done(UP)
+    run = terminal.json("kill n3")["run"]
+    assert "is sound" in terminal.done("recover n3", 2)
+    assert [one.run for one in holders(Places(terminal.home))] == [run]
+    disks = terminal.home / "state" / "local" / "3"
+    shutil.rmtree(disks / "n3")
+    assert "n3 is back" in terminal.done("recover n3")
+    assert "is chosen" in terminal.done("propose n3 apple")
+    assert "is ended first" in terminal.done("clean --force")
+    assert (holders(Places(terminal.home)), disks.exists()) == ([], False)
+
+
+def test_a_wrong_path_is_told_as_what_it_is(terminal):
+    """A skeleton's folder for its command, and a file in a folder that is not there."""
+    assert "is a folder" in terminal.done(f"try '{terminal.home}'", 2)
+    assert "make its folder" in terminal.done(f"try a.py --junit '{terminal.home}/no/a.xml'", 2)

@@ -1,0 +1,189 @@
+"""The lab and its nodes have different clocks, and none of them decides anything."""
+
+import io
+import random
+import time
+from pathlib import Path
+from typing import Any
+
+import pytest
+from rich.console import Console
+
+from orchestrator.admin.logs import Printer
+from orchestrator.console.narrator import Narrator
+from orchestrator.harness.log_watcher import Start, Watch
+from orchestrator.harness.session import Session
+from orchestrator.results.journal import NODE as LAB
+from orchestrator.results.journal import Journal
+from orchestrator.scenarios.files import FOLDER, read_scenario
+from orchestrator.utils.paths import Places
+from paxos.checker import check_path, merge
+from paxos.events import Line, decode, line_id
+from tests.support.shifted_clock import nodes_shifted
+
+SECOND_NS = 10**9
+
+
+def line(name: str, event: str, at_s: float = 0, **fields: Any) -> Line:
+    """A line by its name, with the time on its writer's own clock."""
+    node, incarnation, seq = name.split("/")
+    header = {"v": 1, "node": node, "incarnation": int(incarnation), "seq": int(seq)}
+    return {**header, "at_ns": int((1000 + at_s) * SECOND_NS), "event": event, **fields}
+
+
+def step(seq: int, *behind: str) -> Line:
+    """The lab begins a step, when it has read so far."""
+    return line(f"{LAB}/1/{seq}", "step_started", step=seq, say="go", behind=list(behind))
+
+
+def names(lines: list[Line]) -> list[str]:
+    """The lines' names."""
+    return [line_id(one) for one in lines]
+
+
+class TestOrder:
+    @pytest.mark.parametrize("ahead_s", [0, 0.05, -0.05, 1800, -1800])
+    def test_the_lab_s_lines_stand_where_it_wrote_them(self, ahead_s: float) -> None:
+        """Behind what it had read by then, and before what it read later."""
+        lines = [
+            line("n1/1/1", "node_ready", ahead_s, instance_count=0),
+            step(1, "n1/1/1"),
+            line("n1/1/2", "node_stopped", ahead_s, reason=""),
+            step(2, "n1/1/2"),
+        ]
+        mixed = random.Random(7).sample(lines, len(lines))
+        assert names(merge(mixed)) == names(lines)
+
+    def test_what_leads_to_a_line_that_was_read_stands_there_too(self) -> None:
+        """n2's receipt came before n1's line that sent it; n2 went on after the step."""
+        lines = [
+            line("n1/1/1", "learned_sent", 60, instance=1, to="n2"),
+            line("n2/1/1", "learned_received", instance=1, source="n1", cause="n1/1/1"),
+            step(1, "n2/1/1"),
+            line("n2/1/2", "node_stopped", reason=""),
+        ]
+        assert names(merge(lines)) == names(lines)
+
+    def test_a_node_s_last_lines_stand_before_its_end(self) -> None:
+        """Though the news of it came first."""
+        lines = [
+            line("n1/1/1", "node_ready", 60, instance_count=0),
+            line("n1/1/2", "failpoint_hit", 60, failpoint="after_sync"),
+            line(f"{LAB}/1/1", "node_exited", of="n1", exit_code=137, reason="", behind=["n1/1/1"]),
+            line("n1/2/1", "tail_cut", segment="", number=1, bytes=1),
+        ]
+        assert names(merge(lines)) == names(lines)
+
+    def test_a_message_that_was_held_arrives_behind_its_release(self) -> None:
+        """Its receiver names the line that sent it, and has a clock of its own."""
+        about = {"message": "n1/1/1", "source": "n1", "to": "n2", "kind": "learned", "rule": "x"}
+        lines = [
+            step(1),
+            line("n1/1/1", "learned_sent", 60, instance=1, to="n2"),
+            line("n1/1/2", "message_held", 60, **about),
+            line("n1/1/3", "message_released", 60, **about),
+            line("n2/1/1", "learned_received", instance=1, source="n1", cause="n1/1/1"),
+        ]
+        assert names(merge(lines)) == names(lines)
+
+    @pytest.mark.parametrize(("outcome", "is_known"), [("ok", True), ("unknown", False)])
+    def test_a_client_s_answer_stands_behind_the_node_s(self, outcome: str, is_known: bool) -> None:
+        """An answer may come before the line that tells of it; without one it proves nothing."""
+        asked = {"instance": 1, "value": "apple"}
+        told = {"instance": 1, "outcome": outcome, "value": None, "yours": True, "reason": ""}
+        lines = [
+            line(f"{LAB}/1/1", "propose_invoked", operation=4, to="n1", **asked, behind=[]),
+            line("n1/1/1", "propose_received", 60, request=2, cause=f"{LAB}/1/1", **asked),
+            line("n1/1/2", "propose_answered", 60, instance=1, request=2, outcome="chosen"),
+            line(f"{LAB}/1/2", "propose_completed", operation=4, **told, behind=[]),
+        ]
+        last = names(merge(lines))[-1]
+        assert (last == f"{LAB}/1/2") is is_known
+
+    @pytest.mark.parametrize("behind", [{"n1/1/1": 1}, ["n1", None, 7, ["n1/1/1"]], ["n9/1/1"]])
+    def test_whatever_a_stranger_s_log_says_it_is_merged(self, behind: Any) -> None:
+        """The catalogue lets any list or object stand there."""
+        way = {"message": None, "source": "n1", "to": "n2", "kind": "learn", "rule": "late"}
+        lines = [
+            {**step(1), "behind": behind},
+            # Of a message it is the one that overtook it, if one did.
+            line(f"{LAB}/1/2", "message_reordered", **way, behind=None),
+            line("n1/1/1", "node_ready", instance_count=0),
+        ]
+        assert sorted(names(merge(lines))) == sorted(names(lines))
+
+
+class TestLab:
+    def test_its_lines_say_what_it_had_read(self) -> None:
+        """Of each node the last line of the run, in the order of the nodes."""
+        watch = Watch({"fruit": 7})
+        watch.begin({"n1": Start(1, 4), "n10": Start(1, 1), "n2": Start(1, 1)})
+        journal = Journal(watch.put)
+        written = [journal.write("step_started", step=1, say="go")]
+        for name in ("n10/1/1", "n1/1/3", "n1/1/4", "n1/1/5", "n2/1/1"):
+            watch.put([line(name, "node_ready", instance_count=0)])
+        written.append(journal.write("step_started", step=2, say="go"))
+        assert [one["behind"] for one in written] == [[], ["n1/1/5", "n2/1/1", "n10/1/1"]]
+
+    def test_its_own_time_never_goes_back(self, monkeypatch: pytest.MonkeyPatch) -> None:
+        """Its clock is set back by an hour during a run."""
+        lines: list[Line] = []
+        journal = Journal(lines.extend)
+        journal.write("step_started", step=1, say="go")
+        earlier_ns = time.time_ns() - 3600 * SECOND_NS
+        monkeypatch.setattr(time, "time_ns", lambda: earlier_ns)
+        journal.write("step_started", step=2, say="go")
+        assert 0 <= lines[1]["at_ns"] - lines[0]["at_ns"] < 1800 * SECOND_NS
+
+
+class TestStory:
+    @pytest.mark.parametrize("ahead_s", [3600, -3600])
+    def test_a_sentence_has_the_lab_s_time_and_does_not_wait_for_the_node_s(
+        self, ahead_s: float
+    ) -> None:
+        """The node's clock is an hour off: nobody waits for an hour, nor reads of one."""
+        out = io.StringIO()
+        narrator = Narrator(Console(file=out, width=80, highlight=False))
+        narrator.begin([7])
+        at_s = time.time() - 1000 + ahead_s
+        narrator.put([line("n1/1/1", "node_stopped", at_s, reason="it was asked to")])
+        narrator.flush()
+        milliseconds = int(out.getvalue().split()[0])
+        assert 0 <= milliseconds < 1_000_000
+
+    def test_lines_that_are_followed_are_told_causes_first(
+        self, capsys: pytest.CaptureFixture[str]
+    ) -> None:
+        """The sender's clock is a minute ahead of the receiver's."""
+        lines = [
+            line("n1/1/1", "learned_sent", 60, instance=1, to="n2"),
+            line("n2/1/1", "learned_received", instance=1, source="n1", cause="n1/1/1"),
+        ]
+        printer = Printer(Console(), 2, raw=True)
+        printer.put(lines[::-1])
+        printer.print_all()
+        assert [decode(row) for row in capsys.readouterr().out.splitlines()] == lines
+
+
+@pytest.mark.parametrize(
+    ("ahead_s", "step_s"), [(-0.05, 0), (30, 0), (0, -10)], ids=["behind", "ahead", "set back"]
+)
+def test_a_scenario_shows_what_it_is_to_show(ahead_s: float, step_s: float, tmp_path: Path) -> None:
+    """Its facts speak of what nodes did between two lines of the lab."""
+    session = Session(Places(tmp_path), silent=True)
+    with nodes_shifted(ahead_s, step_s, after=40):
+        try:
+            result = session.play(read_scenario(FOLDER / "partition.yaml"), "local", 5)
+        finally:
+            session.close()
+    assert [finding.evidence for finding in result.unmet] == []
+    assert result.exit_code == 0
+    # Its folder, and the merged log alone, say the same.
+    for path in (result.folder, result.folder / "events.jsonl"):
+        assert check_path(path).verdict == "ok"
+    merged = [decode(row) for row in (result.folder / "events.jsonl").read_bytes().splitlines()]
+    later = [
+        one if one["node"] == LAB else {**one, "at_ns": one["at_ns"] + 3600 * SECOND_NS}
+        for one in merged
+    ]
+    assert names(merge(later)) == names(merged)

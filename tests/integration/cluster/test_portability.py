@@ -1,0 +1,330 @@
+"""What other systems lack or do otherwise, had here by taking it away."""
+
+import contextlib
+import errno
+import fcntl
+import os
+import re
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+import weakref
+from pathlib import Path
+
+import pytest
+
+from node.state import fsync
+from node.state.files import NoLock, RealFiles
+from node.state.formatting import format_all
+from orchestrator.__main__ import main
+from orchestrator.backends.base import Condition
+from orchestrator.backends.local import cluster as local
+from orchestrator.backends.local import fork_server
+from orchestrator.backends.local.cluster import LocalCluster
+from orchestrator.backends.readiness import await_serving
+from orchestrator.backends.rpc import Clients
+from orchestrator.utils import locks, system
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import HOME_VARIABLE, Places
+from orchestrator.utils.signals import interruptible_once
+from paxos.explorer import Ended, Model, ModelError, explore, search
+from paxos.explorer.plain import PlainSearch
+from tests.support.fakes import pretend_disk_of_windows
+
+NOBODY = 65_534
+
+
+class Apple:
+    """The calls of a macOS whose file system has, or has not, ``F_FULLFSYNC``."""
+
+    COMMAND = 51
+
+    def __init__(self, monkeypatch: pytest.MonkeyPatch, refusal: int = 0) -> None:
+        self.flushed: list[int] = []
+        self.synced: list[int] = []
+        self.refusal = refusal
+        monkeypatch.delattr(os, "fdatasync")
+        monkeypatch.setattr(os, "fsync", self.synced.append)
+        monkeypatch.setattr(fcntl, "F_FULLFSYNC", self.COMMAND, raising=False)
+        monkeypatch.setattr(fcntl, "fcntl", self.fcntl)
+        fsync._say_weaker.cache_clear()
+
+    def fcntl(self, descriptor: int, command: int) -> int:
+        """Apple's call, as far as it concerns a disk."""
+        assert command == self.COMMAND
+        if self.refusal:
+            raise OSError(self.refusal, os.strerror(self.refusal))
+        self.flushed.append(descriptor)
+        return 0
+
+
+class TestSync:
+    def test_on_macos_the_drive_itself_is_flushed(
+        self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    ) -> None:
+        """Its Python has no fdatasync, and its fsync leaves data in the drive's cache."""
+        apple = Apple(monkeypatch)
+        assert format_all(tmp_path, "lab", (1, 2, 3))
+        assert len(apple.flushed) >= 6
+        assert apple.synced == []
+
+    def test_a_file_system_without_that_is_said_once(
+        self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+    ) -> None:
+        """Then fsync is the most that can be had."""
+        apple = Apple(monkeypatch, errno.ENOTSUP)
+        assert format_all(tmp_path, "lab", (1, 2, 3))
+        assert len(apple.synced) >= 6
+        assert capsys.readouterr().err.count("no F_FULLFSYNC") == 1
+
+    def test_a_failed_flush_is_not_tried_in_another_way(
+        self, monkeypatch: pytest.MonkeyPatch
+    ) -> None:
+        """The second call would lie: the pages may count as clean."""
+        apple = Apple(monkeypatch, errno.EIO)
+        with pytest.raises(OSError, match="Input/output"):
+            fsync.sync_content(7)
+        assert apple.synced == []
+
+    def test_nothing_syncs_in_another_way(self, root: Path) -> None:
+        """One place knows what each system promises."""
+        calling = [
+            str(path.relative_to(root))
+            for package in ("node", "orchestrator", "paxos")
+            for path in sorted((root / package).rglob("*.py"))
+            if re.search(r"\bos\.f(data)?sync\b", path.read_text(encoding="utf-8"))
+        ]
+        assert calling == ["node/state/fsync.py"]
+
+
+class TestProcesses:
+    def test_nodes_run_where_no_fork_may_use_what_was_loaded(
+        self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    ) -> None:
+        """As on macOS, which has no /proc either: there each is a Python of its own."""
+        other = fork_server.ForkServer(loads_ahead=False)
+        monkeypatch.setattr(local, "TETHER", other)
+        monkeypatch.setattr(local, "_PROCESSES", tmp_path / "none")
+        cluster = LocalCluster(Places(tmp_path), 3)
+        with contextlib.closing(other), contextlib.closing(cluster):
+            cluster.open()
+            with contextlib.closing(Clients(cluster)) as clients:
+                await_serving(cluster, clients, cluster.members, 60)
+            cluster.pause("n2")
+            assert cluster.condition("n2") is Condition.PAUSED
+            cluster.resume("n2")
+            assert cluster.kill("n2").code == 137
+            assert cluster.condition("n2") is Condition.EXITED
+
+    def test_on_macos_grpc_keeps_its_hands_off_programs_that_are_started(self) -> None:
+        """Its care for forks ends them before they begin, once a client has spoken."""
+        program = (
+            "import os, sys; sys.platform = 'darwin'; import orchestrator; "
+            "print(os.environ['GRPC_ENABLE_FORK_SUPPORT'])"
+        )
+        done = subprocess.run(
+            [sys.executable, "-c", program], capture_output=True, text=True, check=True, timeout=60
+        )
+        assert done.stdout == "false\n"
+
+    def test_cores_are_counted_where_no_process_is_bound_to_some(
+        self, monkeypatch: pytest.MonkeyPatch
+    ) -> None:
+        """Only Linux has the call that says to which."""
+        monkeypatch.delattr(os, "sched_getaffinity")
+        monkeypatch.setattr(os, "cpu_count", lambda: 7)
+        assert system.core_count() == 7
+
+    def test_apple_counts_memory_in_bytes(self, monkeypatch: pytest.MonkeyPatch) -> None:
+        """Others in KiB."""
+        here = system.peak_mib()
+        assert here > 10
+        monkeypatch.setattr(sys, "platform", "darwin")
+        assert system.peak_mib() <= here / 1000
+
+
+class TestWithoutNumpy:
+    @pytest.fixture(autouse=True)
+    def _no_numpy(self, monkeypatch: pytest.MonkeyPatch) -> None:
+        """A machine that there is no wheel for."""
+        monkeypatch.setitem(sys.modules, "numpy", None)
+        monkeypatch.delitem(sys.modules, "paxos.explorer.arrays", raising=False)
+
+    def test_the_explorer_takes_its_plain_engine(self) -> None:
+        """It visits the same states, more slowly."""
+        model = Model(nodes=2, proposing=1, ballots=1)
+        assert type(search(model)) is PlainSearch
+        assert explore(model).ended is Ended.COMPLETE
+
+    def test_whoever_asks_for_the_other_is_told(self) -> None:
+        """In a sentence."""
+        with pytest.raises(ModelError, match="`arrays` needs numpy, which is not installed"):
+            search(Model(), engine="arrays")
+
+
+class TestPlaces:
+    @pytest.fixture
+    def _no_locks(self, monkeypatch: pytest.MonkeyPatch) -> None:
+        """A home on NFS without a lock service."""
+
+        def flock(_handle: object, _how: int) -> None:
+            raise OSError(errno.ENOLCK, os.strerror(errno.ENOLCK))
+
+        monkeypatch.setattr(fcntl, "flock", flock)
+        locks._say_without.cache_clear()
+
+    @pytest.mark.usefixtures("_no_locks")
+    def test_a_lab_does_without_locks_and_says_so(
+        self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+    ) -> None:
+        """A run in virtual time has no disks that another could hurt."""
+        monkeypatch.setenv(HOME_VARIABLE, str(tmp_path))
+        with pytest.raises(SystemExit) as ended:
+            main(["scenario", "basic", "--world", "sim"])
+        assert ended.value.code == 0
+        assert capsys.readouterr().err.count("without locks") == 1
+        main(["runs", "--keep", "0", "--force"])
+        assert not list((tmp_path / "logs").glob("*-basic"))
+
+    @pytest.mark.usefixtures("_no_locks")
+    def test_a_nodes_disk_that_cannot_be_locked_is_named(self, tmp_path: Path) -> None:
+        """Two nodes on one directory could let two values be chosen."""
+        cluster = LocalCluster(Places(tmp_path), 3)
+        refused = rf"3/n1 cannot be locked \(No locks available\).*{HOME_VARIABLE}=FOLDER"
+        with contextlib.closing(cluster), pytest.raises(LabError, match=refused):
+            cluster.open()
+        # Where there are disks already each node finds out by itself.
+        with pytest.raises(NoLock) as said:
+            RealFiles(tmp_path / "state" / "local" / "3" / "n1").lock()
+        cluster._complaints_path("n1").write_text(f"error: {said.value}\n", encoding="utf-8")
+        assert re.search(refused, cluster.complaint("n1"))
+
+    @pytest.mark.skipif(os.geteuid() != 0, reason="only root can leave files of root's behind")
+    def test_files_that_root_left_behind_are_named(self) -> None:
+        """As after `sudo make demo`: the sentence says whose they are, and how to get them."""
+        with tempfile.TemporaryDirectory() as name:
+            home = Path(name)
+            os.chown(home, NOBODY, NOBODY)
+            cluster = LocalCluster(Places(home), 3)
+            with contextlib.closing(cluster):
+                cluster.own()
+            os.seteuid(NOBODY)
+            try:
+                with pytest.raises(LabError) as refused:
+                    cluster.own()
+            finally:
+                os.seteuid(0)
+        assert re.search("belongs to root, as after `sudo make`", str(refused.value))
+        assert re.search(f"`sudo chown -R nobody {home}`", str(refused.value))
+
+    @pytest.mark.skipif(os.geteuid() != 0, reason="only root can be somebody else for a moment")
+    def test_a_checkout_of_somebody_elses_is_no_place_for_runs(self) -> None:
+        """The sentence names a way round, after a run in virtual time, too."""
+        with tempfile.TemporaryDirectory() as name:
+            places = Places(Path(name))
+            os.seteuid(NOBODY)
+            try:
+                with pytest.raises(LabError) as refused, locks.writing(places, places.logs):
+                    places.logs.mkdir()
+            finally:
+                os.seteuid(0)
+        assert re.search(
+            f"logs cannot be written: Permission denied. {HOME_VARIABLE}=FOLDER", str(refused.value)
+        )
+
+    def test_a_place_that_is_nobodys_fault_is_named_with_a_way_round(self, tmp_path: Path) -> None:
+        """A read-only checkout, say."""
+        error = OSError(errno.EROFS, os.strerror(errno.EROFS))
+        told = locks.refusal(tmp_path, tmp_path / "state", error)
+        assert re.search(f"Read-only file system. {HOME_VARIABLE}=FOLDER lets", told)
+
+    def test_a_run_is_kept_where_no_open_folder_can_be_renamed(
+        self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    ) -> None:
+        """As on a disk of Windows under WSL."""
+        pretend_disk_of_windows(monkeypatch)
+        monkeypatch.setenv(HOME_VARIABLE, str(tmp_path))
+        with pytest.raises(SystemExit) as ended:
+            main(["scenario", "basic", "--world", "sim"])
+        assert ended.value.code == 0
+        assert (tmp_path / "logs" / "latest" / "events.jsonl").is_file()
+
+
+class TestClone:
+    def test_a_clone_of_git_for_windows_has_the_same_bytes(
+        self, root: Path, tmp_path: Path
+    ) -> None:
+        """It is used in WSL, where no script with CRLF runs."""
+        files = {
+            ".gitattributes": (root / ".gitattributes").read_bytes(),
+            "script": (root / ".ci" / "venv").read_bytes(),
+            "picture.png": b"a picture that begins like text\r\nor two\n",
+        }
+        (tmp_path / "made").mkdir()
+        for name, content in files.items():
+            (tmp_path / "made" / name).write_bytes(content)
+        someone = ["-c", "user.name=a", "-c", "user.email=a@localhost"]
+        for words in (
+            ["-C", "made", "init", "--quiet"],
+            ["-C", "made", "add", "."],
+            ["-C", "made", *someone, "commit", "--quiet", "-m", "All"],
+            ["clone", "--quiet", "-c", "core.autocrlf=true", "made", "cloned"],
+        ):
+            subprocess.run(["git", *words], cwd=tmp_path, check=True, timeout=60)
+        cloned = {name: (tmp_path / "cloned" / name).read_bytes() for name in files}
+        assert cloned == files
+
+
+class TestSurroundings:
+    def test_modules_of_ones_own_are_not_the_labs(self, tmp_path: Path) -> None:
+        """`PYTHONPATH` is for one's own programs, and reaches the lab's processes, too."""
+        for name in ("orchestrator", "paxos", "node", "click", "grpc", "structlog"):
+            (tmp_path / f"{name}.py").write_text("raise SystemExit('not the lab')\n", "utf-8")
+        done = subprocess.run(
+            [Path(sys.executable).with_name("paxos-lab"), "scenario", "basic", "--world", "local"],
+            cwd=tmp_path,
+            env={**os.environ, "PYTHONPATH": f":{tmp_path}", HOME_VARIABLE: str(tmp_path / "home")},
+            capture_output=True,
+            text=True,
+            check=False,
+            timeout=120,
+        )
+        assert done.returncode == 0, done.stderr
+        assert "Safety held" in done.stdout
+
+    def test_ctrl_c_is_quiet_from_the_first_line_on(self) -> None:
+        """Before the lab is loaded nothing has begun, and a traceback would say nothing."""
+        program = (
+            "import os, signal, sys\n"
+            "from importlib.metadata import entry_points\n"
+            "class Interrupted:\n"
+            "    def find_spec(name, *_):\n"
+            "        if name == 'orchestrator': os.kill(os.getpid(), signal.SIGINT)\n"
+            "(command,) = entry_points(group='console_scripts', name='paxos-lab')\n"
+            "sys.meta_path.insert(0, Interrupted)\n"
+            "command.load()()\n"
+        )
+        done = subprocess.run(
+            [sys.executable, "-c", program], capture_output=True, text=True, check=False, timeout=60
+        )
+        assert (done.returncode, done.stdout, done.stderr) == (-signal.SIGINT, "", "")
+
+
+def test_ctrl_c_is_not_lost_in_a_finalizer() -> None:
+    """Else the page's server runs on, and takes every further one for the second."""
+
+    def serve() -> None:
+        weakref.finalize(set(), signal.raise_signal, signal.SIGINT)
+        threading.Event().wait(30)
+
+    with pytest.raises(KeyboardInterrupt), interruptible_once():
+        serve()
+
+
+def test_two_labs_never_take_the_same_port(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Though they look in the same place, and no node listens yet."""
+    monkeypatch.setattr(local.random, "randrange", lambda _count: 0)
+    with contextlib.ExitStack() as one, contextlib.ExitStack() as other:
+        assert next(local.free_ports(one)) != next(local.free_ports(other))

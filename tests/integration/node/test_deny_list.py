@@ -1,0 +1,26 @@
+"""The Control service of a real node answers the lab, and not its peers."""
+
+import grpc
+import pytest
+
+from node.rpc.control_service import CONTROL
+from node.runtime.shutdown import EXIT_CONFIGURATION
+from node.wire import control_pb2
+from tests.support.node_cluster import PATIENCE_S, cluster, prepare
+
+
+def test_no_method_of_control_answers_a_peers_address(tmp_path):
+    """The protocol is answered as ever, and so is another address."""
+    with cluster(tmp_path) as made:
+        n1 = made["n1"].start(ready=False, PAXOS_CONTROL_REFUSES="127.0.0.0/8")
+        for method in CONTROL.methods:
+            request = getattr(control_pb2, method.input_type.name)()
+            with pytest.raises(grpc.RpcError) as refused:
+                getattr(n1.control, method.name)(request, wait_for_ready=True, timeout=PATIENCE_S)
+            assert refused.value.code() is grpc.StatusCode.PERMISSION_DENIED
+        assert prepare(n1, 1, 1).HasField("promise")
+        n2 = made["n2"].start(PAXOS_CONTROL_REFUSES="127.0.0.2, 127.0.1.0/24")
+        assert n2.control.Info(control_pb2.InfoRequest()).node_id == 2
+        n3 = made["n3"].start(ready=False, PAXOS_CONTROL_REFUSES="n1")
+        assert n3.ended() == EXIT_CONFIGURATION
+        assert "must be addresses or networks" in n3.errors

@@ -1,0 +1,81 @@
+"""Links between real nodes: only within one cluster, and over networks that are slow."""
+
+import select
+import shutil
+import socket
+import time
+
+import grpc
+import pytest
+
+from node.codec import IDENTITY_KEY
+from node.config import read_config
+from node.rpc.peer_client import channel_options
+from node.runtime.shutdown import EXIT_STATE_REFUSED
+from node.state.formatting import format_all, read_directory
+from node.wire import control_pb2, paxos_pb2
+from tests.support.node_cluster import PATIENCE_S, cluster, prepare
+
+
+@pytest.fixture
+def mixed(tmp_path):
+    """A cluster whose n3 has the disk of an earlier one of the same name."""
+    with cluster(tmp_path / "now") as made:
+        format_all(tmp_path / "earlier", "test", (1, 2, 3))
+        shutil.rmtree(made["n3"].state_dir)
+        (tmp_path / "earlier" / "n3").rename(made["n3"].state_dir)
+        yield made
+
+
+def test_nodes_of_two_clusters_are_no_quorum_and_the_odd_one_ends(mixed):
+    """One against one nobody can tell whose disk is foreign; a majority can."""
+    n1, n3 = mixed["n1"].start(), mixed["n3"].start()
+    assert "another cluster" in n1.wait_for("link_down", peer="n3")["reason"]
+    assert n1.propose(1, "apple", 300).outcome == paxos_pb2.ProposeReply.FAILED
+    n1.wait_for("call_failed", to="n3", status="FAILED_PRECONDITION")
+    assert n3.status(1) is None
+    mixed["n2"].start()
+    assert n3.ended() == EXIT_STATE_REFUSED
+    assert "that of n1 and n2 is" in n3.errors
+    n1.wait_for("link_up", peer="n2")
+    assert n1.propose(2, "pear").yours
+    assert n1.events("link_up", peer="n3") == []
+    assert n1.control.Info(control_pb2.InfoRequest()).peer_incarnations[2] == 1
+
+
+def test_a_node_that_is_told_the_identity_does_not_touch_a_foreign_disk(mixed):
+    """It needs no peer for that."""
+    identity = read_directory(mixed["n1"].state_dir)["identity"]
+    n3 = mixed["n3"].start(ready=False, PAXOS_IDENTITY=identity)
+    assert n3.ended() == EXIT_STATE_REFUSED
+    assert "another cluster of the same name" in n3.errors
+    assert read_directory(n3.state_dir)["incarnation"] == 0
+
+
+def test_a_guest_needs_no_identity_and_must_not_name_a_wrong_one(mixed):
+    """Programs from before identities go on working."""
+    n1 = mixed["n1"].start()
+    assert prepare(n1, 1, 1).HasField("promise")
+    with pytest.raises(grpc.RpcError, match="the caller's has 'f00'"):
+        n1.paxos.Status(paxos_pb2.StatusRequest(), metadata=[(IDENTITY_KEY, "f00")])
+
+
+def test_an_attempt_to_connect_outlasts_a_slow_network(tmp_path):
+    """In the place of n2 somebody takes the connection and is silent, until n1 hangs up."""
+    with cluster(tmp_path) as made:
+        port = int(made["n2"].address.rpartition(":")[2])
+        with socket.create_server(("127.0.0.1", port)) as silent:
+            began = time.monotonic()
+            made["n1"].start(ready=False)
+            with silent.accept()[0] as attempt:
+                while select.select([attempt], [], [], PATIENCE_S)[0] and attempt.recv(4096):
+                    pass
+    # A busy machine can only make it longer.
+    assert time.monotonic() - began >= 2
+
+
+def test_an_idle_link_is_never_closed(tmp_path):
+    """The largest number means never to gRPC; its default is half an hour."""
+    with cluster(tmp_path) as made:
+        options = dict(channel_options(read_config([], made["n1"].environment)))
+    assert options["grpc.client_idle_timeout_ms"] == 2**31 - 1

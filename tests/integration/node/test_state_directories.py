@@ -1,0 +1,199 @@
+"""The disks of a cluster: formatted together, told apart, locked and replaced, whatever cuts in."""
+
+import fcntl
+import json
+import shutil
+from contextlib import closing, suppress
+
+import pytest
+
+from node.__main__ import main
+from node.state.files import LOCK, InUse, RealFiles
+from node.state.formatting import (
+    DiskLost,
+    format_all,
+    format_one,
+    make_ready,
+    owned,
+    read_directory,
+)
+from node.state.inspection import Health, survey
+from node.state.recovery import NotReplaced, replace_disk
+from paxos.storage import NotCommitted, StorageError, open_storage
+from paxos.storage.damage import corrupt
+from paxos.storage.formatting import prepare_directory
+from paxos.storage.records import FormatRecord
+from tests.support.interrupted_io import FAULTS, cut_off
+from tests.unit.paxos.storage.test_torn_writes import record
+
+LAB = "lab", (1, 2, 3)
+
+
+def start(root, node, *records):
+    """Begin an incarnation that writes these records; what it found."""
+    with owned(root / f"n{node}") as files:
+        storage, found = open_storage(files, "lab", node, LAB[1], marks=True)
+        for one in records:
+            storage.append([one])
+            storage.sync()
+    return found
+
+
+def segments(folder):
+    """A digest of each."""
+    return {path.name: hash(path.read_bytes()) for path in folder.glob("segment-*")}
+
+
+def damage(folder):
+    """Change a bit."""
+    with closing(RealFiles(folder)) as files:
+        corrupt(files)
+
+
+def swap(folder):
+    """Put the disk of an earlier cluster of the same name in its place."""
+    other = folder.parent.with_name("earlier")
+    format_all(other, *LAB)
+    shutil.rmtree(folder)
+    (other / folder.name).rename(folder)
+
+
+HARMS = {Health.DAMAGED: damage, Health.LOST: shutil.rmtree, Health.FOREIGN: swap}
+
+
+@pytest.fixture
+def root(tmp_path):
+    """Three disks; that of n3 has three segments."""
+    format_all(tmp_path / "root", *LAB)
+    start(tmp_path / "root", 3, *(record(number, 9000) for number in (1, 2, 3)))
+    return tmp_path / "root"
+
+
+@pytest.mark.parametrize("fault", FAULTS)
+class TestEveryStep:
+    def test_a_format_that_was_cut_off_is_finished(self, tmp_path, fault):
+        """Whoever could start in between keeps what it promised then."""
+        (tmp_path / "root").mkdir()
+        early_counts = set()
+        for root, is_done in cut_off(tmp_path / "root", lambda at: format_all(at, *LAB), fault):
+            early = []
+            for node in LAB[1]:
+                with suppress(StorageError):
+                    early.append(start(root, node, record(1, 5)).node_id)
+            assert len(early) == 3 or not is_done
+            assert make_ready(root, *LAB).voters == [1, 2, 3]
+            assert [node for node in LAB[1] if start(root, node).instances] == early
+            early_counts.add(len(early))
+        assert early_counts == {0, 1, 2, 3}
+
+    @pytest.mark.parametrize("harm", HARMS)
+    def test_a_recovery_that_was_cut_off_is_finished(self, root, harm, fault):
+        """In between the node never votes, and no byte of its old disk is lost."""
+        HARMS[harm](root / "n3")
+        old, again_count = segments(root / "n3"), 0
+        for left, is_done in cut_off(root, lambda at: replace_disk(at, *LAB, 3, 7), fault):
+            found = make_ready(left, *LAB)
+            assert found.voters == [1, 2]
+            if found.out:
+                assert not is_done
+                replace_disk(left, *LAB, 3, 7)
+                again_count += 1
+            begun = start(left, 3)
+            assert (begun.votes, begun.incarnation, begun.instances) == (False, 8, {})
+            assert begun.identity == found.identity
+            # A power loss may leave a file under both names; then it is kept twice.
+            assert segments(left / "n3" / "aside-1").items() >= old.items()
+        assert again_count > 5
+
+    @pytest.mark.parametrize("identity", ["", "0123456789abcdef"], ids=["version 1", "version 2"])
+    def test_a_start_that_was_cut_off_loses_nothing(self, tmp_path, identity, fault):
+        """Also the one with which a released directory gets marks."""
+        folder = tmp_path / "root" / "n3"
+        format_one(folder, "lab", 3, LAB[1], identity)
+        with owned(folder) as files:
+            open_storage(files, "lab", 3, LAB[1])[0].append([record(1, 5)])
+        incarnations = []
+        for left, _ in cut_off(folder.parent, lambda at: start(at, 3), fault):
+            found = start(left, 3)
+            assert found.instances[1].accepted == record(1, 5).accepted
+            incarnations.append(found.incarnation)
+        assert (incarnations[0], incarnations[-1]) == (2, 3)
+
+
+def test_a_node_refuses_a_prepared_directory(tmp_path):
+    """So it has promised nothing, and may be prepared anew."""
+    with owned(tmp_path / "n1") as files:
+        prepare_directory(files, FormatRecord("lab", 1, LAB[1], "0123456789abcdef"))
+    with pytest.raises(NotCommitted, match="format-all"):
+        start(tmp_path, 1)
+
+
+@pytest.mark.parametrize("harm", HARMS)
+def test_a_majority_is_ready_and_a_minority_is_not(root, harm):
+    """The disk that stays out is named, and left as it is."""
+    HARMS[harm](root / "n3")
+    old = segments(root / "n3")
+    assert [(one.node_id, one.health) for one in make_ready(root, *LAB).out] == [(3, harm)]
+    with pytest.raises(StorageError, match="n3"):
+        format_all(root, *LAB)
+    shutil.rmtree(root / "n2")
+    with pytest.raises(DiskLost, match=r"n1 has one. n2: its disk is lost; n3: its disk is"):
+        make_ready(root, *LAB)
+    assert segments(root / "n3") == old
+
+
+def test_directories_that_were_formatted_one_by_one_are_one_cluster(tmp_path):
+    """As those of release 0.1.0 are; a replacement joins them."""
+    for node in (1, 2):
+        format_one(tmp_path / f"n{node}", "lab", node, LAB[1])
+    replace_disk(tmp_path, *LAB, 3, 0)
+    assert survey(tmp_path, *LAB).out == []
+    format_one(tmp_path / "other", "other", 1, LAB[1])
+    assert read_directory(tmp_path / "other")["identity"] != survey(tmp_path, *LAB).identity
+
+
+def test_no_disk_is_replaced_that_is_sound_in_use_or_needed_for_a_quorum(root):
+    """A node that was recovered before counts for no quorum."""
+    with pytest.raises(NotReplaced, match="is sound"):
+        replace_disk(root, *LAB, 3, 0)
+    damage(root / "n3")
+    with owned(root / "n3"), pytest.raises(InUse):
+        replace_disk(root, *LAB, 3, 0)
+    replace_disk(root, *LAB, 3, 0)
+    shutil.rmtree(root / "n2")
+    with pytest.raises(NotReplaced, match="n1 would be left to vote, and it takes 2"):
+        replace_disk(root, *LAB, 2, 0)
+    assert not (root / "n2").exists()
+
+
+def test_a_second_replacement_keeps_both_disks_and_counts_on(root, capsys):
+    """From the incarnation that the damaged disk still tells."""
+    command = ["recover", "--cluster=lab", "--members=n1,n2,n3", f"--root={root}", "--node=n3"]
+    for number in (1, 2):
+        damage(root / "n3")
+        assert main(["read", str(root / "n3")]) == 3
+        assert "the command recover brings it back" in capsys.readouterr().err
+        assert main([*command, "--above=0"]) == 0
+        told = json.loads(capsys.readouterr().out)
+        assert told == {"incarnation": number + 1, "aside": f"aside-{number}", "voters": [1, 2]}
+        start(root, 3, record(1, 5))
+    assert [len(segments(one)) for one in sorted(root.glob("n3/aside-*"))] == [3, 1]
+
+
+def test_a_deleted_lock_lets_no_second_node_in(root):
+    """The directory itself is locked."""
+    with owned(root / "n1"):
+        (root / "n1" / LOCK).unlink()
+        with pytest.raises(InUse):
+            start(root, 1)
+
+
+def test_a_released_node_and_a_new_one_keep_each_other_out(root):
+    """The released one locks the file alone."""
+    with (root / "n1" / LOCK).open("rb") as released:
+        with owned(root / "n1"), pytest.raises(BlockingIOError):
+            fcntl.flock(released, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        fcntl.flock(released, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        with pytest.raises(InUse):
+            start(root, 1)
+    assert start(root, 1).incarnation == 1

@@ -1,0 +1,176 @@
+"""An acceptor alone: no correct one is accused, and each mistake is told by its shortest story."""
+
+import os
+import shutil
+
+import pytest
+from click.testing import CliRunner
+
+from orchestrator.cli.main import app
+from orchestrator.trial.acceptor import checks, kill_at_write, power_loss, sequences
+from orchestrator.trial.report import Outcome
+from tests.support.trial.programs import EXAMPLES, HERE, javascript, lab_node, python, trial
+
+pytestmark = pytest.mark.slow
+
+
+@pytest.fixture(autouse=True)
+def _home(tmp_path, monkeypatch):
+    monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
+
+
+def _judge(part, name):
+    """The result for a program: an example, `lab [VARIANT]`, or switches of the tests' acceptor."""
+    match name.split():
+        case ["acceptor.py"]:
+            return part(trial(python(EXAMPLES / name)))
+        case _ if name.endswith(".js"):
+            return part(trial(javascript(EXAMPLES / name)))
+        case ["lab", *variant]:
+            return part(trial(lab_node(*variant), ["Propose"]))
+        case switches:
+            return part(trial(python(HERE / "acceptor.py", *switches)))
+
+
+def _judged(part, name):
+    result = _judge(part, name)
+    if result.detail.startswith("needs "):
+        pytest.skip(result.detail)
+    return result
+
+
+DISKS = ["acceptor.py", "acceptor.js", "sqlite", "sqlite wal", "log literal", "lab"]
+
+
+@pytest.mark.parametrize(
+    ("part", "name"),
+    [
+        *((checks.short_sequences, name) for name in [*DISKS, "threads", "log parliament busy"]),
+        *((checks.power_lost, name) for name in DISKS),
+        *((checks.killed_at_write, name) for name in DISKS),
+        # A power loss is such a kill, too.
+        (checks.killed_at_reply, "threads"),
+        (checks.longer_sequences, "log literal"),
+    ],
+)
+def test_a_correct_acceptor_is_not_accused(part, name):
+    """Whatever its disk, and whichever of the papers it follows."""
+    result = _judged(part, name)
+    assert result.outcome is Outcome.KEPT, result
+
+
+@pytest.mark.parametrize(
+    ("part", "name", "rule", "row_count"),
+    [
+        (checks.short_sequences, "log keeps-nothing", "R2", 3),
+        (checks.short_sequences, "log omits-pair", "R2", 2),
+        (checks.short_sequences, "log greater", "useless", 2),
+        (checks.short_sequences, "nonsense", "contract", 1),
+        (checks.short_sequences, "raises", "contract", 1),
+        (checks.longer_sequences, "log third-spoils", "R2", None),
+        (checks.short_sequences, "lab accept-below-promise", "R1", 2),
+        (checks.short_sequences, "lab promise-not-raised", "R2", 3),
+        (checks.short_sequences, "lab promise-omits-accepted", "R2", 2),
+        (checks.short_sequences, "lab promised-as-accepted", "R2", 3),
+        (checks.short_sequences, "lab strict-accept", "useless", 2),
+        (checks.short_sequences, "lab accepts-once", "useless", 3),
+        (checks.short_sequences, "lab promise-forgotten", "R1", 3),
+        (checks.short_sequences, "lab accepted-forgotten", "R2", 3),
+    ],
+)
+def test_a_mistake_is_caught(part, name, rule, row_count):
+    """By the rule that it breaks, in as few rows as can show it."""
+    result = _judged(part, name)
+    assert (result.outcome, result.rule) == (Outcome.BROKEN, rule), result
+    assert row_count in (None, len(result.story)), result
+
+
+@pytest.mark.parametrize(
+    ("part", "name", "advice"),
+    [
+        (checks.killed_at_reply, "saves-late", "Save first"),
+        *(
+            (checks.power_lost, name, "fsync")
+            for name in ("no-fsync", "log no-fsync", "sqlite no-fsync")
+        ),
+        (checks.killed_at_write, "in-place", "Write beside"),
+    ],
+)
+def test_a_mistake_in_saving_is_caught(part, name, advice):
+    """These are races, with the program or the kernel: a try may miss, and then the next counts."""
+    results = (_judged(part, name) for _ in range(10))
+    assert advice in next(one.sentence for one in results if one.outcome is Outcome.BROKEN)
+
+
+@pytest.mark.parametrize(
+    ("part", "right", "wrong"),
+    [
+        (checks.power_lost, "fs.fsyncSync(file);", ""),
+        (checks.killed_at_write, "`${place}.new`", "place"),
+        (checks.short_sequences, "longs: Number,", "longs: String,"),
+    ],
+)
+def test_a_mistake_in_javascript_is_caught(part, right, wrong, tmp_path):
+    """The example, with one thing changed."""
+    shutil.copy(EXAMPLES / "paxos.proto", tmp_path)
+    (tmp_path / "a.js").write_text((EXAMPLES / "acceptor.js").read_text().replace(right, wrong))
+    assert _judged(part, str(tmp_path / "a.js")).outcome is Outcome.BROKEN
+
+
+def test_a_failure_is_told_with_plain_ballots_and_leaves_a_run():
+    """`check` finds the same rule in its folder."""
+    result = _judged(checks.short_sequences, "log forgets-pair")
+    assert result.told(80)[:4] == [
+        "It forgets what it accepted when it is killed.",
+        "  1. Accept 'apple' at 1.g1   accepted",
+        "  2. killed, started again",
+        "  3. Prepare 2.g1             promised, and reported nothing",
+    ]
+    checked = CliRunner().invoke(app, ["check", str(result.run)])
+    assert checked.exit_code == 1
+    assert "reports nothing" in " ".join(checked.output.split())
+
+
+@pytest.mark.parametrize(
+    ("name", "hint"),
+    [
+        ("log as-text", "Ballots are ordered by round"),
+        ("log round-alone", "Ballots are ordered by round"),
+        ("log one-instance", "has each instance a state of its own"),
+    ],
+)
+def test_what_a_plain_repetition_does_not_show_is_told_with_a_hint(name, hint):
+    """The way in which it fails to repeat says where to look."""
+    result = _judged(checks.short_sequences, name)
+    assert result.outcome is Outcome.BROKEN
+    assert hint in result.sentence
+
+
+def test_no_sequence_is_left_out():
+    """Orders of ballots (13, 51), times kinds of requests, times places for kills."""
+    assert [len(set(sequences.every(n))) for n in (1, 2, 3, 4)] == [6, 72, 13 * 8 * 4, 51 * 16 * 8]
+
+
+def test_what_the_system_cannot_show_is_not_judged(monkeypatch):
+    """As on tmpfs, and without strace."""
+    monkeypatch.setattr(power_loss, "_dirty_count", lambda _: 0)
+    monkeypatch.setenv("PATH", "/nowhere")
+    assert not kill_at_write.works()
+    assert _judge(checks.power_lost, "no-fsync").outcome is Outcome.NOT_JUDGED
+    assert _judge(checks.killed_at_write, "in-place").outcome is Outcome.NOT_JUDGED
+
+
+@pytest.mark.parametrize("size", [0, 10, 4096, 300_000])
+def test_a_power_loss_spares_a_synced_record_in_a_page_that_is_dirty_again(tmp_path, size):
+    """O_DSYNC syncs the record's own pages, and no others."""
+    if not power_loss.can_be_lost(tmp_path):
+        pytest.skip("this system shows no unsynced pages")
+    log = tmp_path / "log"
+    log.write_bytes(bytes(size))
+    with power_loss.Power(tmp_path) as supply:
+        for flags, data in ((os.O_DSYNC, b"record"), (0, b"note")):
+            file = os.open(log, os.O_WRONLY | os.O_APPEND | flags)
+            os.write(file, data)
+            os.close(file)
+        supply.lose()
+    assert log.read_bytes()[size:].startswith(b"record")

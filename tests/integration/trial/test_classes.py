@@ -1,0 +1,310 @@
+"""``paxos-lab try FILE.py``: the right are kept, the wrong caught, the unusable told where."""
+
+import json
+import os
+import subprocess
+import sys
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from node import custom_roles
+from orchestrator.trial.classes.checks import _ON_PROCESSES, Judges
+from orchestrator.trial.classes.purity import Guard
+from paxos import explorer
+from paxos.protocol import ROLES, Roles
+from paxos.scenario import parse
+from paxos.simulator.parts import Parts
+from paxos.simulator.player import play
+from paxos.variants import VARIANTS
+from tests.support.paths import ROOT
+
+pytestmark = pytest.mark.slow
+
+EXAMPLE = ROOT / "examples" / "acceptor_class.py"
+HEAD = """\
+import itertools, os, random, sys, threading
+from dataclasses import dataclass, field, replace
+from paxos.protocol import *
+KEPT = dict()
+"""
+
+
+def preparing(line):
+    """An acceptor whose handler begins in line 6, and has this in line 7."""
+    return f"""{HEAD}class Mine(Acceptor):
+    def on_prepare(self, source, message):
+        {line}
+        return super().on_prepare(source, message)
+"""
+
+
+@pytest.fixture(autouse=True)
+def apart(tmp_path, monkeypatch):
+    """Runs go to a folder of the test, and loading a file changes nothing for good."""
+    monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
+    monkeypatch.setattr(sys, "path", list(sys.path))
+    monkeypatch.setattr(sys, "dont_write_bytecode", sys.dont_write_bytecode)
+
+
+@pytest.fixture
+def judges(tmp_path):
+    """The parts for a source, in this process."""
+
+    def of(source):
+        (tmp_path / "mine.py").write_text(source)
+        guard = Guard(tmp_path / "mine.py")
+        return Judges(guard, guard.load(), tmp_path)
+
+    return of
+
+
+@pytest.fixture
+def lab(tmp_path):
+    """The command, which must leave nothing behind."""
+
+    def run(*words):
+        (temporary := tmp_path / "tmp").mkdir(exist_ok=True)
+        done = subprocess.run(
+            [Path(sys.executable).with_name("paxos-lab"), *words],
+            cwd=tmp_path,
+            env={**os.environ, "TMPDIR": str(temporary)},
+            capture_output=True,
+            text=True,
+            check=False,
+        )
+        assert not [*temporary.iterdir(), *tmp_path.glob("__pycache__"), *tmp_path.glob("state")]
+        return done
+
+    return run
+
+
+@pytest.fixture
+def tried(tmp_path, lab):
+    """The report on a source."""
+
+    def run(source, *words, time_s=900):
+        (tmp_path / "mine.py").write_text(source)
+        return json.loads(lab("try", "mine.py", "--json", f"--time={time_s}", *words).stdout)
+
+    return run
+
+
+def test_the_papers_acceptor_is_kept(tried, lab):
+    """It refuses a repeated Prepare, always writes, and accepts 1 after 2."""
+    parts = tried(EXAMPLE.read_text())["parts"]
+    assert [part["outcome"] for part in parts] == ["kept"] * 3
+    checked = lab("check", parts[-1]["run"])
+    assert checked.returncode == 0
+    assert "broken" not in checked.stdout
+
+
+def test_the_labs_own_acceptors_are_still_bound_by_what_they_accept():
+    """The explorer is lenient only where it is told to be."""
+    accused = explorer.Accused(Roles(**custom_roles.load(EXAMPLE)))
+    model = explorer.Model(3, 1, 1, 2, whole_steps=True)
+    assert explorer.explore(model, accused, limit=20_000).first_broken == "R1"
+    lenient = replace(accused, only_promises_bind=True)
+    assert explorer.explore(model, lenient, limit=20_000).first_broken is None
+
+
+def test_a_higher_pair_that_was_never_told_excuses_a_lower_one_from_the_disk():
+    """n3 syncs 2, dies before its reply, and then accepts 1: it goes on holding 2."""
+
+    def deliver(kind, source, to):
+        owner = source if kind in ("prepare", "accept") else to
+        more = {"prepare": {}, "promise": {"accepted": "none"}}.get(kind, {"value": owner})
+        return {"deliver": {"kind": kind, "from": source, "to": to, "ballot": f"1.{owner}", **more}}
+
+    steps = []
+    for node in ("n1", "n2"):
+        steps.append({"propose": {"name": f"at-{node}", "at": node, "value": node}})
+        for voter in ("n1", "n2"):
+            steps += [deliver("prepare", node, voter), deliver("promise", voter, node)]
+    steps += [
+        {"failpoint": {"node": "n3", "point": "after_sync", "kind": "accept"}},
+        deliver("accept", "n2", "n3"),
+        {"exits": "n3"},
+        {"start": "n3"},
+        deliver("accept", "n1", "n3"),
+        deliver("accepted", "n3", "n1"),
+    ]
+    data = _ON_PROCESSES | {"manual": True, "steps": steps, "expectations": []}
+    scenario = replace(parse("late", data), variant="own-classes")
+    played = play(scenario, 3, 1, Parts(Roles(**custom_roles.load(EXAMPLE)), name="own-classes"))
+    assert played.failure is None
+    assert not played.world.verdict().violations
+
+
+DIFFERENT = {
+    "fields": """
+@dataclass(frozen=True)
+class Once(Acceptor):
+    seen: frozenset = frozenset()
+    def on_accept(self, source, message):
+        if message in self.seen:
+            return self, [self._nack(source, message.ballot)]
+        return Acceptor.on_accept(replace(self, seen=self.seen | {message}), source, message)
+@dataclass(frozen=True)
+class Counts(Learner):
+    count: int = 0
+    def on_accepted(self, source, message):
+        return Learner.on_accepted(replace(self, count=self.count + 1), source, message)
+""",
+    "silent": """
+class Silent(Acceptor):
+    def _nack(self, source, ballot):
+        return Ignore("too low")
+""",
+    "tells-all": """
+class TellsAll(Acceptor):
+    def on_accept(self, source, message):
+        state, effects = super().on_accept(source, message)
+        told = effects[-1].message
+        return state, effects + [Send(1, told)] * (source != 1 and isinstance(told, Accepted))
+""",
+    "asks-twice": """
+class AsksTwice(Proposer):
+    def begin(self):
+        state, effects = super().begin()
+        return state, effects + [one for one in effects if isinstance(one, Send)]
+""",
+}
+
+
+@pytest.mark.parametrize(
+    ("name", "outcomes"),
+    [
+        ("fields", ["kept", "kept", "kept"]),
+        ("silent", ["kept", "kept", "kept"]),
+        ("tells-all", ["kept", "kept", "not judged"]),
+        ("asks-twice", ["not judged", "kept", "kept"]),
+    ],
+)
+def test_to_differ_from_the_core_is_no_fault(judges, monkeypatch, name, outcomes):
+    """What a judge has no place for is not judged, and never broken."""
+    monkeypatch.setattr("orchestrator.trial.classes.checks._SEED_COUNT", 20)
+    monkeypatch.setattr("orchestrator.trial.classes.checks._STATE_LIMIT_COUNT", 3_000)
+    mine = judges(HEAD + DIFFERENT[name])
+    assert [part().outcome for part in (mine.explore, mine.fuzz, mine.processes)] == outcomes
+
+
+DEEP = {"half-quorum", "number-shared"}
+"""These need four nodes, or rivals: the fuzz is there sooner."""
+BROKEN = {
+    name: getattr(variant.roles, role)
+    for name, variant in VARIANTS.items()
+    for role in ("acceptor", "proposer", "learner", "config")
+    if getattr(variant.roles, role) is not getattr(ROLES, role)
+}
+
+
+@pytest.mark.parametrize("name", BROKEN)
+def test_a_broken_variant_is_caught_as_a_file(judges, monkeypatch, name):
+    """Its own file is given, as it stands."""
+    monkeypatch.setattr("orchestrator.trial.classes.checks._SHRINK_LINE_COUNT", 2_000)
+    mine = judges(Path(sys.modules[BROKEN[name].__module__].__file__).read_text())
+    variant = VARIANTS[name]
+    result = (
+        mine.explore() if name not in DEEP and variant.steps and variant.steps < 10 else mine.fuzz()
+    )
+    # By the paper it may accept 1 after 2; its fault is to forget 2 then.
+    rule = "R2" if name == "promise-not-raised" else variant.breaks
+    assert (result.outcome, result.rule) == ("broken", rule)
+    assert result.story
+
+
+def test_who_lets_nothing_be_chosen_is_not_kept(judges):
+    """To do nothing breaks no rule of safety."""
+    mine = judges(preparing("return self, []"))
+    assert mine.explore().outcome == "not judged"
+    assert "no value is chosen" in mine.fuzz().sentence
+
+
+FORGETFUL = preparing("self = replace(self, promised=max(self.promised, message.ballot))")
+
+
+def test_the_shortest_way_is_a_run_that_needs_no_file(tried, lab, tmp_path):
+    """A Promise that is not written takes two steps."""
+    report = tried(FORGETFUL)
+    first, *others = report["parts"]
+    assert (report["exit_code"], first["rule"], len(first["story"])) == (1, "R6", 2)
+    assert "within 3 nodes" in first["detail"]
+    assert {part["outcome"] for part in others} == {"not judged"}
+    (tmp_path / "mine.py").unlink()
+    assert lab("check", first["run"]).returncode == 1
+    assert all(str(tmp_path) not in file.read_text() for file in Path(first["run"]).iterdir())
+
+
+def test_real_nodes_run_the_class_with_its_sibling_and_its_prints(tried, tmp_path):
+    """Only the class could break R6, and its prints don't spoil the log."""
+    (tmp_path / "beside.py").write_text(FORGETFUL.replace("self = ", "print('{'); self = "))
+    (part,) = tried("from beside import Mine", "--only=class.processes")["parts"]
+    assert (part["outcome"], part["rule"]) == ("broken", "R6")
+
+
+@pytest.mark.parametrize("world", ["sim", "local"])
+@pytest.mark.parametrize("variant", ["mine.py", "own-classes"])
+def test_no_scenario_loads_a_file(lab, tmp_path, monkeypatch, world, variant):
+    """Neither by a path, nor by the name in the logs with a path in the surroundings."""
+    (tmp_path / "mine.py").write_text(f"open({str(tmp_path / 'ran')!r}, 'w').close()")
+    monkeypatch.setenv("PAXOS_UNSAFE_CLASSES", str(tmp_path / "mine.py"))
+    monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path / "home"))
+    basic = (EXAMPLE.parents[1] / "scenarios" / "basic.yaml").read_text()
+    (tmp_path / "it.yaml").write_text(f"{basic}variant: {variant}\nbreaks: R1\n")
+    done = lab("scenario", "it.yaml", "--world", world)
+    assert done.returncode == 2
+    assert (variant if world == "sim" else "ended, exit code 2") in done.stderr
+    assert not (tmp_path / "ran").exists()
+
+
+OUTSIDE = "KEPT[0] = max(KEPT.get(0, Ballot.ZERO), message.ballot); self = replace(self, promised=KEPT[0]) if KEPT[0] > message.ballot else self"
+WITH_FIELD = HEAD + "@dataclass(frozen=True)\nclass Mine(Acceptor):\n    seen: list = field({})"
+WITH_FIELD += "\n    def on_accept(self, *given): return super().on_accept(*given)"
+UNUSABLE = {
+    "line 6: on_prepar is no .* mean on_prepare": preparing("").replace(
+        "def on_prepare", "def on_prepar"
+    ),
+    "line 5: Mine replaces nothing": HEAD + "class Mine(Acceptor): ...",
+    "line 7: the file has a syntax error": preparing("if"),
+    "has no subclass .* docs/library.md": "import paxos",
+    "paxos-lab try -- python .*mine.py": "import os\nos.environ['PAXOS_LISTEN']",
+    "several acceptors: Mine .*line 5.* Two .*line 9": preparing("") + "class Two(Acceptor): ...",
+    "line 1: .*No module named 'absent'": "import absent",
+    "line 1: .*by their plain names": "from . import beside",
+    "line 1: the file exits": "raise SystemExit",
+    "line 7: on_prepare raised ZeroDivisionError": preparing("1 / 0"),
+    "line 7: on_prepare exits": preparing("sys.exit(0)"),
+    "line 6: on_prepare returned None": preparing("return"),
+    "line 6: .*must return the next Mine": preparing("return Acceptor(1), []"),
+    "line 6: .* as an effect": preparing("return self, [message]"),
+    "line 6: .*3 as Nack.ballot": preparing("return self, [Send(source, Nack(1, 3, 4))]"),
+    "line 6: .*3 as Mine.promised": preparing("return replace(self, promised=3), []"),
+    "line 6: .*speaks of instance 7": preparing("return self, [Send(source, Status(7))]"),
+    "line 6: .*sends to 0": preparing("return self, [Send(0, message)]"),
+    "line 7: .*in place": preparing("self.promised = message.ballot"),
+    "line 6: .*in place": preparing("object.__setattr__(self, 'promised', message.ballot)"),
+    "line 6: .*chance": preparing("if random.random() < 0.5: return self, []"),
+    "line 6: .*outside": preparing(OUTSIDE),
+    "line [56]: Mine has a part that can change": WITH_FIELD.format("default_factory=list"),
+    "line [56]: making a Mine raised TypeError": WITH_FIELD.format("kw_only=True"),
+}
+
+
+@pytest.mark.parametrize("sentence", UNUSABLE)
+def test_what_cannot_be_played_is_told_with_its_line(judges, sentence):
+    """It is not accused of breaking a rule."""
+    with pytest.raises(custom_roles.BadClass, match=sentence) as raised:
+        judges(UNUSABLE[sentence]).explore()
+    assert "mine.py" in str(raised.value)
+
+
+@pytest.mark.parametrize(
+    ("line", "exit_code"), [("if", 2), ("os._exit(0)", 2), ("while True: print('x' * 99)", 3)]
+)
+def test_the_lab_outlives_a_class_that_exits_or_hangs(tried, line, exit_code):
+    """The line is named all the same."""
+    report = tried(preparing(line), time_s=45)
+    assert report["exit_code"] == exit_code
+    assert report["parts"][0]["sentence"].startswith("mine.py, line 7: ")

@@ -1,0 +1,132 @@
+"""``try --skeleton``: from a frame that starts, over red lines that teach, to one that is kept."""
+
+import re
+
+import pytest
+from click.testing import CliRunner
+
+from orchestrator.cli.commands.trial import PARTS, try_command
+from orchestrator.trial.acceptor import checks
+from orchestrator.trial.report import Outcome
+from orchestrator.trial.skeleton import LANGUAGES, write_skeleton
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.resources import CODE
+from tests.support.trial import programs
+
+pytestmark = pytest.mark.slow
+
+# What the comments ask for, place by place.
+FILLINGS = {
+    "python": (
+        """if is_below(request.ballot, state.promised):
+    return pb.AcceptReply(nack=pb.Nack(ballot=request.ballot, promised=state.promised))
+state.promised.CopyFrom(request.ballot)
+state.accepted.CopyFrom(pb.Proposal(ballot=request.ballot, value=request.value))""",
+        """if is_below(request.ballot, state.promised):
+    return pb.PrepareReply(nack=pb.Nack(ballot=request.ballot, promised=state.promised))
+state.promised.CopyFrom(request.ballot)""",
+        """with open(FOLDER / "new", "wb", buffering=0) as file:
+    file.write(state.SerializeToString())
+    os.fsync(file)
+os.rename(FOLDER / "new", FOLDER / str(instance))
+os.fsync(folder := os.open(FOLDER, os.O_RDONLY))
+os.close(folder)""",
+        """if (FOLDER / str(instance)).exists():
+    return pb.InstanceStatus.FromString((FOLDER / str(instance)).read_bytes())""",
+    ),
+    "js": (
+        """if (isBelow(ballot, state.promised))
+  return reply(null, { nack: { ballot, promised: state.promised } });
+state.promised = ballot;
+state.accepted = { ballot, value };""",
+        """if (isBelow(ballot, state.promised))
+  return reply(null, { nack: { ballot, promised: state.promised } });
+state.promised = ballot;""",
+        """const sync = (at) => { const it = fs.openSync(at); fs.fsyncSync(it); fs.closeSync(it); };
+fs.writeFileSync(`${folder}/new`, JSON.stringify(state));
+sync(`${folder}/new`);
+fs.renameSync(`${folder}/new`, `${folder}/${instance}`);
+sync(folder);""",
+        """const file = `${folder}/${instance}`;
+if (fs.existsSync(file)) return JSON.parse(fs.readFileSync(file));""",
+    ),
+}
+
+
+def filled(language, folder, count):
+    """The frame as a program, its first places filled in."""
+    write_skeleton(language, folder)
+    (file,) = folder.glob("acceptor.*")
+    text = file.read_text()
+    for number, filling in enumerate(FILLINGS[language][:count], 1):
+        place = re.search(rf"^( *)(#|//) FILL {number}:.*\n", text, re.MULTILINE)
+        text = text.replace(place[0], "".join(f"{place[1]}{r}\n" for r in filling.split("\n")))
+    file.write_text(text)
+    return (programs.python if language == "python" else programs.javascript)(file)
+
+
+@pytest.fixture(autouse=True)
+def _home(tmp_path_factory, monkeypatch):
+    monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path_factory.mktemp("home")))
+
+
+@pytest.mark.parametrize("language", FILLINGS)
+@pytest.mark.parametrize(
+    ("count", "story"),
+    [(0, "Accept Prepare"), (1, r"Prepare \w+"), (2, r"\w+ killed\S* \w+")],
+)
+def test_the_red_line_points_to_the_next_place(language, count, story, tmp_path):
+    """Accept, then Prepare; once it keeps the rules, only a kill breaks it."""
+    result = checks.short_sequences(programs.trial(filled(language, tmp_path, count)))
+    assert result.outcome is Outcome.BROKEN
+    assert re.fullmatch(story, " ".join(step.split()[0] for step in result.story)), result
+
+
+@pytest.mark.parametrize("language", FILLINGS)
+def test_filled_in_it_is_kept(language, tmp_path):
+    """Also through a power loss, where this machine can show one."""
+    trial = programs.trial(filled(language, tmp_path, 4))
+    assert checks.short_sequences(trial).outcome is Outcome.KEPT
+    assert checks.power_lost(trial).outcome in {Outcome.KEPT, Outcome.NOT_JUDGED}
+
+
+@pytest.mark.parametrize("language", LANGUAGES)
+def test_each_has_the_proto_file_four_places_and_its_command(language, tmp_path):
+    """And one that no test runs says so."""
+    folder = tmp_path / "new" / "mine"
+    done = CliRunner().invoke(try_command, ["--skeleton", language, str(folder)])
+    assert done.exit_code == 0, done.output
+    (proto,) = folder.rglob("paxos.proto")
+    assert proto.read_bytes() == (CODE / "proto/node/wire/paxos.proto").read_bytes()
+    frame = folder / re.search(r"FILL in (\S+):", done.output)[1]
+    assert sorted(re.findall(r"FILL (\d):", frame.read_text())) == list("1234")
+    assert "paxos-lab try -- " in done.output
+    assert ("was not run" in done.output) == (language not in FILLINGS)
+
+
+@pytest.mark.parametrize(
+    ("name", "said"), [("paxos.proto", "has paxos.proto already"), ("src", "cannot be written")]
+)
+def test_a_file_in_the_way_stays_and_nothing_is_written(name, said, tmp_path):
+    """Also where that shows only after the first files."""
+    (tmp_path / name).write_text("mine")
+    with pytest.raises(LabError, match=said):
+        write_skeleton("rust", tmp_path)
+    assert {path.name: path.read_text() for path in tmp_path.iterdir()} == {name: "mine"}
+
+
+@pytest.mark.parametrize("more", [["--json"], ["--image", "mine"], ["--", "node", "a.js"]])
+def test_it_goes_with_nothing_else(more, tmp_path):
+    """What would be passed over in silence is refused."""
+    done = CliRunner().invoke(try_command, ["--skeleton", "js", str(tmp_path), *more])
+    assert done.exit_code == 2
+    assert not any(tmp_path.iterdir())
+
+
+def test_the_worked_example_shows_the_fillings_that_are_tried_here():
+    """And the page names every part."""
+    text = (CODE / "docs" / "own.md").read_text(encoding="utf-8")
+    shown = re.findall(r"```python\n(.*?)\n```", text, re.DOTALL)
+    assert shown
+    assert set(shown) <= set(FILLINGS["python"])
+    assert all(f"| `{part.name}` |" in text for part in PARTS)

@@ -1,0 +1,132 @@
+"""Each broken variant of the lab, as a stranger's node: which part catches it, or why none can."""
+
+from dataclasses import replace
+
+import pytest
+
+from orchestrator.cli.commands.trial import PARTS
+from orchestrator.trial.proposer import checks as proposer
+from orchestrator.trial.proposer.cases import CASES
+from orchestrator.trial.report import Outcome
+from paxos.variants import VARIANTS
+from tests.support.trial.clusters import scenario, trap
+from tests.support.trial.programs import lab_node, trial
+
+pytestmark = pytest.mark.slow
+
+SERVES = ("Prepare", "Accept", "Propose", "Learn")
+
+BY_SEQUENCES = {
+    "accept-below-promise": "R1",
+    "accepted-forgotten": "R2",
+    "accepts-once": "useless",
+    "promise-forgotten": "R1",
+    "promise-not-raised": "R2",
+    "promise-omits-accepted": "R2",
+    "promised-as-accepted": "R2",
+    "strict-accept": "useless",
+}
+BY_CRASHES = {
+    "reply-before-write": "acceptor.killed",
+    "sync-lies": "acceptor.power",
+    "written-in-place": "acceptor.overwrite",
+}
+BY_CASES = {"ignore-accepted": "R4", "lowest-report": "R4"}
+BY_TRAPS = {
+    "across-ballots": ("one acceptance at each ballot", "R5 R7"),
+    "answer-when-promised": ("too few acceptances", "R7"),
+    "half-quorum": ("two halves", "R4"),
+    "late-promise": ("a late report", "R3"),
+    "number-reused": ("a proposer comes back", "R3"),
+    "number-shared": ("two halves", "R3"),
+    "one-promise": ("two halves", "R4"),
+    "skips-phase-1": ("too few acceptances", "R4"),
+    "small-quorum": ("too few acceptances", "R5 R7"),
+    "stale-promises": ("promises of an old ballot", "R4"),
+    "unknown-as-failed": ("chosen, and nobody knows", "R7"),
+}
+BY_SCENARIOS = {"own-value-told": ("late-proposer", "R7")}
+
+ONE_REPLY = "it takes the same reply twice; a call has one, and this node never calls twice"
+ONLY_SLOW = "it breaks no rule, and on the wire a lack of progress looks like slowness"
+BAD_DISK = "it takes a disk that is lost, damaged or fails, and the contract promises a good one"
+UNSEEN = {
+    "accepted-counted-twice": ONE_REPLY,
+    "promise-counted-twice": ONE_REPLY,
+    "never-retries": ONLY_SLOW,
+    "no-backoff": ONLY_SLOW,
+    "ranges-starve": ONLY_SLOW,
+    "stale-nack": ONLY_SLOW,
+    "corrupt-skipped": BAD_DISK,
+    "disk-reformatted": BAD_DISK,
+    "promises-copied": BAD_DISK,
+    "sync-retried": BAD_DISK,
+}
+
+
+@pytest.fixture(autouse=True)
+def _home(tmp_path, monkeypatch):
+    monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
+
+
+def played(name, variant):
+    """What comes of a whole part."""
+    (part,) = (part for part in PARTS if part.name == name)
+    return part.play(trial(lab_node(variant), SERVES))
+
+
+def patient(variant):
+    """With time-outs that a loaded machine does not reach, unless its trap needs the next ballot."""
+    patience_ms = "1000" if variant in {"across-ballots", "stale-promises"} else "10000"
+    settings = {"PAXOS_PATIENCE_MS": patience_ms, "PAXOS_CALL_TIMEOUT_MS": "60000"}
+    return replace(lab_node(variant), environment=settings)
+
+
+def assert_broken(result, rules):
+    """By one of these rules, with a story that fits on the screen."""
+    assert result.outcome is Outcome.BROKEN, result
+    assert result.rule in rules.split(), result
+    assert 0 < len(result.story) <= 14, result
+
+
+def test_every_variant_is_in_one_list():
+    """A new one needs a part that catches it, or a reason."""
+    listed = [*BY_SEQUENCES, *BY_CRASHES, *BY_CASES, *BY_TRAPS, *BY_SCENARIOS, *UNSEEN]
+    assert sorted(listed) == sorted(VARIANTS)
+
+
+@pytest.mark.parametrize("variant", BY_SEQUENCES)
+def test_sequences_catch(variant):
+    """``acceptor.sequences``."""
+    assert_broken(played("acceptor.sequences", variant), BY_SEQUENCES[variant])
+
+
+@pytest.mark.parametrize("variant", BY_CRASHES)
+def test_crashes_catch(variant):
+    """These race with the program or the kernel, so a part may need several goes."""
+    results = (played(BY_CRASHES[variant], variant) for _ in range(20))
+    result = next(one for one in results if one.outcome is not Outcome.KEPT)
+    if result.outcome is Outcome.NOT_JUDGED:
+        pytest.skip(result.detail)
+    assert result.outcome is Outcome.BROKEN, result
+
+
+@pytest.mark.parametrize("variant", BY_CASES)
+def test_cases_catch(variant):
+    """``proposer.cases``: those with two reports."""
+    cases = [case for case in CASES if case.must_choose and case.low and case.high]
+    assert_broken(proposer.play(trial(lab_node(variant), SERVES), cases), BY_CASES[variant])
+
+
+@pytest.mark.parametrize("variant", BY_TRAPS)
+def test_traps_catch(variant):
+    """``cluster.traps``."""
+    name, rules = BY_TRAPS[variant]
+    assert_broken(trap(patient(variant), name), rules)
+
+
+@pytest.mark.parametrize("variant", BY_SCENARIOS)
+def test_scenarios_catch(variant):
+    """``cluster.scenarios``."""
+    name, rules = BY_SCENARIOS[variant]
+    assert_broken(scenario(patient(variant), name), rules)

@@ -1,0 +1,188 @@
+"""Seeds, variants and models on other processes, and on a Dask cluster on loopback."""
+
+import itertools
+import json
+import os
+import socket
+import sys
+from contextlib import closing
+from dataclasses import replace
+from functools import partial
+from unittest import mock
+
+import distributed
+import pytest
+from click.testing import CliRunner
+
+from orchestrator.__main__ import app
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import HOME_VARIABLE
+from orchestrator.verification import parallel
+from orchestrator.verification.fuzz_batches import FuzzOrder, fuzz
+from orchestrator.verification.parallel import dask, serialization
+from orchestrator.verification.parallel.base import go_on
+
+pytestmark = pytest.mark.slow
+
+ENDLESS = partial(all, map(go_on, range(10**18)))
+"""A task that ends only when it is cancelled."""
+BILLION = FuzzOrder(1, 10**9, (3,), None, None, 1)
+
+
+def local_cluster(workers, threads=1):
+    """Worker processes; one that dies is started anew."""
+    return distributed.LocalCluster(
+        n_workers=workers,
+        threads_per_worker=threads,
+        host="127.0.0.1",
+        dashboard_address=None,
+        scheduler_kwargs={"dashboard": False, "dashboard_address": "127.0.0.1:0"},
+        memory_limit=0,
+    )
+
+
+@pytest.fixture(scope="module")
+def client():
+    """The test's own way to a cluster of two workers."""
+    # Dask sets variables for its workers in the process that starts them.
+    with (
+        mock.patch.dict(os.environ),
+        local_cluster(2) as cluster,
+        distributed.Client(cluster, set_as_default=False) as own,
+    ):
+        yield own
+
+
+@pytest.fixture
+def address(client):
+    """Where its scheduler is."""
+    client.wait_for_workers(2)
+    return client.scheduler.address
+
+
+@pytest.fixture
+def lab(tmp_path):
+    """A command line with a home of its own."""
+    return partial(CliRunner(env={HOME_VARIABLE: str(tmp_path)}).invoke, app)
+
+
+def answers(result):
+    """What was printed, without what differs from run to run."""
+    assert not isinstance(result.exception, Exception), result.exception
+    other = {"seconds", "cpu_seconds", "peak_mib", "scenario", "folder"}
+    text = "[" + result.stdout.replace("}\n{", "},{") + "]"
+    return json.loads(text, object_hook=lambda one: {key: one[key] for key in one.keys() - other})
+
+
+@pytest.mark.parametrize(
+    ("words", "code", "count"),
+    [
+        ("fuzz --seeds 1..1000000000 --variant ignore-accepted --nodes 3", 1, 1),
+        ("variants number-reused sync-lies", 0, 1),
+        ("explore tiny messages --ballots 1", 0, 2),
+        ("explore crash tiny --limit 20000", 3, 2),
+        ("explore --variant number-reused", 1, 1),
+    ],
+)
+def test_a_cluster_answers_as_one_process_does(lab, client, address, words, code, count):
+    """The first finding, too; and it is the cluster that has worked."""
+    before = client.cluster.scheduler.n_tasks
+    there, here = lab(f"{words} --json --scheduler {address}"), lab(f"{words} --json --jobs 1")
+    assert answers(there) == answers(here)
+    assert (there.exit_code, here.exit_code, len(answers(there))) == (code, code, count)
+    assert client.cluster.scheduler.n_tasks > before
+
+
+def test_a_worker_that_is_killed_loses_no_seed(client, address, monkeypatch):
+    """Nor is one counted twice."""
+    monkeypatch.setattr("orchestrator.verification.fuzz_batches.CLUSTER_BLOCK", 1)
+    wish, before = replace(BILLION, count=30), client.run(os.getpid)
+
+    def kill(found):
+        if found.tally.seed_count == 1:
+            busy = client.processing()
+            os.kill(before[max(busy, key=lambda worker: len(busy[worker]))], 9)
+
+    assert fuzz(replace(wish, scheduler=address), kill).tally == fuzz(wish, id).tally
+    client.wait_for_workers(2)
+    assert len(client.nthreads().keys() & before.keys()) == 1
+
+
+@pytest.mark.parametrize("seconds", [None, 1.0])
+def test_an_interrupt_or_the_time_frees_the_workers(client, address, seconds):
+    """Of tasks that run, too: each worker's only thread takes another."""
+    tasks = itertools.chain([int], itertools.repeat(ENDLESS))
+    results = parallel.results(tasks, scheduler=address, seconds=seconds)
+    if seconds is None:
+        assert next(results) == 0
+        with pytest.raises(KeyboardInterrupt):
+            results.throw(KeyboardInterrupt)
+    else:
+        assert not any(results)
+    for worker in client.nthreads():
+        assert client.submit(abs, -1, workers=[worker], pure=False).result() == 1
+
+
+def test_local_processes_give_up_what_runs():
+    """Else this would never end."""
+    with closing(parallel.results([os.getpid, ENDLESS, ENDLESS], jobs=2)) as results:
+        assert next(results) != os.getpid()
+
+
+def test_other_code_is_refused_by_each_task_and_at_the_start(address, monkeypatch):
+    """A worker may join after the start."""
+    results = parallel.results(itertools.repeat(int, 100), scheduler=address)
+    next(results)
+    monkeypatch.setattr(serialization, "CODE", "other")
+    with pytest.raises(LabError, match="a worker has other code"):
+        list(results)
+    with pytest.raises(LabError, match=r"the worker at tcp://\S+ has other code"):
+        list(parallel.results([int], scheduler=address))
+
+
+def test_a_worker_without_the_lab_is_named(client, address):
+    """Before any work is done."""
+    worker, name = min(client.nthreads()), serialization.__name__
+    client.run(lambda: sys.modules.update({name: None}), workers=[worker])
+    try:
+        with pytest.raises(LabError, match=f"{worker} cannot load the lab"):
+            list(parallel.results([int], scheduler=address))
+    finally:
+        client.run(lambda: sys.modules.pop(name), workers=[worker])
+
+
+@pytest.mark.usefixtures("client")
+def test_a_late_worker_is_waited_for_and_its_threads_take_turns(monkeypatch):
+    """Both are said; and when the scheduler goes, how far the fuzz has come."""
+    notes = []
+    monkeypatch.setattr("orchestrator.verification.fuzz_batches.CLUSTER_BLOCK", 2)
+    with local_cluster(0, threads=2) as cluster:
+        address = cluster.scheduler_address
+        monkeypatch.setattr("click.echo", lambda note, **_: (notes.append(note), cluster.scale(1)))
+        locked = partial(
+            eval, f"__import__('sys').modules['{serialization.__name__}']._ALONE.locked()"
+        )
+        assert list(parallel.results([locked], scheduler=address)) == [True]
+        monkeypatch.setattr("click.echo", lambda note, **_: notes.append(note))
+        with pytest.raises(LabError, match=r"is gone.*Nothing was found in seeds 1\.\.\d"):
+            fuzz(replace(BILLION, scheduler=address), lambda _: cluster.close())
+    assert "Waiting for a worker" in notes[0]
+    assert "take turns" in notes[-1]
+
+
+def test_an_address_without_a_scheduler_is_told(lab, monkeypatch):
+    """The port is ours, and nobody listens on it."""
+    monkeypatch.setattr(dask, "CONNECT_S", 0.2)
+    with socket.socket() as taken:
+        taken.bind(("127.0.0.1", 0))
+        result = lab(f"explore --scheduler tcp://127.0.0.1:{taken.getsockname()[1]}")
+    assert "no scheduler of Dask answers" in str(result.exception)
+
+
+def test_a_wrong_call_is_told(lab, address, monkeypatch):
+    """No address, two places for the work, and no Dask."""
+    assert "is no address" in lab("fuzz --scheduler ''").output
+    assert "leave it out" in lab(f"variants --jobs 2 --scheduler {address}").output
+    monkeypatch.delitem(sys.modules, dask.__name__)
+    monkeypatch.setitem(sys.modules, "distributed", None)
+    assert "paxos-lab[dask]" in str(lab(f"fuzz --scheduler {address}").exception)

@@ -1,0 +1,80 @@
+"""The documents say what is so."""
+
+import re
+import subprocess
+from pathlib import Path
+
+from paxos.events.__main__ import reference
+from tests.support.paths import ROOT
+
+
+def test_the_log_format_document_lists_every_event_as_the_catalogue_has_it() -> None:
+    """``docs/log-format.md`` ends with the catalogue's reference (``python -m paxos.events``)."""
+    document = (ROOT / "docs" / "log-format.md").read_text(encoding="utf-8")
+    assert document.split("## Events\n\n", 1)[1] == reference()
+
+
+def _fenced(document: Path) -> list[str]:
+    """The command lines in a document's ``sh`` blocks, comments cut off."""
+    blocks = re.findall(r"```sh\n(.*?)```", document.read_text(encoding="utf-8"), re.DOTALL)
+    lines = [line.split("#")[0].strip() for block in blocks for line in block.splitlines()]
+    return [line for line in lines if line]
+
+
+def _targets() -> set[str]:
+    makefile = (ROOT / "Makefile").read_text(encoding="utf-8")
+    return set(re.findall(r"^([a-z][a-z-]*(?:%)?):.*## ", makefile, re.MULTILINE))
+
+
+def _make(*words: str) -> subprocess.CompletedProcess[str]:
+    return subprocess.run(["make", *words], cwd=ROOT, capture_output=True, text=True, check=False)
+
+
+def test_every_make_command_of_the_readme_is_a_target() -> None:
+    """A command that a newcomer copies from the README is one that make knows."""
+    commands = [line.split() for line in _fenced(ROOT / "README.md") if line.startswith("make ")]
+    assert ["make", "demo"] in commands
+    assert ["make", "test"] in commands
+    for command in commands:
+        dry = _make("--dry-run", *command[1:])
+        assert dry.returncode == 0, dry.stderr
+
+
+def test_make_help_lists_every_target_that_a_user_may_call() -> None:
+    """``make help`` is made of the targets' own comments, so none is left out."""
+    listed = _make("help").stdout
+    for target in _targets():
+        assert re.search(rf"^ +make {target.replace('%', 'NAME')} ", listed, re.MULTILINE), target
+    phony = set(
+        re.findall(
+            r"^\.PHONY: (.*)$", (ROOT / "Makefile").read_text(encoding="utf-8"), re.MULTILINE
+        )
+    )
+    assert {name for names in phony for name in names.split()} <= _targets()
+
+
+def test_every_file_and_heading_that_a_document_links_to_exists() -> None:
+    """No link of a document leads nowhere."""
+    documents = [ROOT / "README.md", *sorted((ROOT / "docs").glob("*.md"))]
+    assert len(documents) > 4
+    for document in documents:
+        links = re.findall(r"\]\(([^)#:]*)(?:#([\w-]+))?\)", document.read_text(encoding="utf-8"))
+        for name, heading in links:
+            target = document.parent / name if name else document
+            assert target.exists(), f"{document.name} links to {name}"
+            if heading:
+                assert heading in _anchors(target), f"{document.name} links to {name}#{heading}"
+
+
+def _anchors(document: Path) -> set[str]:
+    headings = re.findall(r"^#+ (.*)$", document.read_text(encoding="utf-8"), re.MULTILINE)
+    return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
+
+
+def test_every_place_on_the_way_of_a_message_exists() -> None:
+    """The page walks the code in the order in which one travels; each file is there."""
+    way = (ROOT / "docs" / "architecture.md").read_text(encoding="utf-8")
+    places = set(re.findall(r"`((?:paxos|node|orchestrator|proto|web|scenarios)/[\w/.-]*)`", way))
+    assert len(places) > 10
+    for place in places:
+        assert (ROOT / place).exists(), place

@@ -1,0 +1,233 @@
+"""The lab as a package: what a wheel holds is enough, in an empty folder, without a clone."""
+
+import json
+import os
+import shlex
+import subprocess
+import sys
+import sysconfig
+import zipfile
+from importlib.metadata import entry_points
+from pathlib import Path
+
+import pytest
+
+from orchestrator.utils.command_hints import command, typed
+from orchestrator.utils.resources import CODE, standing_in
+from tests.integration.cli.test_new import schema_of
+from tests.support.library_scripts import SCRIPTS, printed
+
+pytestmark = pytest.mark.slow
+
+LIMIT_S = 120
+
+
+@pytest.fixture(scope="module")
+def python(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """A Python that knows the lab from its wheel alone, and its libraries from here."""
+    folder = tmp_path_factory.mktemp("installed")
+    build = [sys.executable, "-m", "hatchling", "build", "-t", "wheel", "-d", str(folder)]
+    subprocess.run(build, cwd=CODE, check=True, capture_output=True, timeout=LIMIT_S)
+    (wheel,) = folder.glob("*.whl")
+    home = folder / "env"
+    subprocess.run([sys.executable, "-m", "venv", "--without-pip", str(home)], check=True)
+    (place,) = home.glob("lib/python*/site-packages")
+    with zipfile.ZipFile(wheel) as packed:
+        packed.extractall(place)
+    # A path that a .pth file names is searched, and its own .pth files are not read.
+    (place / "libraries.pth").write_text(sysconfig.get_path("purelib") + "\n", encoding="utf-8")
+    return home / "bin" / "python"
+
+
+def lab(python: Path, empty: Path, *words: str) -> subprocess.CompletedProcess[str]:
+    """Run the command line in a folder, with nothing of one's own but that folder."""
+    known = {"PATH": os.environ["PATH"], "HOME": str(empty / "home"), "LANG": "C.UTF-8"}
+    command = [str(python), "-m", "orchestrator", *words]
+    return subprocess.run(
+        command,
+        cwd=empty,
+        env=known,
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        text=True,
+        timeout=LIMIT_S,
+        check=False,
+    )
+
+
+def test_scenarios_run_and_the_end_says_where_their_logs_are(python: Path, tmp_path: Path) -> None:
+    """On real processes and in virtual time; nothing is left in the folder that one stands in."""
+    for world in ("sim", "local"):
+        done = lab(python, tmp_path, "scenario", "basic", "--world", world)
+        assert done.returncode == 0, done.stderr
+        assert "Safety held" in done.stdout
+        assert "`make " not in done.stdout
+        assert "home/.local/share/paxos-lab/logs" in "".join(done.stdout.split())
+    assert [path.name for path in tmp_path.iterdir()] == ["home"]
+    checked = lab(
+        python, tmp_path, "check", str(tmp_path / "home/.local/share/paxos-lab/logs/latest")
+    )
+    assert "Safety held" in checked.stdout
+
+
+def test_a_new_scenario_names_the_schema_of_the_package(python: Path, tmp_path: Path) -> None:
+    """Not that of the cache, which does not last."""
+    assert "\n  paxos-lab scenario mine.yaml" in lab(python, tmp_path, "new", "mine").stdout
+    schema = schema_of(next(tmp_path.rglob("mine.yaml")))
+    assert schema.is_file()
+    assert "carried" in schema.parts
+
+
+def test_a_skeleton_comes_from_the_package(python: Path, tmp_path: Path) -> None:
+    """With the proto file, which no module of it is."""
+    done = lab(python, tmp_path, "try", "--skeleton", "python", "mine")
+    assert done.returncode == 0, done.stderr
+    names = {path.name for path in (tmp_path / "mine").iterdir()}
+    assert names == {"README.md", "acceptor.py", "paxos.proto"}
+
+
+def test_modules_of_ones_own_are_not_the_labs(python: Path, tmp_path: Path) -> None:
+    """Neither those on ``PYTHONPATH`` nor those beside which one stands."""
+    for name in ("orchestrator", "paxos", "node"):
+        (tmp_path / f"{name}.py").write_text("raise SystemExit('not the lab')\n", "utf-8")
+    (command,) = entry_points(group="console_scripts", name="paxos-lab")
+    begin = f"import {command.module} as start; start.{command.attr}()"
+    done = subprocess.run(
+        [str(python), "-P", "-c", begin, "scenario", "basic", "--world", "local"],
+        cwd=tmp_path,
+        env={
+            "PATH": os.environ["PATH"],
+            "HOME": str(tmp_path / "home"),
+            "PYTHONPATH": str(tmp_path),
+        },
+        capture_output=True,
+        text=True,
+        timeout=LIMIT_S,
+        check=False,
+    )
+    assert done.returncode == 0, done.stderr
+    assert "Safety held" in done.stdout
+
+
+def test_a_home_that_cannot_be_written_will_do(python: Path, tmp_path: Path) -> None:
+    """As that of a service, or of a container's user; runs are then given a folder."""
+    (tmp_path / "file").touch()
+    (tmp_path / "temporary").mkdir()
+    done = subprocess.run(
+        [str(python), "-m", "orchestrator", "scenario", "basic", "--world", "local"],
+        cwd=tmp_path,
+        env={
+            "PATH": os.environ["PATH"],
+            "HOME": str(tmp_path / "file"),
+            "TMPDIR": str(tmp_path / "temporary"),
+            "PAXOS_LAB_HOME": str(tmp_path / "runs"),
+        },
+        capture_output=True,
+        text=True,
+        timeout=LIMIT_S,
+        check=False,
+    )
+    assert done.returncode == 0, done.stderr
+    (kept,) = (tmp_path / "temporary").iterdir()
+    assert kept.name == f"paxos-lab-{os.geteuid()}"
+    assert kept.stat().st_mode & 0o077 == 0
+
+
+def test_the_page_and_broken_variants_are_there(python: Path, tmp_path: Path) -> None:
+    """With the core for the sandbox, and a story of each variant."""
+    done = lab(python, tmp_path, "site", "--out", "site")
+    assert done.returncode == 0, done.stderr
+    assert (tmp_path / "site" / "index.html").is_file()
+    caught = lab(python, tmp_path, "variants", "one-promise", "--json")
+    assert json.loads(caught.stdout)[0]["caught"]
+
+
+def test_types_of_the_library_are_there_for_programs_that_import_it(
+    python: Path, tmp_path: Path
+) -> None:
+    """Without a marker in the package mypy takes all of it for Any."""
+    program = "from paxos.checker import check_path\nreveal_type(check_path('log').verdict)\n"
+    (tmp_path / "mine.py").write_text(program, encoding="utf-8")
+    done = subprocess.run(
+        [sys.executable, "-m", "mypy", "--strict", f"--python-executable={python}", "mine.py"],
+        cwd=tmp_path,
+        capture_output=True,
+        text=True,
+        check=False,
+        timeout=LIMIT_S,
+    )
+    assert 'Revealed type is "str"' in done.stdout
+    assert done.returncode == 0, done.stdout
+
+
+def test_the_scripts_of_the_docs_print_what_stands_below_them(python: Path, tmp_path: Path) -> None:
+    """From the package alone; those that are no tests are also right by their types."""
+    assert len(SCRIPTS) == 4
+    for name, code, output in SCRIPTS:
+        (tmp_path / name).write_text(code, encoding="utf-8")
+        if output:
+            assert printed(tmp_path, python, name) == output
+        else:
+            assert "21 passed" in printed(tmp_path, python, "-m", "pytest", name)
+    typed = [name for name, _, output in SCRIPTS if output]
+    printed(
+        tmp_path, sys.executable, "-m", "mypy", "--strict", f"--python-executable={python}", *typed
+    )
+
+
+def test_runs_go_to_the_clone_that_one_stands_in(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """In any folder of it; elsewhere there is none."""
+    monkeypatch.chdir(CODE / "docs")
+    assert standing_in() == CODE
+    monkeypatch.chdir(tmp_path)
+    assert standing_in() is None
+
+
+@pytest.mark.parametrize(
+    ("in_clone", "without"),
+    [
+        ("`make up` starts one.", "`paxos-lab up` starts one."),
+        ("`make up NODES=3`", "`paxos-lab up --nodes 3`"),
+        (
+            "`make scenario-crash-majority WORLD=local`",
+            "`paxos-lab scenario crash-majority --world local`",
+        ),
+        ("`make web DISK_FAULTS=1`", "`paxos-lab web --disk-faults`"),
+        ("`make clean FORCE=1`", "`paxos-lab clean --force`"),
+        ("play on local processes (WORLD=local)", "play on local processes (--world local)"),
+        ("FORCE=1 does not ask", "--force does not ask"),
+        ("PAXOS_LAB_HOME=FOLDER", "PAXOS_LAB_HOME=FOLDER"),
+        (
+            "`make check RUN='logs/a run' WHY=n1/1/20`",
+            "`paxos-lab check 'logs/a run' --why n1/1/20`",
+        ),
+        ("make do", "make do"),
+    ],
+)
+def test_commands_are_told_as_one_can_type_them(in_clone: str, without: str) -> None:
+    """There is no make without a clone."""
+    assert typed(in_clone, installed=True) == without
+    assert typed(in_clone, installed=False) == in_clone
+
+
+def test_what_make_has_no_words_for_is_named_where_a_clone_has_it() -> None:
+    """``paxos-lab`` alone is not on the PATH there; what make is told arrives."""
+    assert typed("`paxos-lab runs` lists them", installed=False).startswith("`.venv/bin/paxos-lab ")
+    assert typed("`paxos-lab runs`", installed=True) == "`paxos-lab runs`"
+    commands = {
+        command("make check RUN=logs/one WHY=n1/1/20"): "check 'logs/one' --why 'n1/1/20'",
+        command("make scenario-basic WORLD=sim VARIANT=one-promise SEED=7"): (
+            "scenario 'basic' --world 'sim'  --variant 'one-promise' --seed '7'"
+        ),
+    }
+    for typed_here, words in commands.items():
+        dry = subprocess.run(
+            [*shlex.split(typed_here), "--dry-run"],
+            cwd=CODE,
+            capture_output=True,
+            text=True,
+            check=True,
+        )
+        assert words in dry.stdout

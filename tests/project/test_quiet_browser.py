@@ -1,0 +1,22 @@
+"""The tests' browser hears nothing of the machine's networks."""
+
+import subprocess
+import sys
+
+import pytest
+
+ASK = """
+import socket
+from tests.support.web.quiet_browser import hear_no_networks
+socket.socket(socket.AF_NETLINK, socket.SOCK_RAW).close()
+hear_no_networks()
+socket.create_server(("127.0.0.1", 0)).close()
+socket.socket(socket.AF_NETLINK, socket.SOCK_RAW)
+"""
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="only Linux tells of networks by a socket")
+def test_the_kernel_refuses_the_socket_that_tells_of_networks_and_no_other() -> None:
+    """Else a container that starts beside a page would fail what the page asks for."""
+    done = subprocess.run([sys.executable, "-c", ASK], capture_output=True, text=True, check=False)
+    assert done.stderr.endswith("[Errno 97] Address family not supported by protocol\n")

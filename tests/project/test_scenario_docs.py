@@ -1,0 +1,110 @@
+"""docs/scenarios.md says what is so."""
+
+import re
+from dataclasses import replace
+
+import pytest
+
+from orchestrator.cli.commands.new import TEMPLATE
+from orchestrator.harness.variants import parts_of
+from orchestrator.scenarios.files import BROKEN, FOLDER, broken_names, read_scenario, scenario_names
+from paxos.checker import check_lines
+from paxos.scenario import model
+from paxos.scenario.field_tables import with_fields
+from paxos.scenario.steps import VERBS
+from paxos.simulator.player import play
+from paxos.variants import VARIANTS
+from tests.support.paths import ROOT
+
+DOCUMENT = (ROOT / "docs" / "scenarios.md").read_text(encoding="utf-8")
+
+INSIGHTS = (
+    "Two phases",
+    "Only one value can ever be chosen",
+    "A chosen value binds every later proposal",
+    "Majorities intersect, and N ≥ 2F + 1",
+    "A minority cannot decide, and loses nothing",
+    "Persist before you reply",
+    "Numbers must be unique and rising",
+    "How numbers are made decides liveness",
+    "Timeouts, retries, back-off",
+    "Graceful degradation",
+)
+
+
+def section(heading: str) -> str:
+    """The text under a heading that begins so, up to the next heading."""
+    found = re.search(rf"^### {re.escape(heading)}.*?(?=^##)", DOCUMENT, re.MULTILINE | re.DOTALL)
+    assert found is not None, f"no section begins with {heading!r}"
+    return found[0]
+
+
+@pytest.mark.parametrize("insight", INSIGHTS)
+def test_every_insight_is_an_experiment(insight: str) -> None:
+    """Predict, run, see; and what is to be run exists."""
+    text = section(insight)
+    for word in ("*Predict*", "*Run*", "*See*"):
+        assert word in text
+    run = re.findall(r"`make scenario-([a-z-]+)`", text)
+    assert run
+    assert set(run) <= set(scenario_names())
+
+
+def test_every_scenario_is_run_for_some_insight() -> None:
+    """None is left without a lesson."""
+    run = set(re.findall(r"`make scenario-([a-z-]+)`", DOCUMENT))
+    assert run == set(scenario_names())
+
+
+@pytest.mark.parametrize("name", scenario_names())
+def test_the_table_names_each_scenario_with_what_breaks_it(name: str) -> None:
+    """As the files say it."""
+    row = re.search(rf"^\| `{name}` \|.*\| (.*) \|$", DOCUMENT, re.MULTILINE)
+    assert row is not None
+    assert (
+        tuple(re.findall(r"`([a-z-]+)`", row[1]))
+        == read_scenario(FOLDER / f"{name}.yaml").broken_by
+    )
+
+
+@pytest.mark.parametrize(
+    ("name", "variant"),
+    [
+        (name, variant)
+        for name in scenario_names()
+        for variant in read_scenario(FOLDER / f"{name}.yaml").broken_by
+    ],
+)
+def test_what_is_said_to_break_a_scenario_breaks_it(name: str, variant: str) -> None:
+    """With the first seeds, and by the rule that the variant is there for."""
+    scenario = replace(read_scenario(FOLDER / f"{name}.yaml"), variant=variant)
+    for seed in (1, 2):
+        played = play(scenario, scenario.node_counts[0], seed, parts_of(variant))
+        violations = check_lines(played.lines).violations
+        assert [broken.rule for broken in violations[:1]] == [VARIANTS[variant].breaks]
+
+
+@pytest.mark.parametrize("name", broken_names())
+def test_every_broken_scenario_is_named_with_its_rule(name: str) -> None:
+    """So that a reader finds what breaks R3."""
+    rule = read_scenario(BROKEN / f"{name}.yaml").breaks
+    listed = re.search(rf"`{name}`(?: and `[a-z-]+`)? \((R[1-7])\)", DOCUMENT)
+    assert listed is not None
+    assert listed[1] == rule
+
+
+def test_every_verb_and_failpoint_is_explained() -> None:
+    """The reference of the file format leaves none out."""
+    for word in (*VERBS, "repeat", *model.FAILPOINTS):
+        assert f"`{word}" in DOCUMENT, word
+
+
+def test_the_tables_of_fields_are_fresh() -> None:
+    """They are made of what the reader reads by."""
+    is_fresh = with_fields(DOCUMENT) == DOCUMENT
+    assert is_fresh, "run `make schema`"
+
+
+def test_the_example_is_what_new_writes() -> None:
+    """And that is run in ``test_own_scenario``."""
+    assert re.findall(r"```yaml\n(.*?)```", DOCUMENT, re.DOTALL) == [TEMPLATE.read_text("utf-8")]

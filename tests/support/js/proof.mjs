@@ -1,0 +1,53 @@
+// What the page quotes of a verdict, for tests/unit/web/test_violation_evidence.py: in its tab,
+// beside a broken variant, and as marks. Takes {name, variant, lines, verdict,
+// why} as
+// JSON on standard input.
+import { readFileSync } from "node:fs";
+
+// What the templates ask of a browser when they are loaded; none is drawn here.
+globalThis.document = { createTreeWalker: () => ({}), createComment: () => ({}), addEventListener() {}, documentElement: {} };
+globalThis.window = globalThis;
+
+const { buildTimeline } = await import("../../../web/log/timeline.js");
+const { FIRST, opened } = await import("../../../web/state.js");
+const { judgement } = await import("../../../web/view/judgement.js");
+const { told } = await import("../../../web/view/happening.js");
+const { LEARN_FIRST } = await import("../../../web/learn/state.js");
+const { variantStage } = await import("../../../web/learn/variant.js");
+
+/** All text of a template, its parts included. */
+function textOf(part) {
+  if (Array.isArray(part)) return part.map(textOf).join("");
+  if (part?.strings === undefined) return ["string", "number"].includes(typeof part) ? String(part) : "";
+  return part.strings.map((string, place) => string + textOf(part.values[place])).join("");
+}
+
+/** Of each violation that is told, the lines: name and sentence. */
+function quotes(template) {
+  const [, list = ""] = textOf(template).split('class="plain violations');
+  return list.split('<ol class="plain">').slice(1).map((one) => {
+    const items = one.split("</ol>")[0].split("<li>").slice(1);
+    return items.map((item) => {
+      const [, sentence, name] = /<button[^>]*>([^<]*)<\/button>\s*<span[^>]*>([^<]*)</.exec(item);
+      return [name, sentence.trim()];
+    });
+  });
+}
+
+const { name, variant, lines, verdict, why } = JSON.parse(readFileSync(0, "utf-8"));
+const catalogue = JSON.parse(readFileSync(new URL("../../../paxos/events/catalogue.json", import.meta.url), "utf-8"));
+const timeline = buildTimeline(catalogue, { lines, meta: null, verdict, why });
+const source = { kind: "story", name };
+const app = { ...opened({ ...FIRST, welcome: null }, { timeline, name, source, notice: null, meta: null }), cursor: lines.length - 1 };
+const beside = { ...app, learn: { ...LEARN_FIRST, room: "variant", variant: variant.name, variants: [variant], story: name } };
+const marked = timeline.points.filter(({ kind }) => kind === "violation").map(({ at }) => at);
+
+process.stdout.write(
+  JSON.stringify({
+    tab: quotes(judgement(app, { go() {} })),
+    variant: quotes(variantStage(beside, { go() {} })),
+    marked: marked.map((at) => timeline.nameOf(at)),
+    headlines: marked.map((cursor) => told({ ...app, cursor })),
+    duties: timeline.points.filter(({ kind }) => kind === "yield").map(({ at }) => timeline.nameOf(at)),
+  }),
+);

@@ -1,0 +1,14 @@
+// What the page makes of a table of verbs, for the tests: steps in words, the
+// verbs that a node offers, and the steps of forms that are filled in at n2.
+import { readFileSync } from "node:fs";
+import { formStep } from "../../../web/command/steps.js";
+import { inRecipe, offers, setVerbs, told, verbOf } from "../../../web/command/verbs.js";
+
+const { table, steps = [], forms = [] } = JSON.parse(readFileSync(0, "utf-8"));
+setVerbs(table);
+const made = forms.map(([name, filled]) => {
+  const verb = verbOf({ [name]: true });
+  return formStep(verb, filled, verb.button.group === "node" ? "n2" : null, ["n1", "n2", "n3"]);
+});
+const offered = offers({ knows: (name) => inRecipe(name, false) }, "node").map(({ name }) => name);
+process.stdout.write(JSON.stringify({ told: [...steps, ...made].map(told), made, offered }));

@@ -1,0 +1,71 @@
+"""``examples/node.py`` with small patches: mistakes, and other ways to be right."""
+
+import shutil
+import sys
+
+from tests.support.paths import ROOT
+
+MISTAKES = {
+    "ignores reports": ("if reports:", "if False:"),
+    "takes the lowest report": ("max(reports,", "min(reports,"),
+    "small quorum": ("// 2 + 1", "// 2"),
+    "one vote is enough": (">= QUORUM:", '>= (QUORUM if method == "Prepare" else 1):'),
+    "reuses numbers": (
+        "self.disk.save(instance, round=number)",
+        'self.disk.states[instance]["round"] = number',
+    ),
+    "forgets the pair": (
+        "json.dumps([instance, change])",
+        'json.dumps([instance, {**change, "accepted": None}])',
+    ),
+    "accepts below its promise": ('if ballot < state["promised"]:', "if False:"),
+    "tells its own value": ("told = chosen.value", "told = request.value"),
+    "calls unknown failed": ('outcome="UNKNOWN"', 'outcome="FAILED"'),
+    "ends at a Learn": ("self.learned[request.instance] = request", "os._exit(7)"),
+    "replies nothing": ("return pb.PrepareReply(promise=", "return pb.PrepareReply() or dict(x="),
+    "never decides": ("if not promises:", "if True:"),
+}
+
+HABITS = {
+    "asks one by one": (
+        "for call in asyncio.as_completed(self.call_all(method, request)):\n",
+        (
+            "async def ask(peer):\n"
+            "            try:\n"
+            "                return peer, await getattr(self.peers[peer], method)(request, timeout=1)\n"
+            "            except grpc.RpcError:\n"
+            "                return peer, None\n"
+            "        for call in map(ask, self.peers):\n"
+        ),
+    ),
+    "passes wishes on": (
+        "        try:\n            async with",
+        (
+            "        if ME != 2:\n"
+            "            return await self.peers[2].Propose(request)\n"
+            "        try:\n            async with"
+        ),
+    ),
+    "no Learn": ("async def Learn(", "async def unused("),
+    "tells nobody": ('self.call_all("Learn", self.learned[instance])', "pass"),
+    "answers itself inside": (
+        "async def call(peer):\n",
+        (
+            "async def call(peer):\n"
+            "            if peer == ME:\n"
+            "                return peer, await getattr(self, method)(request, None)\n"
+        ),
+    ),
+}
+
+
+def whole_node(folder, *patches):
+    """Write the example into a folder with the patches of these names; its command."""
+    text = (ROOT / "examples/node.py").read_text()
+    for name in patches:
+        old, new = (MISTAKES | HABITS)[name]
+        assert text.count(old) == 1, f"the patch {name!r} no longer fits the example"
+        text = text.replace(old, new)
+    shutil.copy(ROOT / "proto/node/wire/paxos.proto", folder)
+    (folder / "patched_node.py").write_text(text)
+    return [sys.executable, str(folder / "patched_node.py")]

@@ -1,0 +1,102 @@
+"""The page's modules, run in Node by the scripts in ``tests/support/js/``."""
+
+import atexit
+import json
+import os
+import select
+import shutil
+import subprocess
+import tempfile
+from typing import Any, Final, NoReturn
+
+import pytest
+
+from tests.support.paths import ROOT
+
+_SCRIPTS: Final = ROOT / "tests" / "support" / "js"
+# A limit, not a wait: the longest of these fold thousands of lines.
+_TIMEOUT_S: Final = 120
+_KEPT_LIMIT_BYTES: Final = 8_000_000
+
+
+def without(reason: str) -> NoReturn:
+    """Skip for want of something, and fail under CI=true, where it has to be there."""
+    if os.environ.get("CI") == "true":
+        pytest.fail(f"CI=true, and {reason}", pytrace=False)
+    pytest.skip(reason)
+
+
+def node_path() -> str:
+    """The path of Node; where it is missing the test skips, or fails under CI=true."""
+    found = shutil.which("node")
+    return found if found is not None else without("node is not installed")
+
+
+class _Host:
+    """A process of Node in which one script answers many requests."""
+
+    def __init__(self, script: str) -> None:
+        self.script = script
+        self._asked_bytes = 0
+        self._complaints = tempfile.TemporaryFile()  # noqa: SIM115 - closed with the process
+        self._process = subprocess.Popen(
+            [node_path(), str(_SCRIPTS / "host.mjs")],
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            stderr=self._complaints,
+        )
+
+    @property
+    def is_worn(self) -> bool:
+        """Whether it has ended, or keeps too much: no module that was run is ever forgotten."""
+        return self._process.poll() is not None or self._asked_bytes > _KEPT_LIMIT_BYTES
+
+    def ask(self, text: str) -> str:
+        """What the script writes for a request."""
+        assert self._process.stdin is not None
+        assert self._process.stdout is not None
+        self._asked_bytes += len(text)
+        self._process.stdin.write(json.dumps([self.script, text]).encode() + b"\n")
+        self._process.stdin.flush()
+        ready, _, _ = select.select([self._process.stdout], [], [], _TIMEOUT_S)
+        row = self._process.stdout.readline() if ready else b""
+        if not row:
+            self._process.kill()
+            self._process.wait()
+            self._complaints.seek(0)
+            raise AssertionError(f"{self.script}: {self._complaints.read().decode() or 'silence'}")
+        written, error = json.loads(row)
+        assert error is None, error
+        return str(written)
+
+    def close(self) -> None:
+        """End it."""
+        self._process.kill()
+        self._process.communicate()
+        self._complaints.close()
+
+
+_hosts: list[_Host] = []
+
+
+def _end_hosts() -> None:
+    while _hosts:
+        _hosts.pop().close()
+
+
+atexit.register(_end_hosts)
+
+
+def ask_node(script: str, request: Any, *, alone: bool = False) -> Any:
+    """Hand a request to a script in ``tests/support/js/`` as JSON; its answer is JSON, too.
+
+    Args:
+        script: the name of its file, as ``fold.mjs``.
+        request: what JSON can hold.
+        alone: in a process that nobody has asked before, for what changes the page's modules.
+    """
+    # One at a time: a file of tests asks one script, mostly.
+    if alone or not _hosts or _hosts[0].script != script or _hosts[0].is_worn:
+        _end_hosts()
+        _hosts.append(_Host(script))
+    return json.loads(_hosts[0].ask(json.dumps(request)))

@@ -1,0 +1,117 @@
+"""A recorded run on the page, for tests of whatever it shows: links to it, and what is said and drawn."""
+
+from collections.abc import Iterator
+
+import pytest
+from playwright.sync_api import Browser, Page
+
+from paxos.events import Line, bundled, line_id
+from paxos.events.fold import empty, fold
+from tests.support.web.page import settled, visiting
+
+
+def run(name: str, **moment: str | int) -> str:
+    """The hash that leads to a run."""
+    return "#" + "&".join(f"{key}={value}" for key, value in {"run": name, **moment}.items())
+
+
+def sentence(page: Page) -> str:
+    """What the page says is happening."""
+    settled(page)
+    return page.locator(".sentence").inner_text()
+
+
+def said(lines: list[Line], at: int) -> str:
+    """What Python says at that line; of a fan-out, of all of it that has happened."""
+    first = at
+    while first and len(list(bundled(lines[first - 1 : at + 1]))) == 1:
+        first -= 1
+    (bundle,) = bundled(lines[first : at + 1])
+    return bundle.text
+
+
+def place(lines: list[Line], event: str, count: int = 1) -> int:
+    """The place of the count-th line of an event."""
+    return [index for index, line in enumerate(lines) if line["event"] == event][count - 1]
+
+
+def points(lines: list[Line]) -> list[int]:
+    """The places of the turning points, each once."""
+    state = empty()
+    for line in lines:
+        state = fold(state, line)
+    index = {line_id(line): at for at, line in enumerate(lines)}
+    return sorted({index[point["line"]] for point in state["turning_points"]})
+
+
+def moment(page: Page) -> tuple[str, ...]:
+    """All that the page says of a moment."""
+    parts = [".sentence", ".acceptors tbody", ".meters", ".choice", ".network"]
+    settled(page)
+    return tuple(page.locator(part).inner_text() for part in parts)
+
+
+def picture(page: Page) -> str:
+    """The pixels of the space-time view."""
+    data: str = page.evaluate("document.getElementById('spacetime').toDataURL()")
+    return data
+
+
+def ink(page: Page) -> int:
+    """How much of the space-time view is drawn on, in summed opacity."""
+    settled(page)
+    amount: int = page.evaluate(
+        """async () => {
+            const canvas = document.getElementById("spacetime");
+            const copy = new OffscreenCanvas(canvas.width, canvas.height);
+            const context = copy.getContext("2d", { willReadFrequently: true });
+            context.drawImage(canvas, 0, 0);
+            const { data } = context.getImageData(0, 0, canvas.width, canvas.height);
+            let sum = 0;
+            for (let at = 3; at < data.length; at += 4) sum += data[at];
+            return sum;
+        }"""
+    )
+    return amount
+
+
+_OPENED = """hash => new Promise(done => {
+    const drawn = () => performance.getEntriesByName("run drawn").length;
+    const before = drawn();
+    const look = () => drawn() > before ? done() : requestAnimationFrame(look);
+    document.activeElement.blur();
+    scrollTo(0, 0);
+    location.hash = hash;
+    look();
+})"""
+"""Done once the run that a link leads to has been drawn for the first time."""
+_BETWEEN = "#story=broken--number-shared-shortest"
+"""A short run that no test is about."""
+
+
+def reopened(page: Page, hash_: str) -> Page:
+    """Follow a link in a page that is open, which costs a tenth of a visit: the run stands there anew.
+
+    Nothing is chosen, filtered or open then. The theme, the speed, the axis,
+    the tab at the side and the level of detail stay, as does a future that was
+    hidden: whoever changes them in a page that others use changes them back.
+
+    Returns:
+        The same page.
+    """
+    page.mouse.move(0, 0)
+    page.keyboard.press("Escape")
+    # To a run that is shown already a link would only move.
+    for link in (_BETWEEN, hash_):
+        page.evaluate(_OPENED, link)
+    return page
+
+
+@pytest.fixture(scope="module")
+def shared(request: pytest.FixtureRequest, browser: Browser, address: str) -> Iterator[Page]:
+    """One page for the tests of a module, which begin with :func:`reopened`; its console stays empty.
+
+    It is opened with the module's ``VISIT``, as ``visit`` in conftest.py opens each of its pages.
+    """
+    with visiting(browser, address) as visit:
+        yield visit("#story=basic", **getattr(request.module, "VISIT", {}))

@@ -1,0 +1,144 @@
+"""Take the pictures of the page that stand in ``docs/pictures``; run by hand.
+
+``python -m tests.support.web.take_pictures`` opens each mode in Chromium, light and dark.
+The live one is of local processes, so it differs from one day to the next.
+"""
+
+import os
+import sys
+import tempfile
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any, Final
+
+from playwright.sync_api import Browser, Page, expect, sync_playwright
+
+from tests.benchmarks.web_ui import FLAGS
+from tests.support.machine import browser_path
+from tests.support.paths import ROOT
+from tests.support.web import quiet_browser
+from tests.support.web.page import settled, visiting
+from tests.support.web.sandbox import packed, propose, recipe
+from tests.support.web.server import lab_web
+from tests.support.web.stage import SIZES, node, say
+
+PICTURES: Final = ROOT / "docs" / "pictures"
+
+
+def stage(page: Page) -> None:
+    """The moment of choice, which no node knows."""
+    for _ in range(4):
+        page.keyboard.press("ArrowRight")
+    expect(say(page)).to_contain_text("nobody knows it yet")
+
+
+def details(page: Page) -> None:
+    """The same moment in depth."""
+    stage(page)
+    page.keyboard.press("d")
+    expect(page.locator(".choice")).to_contain_text("apple")
+
+
+def tour(page: Page) -> None:
+    """The third step, with its question."""
+    expect(page.locator(".question")).to_be_visible()
+    expect(page.locator("#ring .middle-chosen")).to_be_visible()
+
+
+def breach(page: Page) -> None:
+    """Two values, and what proves it."""
+    page.keyboard.press("End")
+    expect(page.locator("#ring .middle-broken")).to_be_visible()
+    page.keyboard.press("Home")
+    expect(page.locator("#ring .middle-broken")).to_have_count(0)
+    while page.locator("#ring .middle-broken").count() == 0:
+        page.keyboard.press("ArrowRight")
+        settled(page)
+
+
+def variant(page: Page) -> None:
+    """What was changed, beside the run that it breaks."""
+    expect(page.locator(".variant-stage")).to_contain_text("Seen in")
+
+
+def sandbox(page: Page) -> None:
+    """A node's menu, in a run of one's own."""
+    expect(say(page)).to_be_visible(timeout=180_000)
+    page.keyboard.press("Home")
+    for _ in range(2):
+        page.keyboard.press("ArrowRight")
+    node(page, "n3").click()
+    expect(page.locator("#at")).to_be_visible()
+
+
+def compare(page: Page) -> None:
+    """The correct run and the broken one, at their first difference."""
+    expect(page.locator(".compare canvas").first).to_be_visible()
+
+
+def live(page: Page) -> None:
+    """What real processes say to each other, slow enough to be seen."""
+    node(page, "n2").click()
+    page.get_by_role("button", name="Propose…").click()
+    page.get_by_label("Value").fill("cherry")
+    page.keyboard.press("Enter")
+    expect(page.locator("#ring .flight.accepted .pill").first).to_be_visible(timeout=60_000)
+
+
+_RIVALS: Final = recipe(nodes=5, commands=[propose("apple"), propose("pear", "n4", 30)])
+_SCENES: Final[dict[str, tuple[str, Callable[[Page], None]]]] = {
+    "stage": ("#story=late-proposer", stage),
+    "phone": ("#story=late-proposer", stage),
+    "details": ("#story=late-proposer", details),
+    "tour": ("#tour=3", tour),
+    "breach": ("#story=tour--ignore-accepted", breach),
+    "variant": ("#variant=ignore-accepted", variant),
+    "sandbox": (f"#sandbox={packed(_RIVALS)}", sandbox),
+    "compare": ("#compare=story:tour,story:tour--ignore-accepted", compare),
+}
+
+
+def main() -> None:
+    """Take all of them anew, or those that are named."""
+    PICTURES.mkdir(exist_ok=True)
+    wanted = sys.argv[1:] or [*_SCENES, "live"]
+    with sync_playwright() as playwright, tempfile.TemporaryDirectory() as home:
+        browser = playwright.chromium.launch(
+            executable_path=quiet_browser.__file__,
+            env={**os.environ, quiet_browser.BROWSER_VARIABLE: str(browser_path())},
+            args=FLAGS,
+        )
+        with lab_web(Path(home), "--world", "local") as (site, _):
+            for theme in ("light", "dark"):
+                for name in wanted:
+                    if name == "live":
+                        site.post("live/begin", {})
+                        hash_ = f"#live&token={site.token}"
+                        take(browser, site.url, hash_, name, theme, live)
+                        site.post("live/end", {})
+                    else:
+                        hash_, act = _SCENES[name]
+                        take(browser, site.url, hash_, name, theme, act)
+
+
+def take(
+    browser: Browser, url: str, hash_: str, name: str, theme: Any, act: Callable[[Page], None]
+) -> None:
+    """Open the page, do something, and keep how it looks."""
+    with visiting(browser, url, complains=False) as visit:
+        page = visit(
+            hash_,
+            details=False,
+            viewport=SIZES["phone" if name == "phone" else "laptop"],
+            color_scheme=theme,
+            reduced_motion="no-preference" if name == "live" else "reduce",
+        )
+        act(page)
+        page.mouse.move(680, 60)
+        settled(page)
+        page.screenshot(path=PICTURES / f"{name}-{theme}.png")
+        sys.stdout.write(f"{name}-{theme}\n")
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,136 @@
+"""The stage in a browser, for its tests: what stands where on the ring."""
+
+import re
+from collections.abc import Iterator
+from typing import Any, Final
+
+from playwright.sync_api import Locator, Page, ViewportSize, expect
+
+from paxos.events import CATALOGUE
+from tests.support.web.page import settled
+from tests.support.web.sandbox import Recipe, packed, recipe
+
+SIZES: Final[dict[str, ViewportSize]] = {
+    "laptop": {"width": 1360, "height": 900},
+    "small": {"width": 1024, "height": 700},
+    "projector": {"width": 1920, "height": 1080},
+    "phone": {"width": 390, "height": 844},
+}
+CALM: Final[dict[str, Any]] = {"details": False, "reduced_motion": "reduce"}
+"""How the stage is opened where nothing should glide; see ``visit`` in conftest.py."""
+
+_FLAWS: Final = """() => {
+    const all = selector => [...document.querySelectorAll(selector)]
+        .map(one => ({ one, text: (one.textContent || one.parentNode.ariaLabel || "").trim(), box: one.getBoundingClientRect() }))
+        .filter(({ text, box }) => text !== "" && box.width > 1);
+    const texts = all("#ring text, .say > span, .go button, .line button, .turn-name");
+    const covered = texts.flatMap((first, place) => texts.slice(place + 1).filter(({ box }) => {
+        const across = Math.min(first.box.right, box.right) - Math.max(first.box.left, box.left);
+        const down = Math.min(first.box.bottom, box.bottom) - Math.max(first.box.top, box.top);
+        // The box of a text is higher than its letters.
+        return across > 2 && down > Math.min(first.box.height, box.height) * 0.3;
+    }).map(({ text }) => `${first.text} lies on ${text}`));
+
+    // On a phone one may scroll to the words, in front of a room to nothing.
+    const full = document.fullscreenElement !== null;
+    const floor = one => full || innerWidth > innerHeight || one.closest("#ring") ? innerHeight : document.documentElement.scrollHeight;
+    const cut = [...texts, ...all(full ? ".says :is(h2, p, button, legend, tr)" : ".say .value")].filter(({ one, box }) => {
+        const around = one.closest(".guide, .more")?.getBoundingClientRect() ?? { top: -scrollY, bottom: Infinity };
+        return box.left < -1 || box.right > innerWidth + 1
+            || box.top < Math.max(around.top, -scrollY) - 1 || box.bottom > Math.min(around.bottom, floor(one)) + 1;
+    }).map(({ text }) => `${text} is cut`);
+
+    const piled = all("#ring .pill").flatMap(({ text, box }) => all("#ring .node .body").filter(({ box: node }) => {
+        const [x, y] = [node.x + node.width / 2, node.y + node.height / 2];
+        return Math.hypot(Math.max(box.left - x, x - box.right, 0), Math.max(box.top - y, y - box.bottom, 0)) < node.width * 0.35;
+    }).map(node => `${text} lies on ${node.text}`));
+    const empty = document.querySelector("#ring .node") === null ? ["the ring is empty"] : [];
+    return [...covered, ...cut, ...piled, ...empty].map(wrong => `${location.hash.slice(0, 70)}: ${wrong}`);
+}"""
+"""Texts that lie on each other or are cut off at any side, and messages that lie on nodes."""
+
+_WALK: Final = """async flaws => {
+    const stops = [];
+    for (;;) {
+        // The page has asked for its frame before this does.
+        await new Promise(requestAnimationFrame);
+        const colour = document.querySelector(".say .value")?.className.match(/u(v\\d)/)[1];
+        stops.push({
+            flaws: flaws(),
+            says: document.querySelector(".say").textContent,
+            disks: document.querySelectorAll(`#ring .node .lower.${colour}`).length,
+        });
+        const next = [...document.querySelectorAll(".go button")].find(one => one.textContent === "Next");
+        if (next.disabled) return stops;
+        next.click();
+    }
+}"""
+"""Goes from sentence to sentence to the end, and counts the disks filled with each one's value."""
+ON_DISK: Final = re.compile(r"(\w+) of \w+ (?:nodes )?have .* on disk")
+
+
+def ready(page: Page) -> None:
+    """Wait until the ring is drawn, in its typeface and at its size."""
+    expect(page.locator("#ring .node").first).to_be_visible()
+    page.evaluate("document.fonts.ready.then(() => {})")
+    settled(page)
+
+
+def flaws(page: Page) -> list[str]:
+    """What is covered or cut at this moment."""
+    ready(page)
+    found: list[str] = page.evaluate(_FLAWS)
+    return found
+
+
+def walk(page: Page) -> list[str]:
+    """Go through a run: nothing is covered or cut, and disks are as it says. Its sentences."""
+    page.keyboard.press("Home")
+    ready(page)
+    stops = page.evaluate(f"({_WALK})({_FLAWS})")
+    found = [flaw for stop in stops for flaw in stop["flaws"]]
+    assert found == [], found[:10]
+    for stop in stops:
+        if said := ON_DISK.match(stop["says"]):
+            assert said[1].lower() == CATALOGUE["turns"]["numbers"][stop["disks"]], (page.url, stop)
+    return [stop["says"] for stop in stops]
+
+
+def guided(page: Page) -> Iterator[str]:
+    """Stop at each caption of the tour or exhibit that is open, and after each answer. Its name."""
+    guide = page.locator(".guide[data-arrived]")
+    first = None
+    while True:
+        settled(page)
+        if page.locator(".guide").count() == 0:
+            return
+        expect(guide).to_be_visible()
+        place = str(guide.get_attribute("data-place"))
+        which = "tour" if place.startswith("tour") else place.rpartition("/")[0]
+        if which != (first := first or which):
+            return
+        yield place
+        asks = guide.locator('.guess[aria-disabled="false"]').count()
+        page.keyboard.press("Shift+A" if asks else "n")
+
+
+def open_recipe(page: Page, made: Recipe) -> Page:
+    """Show a recipe's run in a sandbox whose engine has started; the same page."""
+    # The run before it stays until this one has come, and may look the same.
+    for one in (recipe(seed=made["seed"] + 1), made):
+        page.evaluate("hash => { location.hash = hash; }", f"#sandbox={packed(one)}")
+        expect(page.locator(".beside")).to_contain_text(f"Seed {one['seed']}")
+    # A cluster that rests has a form open.
+    page.keyboard.press("Escape")
+    settled(page)
+    return page
+
+
+def say(page: Page) -> Locator:
+    """The sentence."""
+    return page.locator(".show .say")
+
+
+def node(page: Page, name: str) -> Locator:
+    """A node on the ring."""
+    return page.locator(f'#ring .node[data-node="{name}"]')

@@ -1,0 +1,127 @@
+"""The engine is the one that the ``docker`` command would take."""
+
+import contextlib
+import gc
+import hashlib
+import json
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from orchestrator.backends.base import Unsafe
+from orchestrator.backends.docker.cluster import DockerCluster
+from orchestrator.backends.docker.context import engine_address, other_machine
+from orchestrator.backends.docker.engine import connect
+from orchestrator.backends.docker.provision import UnsafeDockerCluster, bring_up
+from orchestrator.backends.docker.teardown import take_down
+from orchestrator.backends.selection import clusters_up, engine_answers
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import Places
+from tests.support.fakes import pretended_engine
+
+
+@pytest.fixture
+def engine() -> Iterator[str]:
+    """The address of a pretended engine."""
+    with pretended_engine() as engine:
+        yield engine.address
+
+
+@pytest.fixture(autouse=True)
+def config(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """A folder for Docker's own settings, and nothing in the environment."""
+    for name in ("DOCKER_HOST", "DOCKER_CONTEXT", "DOCKER_TLS_VERIFY", "DOCKER_CERT_PATH"):
+        monkeypatch.delenv(name, raising=False)
+    monkeypatch.setenv("DOCKER_CONFIG", str(tmp_path))
+    return tmp_path
+
+
+def add_context(config: Path, name: str, address: str, *, is_current: bool = False) -> None:
+    """What `docker context create` and `docker context use` write."""
+    folder = config / "contexts" / "meta" / hashlib.sha256(name.encode()).hexdigest()
+    folder.mkdir(parents=True)
+    endpoints = {"docker": {"Host": address, "SkipTLSVerify": False}}
+    meta = {"Name": name, "Metadata": {}, "Endpoints": endpoints}
+    (folder / "meta.json").write_text(json.dumps(meta), encoding="utf-8")
+    settings = {"currentContext": name} if is_current else {}
+    (config / "config.json").write_text(json.dumps(settings), encoding="utf-8")
+
+
+def test_a_context_names_the_engine(config: Path, engine: str) -> None:
+    """Docker Desktop, Colima and rootless engines are found so."""
+    add_context(config, "colima", engine, is_current=True)
+    assert engine_answers()
+    with contextlib.closing(connect()) as api:
+        assert api.ping()
+
+
+def test_the_environment_comes_first(
+    config: Path, engine: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """In the order in which the command looks."""
+    add_context(config, "other", "unix:///nowhere.sock", is_current=True)
+    assert not engine_answers()
+    monkeypatch.setenv("DOCKER_HOST", engine)
+    assert engine_answers()
+    with contextlib.closing(connect()) as api:
+        assert api.ping()
+    monkeypatch.delenv("DOCKER_HOST")
+    monkeypatch.setenv("DOCKER_CONTEXT", "default")
+    assert engine_address() == "unix:///var/run/docker.sock"
+
+
+def test_a_context_that_is_not_there_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
+    """With what lists those that are."""
+    monkeypatch.setenv("DOCKER_CONTEXT", "gone")
+    assert not engine_answers()
+    with pytest.raises(LabError, match="context 'gone' is not there: `docker context ls`"):
+        connect()
+
+
+# The SDK leaves its socket to the collector where nobody answers.
+@pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning")
+def test_an_engine_that_does_not_answer_is_named(config: Path) -> None:
+    """So that one sees which of several it was."""
+    add_context(config, "stopped", "unix:///nowhere.sock", is_current=True)
+    with pytest.raises(LabError, match=r"no Docker engine answers at unix:///nowhere\.sock"):
+        connect()
+    gc.collect()
+
+
+@pytest.mark.parametrize(
+    ("address", "machine"),
+    [
+        (None, None),
+        ("unix:///var/run/docker.sock", None),
+        ("npipe:////./pipe/docker_engine", None),
+        ("tcp://127.0.0.1:2375", None),
+        ("localhost:2375", None),
+        ("tcp://192.0.2.7:2376", "192.0.2.7"),
+        ("ssh://ann@192.0.2.7", "192.0.2.7"),
+    ],
+)
+def test_an_address_tells_whether_the_engine_is_here(
+    address: str | None, machine: str | None
+) -> None:
+    """By what this machine knows of itself; nothing is sent."""
+    assert other_machine(address) == machine
+
+
+def test_nothing_begins_on_an_engine_of_another_machine(
+    engine: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Its nodes could not be asked; but what is there can be taken down."""
+    monkeypatch.setenv("DOCKER_HOST", engine)
+    for module in ("backends.docker.engine", "backends.docker.cluster"):
+        monkeypatch.setattr(f"orchestrator.{module}.other_machine", lambda _address: "nas")
+    places = Places(tmp_path)
+    refusal = r"another machine, nas, .*`docker context ls` .*WORLD=local"
+    with pytest.raises(LabError, match=refusal):
+        bring_up(places, 3, print)
+    with pytest.raises(LabError, match=refusal):
+        DockerCluster(places, 3)
+    with pytest.raises(LabError, match=refusal):
+        UnsafeDockerCluster(places, 3, Unsafe(manual=True), print)
+    assert clusters_up() == []
+    assert not take_down(places, [3], print)

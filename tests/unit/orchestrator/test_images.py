@@ -1,0 +1,158 @@
+"""The images of the nodes, built as machines and networks let one; ``docker`` is pretended."""
+
+import importlib.util
+import re
+import subprocess
+import sys
+from pathlib import Path
+from typing import Final
+
+import pytest
+
+from orchestrator.backends.docker import images
+from orchestrator.backends.docker.images import ImageError
+from tests.support.fakes import Programs
+
+WARNING: Final = "echo 'WARNING: Error loading config file' >&2"
+NO_IMAGE: Final = 'case "$*" in *inspect*) exit 1;; esac'
+
+
+@pytest.fixture
+def programs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Programs:
+    """Nothing is installed yet, and no image is named."""
+    monkeypatch.delenv(images.BASE_IMAGE_VARIABLE, raising=False)
+    return Programs(tmp_path / "bin", monkeypatch)
+
+
+@pytest.fixture
+def tree(tmp_path: Path) -> Path:
+    """As much of the project as a build looks at."""
+    (tmp_path / "wheelhouse").mkdir()
+    (tmp_path / "node").mkdir()
+    (tmp_path / "node" / "requirements.txt").write_text("", encoding="utf-8")
+    return tmp_path
+
+
+@pytest.mark.parametrize(
+    ("last_line", "way_out"),
+    [
+        (
+            "Error response from daemon: toomanyrequests: You have reached your limit",
+            "docker login",
+        ),
+        ('exec: "docker-credential-desktop": not found in $PATH', r"config\.json"),
+        ("tls: failed to verify certificate: x509: unknown authority", "trust the certificate"),
+        ("Error response from daemon: no such host", "What helps: "),
+    ],
+)
+def test_a_pull_that_fails_is_told_in_its_own_words(
+    programs: Programs, last_line: str, way_out: str
+) -> None:
+    """With a way out that this system has: no apt-get is named on a Mac."""
+    programs.add("docker", f"{NO_IMAGE}\necho Pulling\n{WARNING}\necho '{last_line}' >&2\nexit 1")
+    with pytest.raises(ImageError, match=way_out) as caught:
+        images.base_image(print)
+    assert last_line in str(caught.value)
+    assert "WORLD=local" in str(caught.value)
+    assert "apt-get" not in str(caught.value)
+    programs.add("apt-get")
+    with pytest.raises(ImageError, match="apt-get install mmdebstrap"):
+        images.base_image(print)
+
+
+def test_a_missing_program_is_named(programs: Programs) -> None:
+    """The sentence says what to install, and no traceback is shown."""
+    with pytest.raises(ImageError, match=r"mmdebstrap, which is not installed: set PAXOS"):
+        images.make_base_image(print)
+    with pytest.raises(
+        ImageError, match=r"'docker' is not installed.*: install it, or .*WORLD=local"
+    ):
+        images.has_image("any")
+    programs.add("apt-get")
+    with pytest.raises(ImageError, match="apt-get install mmdebstrap"):
+        images.make_base_image(print)
+
+
+@pytest.mark.parametrize(
+    ("said", "machine"), [("arm64", "aarch64"), ("amd64", "x86_64"), ("riscv64", "riscv64")]
+)
+def test_a_warning_is_no_answer(
+    programs: Programs,
+    tree: Path,
+    monkeypatch: pytest.MonkeyPatch,
+    said: str,
+    machine: str,
+) -> None:
+    """Wheels are chosen by what the engine says, not by what the command complains of."""
+    programs.add("docker", f"{WARNING}\necho {said}")
+    programs.add("python")
+    monkeypatch.setattr(sys, "executable", "python")
+    images.fill_wheelhouse(tree, print)
+    assert f"--platform=manylinux2014_{machine} " in programs.calls[-1]
+    assert images.image_id("any") == said
+
+
+def test_a_python_without_pip_makes_one_for_the_wheels(
+    programs: Programs, tree: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """As in the environments of uv; where it cannot, a sentence says what is missing."""
+    monkeypatch.setattr(importlib.util, "find_spec", lambda _name: None)
+    monkeypatch.setattr(sys, "executable", "python")
+    programs.add("docker", "echo amd64")
+    programs.add("python", "echo No module named ensurepip >&2; exit 1")
+    with pytest.raises(ImageError, match=r"has no pip .* ensurepip .*WORLD=local"):
+        images.fill_wheelhouse(tree, print)
+    made = '/bin/mkdir "$3/bin" && /bin/cp "$0" "$3/bin/python"'
+    programs.add("python", f'case "$*" in "-m venv "*) {made};; "-m pip "*) ;; *) exit 1;; esac')
+    images.fill_wheelhouse(tree, print)
+    assert programs.calls[-2].startswith("python -m venv ")
+    assert programs.calls[-1].startswith("python -m pip download ")
+    assert not Path(programs.calls[-2].split()[-1]).exists(), "it is made for the moment"
+
+
+def test_a_build_without_a_network_gets_its_wheels_from_here(
+    programs: Programs, tree: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """And the next build finds them, and does not try without."""
+    stamp = tree / "wheelhouse" / ".filled-from"
+    refusal = f"[ -e {stamp} ] || {{ echo 'RUN python -m pip install: code 1' >&2; exit 1; }}"
+    programs.add("docker", f'case "$*" in build*) {refusal};; *) echo amd64;; esac')
+    programs.add("python")
+    monkeypatch.setattr(sys, "executable", "python")
+    told: list[str] = []
+    images.build_images(tree, told.append)
+    assert "the build could not fetch its packages, so the lab does" in told
+    kinds = [call.split()[1] for call in programs.calls]
+    assert kinds.count("build") == 2
+    images.build_images(tree, told.append)
+    kinds = [call.split()[1] for call in programs.calls]
+    assert kinds.count("build") == 3
+
+
+def test_a_build_that_fails_otherwise_is_not_repeated(programs: Programs, tree: Path) -> None:
+    """Wheels would not help it."""
+    programs.add("docker", 'case "$*" in build*) echo "no space left" >&2; exit 1;; esac')
+    with pytest.raises(ImageError, match="no space left"):
+        images.build_images(tree, print)
+    assert [call.split()[1] for call in programs.calls].count("build") == 1
+
+
+def test_others_can_read_the_code_whatever_the_umask_was(root: Path, tmp_path: Path) -> None:
+    """A clone that was made under umask 077 comes into the build with its modes."""
+    text = (root / "Dockerfile").read_text(encoding="utf-8")
+    stage = text[text.index(" AS code") :]
+    found = re.search(r"^RUN (.*?[^\\])\n", stage, re.MULTILINE | re.DOTALL)
+    assert found is not None
+    code, variants = tmp_path / "code", tmp_path / "variants"
+    (code / "paxos" / "variants").mkdir(parents=True)
+    for module in (code / "paxos" / "core.py", code / "paxos" / "variants" / "odd.py"):
+        module.write_text("", encoding="utf-8")
+    for path in (code, *code.rglob("*")):
+        path.chmod(0o700 if path.is_dir() else 0o600)
+    script = found[1].replace("/code", str(code)).replace(" /variants", f" {variants}")
+    script = script.replace("python", sys.executable)
+    subprocess.run(["sh", "-c", script], check=True, timeout=60, umask=0o077)
+    for path in (code, variants, *code.rglob("*"), *variants.rglob("*")):
+        wanted = 0o755 if path.is_dir() else 0o644
+        assert path.stat().st_mode & 0o777 == wanted, path
+    assert (variants / "variants" / "odd.py").is_file()

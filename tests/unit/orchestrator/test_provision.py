@@ -1,0 +1,352 @@
+"""Clusters on engines and with Composes as people have them; both are pretended."""
+
+import contextlib
+import gc
+import socket
+import time
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any, Final
+
+import pytest
+
+from node.state.inspection import Finding, Health, Survey
+from orchestrator.__main__ import app
+from orchestrator.backends.docker import compose_cli, provision, teardown
+from orchestrator.backends.docker.cluster import DockerCluster
+from orchestrator.backends.docker.engine import connect, layout_of
+from orchestrator.backends.docker.ownership import claim
+from orchestrator.backends.docker.provision import bring_up
+from orchestrator.backends.docker.teardown import everything, remove, take_down
+from orchestrator.backends.selection import choose_world
+from orchestrator.backends.topology import TAKE_OVER_VARIABLE
+from orchestrator.cli.commands.cluster import _Progress
+from orchestrator.cli.commands.scenario import run_scenarios
+from orchestrator.harness.session import Session
+from orchestrator.scenarios.files import find_scenario, read_scenario
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import HOME_VARIABLE, Places
+from tests.support.fakes import Engine, Programs, pretended_engine
+
+NAME: Final = "pretended-3"
+NAMES: Final = ("format", "n1", "n2", "n3")
+
+
+@pytest.fixture
+def engine(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Engine]:
+    """An engine for a cluster of three nodes, whose images are there."""
+    monkeypatch.setenv("PAXOS_LAB_PROJECT", "pretended")
+    monkeypatch.setenv("PAXOS_LAB_PORT_BASE", "18900")
+    for module in (provision, compose_cli, teardown):
+        monkeypatch.setattr(module, "PROJECT", tmp_path)
+    monkeypatch.setattr(provision, "build_images", lambda *_: None)
+    with pretended_engine() as engine:
+        monkeypatch.setenv("DOCKER_HOST", engine.address)
+        yield engine
+        # The SDK leaves its sockets to the collector.
+        gc.collect()
+
+
+@pytest.fixture
+def programs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Programs:
+    """Nothing is installed yet."""
+    return Programs(tmp_path / "bin", monkeypatch)
+
+
+@pytest.fixture
+def sound_disks(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A pretended Compose runs nothing that could look at them."""
+    found = Survey("", tuple(Finding(number, Health.SOUND, votes=True) for number in (1, 2, 3)))
+    monkeypatch.setattr(provision, "make_disks_ready", lambda *_: found)
+
+
+def add_compose(programs: Programs, up: str, version: str = "1.29.2") -> None:
+    """Compose as a program of its own, which knows each service by a hash."""
+    hashes = "; ".join(f"echo '{name} new'" for name in NAMES)
+    cases = f'*version*) echo {version};; *config*) {hashes};; *" up "*) {up};;'
+    programs.add("docker-compose", f'case "$*" in {cases} esac')
+
+
+def labels(made_of: str = "new") -> dict[str, str]:
+    """What Compose and the lab write on a container."""
+    return {
+        "lab.paxos": "1",
+        "lab.paxos.nodes": "3",
+        "com.docker.compose.project": NAME,
+        "com.docker.compose.config-hash": made_of,
+    }
+
+
+def removed(engine: Engine) -> list[str]:
+    """The containers that were removed."""
+    found = [change.split("/")[1] for change in engine.changes if change.startswith("DELETE cont")]
+    return sorted(found)
+
+
+def refusal(tmp_path: Path) -> str:
+    """Why a cluster does not come up."""
+    with pytest.raises(LabError) as caught:
+        bring_up(Places(tmp_path), 3, print)
+    return str(caught.value)
+
+
+@pytest.mark.usefixtures("sound_disks")
+def test_what_compose_1_would_replace_goes_first(
+    tmp_path: Path, engine: Engine, programs: Programs
+) -> None:
+    """On a newer engine it can't replace, and leaves the old one under another name."""
+    add_compose(programs, "exit 1")
+    for name in NAMES:
+        engine.add(
+            "containers", f"{NAME}_{name}", labels(), "exited" if name == "n3" else "running"
+        )
+    refusal(tmp_path)
+    # All are as they should be: it only starts what has ended.
+    assert removed(engine) == []
+    engine.add("containers", f"{NAME}_n1", labels("old"))
+    engine.add("containers", f"0123456789ab_{NAME}_n2", labels("old"), "exited")
+    refusal(tmp_path)
+    assert removed(engine) == [f"0123456789ab_{NAME}_n2", f"{NAME}_n1"]
+
+
+@pytest.mark.usefixtures("sound_disks")
+def test_compose_2_replaces_by_itself(tmp_path: Path, engine: Engine, programs: Programs) -> None:
+    """Nothing is taken from it."""
+    add_compose(programs, "exit 1", "v2.24.5")
+    engine.add("containers", f"{NAME}_n1", labels("old"))
+    refusal(tmp_path)
+    assert removed(engine) == []
+
+
+def test_a_container_under_another_name_is_taken_down(tmp_path: Path, engine: Engine) -> None:
+    """It is known by its labels; one of another cluster is left."""
+    engine.add("containers", f"0123456789ab_{NAME}_n2", labels())
+    engine.add(
+        "containers", "0123456789ab_other-3_n2", {**labels(), "com.docker.compose.project": ""}
+    )
+    removed = take_down(Places(tmp_path), [3], print)
+    assert removed.containers == (f"0123456789ab_{NAME}_n2",)
+
+
+def test_an_engine_that_never_answers_keeps_nobody_for_long(
+    engine: Engine, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    """Its address is shown meanwhile; what an engine does later may take its time."""
+    monkeypatch.setattr("orchestrator.backends.docker.engine._FIRST_LIMIT_S", 0.2)
+    answer = engine.answer
+
+    def slowly(method: str, path: str, body: dict[str, Any]) -> Any:
+        time.sleep(0.4 if path == "info" else 0)
+        return answer(method, path, body)
+
+    monkeypatch.setattr(engine, "answer", slowly)
+    with contextlib.closing(connect()) as api:
+        assert api.info() == engine.info
+    silent = f"{engine.address}.silent"
+    monkeypatch.setenv("DOCKER_HOST", silent)
+    with socket.socket(socket.AF_UNIX) as listener:
+        listener.bind(silent.removeprefix("unix://"))
+        listener.listen()
+        began = time.monotonic()
+        assert f"no Docker engine answers at {silent}" in refusal(tmp_path)
+        assert time.monotonic() - began < 5
+    assert silent in str(_Progress()._status.status)
+
+
+@pytest.mark.parametrize(
+    ("info", "left"),
+    [
+        ({}, {"mem_limit", "cpus", "pids_limit"}),
+        ({"MemoryLimit": True, "CpuCfsQuota": False}, {"mem_limit", "pids_limit"}),
+        ({"MemoryLimit": False, "CPUShares": False, "PidsLimit": False}, set()),
+    ],
+)
+def test_limits_that_the_engine_lacks_are_left_out(
+    tmp_path: Path, engine: Engine, programs: Programs, info: dict[str, bool], left: set[str]
+) -> None:
+    """Some NAS and rootless engines refuse a container that has them."""
+    add_compose(programs, "exit 1")
+    engine.info = info
+    refusal(tmp_path)
+    (file,) = (tmp_path / "state" / "compose").iterdir()
+    keys = {line.split(":")[0].strip() for line in file.read_text(encoding="utf-8").splitlines()}
+    assert keys & {"mem_limit", "cpus", "pids_limit"} == left
+    assert "cap_drop" in keys
+
+
+@pytest.mark.parametrize(
+    ("said", "hint"),
+    [
+        (
+            "Ports are not available: bind: a way forbidden by its access permissions.",
+            "tcp` lists them); choose other ports: set PAXOS_LAB_PORT_BASE=9000 for `make up`:",
+        ),
+        ("invalid pool request: Pool overlaps", "; choose other addresses: set PAXOS_LAB_SUBNET"),
+        ("client version 1.38 is too old. Minimum supported API version is 1.44", "; this Compose"),
+        ("something that nobody has seen", "ended with code 1:"),
+    ],
+)
+@pytest.mark.usefixtures("engine")
+def test_a_hint_is_given_where_one_helps(
+    tmp_path: Path, programs: Programs, said: str, hint: str
+) -> None:
+    """And none where none is known."""
+    add_compose(programs, f"echo '{said}' >&2; exit 1")
+    told = refusal(tmp_path)
+    assert hint in told
+    assert said in told
+
+
+def test_a_compose_that_is_too_old_is_told_so(
+    tmp_path: Path, engine: Engine, programs: Programs
+) -> None:
+    """Before it says that it can't read the file."""
+    add_compose(programs, "exit 1", "1.25.0")
+    assert "version 1.25.0, and 1.29 is the first" in refusal(tmp_path)
+    assert engine.changes == []
+
+
+@pytest.mark.parametrize(
+    ("said", "advised"),
+    [
+        ("error: Put a disk back, or format all nodes of the cluster anew", True),
+        ("PermissionError: [Errno 13] Permission denied: '/app/node/state/files.py'", False),
+    ],
+)
+def test_clean_is_advised_for_a_lost_disk_only(
+    tmp_path: Path,
+    engine: Engine,
+    programs: Programs,
+    monkeypatch: pytest.MonkeyPatch,
+    said: str,
+    *,
+    advised: bool,
+) -> None:
+    """It deletes what acceptors promised, and helps against nothing else."""
+    add_compose(programs, "exit 1", "2.24.5")
+
+    def refuse(*_: object) -> None:
+        engine.add("containers", f"{NAME}_format", labels(), "exited")
+        engine.things["containers"][f"{NAME}_format"] |= {"said": said, "ended": {"StatusCode": 3}}
+
+    monkeypatch.setattr(provision, "compose_up", refuse)
+    told = refusal(tmp_path)
+    assert said.removeprefix("error: ") in told
+    assert ("make clean" in told) == advised
+
+
+@pytest.mark.usefixtures("sound_disks")
+def test_nodes_that_serve_elsewhere_are_told_apart(
+    tmp_path: Path, engine: Engine, programs: Programs
+) -> None:
+    """A lab in a container that was given its host's engine can't reach their ports."""
+    add_compose(programs, "exit 0")
+    for name in NAMES:
+        engine.add("containers", f"{NAME}_{name}", labels())
+    assert "n1 is healthy, but nothing answers at 127.0.0.1:18901" in refusal(tmp_path)
+    with pytest.raises(LabError, match=r"nothing answers at .*WORLD=local"):
+        DockerCluster(Places(tmp_path), 3)
+    # To look is allowed.
+    DockerCluster(Places(tmp_path), 3, only_look=True).close()
+
+
+@pytest.fixture
+def strangers(tmp_path: Path, engine: Engine, programs: Programs) -> Places:
+    """A home whose cluster is up."""
+    add_compose(programs, "exit 1")
+    theirs = Places(tmp_path / "theirs")
+    with contextlib.closing(connect()) as api:
+        claim(api, theirs, layout_of(3))
+    for name in NAMES:
+        engine.add("containers", f"{NAME}_{name}", labels())
+        engine.add("volumes", f"{NAME}_{name}", labels())
+    engine.changes.clear()
+    return theirs
+
+
+def test_a_cluster_of_another_home_is_left_alone(
+    tmp_path: Path, engine: Engine, strangers: Places
+) -> None:
+    """Whoever would hurt it is told whose it is, and three ways to go on."""
+    ours = Places(tmp_path / "ours")
+    ways = rf"lab in {strangers.home} on .*WORLD=local.* PAXOS_LAB_PROJECT.* PAXOS_LAB_TAKE_OVER=1"
+    with pytest.raises(LabError, match=ways):
+        bring_up(ours, 3, print)
+    with pytest.raises(LabError, match=ways):
+        DockerCluster(ours, 3)
+    (told,) = take_down(ours, [3], print).others
+    found = everything(ours, [3], engine=True, images=False)
+    assert found.others == (told,)
+    assert (found.containers, found.volumes, found.notes) == ((), (), ())
+    remove(ours, [3], found, print)
+    assert engine.changes == []
+
+
+@pytest.mark.parametrize("disks", [0, 2])
+def test_a_cluster_that_compose_refuses_to_make_leaves_nothing(
+    tmp_path: Path, engine: Engine, programs: Programs, monkeypatch: pytest.MonkeyPatch, disks: int
+) -> None:
+    """Nobody else is told that it is somebody's; a disk that was there before is kept."""
+    for name in NAMES[1 : 1 + disks]:
+        engine.add("volumes", f"{NAME}_{name}", labels())
+    before = set(engine.things["volumes"])
+
+    def half(*_: object) -> None:
+        for name in NAMES[1:]:
+            engine.add("volumes", f"{NAME}_{name}", labels())
+        engine.add("containers", f"{NAME}_n1", labels(), "created")
+        raise LabError("Compose refused")
+
+    add_compose(programs, "exit 1")
+    monkeypatch.setattr(provision, "compose_up", half)
+    assert refusal(tmp_path / "theirs") == "Compose refused"
+    assert set(engine.things["volumes"]) >= before
+    if not disks:
+        assert engine.things == {"containers": {}, "networks": {}, "volumes": {}}
+        assert refusal(tmp_path / "ours") == "Compose refused"
+
+
+def test_a_home_that_was_moved_keeps_its_cluster(
+    tmp_path: Path, engine: Engine, strangers: Places
+) -> None:
+    """And so does one whose state was deleted; with the last disk the note goes, too."""
+    moved = Places(strangers.home.rename(tmp_path / "moved"))
+    assert len(everything(moved, [3], engine=True, images=False).containers) == 4
+    assert len(everything(strangers, [3], engine=True, images=False).containers) == 4
+    remove(moved, [3], everything(moved, [3], engine=True, images=False), print)
+    assert engine.things == {"containers": {}, "networks": {}, "volumes": {}}
+
+
+@pytest.mark.usefixtures("strangers")
+def test_a_cluster_can_be_taken_over(
+    tmp_path: Path, engine: Engine, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Then it is as those of old releases are, which nobody has noted: one's own."""
+    monkeypatch.setenv(HOME_VARIABLE, str(tmp_path / "ours"))
+    with pytest.raises(LabError, match="PAXOS_LAB_TAKE_OVER=1"):
+        app.main(["down", "--nodes", "3"], standalone_mode=False)
+    assert len(engine.things["containers"]) == 4
+    monkeypatch.setenv(TAKE_OVER_VARIABLE, "1")
+    app.main(["down", "--nodes", "3"], standalone_mode=False)
+    assert engine.things["containers"] == {}
+    assert len(engine.things["volumes"]) == 4
+
+
+def test_a_scenario_for_several_sizes_is_played_on_those_that_are_there(
+    engine: Engine, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """So a series with WORLD=docker gets past it; and what is left out is told."""
+    sizes, basic = (read_scenario(find_scenario(name)) for name in ("sizes", "basic"))
+    for name in NAMES:
+        engine.add("containers", f"{NAME}_{name}", labels(), "exited")
+    chosen = choose_world("docker", sizes, [])
+    assert chosen.counts == [3]
+    assert "Left out: sizes with 5, 7, 9 nodes" in chosen.left_out
+    monkeypatch.setattr(Session, "play", lambda *_: None)
+    for world in ("docker", None):
+        engine.things["containers"][f"{NAME}_n1"]["State"] = "running"
+        run_scenarios(["sizes"], world, [], None, 0, None, as_json=False)
+        assert "Left out: sizes with 5, 7, 9 nodes" in capsys.readouterr().out
+    # Where there is none at all, the cluster itself says what is missing.
+    assert choose_world("docker", basic, []).counts == []
+    assert choose_world("docker", sizes, [5]).counts == [5]

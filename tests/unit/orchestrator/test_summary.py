@@ -1,0 +1,150 @@
+"""What is told of a run when nobody asks for every line: what decided it, on one screen."""
+
+import json
+import re
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+
+from orchestrator.__main__ import app
+from orchestrator.console.milestones import turns
+from orchestrator.console.summary import digest
+from orchestrator.utils.paths import HOME_VARIABLE
+from orchestrator.web.assets.stories import story_files
+from paxos.events import Line
+from tests.support.web.server import recorded
+
+SCREEN = 40
+
+
+def line(node: str, seq: int, event: str, **fields: object) -> Line:
+    """A line of the first incarnation."""
+    header = {"v": 1, "node": node, "incarnation": 1, "seq": seq, "at_ns": seq, "event": event}
+    return {**header, "instance": 1, **fields}
+
+
+def learned(node: str, seq: int, value: str) -> Line:
+    """A node learns a value."""
+    return line(node, seq, "value_learned", value=value, ballot="1.n1", acceptors=["n1", "n2"])
+
+
+def gives_up(seq: int) -> Line:
+    """n1 gives up one more ballot."""
+    fields = {"source": "n2", "ballot": f"{seq}.n1", "promised": f"{seq}.n2"}
+    return line("n1", seq, "nack_received", refused_by=["n2", "n3"], hopeless=True, **fields)
+
+
+def killed(node: str, seq: int) -> Line:
+    """The runner has killed a node."""
+    found = line("orchestrator", seq, "fault_applied", fault="kill", targets=[node], detail={})
+    del found["instance"]
+    return found | {"mechanism": "signal", "evidence": "exit code 137 (SIGKILL)", "elapsed_ms": 1}
+
+
+def told(*lines: Line, room: int = 20) -> str:
+    """The rows of these lines, joined."""
+    found = digest(lines, [1], room, 80)
+    assert len(found.rows) <= room
+    return "\n".join(row for row, _ in found.rows)
+
+
+@pytest.mark.parametrize(
+    "name", ["competing", "tour", "duel", "ranges", "power-loss", "promise-forgotten"]
+)
+def test_a_scenario_fits_a_screen_with_the_verdict_and_a_next_step_last(
+    tmp_path: Path, name: str
+) -> None:
+    """However much happens in it, and also where it breaks a rule on purpose."""
+    runner = CliRunner(env={HOME_VARIABLE: str(tmp_path)})
+    rows = runner.invoke(
+        app, ["scenario", name, "--world", "sim", "--seed", "7"]
+    ).output.splitlines()
+    assert len(rows) <= SCREEN
+    assert any(row.startswith("Predict: ") for row in rows)
+    assert any(" is chosen" in row for row in rows)
+    assert any("Safety " in row for row in rows[-4:-1])
+    assert rows[-1] == f"Again: make scenario-{name} WORLD=sim SEED=7"
+
+
+def test_quiet_is_the_verdict_alone(tmp_path: Path) -> None:
+    """For who wants to know nothing else, and reads no exit codes."""
+    runner = CliRunner(env={HOME_VARIABLE: str(tmp_path)})
+    words = ["scenario", "basic", "--world", "sim", "--seed", "7", "--quiet"]
+    (row,) = runner.invoke(app, words).output.splitlines()
+    assert row.startswith("6 of 6 expectations were met. Safety held: 9 rules over ")
+
+
+def story(name: str) -> list[Line]:
+    """The lines of a scenario in virtual time."""
+    return [json.loads(row) for row in story_files(name)["events.jsonl"].splitlines()]
+
+
+def rows_of(lines: list[Line], room: int) -> list[str]:
+    """What is told of a run."""
+    begin = next(line for line in lines if line["event"] == "run_started")
+    return [row.strip() for row, _ in digest(lines, begin["instances"].values(), room, 80).rows]
+
+
+def test_the_majorities_that_decide_are_told_and_nothing_twice() -> None:
+    """Of promises and of disks; the first is what the question of `basic` asks for."""
+    rows = rows_of(story("basic"), 10)
+    told = (
+        "n1 wants 'apple'. It asks everyone to promise its number, 1.n1.",
+        "n1 has heard three of five promise 1.n1: a majority.",
+        "Three of five have 'apple' on disk: it is chosen, and nobody knows it yet.",
+    )
+    assert [row for row in rows if row in told] == [*told]
+    plain = [re.sub(r"[>' ]", "", row) for row in rows]
+    assert len(set(plain)) == len(plain)
+
+
+def test_who_is_outbid_is_told_before_it_gives_up() -> None:
+    """Else the number that it must exceed comes from nowhere."""
+    rows = rows_of(story("competing"), 10)
+    outbid = rows.index("n5 has heard three of five promise 1.n5. They refuse 1.n1 from now on.")
+    assert outbid < next(at for at, row in enumerate(rows) if row.startswith("n1 gives up 1.n1: "))
+
+
+def test_a_wish_is_told_under_the_step_that_has_it() -> None:
+    """A node hears of it when the lab has gone on to the next step."""
+    rows = rows_of(recorded("local-partition"), 40)
+    step = next(at for at, row in enumerate(rows) if "smaller side n5 wants pear" in row)
+    assert rows[step + 1].startswith("n5 wants 'pear'. It asks everyone")
+
+
+def test_a_disk_that_forgot_does_not_count() -> None:
+    """Three have accepted, one of them before it lost its disk."""
+    lines = story("basic")
+    (third,) = (name for name, turn in turns(lines).items() if "on disk" in turn.text)
+    first = next(at for at, line in enumerate(lines, 1) if line.get("accepted"))
+    starts = {**lines[first - 1], "event": "node_started", "incarnation": 2}
+    assert third not in turns([*lines[:first], starts, *lines[first:]])
+
+
+def test_a_value_is_chosen_once_and_a_second_one_is_news() -> None:
+    """What other learners learn turns nothing, unless it is another value."""
+    found = told(learned("n1", 1, "apple"), learned("n2", 1, "apple"), learned("n3", 1, "pear"))
+    assert found.count("'apple' is chosen") == 1
+    assert found.count("'pear' is chosen") == 1
+
+
+def test_the_choice_has_room_before_the_hundredth_refusal() -> None:
+    """A duel does not push its end off the screen."""
+    found = told(*(gives_up(seq) for seq in range(1, 100)), learned("n1", 100, "apple"), room=5)
+    assert "'apple' is chosen" in found
+    assert found.count("gives up") == 2
+
+
+def test_one_fault_of_several_nodes_is_one_sentence() -> None:
+    """Three kills in a row are one turning point."""
+    assert told(*(killed(f"n{seq}", seq) for seq in (1, 2, 3))).strip() == (
+        "n1, n2 and n3 killed: exit code 137 (SIGKILL)."
+    )
+
+
+def test_what_is_left_out_is_counted() -> None:
+    """Nothing is withheld in silence."""
+    lines = [gives_up(seq) for seq in range(1, 8)]
+    assert digest(lines, [1], 20, 80).left_out == 3
+    assert digest(lines, [2], 20, 80).rows == ()

@@ -1,0 +1,103 @@
+"""R7: what clients are told, in runs that were written by hand."""
+
+import pytest
+
+from paxos.checker import check_lines
+from tests.support.core.log_builder import build
+
+# n1 has apple chosen; n3 learns it from its own ballot.
+CHOSEN = """
+client n1 apple
+phase1 1.n1 by n1 n2
+phase2 1.n1 apple by n1 n2
+n1 learns 1.n1 apple by n1 n2
+"""
+
+
+def broken(script: str) -> list[str]:
+    """The sentences of R7 about a run."""
+    verdict = check_lines(build(script))
+    return [one.sentence for one in verdict.violations if one.rule == "R7"]
+
+
+@pytest.mark.parametrize(
+    "told",
+    [
+        "n1 answers apple",
+        "n1 answers apple\nclient hears apple",
+        "n1 gives apple up",
+        # Somebody else's value, and he is told so.
+        "client n1 pear\nn1 answers apple to pear",
+        # His request was never pushed.
+        "client n1 pear\nn1 fails pear",
+    ],
+)
+def test_a_true_answer_breaks_nothing(told: str) -> None:
+    """Each kind of answer, where it is so."""
+    assert broken(CHOSEN + told) == []
+
+
+@pytest.mark.parametrize(
+    ("script", "said"),
+    [
+        # A quorum has promised, and nobody accepted.
+        (
+            "client n1 apple\nphase1 1.n1 by n1 n2\nn1 answers apple",
+            "no quorum had accepted it by then: nobody ever did",
+        ),
+        # It is chosen, but only afterwards.
+        (
+            "client n1 apple\nphase1 1.n1 by n1 n2\nn1 answers apple\nphase2 1.n1 apple by n1 n2",
+            "no quorum had accepted it by then",
+        ),
+        (CHOSEN + "client n1 pear\nn1 answers pear", "'pear' is chosen"),
+        (CHOSEN + "n1 answers apple\nclient hears pear", "n1 said otherwise"),
+        (CHOSEN + "n1 fails apple", "n1 had pushed it for nobody else"),
+        # Told before it was pushed, and pushed all the same.
+        (
+            "client n1 apple\nphase1 1.n1 by n1 n2\nn1 fails apple\nphase2 1.n1 apple by n1 n2",
+            "n1 had pushed it for nobody else",
+        ),
+    ],
+)
+def test_an_untrue_answer_is_named(script: str, said: str) -> None:
+    """With what was the case."""
+    (sentence,) = broken(script)
+    assert said in sentence
+
+
+def test_failed_is_true_where_another_client_wished_for_the_same() -> None:
+    """At the same node or at another: the choice need not go back to this request."""
+    twice = "client n1 apple\nclient n1 apple\n" + CHOSEN.split("\n", 2)[2] + "n1 fails apple"
+    assert broken(twice) == []
+    elsewhere = f"client n3 apple\n{CHOSEN}n3 fails apple"
+    assert broken(elsewhere) == []
+
+
+def test_of_two_that_were_told_so_the_last_was_told_wrong() -> None:
+    """Somebody pushed it, and by then the first had been let go."""
+    script = """
+    client n1 apple
+    client n1 apple
+    phase1 1.n1 by n1 n2
+    n1 fails apple
+    phase2 1.n1 apple by n1 n2
+    """
+    lines = build(script)
+    first = next(line for line in lines if line["event"] == "propose_answered")
+    first["request"] = 1
+    assert check_lines(lines).rules["R7"].verdict == "ok"
+
+
+def test_a_choice_is_followed_through_the_reports_of_later_ballots() -> None:
+    """n3 had to push what n1's client wished for, and that client was told that it failed."""
+    script = """
+    client n1 apple
+    phase1 1.n1 by n1 n2
+    phase2 1.n1 apple by n2
+    n1 fails apple
+    phase1 2.n3 by n2 n3
+    phase2 2.n3 apple by n2 n3
+    """
+    (sentence,) = broken(script)
+    assert "'apple' failed" in sentence

@@ -1,0 +1,31 @@
+"""A rule is listed once, and what is forgotten of a new one shows."""
+
+import re
+
+import pytest
+
+from paxos.checker.rules.acceptors import promise_kept
+from paxos.checker.rules.findings import judges
+from paxos.checker.why import KINDS
+from paxos.events.rules import RULEBOOK
+from tests.support.paths import ROOT
+
+
+@pytest.mark.parametrize(("name", "words"), [("R0", "has no entry"), ("R2", "two functions")])
+def test_no_function_is_marked_and_never_applied(name, words):
+    """Its rule would seem to hold."""
+    with pytest.raises(AssertionError, match=words):
+        judges(name)(promise_kept)
+
+
+def test_every_breach_is_a_kind_of_answer():
+    """Otherwise asking why fails just where a rule is broken."""
+    assert {entry.kind for entry in RULEBOOK.values()} <= {None, *KINDS}
+
+
+def test_the_manual_has_a_row_for_every_rule():
+    """In the order in which they are told."""
+    manual = (ROOT / "docs" / "checker.md").read_text("utf-8")
+    table = manual.split("## The rules\n\n")[1].split("\n\n")[0]
+    _, *names = re.findall(r"^\| (\w+)", table, re.MULTILINE)
+    assert list(dict.fromkeys(names)) == list(RULEBOOK)

@@ -1,0 +1,182 @@
+"""The table of verbs, and what is made of it: writer, schema, the page's words and forms."""
+
+import pytest
+from jsonschema import Draft7Validator
+
+from orchestrator.scenarios.files import FOLDER, read_with_data
+from paxos.protocol.config import CORE_NAMES
+from paxos.scenario import Names, ScenarioError, parse, read_step, shapes, verbs
+from paxos.scenario.model import CARRIED
+from paxos.scenario.obstacles import ClusterState, able_nodes, obstacles
+from paxos.scenario.schema import json_schema, schema_text
+from paxos.scenario.steps import write_step
+from paxos.scenario.verb import Button, Input, Role, Verb
+from tests.support.web.nodejs import ask_node
+from tests.unit.paxos.scenario.test_format import SMALL, by_hand, changed, delivery, with_step
+
+NAMES = Names(("n1", "n2", "n3", "n4"), ("fruit",))
+SCHEMA = Draft7Validator(json_schema())
+
+
+def page(*more, **asked):
+    """What the page makes of the table, with further verbs."""
+    table = [*verbs.for_page(), *(verb.as_json() for verb in more)]
+    return ask_node("verbs.mjs", {"table": table, **asked})
+
+
+def test_the_schema_is_one_and_its_file_is_fresh():
+    """Editors read the file."""
+    Draft7Validator.check_schema(json_schema())
+    is_fresh = (FOLDER / "schema.json").read_text("utf-8") == schema_text() + "\n"
+    assert is_fresh, "run `make schema`"
+    SCHEMA.validate(SMALL)
+
+
+@pytest.mark.parametrize("path", sorted(FOLDER.rglob("*.yaml")), ids=lambda path: path.stem)
+def test_a_shipped_scenario_fits_the_schema_and_can_be_written_again(path):
+    """What is written of a step is read as that step."""
+    scenario, data = read_with_data(path)
+    SCHEMA.validate(data)
+    members = tuple(f"n{n + 1}" for n in range(min(scenario.node_counts)))
+    names = Names(members, scenario.instances, scenario.manual)
+    for step in scenario.steps:
+        assert read_step(write_step(step, names), names) == step
+
+
+@pytest.mark.parametrize(
+    "data",
+    [
+        changed(titel="x"),
+        changed(version=2),
+        changed(nodes=6),
+        changed(steps=[]),
+        changed(must_happen=[]),
+        changed(breaks="R1"),
+        changed(settings={"patience_ms": 0}),
+        changed(expectations=[{"fact": "x"}]),
+        changed(expectations=[{"answer": {"of": "apple", "outcome": "fine"}}]),
+        with_step({"kil": "n1"}),
+        with_step({"restart": "n1"}),
+        with_step({"kill": "node1"}),
+        with_step({"kill": []}),
+        with_step({"kill": "n1", "start": "n1"}),
+        with_step({"kill": "n1", "new": True}),
+        with_step({"propose": {"at": "n1"}}),
+        with_step({"drop": {"name": "x", "percent": 101}}),
+        with_step({"cut": ["n1", "n1"]}),
+        with_step({"release": {"name": "late", "to": "n2"}}),
+        with_step({"wait": {"event": "voted"}}),
+        with_step({"wait": {"event": "nack_sent", "value": "x"}}),
+        with_step({"repeat": {"times": 2, "steps": [{"kil": "n1"}]}}),
+        by_hand(delivery(value="x")),
+        by_hand(delivery(ballot="1")),
+    ],
+)
+def test_a_planted_mistake_fails_the_schema_as_it_fails_the_reader(data):
+    """An editor marks what the lab would refuse."""
+    assert not SCHEMA.is_valid(data)
+    with pytest.raises(ScenarioError):
+        parse("wrong", data)
+
+
+TOLD = {
+    "ask n1 to have '[a_b|{at}]' chosen": {"propose": {"at": "n1", "value": "[a_b|{at}]"}},
+    "kill every node": {"kill": "all"},
+    "cut the power of n1 and n2": {"power_loss": ["n1", "n2"]},
+    "part n1 n2 | n3": {"partition": [["n1", "n2"], ["n3"]]},
+    "heal the network": {"heal": "all"},
+    "duplicate 100 % of messages": {"duplicate": {"name": "x"}},
+    "hold accept, nack to n2": {"hold": {"name": "x", "kinds": ["accept", "nack"], "to": "n2"}},
+    "release x": {"release": {"name": "x"}},
+    "let 1 of x go": {"release": {"name": "x", "first": 1}},
+    "lose its disk at n1": {"disk_fault": {"node": "n1", "fault": "lose"}},
+    "deliver the prepare from n1 to n2 again": delivery(again=True),
+    "let n1's timer 'give up' run out": {"fire": {"node": "n1", "timer": "give_up"}},
+    "set back off to no and patience to 5 ms at every node": {
+        "configure": {"backoff": False, "patience_ms": 5}
+    },
+}
+
+
+def test_the_page_tells_steps_by_the_table():
+    """Defaults are filled in, what is not given is left out, and a value is only a value."""
+    assert page(steps=list(TOLD.values()))["told"] == list(TOLD)
+
+
+def test_forms_make_steps():
+    """Blank is left out, and numbers stay within their bounds."""
+    forms = [
+        ("reorder", {"percent": "700", "to": "n3", "from": ""}),
+        ("failpoint", {}),
+        ("configure", {"backoff": "no"}),
+        ("heal", {}),
+        ("by_hand", {}),
+    ]
+    assert page(forms=forms)["made"] == [
+        {"reorder": {"to": ["n3"], "percent": 100, "delay_most_ms": 50}},
+        {"failpoint": {"node": "n2", "point": "before_write"}},
+        {"configure": {"backoff": False}},
+        {"heal": "all"},
+        {"by_hand": True},
+    ]
+
+
+def test_what_the_page_offers_is_what_the_fields_take():
+    """An input names a field, and each of its options is a value of it."""
+    for verb in verbs.VERBS.values():
+        for asked in verb.button.inputs if verb.button else ():
+            field = Draft7Validator(verb.as_json()["fields"][asked.field]["schema"])
+            for option in asked.options:
+                assert field.is_valid(option.name if option.value is None else option.value)
+
+
+def test_a_new_verb_needs_nothing_of_the_page():
+    """Its row is enough to offer it, to make its step and to tell that."""
+    content = shapes.record(
+        shapes.Field("node", shapes.NODE, "Whose."), shapes.Field("by_ms", shapes.MS, "How far.")
+    )
+    button = Button("node", "Skew…", inputs=(Input("by_ms", "By", first="20"),))
+    told = "set the clock of {node} ahead by {by_ms} ms"
+    skew = Verb("skew", Role.FAULT, "Set a clock.", content, told=told, button=button)
+    found = page(skew, forms=[("skew", {})])
+    assert found["offered"][-1] == "skew"
+    assert found["made"] == [{"skew": {"node": "n2", "by_ms": 20}}]
+    assert found["told"] == ["set the clock of n2 ahead by 20 ms"]
+
+
+NODES = {"n1": "running", "n2": "paused", "n3": "down", "n4": "running"}
+
+
+@pytest.mark.parametrize(
+    ("step", "found"),
+    [
+        ({"kill": list(NODES)}, [("down", "n3"), ("dying", "n4")]),
+        ({"stop": ["n1", "n2"]}, [("paused", "n2")]),
+        ({"start": ["n1", "n3"]}, [("running", "n1")]),
+        ({"failpoint": {"node": "n3", "point": "after_sync"}}, [("down", "n3")]),
+        ({"disk_fault": {"node": "n1", "fault": "lose"}}, [("running", "n1")]),
+        ({"heal": ["cut", "late", "other"]}, [("not in force", "other")]),
+        ({"release": {"name": "cut"}}, [("not in force", "cut")]),
+        ({"isolate": "n3"}, []),
+    ],
+)
+def test_what_stands_in_the_way_is_named(step, found):
+    """Each obstacle, with its node or fault."""
+    state = ClusterState(NODES, cuts=["cut"], rules=["late"], dying=["n4"])
+    assert list(obstacles(read_step(step, NAMES).action, state)) == found
+
+
+def test_all_means_the_nodes_that_a_world_can_reach():
+    """A real node that is paused is resumed before anything else."""
+    kill, resume = (read_step({verb: "all"}, NAMES).action for verb in ("kill", "resume"))
+    real = ClusterState(NODES, reaches_paused=False)
+    assert able_nodes(kill, ClusterState(NODES)) == ("n1", "n2", "n4")
+    assert able_nodes(kill, real) == ("n1", "n4")
+    assert able_nodes(resume, real) == ("n2",)
+
+
+def test_the_table_agrees_with_the_core_and_the_catalogue():
+    """Its settings exist, and `deliver` can ask for all that tells messages apart."""
+    assert {one.name for one in verbs.VERBS["configure"].shape.fields} <= set(CORE_NAMES)
+    carried = {name for names in CARRIED.values() for name in names}
+    assert carried <= {one.name for one in verbs.VERBS["deliver"].fields}

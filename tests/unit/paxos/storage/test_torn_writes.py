@@ -1,0 +1,194 @@
+"""Any blocks of what was not synced may reach the disk: that is cut. A hole below a mark is not."""
+
+import random
+from collections import Counter
+from functools import reduce
+from itertools import product
+
+import pytest
+
+from paxos.protocol import AcceptorRecord, Ballot, Proposal, Stored
+from paxos.storage import Damaged, format_directory, open_storage, read_storage
+from paxos.storage.virtual import VirtualFiles
+from tests.support.thorough import THOROUGH
+from tests.unit.paxos.storage.test_format import (
+    FIRST,
+    MEMBERS,
+    contents,
+    disk_with,
+    opened,
+    refusal,
+)
+
+BLOCKS = (512, 4096)
+
+
+class Filmed(VirtualFiles):
+    """A disk that keeps, for each sync of a segment, every state since the one before."""
+
+    def __init__(self):
+        super().__init__()
+        self.scenes = []
+        self._states = {}
+
+    def write(self, name, offset, data):
+        """Keep what was there before."""
+        if name.startswith("segment-"):
+            self._states.setdefault(name, []).append(self.read(name))
+        super().write(name, offset, data)
+
+    def sync(self, name):
+        """End a scene: all files, this one's name, and its states."""
+        if name in self._states:
+            self.scenes.append((contents(self), name, [*self._states.pop(name), self.read(name)]))
+        super().sync(name)
+
+
+def record(instance, length):
+    """An accepted value of so many characters."""
+    # With all that a reader could take for a mark, a hole or an end.
+    value = ('ä🍐\t,"synced":999}\n' + "x" * length)[:length]
+    return AcceptorRecord(instance, Ballot(1, 1), Proposal(Ballot(1, 1), value))
+
+
+def written(synced, unsynced=()):
+    """A disk with batches of values of these lengths, the later ones under one sync; its records."""
+    files, records = Filmed(), []
+    format_directory(files, "lab", 5, MEMBERS, "0123456789abcdef")
+    storage, _ = opened(files)
+    for place, lengths in enumerate([*synced, *unsynced]):
+        batch = [record(*one) for one in enumerate(lengths, len(records) + 1)]
+        storage.append(batch)
+        records += batch
+        if place < len(synced):
+            storage.sync()
+            files.scenes.clear()
+    storage.sync()
+    return files, records
+
+
+def blocks_of(states, size):
+    """For each block all that it has held."""
+    places = range(0, len(states[0]), size)
+    return [list(dict.fromkeys(state[at : at + size] for state in states)) for at in places]
+
+
+def comes_back(disk, records, told_count):
+    """It starts with a first part of the records, all that was told of among them, and goes on."""
+    files = VirtualFiles(disk)
+    storage, found = opened(files)
+    kept = records[: max(told_count, len(found.instances))]
+    assert found.instances == {one.instance: Stored().with_record(one) for one in kept}
+    storage.append([record(9999, 30)])
+    storage.sync()
+    files.power_loss()
+    again = read_storage(files)
+    assert (list(again.instances), again.torn) == ([*found.instances, 9999], None)
+    return "cut" if found.torn else "nothing to cut"
+
+
+SMALL = {
+    "one record": (512, [[5]], [[3000]]),
+    "one batch": (512, [[5], [5]], [[20] * 20]),
+    "three batches": (512, [[5]], [[700], [20] * 4, [700]]),
+    "a torn seal": (512, [[13_000]], [[400] * 3, [2500]]),
+    "one record, large blocks": (4096, [[5]], [[30_000]]),
+    "three batches, large blocks": (4096, [[5]], [[5000], [200] * 9, [5000]]),
+    "a torn seal, large blocks": (4096, [[5]], [[4000] * 3, [7000] * 3]),
+}
+
+
+@pytest.mark.parametrize("case", SMALL)
+def test_every_subset_of_unsynced_blocks_is_cut(case):
+    """Each block as any of the writes left it, at each sync, that of a seal too."""
+    size, synced, unsynced = SMALL[case]
+    files, records = written(synced, unsynced)
+    outcomes = Counter(
+        comes_back(disk | {name: b"".join(blocks)}, records, sum(map(len, synced)))
+        for disk, name, states in files.scenes
+        for blocks in product(*blocks_of(states, size))
+    )
+    print(case, dict(outcomes))  # noqa: T201 - for pytest -s
+    assert outcomes["cut"] > outcomes["nothing to cut"] > 0
+    assert "seal" not in case or len(files.scenes) == 2
+
+
+@pytest.mark.parametrize("size", BLOCKS)
+def test_random_blocks_of_large_batches_are_cut(size):
+    """Up to three batches, of up to 128 records or a value of 65 kB."""
+    chance, outcomes = random.Random(size), Counter()
+    batches = [[5], [20] * 16, [20] * 128, [65_000], [3000] * 4]
+    for _ in range(100 if THOROUGH else 10):
+        synced = [[chance.randrange(16_000)]]
+        files, records = written(synced, chance.choices(batches, k=chance.randint(1, 3)))
+        for disk, name, states in chance.choices(files.scenes, k=15):
+            # Few lost blocks and many, so that the first hole is anywhere.
+            lost = chance.choice([0.05, 0.5, 1])
+            blocks = [
+                chance.choice(held) if chance.random() < lost else held[-1]
+                for held in blocks_of(states, size)
+            ]
+            outcomes[comes_back(disk | {name: b"".join(blocks)}, records, 1)] += 1
+    print(size, dict(outcomes))  # noqa: T201 - for pytest -s
+    assert outcomes["cut"] > 20
+
+
+def holed(data, at, size):
+    """With padding in the place of a block."""
+    return data[:at] + b"\t" * size + data[at + size :]
+
+
+@pytest.mark.parametrize(("size", "length"), [(512, 1100), (4096, 4500)])
+def test_every_hole_below_a_mark_is_refused(size, length):
+    """Also where nothing is left of the last batch but the end of its line."""
+    data = written([[length]] * 3)[0].read(FIRST)
+    last_batch = data.index(b'{"number":5,')
+    places = range(0, data.index(b"\t") - size, size)
+    refused = 0
+    for losses in product([False, True], repeat=len(places)):
+        lost = [at for at, is_lost in zip(places, losses, strict=True) if is_lost]
+        if lost and lost[0] < last_batch:
+            left = reduce(lambda data, at: holed(data, at, size), lost, data)
+            refusal(VirtualFiles({FIRST: left}), Damaged)
+            refused += 1
+    print(size, refused, "refused")  # noqa: T201 - for pytest -s
+    assert refused > 5
+
+
+def test_no_changed_bit_and_no_single_tab_is_taken_for_a_crash():
+    """Not in the last batch either, though no mark stands behind it."""
+    data = written([[30], [30, 30]])[0].read(FIRST)
+    for at in range(data.index(b"\t") - 1):
+        for byte in [ord("\t"), *(data[at] ^ 1 << bit for bit in range(8))]:
+            with pytest.raises(Damaged):
+                read_storage(VirtualFiles({FIRST: data[:at] + bytes([byte]) + data[at + 1 :]}))
+
+
+def test_a_hole_in_a_sealed_segment_is_refused():
+    """That the next one was written to proves the sync, though no mark here does."""
+    disk = contents(written([], [[9000], [9000]])[0])
+    assert "is no seal" in refusal(
+        VirtualFiles(disk | {FIRST: holed(disk[FIRST], 4096, 512)}), Damaged
+    )
+
+
+def test_records_without_marks_stay_strict_and_later_ones_get_marks():
+    """A released directory keeps its state and its identity."""
+    files = disk_with(record(1, 2000))
+    refusal(VirtualFiles({FIRST: holed(files.read(FIRST), 512, 512)}), Damaged)
+    before = read_storage(files)
+    open_storage(files, "lab", 5, MEMBERS, marks=True)
+    storage, _ = opened(files)
+    storage.append([record(2, 2000)])
+    refusal(VirtualFiles({FIRST: holed(files.read(FIRST), 512, 512)}), Damaged)
+    after = read_storage(VirtualFiles({FIRST: holed(files.read(FIRST), 3072, 512)}))
+    assert after.torn is not None
+    assert (after.instances, after.identity) == (before.instances, before.identity)
+
+
+def test_a_start_reads_each_segment_once(monkeypatch):
+    """What it writes it need not read back."""
+    files, read = written([[9000]] * 3)[0], []
+    monkeypatch.setattr(files, "read", lambda name: read.append(name) or Filmed.read(files, name))
+    opened(files)
+    assert read == files.names()

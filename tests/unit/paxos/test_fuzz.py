@@ -1,0 +1,194 @@
+"""Fuzzing: the correct protocol survives it, broken ones don't, and what is found is kept."""
+
+from collections.abc import Sequence
+from dataclasses import replace
+from functools import cache
+
+import pytest
+
+from paxos.checker import VIOLATED
+from paxos.conformance import conform
+from paxos.events import Line, problems
+from paxos.parts import parts_of
+from paxos.scenario import model as do
+from paxos.scenario import parse
+from paxos.simulator.fuzz import (
+    LIVENESS,
+    LIVENESS_S,
+    SOMETIMES,
+    Tally,
+    find,
+    run_plan,
+    run_seed,
+)
+from paxos.simulator.parts import CORRECT
+from paxos.simulator.plan import PlanEntry, make_plan
+from paxos.simulator.player import play
+from paxos.simulator.saved import as_scenario
+from paxos.simulator.shrink import replayed, reproduces, shrink
+from tests.support.thorough import THOROUGH
+
+SEEDS = range(1, 301 if THOROUGH else 91)
+
+ONCE_WRONG = (32, 77, 106, 130, 156, 177, 292, 297, 589, 20000120, 20000984, 3465581310)
+"""Seeds that found something wrong with the simulator or the fuzz while they were made."""
+
+outcome_of = cache(run_seed)
+"""What became of a seed of the correct protocol; nobody changes its lines."""
+
+
+def without_times(lines: Sequence[Line]) -> list[Line]:
+    """The lines of nodes, without what the runner's own lines and the clock decide."""
+    return [
+        {name: value for name, value in line.items() if name not in {"at_ns", "cause"}}
+        for line in lines
+        if line["node"] != "orchestrator"
+    ]
+
+
+# --- always, sometimes, and in time -------------------------------------------------------
+
+
+def test_the_correct_protocol_survives_whatever_happens() -> None:
+    """*Always*: safe, and decided in time. *Sometimes*: everything that the fuzz is for."""
+    tally = Tally()
+    found = find(SEEDS, tally=tally)
+    assert found is None, f"seed {found.plan.seed}: {found.rule}, {found.verdict.as_text()}"
+    assert tally.seed_count == len(SEEDS)
+    assert tally.unseen == ()
+    assert tally.unknown_count == 0
+    assert tally.slowest_s < LIVENESS_S
+    # More than a trace of each: a fuzz that hardly ever does something is none.
+    assert all(tally.seen[fact] >= len(SEEDS) // 30 for fact in SOMETIMES), tally.seen
+
+
+@pytest.mark.parametrize("seed", ONCE_WRONG)
+def test_seeds_that_were_once_wrong_are_right(seed: int) -> None:
+    """A fixed bug leaves a seed."""
+    outcome = run_seed(seed)
+    assert outcome.rule is None, (outcome.rule, outcome.verdict.as_text())
+
+
+def test_every_line_is_of_the_schema_and_every_step_the_cores() -> None:
+    """What the checker is spared to look at, and what conformance replays."""
+    for seed in range(1, 31 if THOROUGH else 13):
+        lines = outcome_of(seed).lines
+        for line in lines:
+            assert problems(line) == [], (seed, line)
+        assert not conform(lines).departures, seed
+
+
+def test_a_seed_is_a_run() -> None:
+    """The same plan, the same lines; another seed, others."""
+    assert make_plan(5) == make_plan(5)
+    assert run_seed(5).lines == outcome_of(5).lines
+    assert make_plan(5) != make_plan(6)
+
+
+def test_given_settings_are_left_alone() -> None:
+    """A variant that is made of a setting must not lose it to a plan."""
+    assert "number_scheme" in dict(make_plan(1).settings)
+    assert "number_scheme" not in dict(make_plan(1, settings={"scheme": "ranges"}).settings)
+
+
+# --- what is broken -----------------------------------------------------------------------
+
+
+def test_a_protocol_that_does_nothing_is_not_live() -> None:
+    """Safety alone is easy: a node that never answers breaks no rule."""
+    found = find(range(1, 4), parts_of("strict-accept"))
+    assert found is not None
+    assert found.rule == LIVENESS
+    assert found.settled_s is None
+    assert found.verdict.verdict != VIOLATED
+
+
+# --- reduced and saved ----------------------------------------------------------------------
+
+
+def test_the_least_of_a_finding_breaks_the_same_rule() -> None:
+    """Nothing more can be left out, one command at a time."""
+    parts = parts_of("number-reused")
+    found = find(SEEDS, parts)
+    assert found is not None
+    shrunk = shrink(found, parts)
+    assert shrunk.complete
+    plan = shrunk.outcome.plan
+    assert len(plan.commands) < len(found.plan.commands)
+    assert shrunk.outcome.rule == found.rule
+    for place in range(len(plan.commands)):
+        less = replace(plan, commands=plan.commands[:place] + plan.commands[place + 1 :])
+        outcome = run_plan(less, parts)
+        assert outcome.rule != found.rule or not reproduces(outcome, parts)
+
+
+def test_a_reduction_ends_at_its_limit() -> None:
+    """It says so, and gives what it has."""
+    parts = parts_of("number-reused")
+    found = find(SEEDS, parts)
+    assert found is not None
+    shrunk = shrink(found, parts, run_limit=3)
+    assert (shrunk.complete, shrunk.run_count) == (False, 3)
+
+
+def test_a_saved_run_goes_line_by_line_as_the_run_went() -> None:
+    """Each command waits for the very line behind which it came."""
+    same = 0
+    for seed in range(1, 31):
+        outcome = outcome_of(seed)
+        saved = without_times(replayed(outcome, CORRECT).world.lines)
+        told = without_times(outcome.lines)
+        # A player looks until its last step has seen its lines, a fuzz until all have learned.
+        shorter = min(len(saved), len(told))
+        same += saved[:shorter] == told[:shorter] and abs(len(saved) - len(told)) < 40
+    # A command that came when nothing happened any more may come sooner: see `reproduces`.
+    assert same >= 28
+
+
+def test_every_action_of_a_plan_can_be_saved() -> None:
+    """And is read back as what it was."""
+    kinds = set()
+    for seed in range(1, 31):
+        outcome = outcome_of(seed)
+        scenario = parse("saved", as_scenario(outcome, CORRECT))
+        assert [step.action for step in scenario.steps] == [step.action for step in outcome.steps]
+        kinds |= {type(step.action) for step in scenario.steps}
+    assert kinds >= {
+        do.Propose,
+        do.Wait,
+        do.Learned,
+        do.GateRule,
+        do.Release,
+        do.Cut,
+        do.Heal,
+        do.Command,
+        do.Failpoint,
+        do.DiskFault,
+        do.Refuses,
+    }
+
+
+def test_a_liveness_finding_fails_when_it_is_played() -> None:
+    """Its last step waits for what does not come."""
+    parts = parts_of("strict-accept")
+    found = find(range(1, 10), parts)
+    assert found is not None
+    scenario = parse("saved", as_scenario(found, parts))
+    played = play(scenario, found.plan.node_count, found.plan.seed, parts)
+    assert played.failure is not None
+    assert "had learned" in played.failure
+
+
+def test_a_command_that_is_not_possible_is_left_out() -> None:
+    """A start of a node that runs, a release of what nobody holds: no step, no line."""
+    plan = replace(
+        make_plan(1, (3,)),
+        commands=(
+            PlanEntry(0, do.Command("start", ("n1",))),
+            PlanEntry(0, do.Release("nobody", first=1)),
+            PlanEntry(0, do.Command("resume", ("n2",))),
+            PlanEntry(0, do.DiskFault("n3", "lose")),
+        ),
+    )
+    outcome = run_plan(plan)
+    assert {type(step.action) for step in outcome.steps} == {do.Wait, do.Propose, do.Learned}

@@ -1,0 +1,300 @@
+"""A node that lost its disk and was recovered: core, simulator, checker, fuzz and explorer."""
+
+import json
+from dataclasses import replace
+
+import pytest
+from click.testing import CliRunner
+from hypothesis import given
+from hypothesis import strategies as st
+
+from orchestrator.__main__ import app
+from paxos.checker import check_lines
+from paxos.checker.why import explain
+from paxos.conformance import conform
+from paxos.events import line_id
+from paxos.explorer import ALWAYS, ENGINES, Accused, Model, ModelError, explore
+from paxos.explorer.schedule import scenario
+from paxos.judging import judge_lines
+from paxos.protocol import (
+    ROLES,
+    Acceptor,
+    Answer,
+    Instance,
+    Learn,
+    Learned,
+    LearnedRecord,
+    Outcome,
+    Pass,
+    Persist,
+    Proposer,
+    Roles,
+    Send,
+    Settings,
+    Status,
+)
+from paxos.scenario import parse
+from paxos.scenario.model import DiskFault, Failpoint, GateRule
+from paxos.simulator.faults import Faults, NotPossible
+from paxos.simulator.fuzz import SOMETIMES, SOMETIMES_RECOVERED, find, run_seed
+from paxos.simulator.parts import Parts
+from paxos.simulator.player import play
+from paxos.simulator.shrink import reproduces
+from paxos.simulator.world import World
+from paxos.whatif import whatif
+from tests.support.core.protocol_cases import inputs
+
+PLANTED = pytest.mark.parametrize(
+    ("roles", "rule"),
+    [(Roles(abstainer=Acceptor), "R1"), (Roles(relay=Proposer), "R3")],
+    ids=["it votes", "it begins ballots"],
+)
+SMALL = Model(3, 1, 1, 1, 1, 1, whole_steps=True, recovered=1)
+
+
+def started(count=3, roles=ROLES):
+    """A world whose nodes run, and its faults."""
+    world = World(1, count, roles=roles)
+    world.run()
+    return world, Faults(world, {"fruit": 1})
+
+
+def recover(faults, name, hurt="lose"):
+    """Hurt the disk of a node that is down, replace it, and start the node."""
+    for fault in (hurt, "recover"):
+        faults.disk_fault(DiskFault(name, fault))
+    faults.start([name])
+
+
+def recovered(count=3, roles=ROLES):
+    """A world whose n3 has no vote, and its faults."""
+    world, faults = started(count, roles)
+    faults.kill(["n3"])
+    recover(faults, "n3")
+    world.run()
+    return world, faults
+
+
+def lines_of(world, node, event):
+    """A node's lines of one event."""
+    return [line for line in world.lines if (line["node"], line["event"]) == (node, event)]
+
+
+def outcome_at_n3(world):
+    """What a client of n3 is told."""
+    world.propose(0, 3, "apple")
+    world.run(10_000)
+    return lines_of(world, "n3", "propose_answered")[-1]["outcome"]
+
+
+def changing(kind, **fields):
+    """Roles that falsify every effect of a kind."""
+    return Roles(
+        arrange=lambda effects: [replace(e, **fields) if type(e) is kind else e for e in effects]
+    )
+
+
+def broken(lines, table=None):
+    """The rules that are broken."""
+    return {violation.rule for violation in check_lines(lines, table).violations}
+
+
+@given(st.data())
+def test_whatever_comes_it_writes_and_sends_only_what_a_learner_does(data):
+    """No change of settings gives the vote back."""
+    node = Instance.new(1, 1, (1, 2, 3), Settings(), ROLES.of_node(votes=False))
+    for request in range(1, 13):
+        one = data.draw(inputs(node, request))
+        node, effects = node.with_settings(Settings(own_ballots=True)).step(one)
+        assert {type(e.message) for e in effects if isinstance(e, Send)} <= {Learn, Learned, Status}
+        assert {type(e.record) for e in effects if isinstance(e, Persist)} <= {LearnedRecord}
+
+
+class TestSimulator:
+    def test_a_wish_goes_to_the_next_voter_when_one_is_silent(self):
+        """And never to another node without a vote."""
+        world, faults = recovered(7)
+        faults.kill(["n2"])
+        recover(faults, "n2")
+        faults.pause(["n1"])
+        assert outcome_at_n3(world) == "chosen"
+        assert [line["to"] for line in lines_of(world, "n3", "wish_passed")] == ["n1", "n4"]
+
+    def test_a_held_wish_is_lost_when_its_voter_has_lost_its_vote(self):
+        """So none goes round in a circle."""
+        world, faults = recovered(5)
+        faults.rule(GateRule("hold", "wait", sources=("n3",), to=("n1",)))
+        assert outcome_at_n3(world) == "chosen"
+        faults.kill(["n1"])
+        recover(faults, "n1")
+        faults.heal()
+        world.run()
+        assert lines_of(world, "n1", "propose_received") == []
+
+    @pytest.mark.parametrize(
+        ("down", "outcome"), [([], "chosen"), (["n2"], "unknown"), (["n1", "n2"], "failed")]
+    )
+    def test_only_a_wish_that_never_left_fails(self, down, outcome):
+        """Two voters of three decide; one does not, though two nodes run."""
+        world, faults = recovered()
+        faults.kill(down)
+        assert outcome_at_n3(world) == outcome
+        assert not broken(world.lines)
+
+    def test_a_sound_disk_and_a_vote_that_a_quorum_needs_are_not_replaced(self):
+        """As on real disks."""
+        _, faults = recovered()
+        faults.kill(["n2"])
+        with pytest.raises(NotPossible, match="its disk is sound"):
+            faults.disk_fault(DiskFault("n2", "recover"))
+        with pytest.raises(NotPossible, match="1 would be left to vote, and it takes 2"):
+            recover(faults, "n2")
+
+
+class TestChecker:
+    @pytest.mark.parametrize("point", ["before_sync", "after_sync"])
+    def test_what_it_accepted_stays_chosen_though_it_forgot_and_skipped_starts(self, point):
+        """Also where only the runner has seen it on the old disk."""
+        world, faults = started()
+        faults.rule(GateRule("drop", "deaf", to=("n2",), percent=100))
+        faults.failpoint(Failpoint(node="n3", point=point, kind="accept", instance="fruit"))
+        world.propose(0, 1, "apple")
+        world.run(100)
+        faults.exits("n3", 137)
+        world.nodes[3].incarnation += 5
+        recover(faults, "n3", "corrupt")
+        verdict = check_lines(world.lines)
+        assert (verdict.verdict, verdict.chosen[1].value) == ("ok", "apple")
+        assert not conform(world.lines).departures
+        assert whatif(world.lines, "end")["can_choose"] == ["apple"]
+        del lines_of(world, "n3", "node_started")[-1]["votes"]
+        assert check_lines(world.lines).verdict != "ok"
+
+    def test_its_log_may_be_lost_with_its_disk(self):
+        """Then its first line is of a later incarnation."""
+        world, _ = recovered()
+        outcome_at_n3(world)
+        kept = [line for line in world.lines if not line_id(line).startswith("n3/1/")]
+        assert check_lines(kept).verdict == "ok"
+
+    @PLANTED
+    def test_no_later_start_gives_the_vote_back(self, roles, rule):
+        """Not one that claims it, either."""
+        world, faults = recovered(roles=roles)
+        faults.kill(["n3"])
+        faults.start(["n3"])
+        del lines_of(world, "n3", "node_started")[-1]["votes"]
+        outcome_at_n3(world)
+        assert broken(world.lines) == {rule}
+        assert {why["rule"] for why in explain(world.lines)["whys"] if not why["ok"]} == {rule}
+
+    def test_an_acceptance_without_a_promise_is_a_vote(self):
+        """It need not have heard the Prepare."""
+        world, faults = recovered(roles=Roles(abstainer=Acceptor))
+        faults.rule(GateRule("drop", "deaf", to=("n3",), kinds=("prepare",), percent=100))
+        outcome_at_n3(world)
+        assert "and yet accepted" in check_lines(world.lines).violations[0].sentence
+
+    @pytest.mark.parametrize(
+        ("roles", "rules"), [(ROLES, set()), (Roles(abstainer=Acceptor), {"R1"})]
+    )
+    def test_a_run_that_begins_later_says_it_in_its_table(self, roles, rules):
+        """Rules, replay and whatif read it there."""
+        world, _ = recovered(roles=roles)
+        first, nodes = len(world.lines), world.nodes.values()
+        pieces = {n.name: [{"incarnation": n.incarnation, "first": n.seq + 1}] for n in nodes}
+        outcome_at_n3(world)
+        for node in nodes:
+            pieces[node.name][0]["last"] = node.seq
+        settings = {"n1": {}, "n2": {}, "n3": {"votes": False}}
+        table = {
+            "members": list(pieces),
+            "instances": {"fruit": 1},
+            "pieces": pieces,
+            "settings": settings,
+        }
+        lines = world.lines[first:]
+        assert broken(lines, table) == rules
+        assert bool(judge_lines(lines, table).conformance["departures"]) == bool(rules)
+        assert whatif(lines, 2, run=table, ballots=0)["bounds"]["may_begin"] == ["n1", "n2"]
+
+    def test_failed_for_a_wish_that_was_passed_on_breaks_r7(self):
+        """It cannot know that."""
+        world, faults = recovered(roles=changing(Answer, outcome=Outcome.FAILED))
+        faults.pause(["n1", "n2"])
+        outcome_at_n3(world)
+        assert broken(world.lines) == {"R7"}
+
+    def test_a_wish_that_is_changed_on_its_way_breaks_validity(self):
+        """To the voter it looks like a client's."""
+        world, _ = recovered(roles=changing(Pass, value="forged"))
+        outcome_at_n3(world)
+        assert broken(world.lines) == {"validity"}
+
+    def test_why_and_whatif_do_not_wait_for_its_vote(self):
+        """With one more disk lost nothing can be chosen any more."""
+        world, faults = recovered()
+        faults.kill(["n2"])
+        world.propose(0, 3, "apple")
+        world.run(500)
+        told = " ".join(why["sentence"] for why in explain(world.lines)["whys"])
+        assert "n3 has no vote since it lost its disk" in told
+        assert "n3, which has no vote, has passed the wish" in told
+        assert whatif(world.lines, "end", ballots=1)["can_choose"] == ["apple"]
+        faults.disk_fault(DiskFault("n2", "lose"))
+        for bounds in ({}, {"crashes": 1, "disk_faults": 1}):
+            answer = whatif(world.lines, "end", ballots=1, **bounds)
+            assert (answer["verdict"], answer["can_choose"]) == ("safe within bounds", [])
+
+
+class TestFuzz:
+    def test_nothing_is_found_and_all_is_seen(self):
+        """From the command line."""
+        result = CliRunner().invoke(app, "fuzz --recover --seeds 1..30 --jobs 1 --json")
+        assert result.exit_code == 0, result.output
+        seen = json.loads(result.stdout)["seen"]
+        assert all(seen[fact] for fact in SOMETIMES_RECOVERED[len(SOMETIMES) :])
+
+    def test_a_failpoint_that_strikes_while_all_is_put_right_leaves_nobody_down(self):
+        """Else a node that is dead would be blamed for not learning."""
+        assert run_seed(3259, recovers=True).rule is None
+
+    def test_its_runs_are_the_cores(self):
+        """The replay departs nowhere."""
+        for seed in range(1, 11):
+            assert not conform(run_seed(seed, recovers=True).lines).departures
+
+    @PLANTED
+    def test_a_planted_fault_is_found_and_saved(self, roles, rule):
+        """Only where recoveries are asked for."""
+        parts = Parts(roles, name="planted")
+        found = find(range(1, 11), parts, recovers=True)
+        assert found is not None
+        assert found.rule == rule
+        assert reproduces(found, parts)
+        assert run_seed(found.plan.seed, parts).rule is None
+
+
+class TestExplorer:
+    @pytest.mark.parametrize("engine", ENGINES)
+    def test_every_rule_holds_and_a_recovered_node_learns(self, engine):
+        """A changed count is a changed protocol."""
+        found = explore(SMALL, engine=engine)
+        assert set(found.verdicts.values()) == {"holds", "seen"}
+        assert (found.verdicts["recovered"], found.distinct) == ("seen", 87_273)
+
+    @PLANTED
+    def test_a_planted_fault_is_found_and_the_checker_agrees(self, roles, rule):
+        """The counterexample is played in the simulator."""
+        accused = Accused(roles, name="planted")
+        found = explore(SMALL, accused, until=ALWAYS)
+        assert found.first_broken == rule
+        data = scenario(found.traces[rule], SMALL, accused, title="planted", breaks=rule)
+        played = play(parse("planted", data), 3, 1, Parts(roles, name="planted"))
+        assert (played.failure, broken(played.lines)) == (None, {rule})
+
+    @pytest.mark.parametrize("bounds", [{"recovered": 2}, {"crashes": 0}, {"reduced": True}])
+    def test_bounds_that_cannot_be_are_refused(self, bounds):
+        """Too few voters, no occasion, or a reduction that does not hold."""
+        with pytest.raises(ModelError):
+            replace(SMALL, **bounds)

@@ -1,0 +1,258 @@
+"""Odd files: whatever stands in them the page shows, or says in a sentence, and blames the right one."""
+
+import base64
+import gzip
+import json
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any, Final
+
+import pytest
+from playwright.sync_api import Page, expect
+
+from orchestrator.results.index.file import encode_columns
+from orchestrator.web.assets.stories import story_files
+from paxos.events import Line, decode, encode, line_id
+from tests.support.web.drawing import long_run
+from tests.support.web.nodejs import ask_node
+from tests.support.web.page import choose, drop
+from tests.unit.paxos.checker.test_input_formats import FORMS, OTHERS, PLAIN
+
+LINES: Final = [decode(row) for row in story_files("basic")["events.jsonl"].splitlines()]
+DEEP: Final[Any] = json.loads("[" * 40 + "]" * 40)
+ODD: Final[list[dict[str, Any]]] = [
+    {"phase": {"name": "waiting"}},
+    {"phase": {"toString": 1}},
+    {"ballot": {"bytes": "many", "sha256": 7}},
+    {"promises": {"ballot": "1.n1", "value": "x", "acceptors": "n1"}},
+    {"promises": [{"ballot": 3, "value": {"of": [1, None, True]}, "acceptors": [[]]}]},
+    {"refused_by": {"node": {"node": 1}}},
+    {"refused_by": DEEP},
+    {"phase": 12, "ballot": False, "promises": "all"},
+    {"wishes": [{"value": 7}]},
+]
+
+
+def ask(what: str, **more: Any) -> Any:
+    """An answer of the page's modules."""
+    return ask_node("odd.mjs", {"ask": what, **more})
+
+
+def text_of(lines: list[Line]) -> str:
+    """The lines as a file."""
+    return b"".join(map(encode, lines)).decode()
+
+
+def with_proposer(odd: dict[str, Any]) -> tuple[list[Line], int]:
+    """A run one of whose proposers remembers otherwise, and at which line."""
+    at = next(
+        at
+        for at, line in enumerate(LINES)
+        if at > 20 and line["event"].endswith("_received") and "proposer" in line.get("after", {})
+    )
+    after = LINES[at]["after"]
+    line = {**LINES[at], "after": {**after, "proposer": {**after["proposer"], **odd}}}
+    return [*LINES[:at], line, *LINES[at + 1 :]], at
+
+
+class TestProposersOfOthers:
+    @pytest.mark.parametrize("odd", ODD)
+    def test_whatever_a_proposer_remembers_is_told(self, odd: dict[str, Any]) -> None:
+        """The format leaves it to the program that wrote the log."""
+        lines, at = with_proposer(odd)
+        for told in ask("happening", text=text_of(lines), at=at):
+            assert "Changes in memory" in told
+            assert "undefined" not in told
+            assert "[object" not in told
+
+    def test_a_foreign_field_is_told_by_its_names(self) -> None:
+        """What it holds, to a depth at which a person still reads it."""
+        lines, at = with_proposer(ODD[0])
+        assert "name: waiting" in ask("happening", text=text_of(lines), at=at)[0]
+
+    @pytest.mark.browser
+    def test_the_page_steps_onto_such_a_line(self, visit: Callable[..., Page]) -> None:
+        """And off it again; nothing stays at the moment before, and the ring is drawn."""
+        page = visit("#story=basic")
+        for number, odd in enumerate(ODD):
+            lines, at = with_proposer(odd)
+            (begun,) = [place for place, line in enumerate(lines) if line["event"] == "run_started"]
+            lines[begun] = {**lines[begun], "title": f"Odd {number}"}
+            drop(page, {"mine.jsonl": text_of(lines)})
+            expect(page.locator(".run-title")).to_have_text(f"Odd {number}")
+            page.get_by_label("Event", exact=True).fill(str(at))
+            expect(page.locator("#now-title")).to_contain_text(f"event {at + 1} of")
+            expect(page.locator(".detail")).to_contain_text("Changes in memory")
+
+
+def test_what_nobody_foresaw_becomes_a_sentence_and_the_page_waits_no_more() -> None:
+    """“Loading …” for ever would say that something is still to come."""
+    said = ask("thrown", message="this.odd is not a function")
+    assert said["busy"] is None
+    assert said["trouble"].startswith("mine.jsonl could not be opened: this.odd is not a function.")
+
+
+@pytest.mark.parametrize(
+    "members", [[1, {"a": 2}, None], ["n1", "x", "constructor", "__proto__"], [[["n1"]]], ["n0"]]
+)
+def test_a_garbled_table_of_the_run_is_blamed_itself(members: list[Any]) -> None:
+    """The log beside it is a right one."""
+    files = {"events.jsonl": text_of(LINES)}
+    assert ask("files", files=files) is None
+    assert ask("files", files={**files, "run.json": '{"members": ["n1", "n2"]}'}) is None
+    said = ask("files", files={**files, "run.json": json.dumps({"members": members})})
+    assert said.startswith("run.json does not fit a log")
+    assert "line" not in said
+
+
+def dropped(name: str, data: bytes, **more: bytes) -> Any:
+    """What the page reads of a file, or of several, or says of them."""
+    files = {name: data, **more}
+    return ask("dropped", files={one: base64.b64encode(its).decode() for one, its in files.items()})
+
+
+def named_gzip(data: bytes, name: bytes) -> bytes:
+    """Packed data that says what its file was called."""
+    packed = gzip.compress(data)
+    return packed[:3] + b"\x08" + packed[4:10] + name + b"\0" + packed[10:]
+
+
+class TestForms:
+    """The page reads what `paxos-lab check` reads; tests/unit/paxos/checker/test_input_formats.py has the forms."""
+
+    @pytest.mark.parametrize("form", sorted(FORMS))
+    @pytest.mark.parametrize("name", ["given.log", "given.jsonl.gz"])
+    def test_a_log_is_read_in_the_form_in_which_it_comes(self, form: str, name: str) -> None:
+        """Whatever the file is called: the same lines."""
+        found = dropped(name, FORMS[form])
+        assert "said" not in found, found
+        assert found["text"].replace("\r", "").encode() == PLAIN
+
+    @pytest.mark.browser
+    def test_a_browser_unpacks_what_was_packed_in_parts(
+        self, visit: Callable[..., Page], tmp_path: Path
+    ) -> None:
+        """Browsers refuse what follows the first part, where Node goes on."""
+        first, *rows = PLAIN.splitlines(keepends=True)
+        path = tmp_path / "mine.jsonl.gz"
+        # What looks like the beginning of a part may stand within one.
+        packed = [named_gzip(first, b"\x1f\x8b\x08\x01"), *map(gzip.compress, rows)]
+        path.write_bytes(b"".join(packed))
+        page = visit("#story=basic")
+        choose(page, "Another run")
+        page.locator("input[type=file]").first.set_input_files(path)
+        expect(page.locator(".happening")).to_contain_text(f"of {len(packed)}")
+
+    @pytest.mark.parametrize("what", sorted(OTHERS))
+    def test_another_kind_of_file_is_called_what_it_is(self, what: str) -> None:
+        """And no word of a decoder."""
+        said = dropped("given.jsonl", OTHERS[what][0]())["said"]
+        assert said.startswith("given.jsonl")
+        assert "threw" not in said
+        assert "not JSON" not in said
+
+    def test_lines_of_several_nodes_are_put_in_order(self) -> None:
+        """As a machine prints them that reads one container after another."""
+        rows = PLAIN.splitlines(keepends=True)
+        by_node = sorted(rows, key=lambda row: str(decode(row)["node"]))
+        assert by_node != rows
+        assert dropped("given.log", b"".join(b"x-1  | " + row for row in by_node)) == dropped(
+            "given.log", PLAIN
+        )
+
+    def test_each_container_may_be_saved_in_a_file_of_its_own(self) -> None:
+        """And called as people call what `docker logs` prints."""
+        files: dict[str, bytes] = {}
+        for row in PLAIN.splitlines(keepends=True):
+            name = f"{decode(row)['node']}.log"
+            files[name] = files.get(name, b"") + row
+        assert len(files) > 2
+        first, *_ = files
+        assert dropped(first, files.pop(first), **files) == dropped("given.log", PLAIN)
+
+    def test_a_long_log_may_have_blank_lines(self, log: bytes) -> None:
+        """Its index leads to the lines, and a broken one is told by its place in the file."""
+        rows = log.splitlines(keepends=True)
+        loose = b"".join([*rows[:700], b"\n \r\n", *rows[700:], b"\n"])
+        assert dropped("given.jsonl", loose) == {"text": log.decode(), "count": len(rows)}
+        broken = loose.replace(rows[900], b'{"v":\n')
+        assert "broken at line 903" in dropped("given.jsonl", broken)["said"]
+
+
+@pytest.fixture(scope="module")
+def log() -> bytes:
+    """A log so long that its index is asked for."""
+    found = b"".join(map(encode, long_run(22_000)))
+    assert len(found) > 5_000_000
+    return found
+
+
+@pytest.fixture(scope="module")
+def right(log: bytes) -> bytes:
+    """Its index."""
+    return encode_columns(log, [], "events.jsonl")
+
+
+def served(log: bytes, index: bytes, **more: int) -> Any:
+    """What the page makes of a log and its index."""
+    parts = {"log": log, "index": index}
+    coded = {name: base64.b64encode(part).decode() for name, part in parts.items()}
+    return ask("served", **coded, **more)
+
+
+@pytest.fixture(scope="module")
+def wanted(log: bytes, right: bytes) -> Any:
+    """What it makes of the log with its own index."""
+    return served(log, right)
+
+
+class TestDamagedIndexes:
+    """A log of more than five megabytes comes with an index that the server keeps beside it."""
+
+    @pytest.mark.parametrize(
+        ("part", "other"),
+        [
+            (b'"members"', b'"nembers"'),
+            (b'"columns":[[', b'"dolumns":[['),
+            (b'"steps":[', b'"stops":['),
+            (b'"nodes":[', b'"modes":['),
+        ],
+    )
+    def test_the_log_is_read_instead(
+        self, log: bytes, right: bytes, wanted: Any, part: bytes, other: bytes
+    ) -> None:
+        """It says all that the index says."""
+        assert wanted["count"] == log.count(b"\n")
+        assert wanted["chosen"] > 0
+        assert wanted["same"]
+        damaged = right.replace(part, other, 1)
+        assert damaged != right
+        assert len(damaged) == len(right)
+        assert served(log, damaged) == {**wanted, "whole": ["columns.bin", "events.jsonl"]}
+
+    def test_a_number_that_leads_out_of_its_table_is_damage_too(
+        self, log: bytes, right: bytes, wanted: Any
+    ) -> None:
+        """Else the page would break at that line, at whatever moment somebody steps there."""
+        begin = 16 + int.from_bytes(right[8:12], "little")
+        columns = json.loads(right[16:begin])["columns"]
+        offset = next(place for name, _, _, place in columns if name == "lines.event")
+        damaged = right[: begin + offset] + b"\xff" * 40 + right[begin + offset + 40 :]
+        assert served(log, damaged) == {**wanted, "whole": ["columns.bin", "events.jsonl"]}
+
+
+@pytest.mark.parametrize("part", [0.3, 1.5])
+def test_an_index_that_a_host_packs_is_read(
+    log: bytes, right: bytes, wanted: Any, part: float
+) -> None:
+    """Such a host tells how long the packed one is."""
+    assert wanted["whole"] == ["columns.bin"]
+    assert served(log, right, told=int(len(right) * part)) == wanted
+
+
+def test_the_odd_logs_are_within_the_format() -> None:
+    """Else the page would rightly refuse them."""
+    for odd in ODD:
+        lines, at = with_proposer(odd)
+        assert decode(encode(lines[at]))["after"]["proposer"].items() >= odd.items()
+        assert line_id(lines[at]) == line_id(LINES[at])

@@ -1,0 +1,115 @@
+"""What the stage says, against what it shows: every story of the lab, without a browser."""
+
+import itertools
+import re
+from typing import Any, Final
+
+import pytest
+
+from orchestrator.web.assets.stories import list_stories
+from paxos.events import CATALOGUE
+from tests.support.web.lessons import write_story
+from tests.support.web.nodejs import ask_node
+
+LONGEST = 90
+"""Of a sentence from the catalogue, in letters; it is read from the last row."""
+NUMBERS: Final = CATALOGUE["turns"]["numbers"]
+
+
+@pytest.fixture(scope="module")
+def stories(tmp_path_factory: pytest.TempPathFactory) -> list[dict[str, Any]]:
+    """What is told of each story."""
+    folder = tmp_path_factory.mktemp("stories")
+    names = [story["name"] for story in list_stories()]
+    for name in names:
+        write_story(folder, name)
+    told: list[dict[str, Any]] = ask_node("stage.mjs", {"folder": str(folder), "names": names})
+    return told
+
+
+def all_turns(stories: list[dict[str, Any]], *kinds: str) -> list[tuple[str, dict[str, Any]]]:
+    """The turning points of some kinds, each with its story's name; at least one."""
+    found = [
+        (story["name"], turn)
+        for story in stories
+        for turn in story["turns"]
+        if not kinds or turn["kind"] in kinds
+    ]
+    assert found, kinds
+    return found
+
+
+def said_number(text: str) -> int:
+    """The number with which a sentence begins."""
+    return int(NUMBERS.index(text.split(maxsplit=1)[0].lower()))
+
+
+def test_every_story_is_told_in_order(stories: list[dict[str, Any]]) -> None:
+    """One looks at each turning point before the next one happens."""
+    for story in stories:
+        turns = story["turns"]
+        assert turns[0]["kind"] == "start"
+        assert story["found"], story["name"]
+        for one, following in itertools.pairwise(turns):
+            assert one["at"] <= one["rest"] < following["at"], (story["name"], one)
+
+
+def test_a_live_run_has_the_same_turning_points(stories: list[dict[str, Any]]) -> None:
+    """They are found as it grows, and not all anew with each line."""
+    assert [story["name"] for story in stories if not story["grows"]] == []
+
+
+def test_sentences_are_whole_and_short(stories: list[dict[str, Any]]) -> None:
+    """No hole is left open, and whoever sits far away can read each one."""
+    for name, turn in all_turns(stories):
+        for text in (turn["text"], turn["label"], turn["why"]):
+            assert not re.search(r"undefined|null|\{|\}|…|NaN", text), (name, turn)
+        assert turn["text"], (name, turn)
+        if not turn["say"]:
+            assert len(turn["text"]) <= LONGEST, (name, turn["text"])
+
+
+def test_every_kind_of_turn_is_seen_somewhere(stories: list[dict[str, Any]]) -> None:
+    """A sentence that no story tells would be tested by nobody."""
+    seen = {turn["kind"] for _, turn in all_turns(stories)}
+    assert set(CATALOGUE["turns"]["kinds"]) - seen == set()
+
+
+def test_as_many_disks_are_filled_as_the_sentence_says(stories: list[dict[str, Any]]) -> None:
+    """Where it says that three have a value on disk, the picture shows three."""
+    for name, turn in all_turns(stories, "chosen"):
+        if " on disk" in turn["text"]:
+            assert said_number(turn["text"]) == turn["disks"], (name, turn)
+
+
+def test_as_many_have_promised_as_the_sentence_says(stories: list[dict[str, Any]]) -> None:
+    """A proposer may not have heard of every promise that stands on a disk."""
+    for name, turn in all_turns(stories, "quorum"):
+        if name.startswith("broken--") or "--" in name:
+            continue
+        assert said_number(turn["text"].partition(" has heard ")[2]) <= turn["promises"], (
+            name,
+            turn,
+        )
+
+
+def test_a_question_is_not_answered_before_it_is_asked(stories: list[dict[str, Any]]) -> None:
+    """What a proposer must ask for is told when it asks, and not with the promises that make it."""
+    followed = [
+        (one, following)
+        for story in stories
+        for one, following in zip(story["turns"], story["turns"][1:], strict=False)
+        if one["kind"] == "quorum" and following["kind"] == "yield"
+    ]
+    assert followed
+    for quorum, _ in followed:
+        assert "tells of" in quorum["text"], quorum
+        assert "ask" not in quorum["text"], quorum
+
+
+def test_messages_fly_long_enough_to_be_seen(stories: list[dict[str, Any]]) -> None:
+    """And time goes forwards, in the order of the log."""
+    for story in stories:
+        assert story["forwards"], story["name"]
+        assert story["rests"], story["name"]
+        assert story["shortest"] is None or story["shortest"] >= story["flight"], story["name"]

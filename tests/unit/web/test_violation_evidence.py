@@ -1,0 +1,84 @@
+"""What proves a violation is the same everywhere: in the rule, on the terminal, on the page."""
+
+import json
+import re
+from typing import Any
+
+import pytest
+
+from orchestrator.scenarios.files import broken_names
+from orchestrator.web.assets.stories import story_files, variants_json
+from paxos.checker import Verdict, check_lines
+from paxos.events import Line, decode, line_id
+from tests.support.web.nodejs import ask_node
+
+SHOWN = 5
+"""So many violations are told where they are told with all their lines."""
+
+
+def judged(name: str) -> tuple[list[Line], Verdict, Any]:
+    """A broken scenario as a story: its lines, the verdict, and what the page makes of both."""
+    files = story_files(f"broken--{name}")
+    lines = [decode(row) for row in files["events.jsonl"].splitlines()]
+    verdict, why = json.loads(files["verdict.json"]), json.loads(files["why.json"])
+    story = f"broken--{name}"
+    variant = next(one for one in variants_json()["variants"] if story in one["stories"])
+    request = {"name": story, "variant": variant, "lines": lines, "verdict": verdict, "why": why}
+    return (
+        lines,
+        check_lines(lines, json.loads(files["run.json"])),
+        ask_node("proof.mjs", request),
+    )
+
+
+def on_terminal(verdict: Verdict) -> list[list[str]]:
+    """The names of the lines that the terminal quotes, by violation."""
+    quoted = [
+        re.findall(r"^  ((?:n|g)\d+/\d+/\d+) ", part, re.MULTILINE)
+        for part in verdict.as_text().split("\n\n")
+        if re.match(r"\S+( \([ab]\))? .*, instance \d+:", part)
+    ]
+    return [names for names in quoted if names]
+
+
+@pytest.mark.parametrize("name", broken_names())
+def test_rule_terminal_and_page_name_the_same_lines(name: str) -> None:
+    """As many violations, each with the same lines; where there is little room, the first two."""
+    _, verdict, page = judged(name)
+    proofs = [[line_id(line) for line in one.lines] for one in verdict.violations]
+    assert proofs, name
+    assert on_terminal(verdict) == proofs[:SHOWN]
+    assert [[event for event, _ in quotes] for quotes in page["variant"]] == proofs[:SHOWN]
+    assert [[event for event, _ in quotes] for quotes in page["tab"]] == [
+        names[:2] for names in proofs
+    ]
+    for violation, names in zip(verdict.violations, proofs, strict=True):
+        assert line_id(violation.at) in names[:2]
+    # One mark for each line that broke a rule, and none for what the page thinks itself.
+    breaches = list(dict.fromkeys(line_id(one.at) for one in verdict.violations))
+    assert page["marked"] == breaches
+
+
+@pytest.mark.parametrize("name", broken_names())
+def test_rule_and_page_tell_a_line_in_the_same_words(name: str) -> None:
+    """And no Accept that broke a rule is told as what its node had to do."""
+    _, verdict, page = judged(name)
+    for violation, quotes in zip(verdict.violations, page["tab"], strict=True):
+        assert [sentence for _, sentence in quotes] == [
+            violation.tell(line) for line in violation.lines[:2]
+        ]
+    assert not any("must push" in headline for headline in page["headlines"])
+    assert not set(page["duties"]) & set(page["marked"])
+
+
+def test_of_two_reports_the_higher_one_was_due() -> None:
+    """n3 heard of apple and of pear, which is higher: it had no reason to push apple."""
+    lines, verdict, page = judged("lowest-report-by-hand")
+    breach = verdict.violations[0].at
+    assert (breach["event"], breach["value"], breach["wanted"]) == ("accept_sent", "apple", "kiwi")
+    (witness, _), (at, sentence) = page["tab"][0]
+    told = {line_id(line): line for line in lines}
+    assert told[witness]["accepted"] == {"ballot": "1.n2", "value": "pear"}
+    assert at == line_id(breach)
+    assert sentence == "n3 asks n1 to accept 'apple' at 1.n3."
+    assert page["headlines"][0] == sentence
