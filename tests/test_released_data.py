@@ -1,7 +1,7 @@
-"""What users stored with a release opens: disks, runs, scenarios, links, and what a seed means.
+"""Data that users stored with a release still opens: disks, runs, scenarios, links and seeds.
 
-Each folder of ``tests/released`` is what one release wrote (``write_data.py``).
-It is never made anew: where a test here fails, it is the code that must follow.
+Each folder in ``tests/released`` was written by one release (see ``write_data.py``) and is
+never regenerated. If a test here fails, fix the code. The tests compare facts, not display text.
 """
 
 import json
@@ -11,17 +11,21 @@ from functools import reduce
 from pathlib import Path
 from typing import Any, Final
 
+import grpc
 import pytest
 
 from node.directories import read_directory
 from node.files import RealFiles
 from paxos.events import Line, node_key
 from paxos.events.fold import empty, fold
+from paxos.events.lines import logged_value
 from paxos.judging import judge_path
+from paxos.protocol import node_name
 from paxos.recorder import stored_fields
 from paxos.simulator.fuzz import rare_collections
 from paxos.storage import open_storage
-from tests.node_cluster import cluster, prepare
+from tests.node_cluster import accept, cluster, prepare
+from tests.released.lab_home import install_runs, lab, live_cluster
 from tests.released.played import (
     as_released,
     departures,
@@ -34,80 +38,87 @@ from tests.released.played import (
     story_lines,
 )
 from tests.web_node import ask_node
+from tests.web_server import Page, serving
 
-RELEASES: Final = sorted(
-    path.parent for path in Path(__file__).parent.glob("released/*/fields.json")
+RELEASES: Final = sorted(Path(__file__).parent.glob("released/[0-9]*/"))
+SINCE_0_2: Final = pytest.mark.parametrize(
+    "release", [path for path in RELEASES if path.name != "0.1.0"], ids=lambda path: path.name
 )
+"""Restricts a test to the releases that have live runs, ``recover``, ``runs`` and ``try``."""
 SHOWN: Final = 10
-"""Whoever mends the first few has mostly mended all."""
+"""The number of differences that a failure lists. Most share one cause."""
 HIGHER: Final = 1_000
-"""A round above all that were used."""
+"""A round higher than any in the recorded data."""
 Played = Iterable[tuple[str, tuple[list[Line], Mapping[str, Any]]]]
 
 
 @pytest.fixture(scope="module", params=RELEASES, ids=lambda path: path.name)
 def release(request: pytest.FixtureRequest) -> Path:
-    """The folder of a release."""
+    """Return the folder of each release in turn."""
     folder: Path = request.param
     return folder
 
 
-def told(release: Path, name: str) -> dict[str, Any]:
-    """What a release said of what it wrote."""
+def recorded(release: Path, name: str) -> dict[str, Any]:
+    """Read a JSON file of facts that the release recorded."""
     found: dict[str, Any] = json.loads((release / f"{name}.json").read_text(encoding="utf-8"))
     return found
 
 
-def as_it_was(release: Path, kind: str, played: Played) -> None:
-    """What is played today has the lines that were released, and nothing is missing."""
-    fields = told(release, "fields")
+def assert_unchanged(release: Path, kind: str, played: Played) -> None:
+    """Assert that today's runs match the release's digests, and that none is missing."""
+    fields = recorded(release, "fields")
     now = {name: pin(lines, fields) | dict(more) for name, (lines, more) in played}
-    departed = departures(told(release, kind), now)
-    told_first = [f"{len(departed)} are not as {release.name} had them:", *departed[:SHOWN]]
-    assert not departed, "\n".join(told_first)
+    departed = departures(recorded(release, kind), now)
+    summary = [f"{len(departed)} runs differ from release {release.name}:", *departed[:SHOWN]]
+    assert not departed, "\n".join(summary)
 
 
-# --- what a seed means ---------------------------------------------------------------------
+# --- simulated runs ------------------------------------------------------------------------
 
 
-def test_a_seed_has_the_lines_and_the_disks_that_it_had(release: Path) -> None:
-    """Lines may have gained fields; their count and order, and every record's bytes, are kept."""
-    names = told(release, "seeds")
+def test_seeds_produce_the_same_events_and_disks(release: Path) -> None:
+    """Events may gain fields. Their count and order, and the bytes on disk, must not change."""
+    names = recorded(release, "seeds")
     with rare_collections():
         played = {name: play_seed(int(name.removeprefix("seed "))) for name in names}
-    as_it_was(release, "seeds", played.items())
+    assert_unchanged(release, "seeds", played.items())
 
 
-def test_a_story_has_the_lines_that_it_had(release: Path) -> None:
-    """A link to a moment of it names one of them."""
+def test_stories_produce_the_same_events(release: Path) -> None:
+    """Stored links refer to the events of a story by their IDs."""
     with rare_collections():
-        as_it_was(
+        assert_unchanged(
             release, "stories", ((f"story {name}", (lines, {})) for name, lines in story_lines())
         )
 
 
-def test_a_recipe_has_the_lines_that_it_had_and_each_command_its_place(release: Path) -> None:
-    """A recipe counts lines: one more before a command, and it comes at another moment."""
+def test_recipes_produce_the_same_events_and_command_positions(release: Path) -> None:
+    """A recipe positions commands by event count, so an extra event would shift them."""
     links = {
-        name: link["recipe"] for name, link in told(release, "links").items() if "recipe" in link
+        name: link["recipe"]
+        for name, link in recorded(release, "links").items()
+        if "recipe" in link
     }
-    assert links.keys() == told(release, "recipes").keys()
-    as_it_was(release, "recipes", ((name, play_recipe(recipe)) for name, recipe in links.items()))
+    assert links.keys() == recorded(release, "recipes").keys()
+    assert_unchanged(
+        release, "recipes", ((name, play_recipe(recipe)) for name, recipe in links.items())
+    )
 
 
-def test_a_scenario_file_is_read_and_ends_as_it_did(release: Path, tmp_path: Path) -> None:
-    """One with every verb, one of the explorer and one of the fuzz among them."""
-    scenarios = told(release, "scenarios")
+def test_scenario_files_produce_the_same_events_and_verdicts(release: Path, tmp_path: Path) -> None:
+    """The files cover every verb, and the exports of ``explore``, ``fuzz`` and live runs."""
+    scenarios = recorded(release, "scenarios")
     played = (
         (name, play_scenario(release / "scenarios" / name, then["seed"], tmp_path))
         for name, then in scenarios.items()
     )
-    as_it_was(release, "scenarios", played)
+    assert_unchanged(release, "scenarios", played)
 
 
-def test_a_link_leads_to_the_moment_that_it_led_to(release: Path) -> None:
-    """Today's page reads from it what the page of the release wrote into it."""
-    links = told(release, "links")
+def test_links_open_the_same_event(release: Path) -> None:
+    """Today's web UI reads the values that the released web UI wrote into the link."""
+    links = recorded(release, "links")
     read = ask_node("released/page.mjs", {"links": [link["link"] for link in links.values()]})
     for (name, then), now in zip(links.items(), read["read"], strict=True):
         assert (now.get("at"), now.get("instance")) == (then["at"], then["instance"]), name
@@ -120,10 +131,11 @@ def test_a_link_leads_to_the_moment_that_it_led_to(release: Path) -> None:
 # --- runs ----------------------------------------------------------------------------------
 
 
-def test_a_run_is_judged_as_it_was(release: Path) -> None:
-    """Rule by rule, of real processes and of virtual time; each verdict is there once at least."""
+def test_runs_get_the_same_verdict(release: Path, tmp_path: Path) -> None:
+    """Every rule has the same result. Together, the runs cover all three verdicts."""
     seen = set()
-    for folder in sorted((release / "runs").iterdir()):
+    for run in install_runs(release, tmp_path).values():
+        folder = tmp_path / run
         then = json.loads((folder / "verdict.json").read_text(encoding="utf-8"))
         now = judge_path(folder).as_json()
         assert as_released(judged(then), judged(now)) == judged(then), folder.name
@@ -132,18 +144,18 @@ def test_a_run_is_judged_as_it_was(release: Path) -> None:
     assert seen == {"ok", "violated", "unknown"}
 
 
-def test_an_exported_log_is_judged_as_it_was(release: Path) -> None:
-    """It has no table beside it, and says all by itself."""
-    for name, then in told(release, "exported").items():
+def test_exported_logs_get_the_same_verdict(release: Path) -> None:
+    """An exported log has no ``run.json``, so it must be self-contained."""
+    for name, then in recorded(release, "exported").items():
         now = judged(judge_path(release / "exported" / name).as_json())
         assert as_released(then, now) == then, name
 
 
-def test_the_page_reads_a_run_that_was_released(release: Path) -> None:
-    """Nothing that a later line has is missed in an old one, and both twins come to one state."""
+def test_web_ui_reads_released_runs(release: Path, tmp_path: Path) -> None:
+    """Old events pass validation, and the JavaScript and Python reducers reach the same state."""
     runs = {
-        folder.name: lines_of((folder / "events.jsonl").read_bytes())
-        for folder in sorted((release / "runs").iterdir())
+        name: lines_of((tmp_path / run / "events.jsonl").read_bytes())
+        for name, run in install_runs(release, tmp_path).items()
     }
     read = ask_node("released/page.mjs", {"runs": list(runs.values())})
     for (name, lines), found in zip(runs.items(), read["folded"], strict=True):
@@ -151,14 +163,40 @@ def test_the_page_reads_a_run_that_was_released(release: Path) -> None:
         assert found["state"] == json.loads(json.dumps(reduce(fold, lines, empty()))), name
 
 
+def test_runs_are_listed_and_served(release: Path, tmp_path: Path) -> None:
+    """The server lists each run, serves its files, and rebuilds the derived files."""
+    names = install_runs(release, tmp_path)
+    with serving(tmp_path) as url:
+        page = Page(url)
+        listed = {run["run"]: run for run in json.loads(page.get("runs.json")[2])["runs"]}
+        assert listed.keys() == set(names.values())
+        for name, run in names.items():
+            folder = tmp_path / run
+            assert listed[run]["verdict"] == recorded(folder, "verdict")["verdict"], name
+            assert listed[run]["world"] == recorded(folder, "run")["world"], name
+            for file in (folder / "events.jsonl", *folder.glob("scenario.yaml")):
+                assert page.get(f"runs/{run}/{file.name}")[2] == file.read_bytes(), name
+            (folder / "why.json").unlink()
+            for derived in ("why.json", "columns.bin"):
+                assert page.get(f"runs/{run}/{derived}")[0] == 200, (name, derived)
+
+
+@SINCE_0_2
+def test_runs_command_reports_the_same_facts(release: Path, tmp_path: Path) -> None:
+    """``runs --json`` reports the same scenario, verdict and start time for each run."""
+    names = install_runs(release, tmp_path / "logs")
+    listed = {run["run"]: run for run in json.loads(lab(tmp_path, "runs", "--json"))}
+    assert listed.keys() == set(names.values())
+    for name, then in recorded(release, "runs").items():
+        assert as_released(then, listed[names[name]]) == then, name
+
+
 # --- disks ---------------------------------------------------------------------------------
 
 
-def test_a_state_directory_holds_what_it_held_and_begins_its_next_incarnation(
-    release: Path, tmp_path: Path
-) -> None:
-    """Every promise and accepted pair is recovered; a torn record, of which nobody was told, is not."""
-    for name, then in told(release, "disks").items():
+def test_state_directories_open_with_the_same_contents(release: Path, tmp_path: Path) -> None:
+    """Every promise and accepted value is read back. A torn, unacknowledged record is not."""
+    for name, then in recorded(release, "disks").items():
         copy = shutil.copytree(release / "disks" / name, tmp_path / name)
         assert as_released(then, read_directory(copy)) == then, name
         files = RealFiles(copy)
@@ -170,15 +208,20 @@ def test_a_state_directory_holds_what_it_held_and_begins_its_next_incarnation(
         assert as_released(then["instances"], instances) == then["instances"], name
 
 
-def test_a_node_serves_what_its_disk_held_when_it_was_released(
-    release: Path, tmp_path: Path
-) -> None:
-    """A real process on such a directory: it reports each accepted pair to whoever prepares."""
-    then = told(release, "disks")["disks/n2"]
+def test_nodes_start_from_released_disks(release: Path, tmp_path: Path) -> None:
+    """A real node starts from each voter's disk, and its Promises report the accepted values."""
+    for name, then in recorded(release, "disks").items():
+        if then.get("votes", True):
+            (tmp_path / name).mkdir(parents=True)
+            assert_node_serves(release / "disks" / name, then, tmp_path / name)
+
+
+def assert_node_serves(disk: Path, then: Mapping[str, Any], tmp_path: Path) -> None:
+    """Start a node on a copy of a disk, and compare its state with the recorded contents."""
     with cluster(tmp_path) as made:
-        node = made["n2"]
+        node = made[then["node"]]
         shutil.rmtree(node.state_dir)
-        shutil.copytree(release / "disks" / "disks" / "n2", node.state_dir)
+        shutil.copytree(disk, node.state_dir)
         node.start(PAXOS_CLUSTER=then["cluster"])
         for held in then["instances"]:
             recovered = node.wait_for("state_recovered", instance=held["instance"])
@@ -187,7 +230,48 @@ def test_a_node_serves_what_its_disk_held_when_it_was_released(
             assert reply.HasField("promise"), reply
             accepted = reply.promise.accepted
             pair = {
-                "ballot": f"{accepted.ballot.round}.n{accepted.ballot.node_id}",
-                "value": accepted.value.decode(),
+                "ballot": f"{accepted.ballot.round}.{node_name(accepted.ballot.node_id)}",
+                "value": logged_value(accepted.value.decode()),
             }
             assert held["accepted"] == (pair if reply.promise.HasField("accepted") else None)
+
+
+@SINCE_0_2
+def test_recovered_node_still_does_not_vote(release: Path, tmp_path: Path) -> None:
+    """It keeps the values that it learned, and rejects both Prepare and Accept."""
+    then = recorded(release, "disks")["recovered/n3"]
+    assert then["votes"] is False
+    assert then["instances"]
+    with cluster(tmp_path) as made:
+        node = made["n3"]
+        shutil.rmtree(node.state_dir)
+        shutil.copytree(release / "disks" / "recovered" / "n3", node.state_dir)
+        node.start(PAXOS_CLUSTER=then["cluster"])
+        for held in then["instances"]:
+            recovered = node.wait_for("state_recovered", instance=held["instance"])
+            assert as_released(held, recovered) == held
+        with pytest.raises(grpc.RpcError, match="FAILED_PRECONDITION"):
+            prepare(node, 1, HIGHER)
+        with pytest.raises(grpc.RpcError, match="FAILED_PRECONDITION"):
+            accept(node, 1, HIGHER, "plum")
+
+
+@SINCE_0_2
+def test_recovered_cluster_starts_and_chooses_a_new_value(release: Path, tmp_path: Path) -> None:
+    """``up`` continues from the released state, despite the stale record of a live run."""
+    state = shutil.copytree(release / "disks" / "recovered", tmp_path / "state" / "local" / "3")
+    stale = tmp_path / "state" / "live" / "stale.json"
+    stale.parent.mkdir()
+    shutil.copy(release / "live.json", stale)
+    with live_cluster(tmp_path):
+        assert not stale.exists()
+        status = json.loads(lab(tmp_path, "status", "--json"))
+        assert (status["never_vote"], status["out"]) == (["n3"], [])
+        lab(tmp_path, "propose", "n3", "plum")
+        lab(tmp_path, "learned", "--value", "plum")
+    assert recorded(tmp_path / "logs" / "latest", "verdict")["verdict"] == "ok"
+    for node in ("n1", "n2", "n3"):
+        now = read_directory(state / node)
+        assert now["identity"] == recorded(release, "disks")[f"recovered/{node}"]["identity"]
+    learned = [held["learned"]["value"] for held in read_directory(state / "n1")["instances"]]
+    assert learned == ["apple", "pear", "plum"]

@@ -1,5 +1,5 @@
-// Links as the page writes and reads them, and runs as it reads them, for what users stored.
-// Takes moments to write, links and runs to read as JSON on standard input, and answers as JSON.
+// Writes and reads links, and reads runs, with the web UI's own modules.
+// Input (JSON on stdin): moments to write as links, links to read, and runs to read. Output: JSON.
 import { readFileSync } from "node:fs";
 import { hashOf, momentHash, momentOf } from "../../web/link.js";
 import { problem } from "../../web/log/lines.js";

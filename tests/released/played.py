@@ -1,9 +1,8 @@
-"""What this checkout makes of seeds, stories, recipes and scenarios, and how a release pins it.
+"""Simulation of seeds, stories, recipes and scenarios, and digests of the resulting logs.
 
-A :data:`Pin` is the number of lines and a digest of them, over the fields that
-the release wrote: a later one may add fields, at the top of a line or deeper,
-and the digest stays. Each few lines have a short digest of their own, so that a
-departure is told with its place.
+A :data:`Pin` holds the number of events in a log and their digest. The digest covers only
+the fields that the release wrote, so a later release may add fields at any depth. Each
+block of events also has a short digest, which locates the first difference.
 """
 
 import hashlib
@@ -31,26 +30,26 @@ from paxos.simulator.world import World
 
 Pin = dict[str, Any]
 Fields = dict[str, Any]
-"""The fields that something has, by name, each with those of what it holds."""
+"""A tree of field names: each name maps to the fields nested under it."""
 
 PART: Final = 50
-"""How many lines have a digest of their own."""
+"""The number of events in a block that has its own digest."""
 _PART_DIGITS: Final = 4
 
 WORDS: Final = frozenset({"title", "predict", "say", "expectation"})
-"""Fields with a scenario's own words for people: those may be put better.
+"""Fields that hold a scenario's display text. Digests omit them, so they can be reworded.
 
-Reasons and evidence are held to the letter, for scenarios wait for what stands in them.
+Digests do cover ``reason`` and ``evidence``, because stored scenarios match their text.
 """
 
 _encode = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"), sort_keys=True).encode
 
 
-# --- what a release wrote ------------------------------------------------------------------
+# --- digests -------------------------------------------------------------------------------
 
 
 def note_fields(fields: Fields, lines: Iterable[Line]) -> None:
-    """Add the fields of some lines to those that a release writes, event by event."""
+    """Add the field names of these events to ``fields``, grouped by event type."""
     for line in lines:
         told = {name: value for name, value in line.items() if name not in WORDS}
         _note(fields.setdefault(line["event"], {}), told)
@@ -66,7 +65,7 @@ def _note(fields: Fields, value: object) -> None:
 
 
 def _only(fields: Fields, value: Any) -> Any:
-    """A value without the fields that the release did not write."""
+    """Return a value without the fields that the release did not write."""
     if isinstance(value, Mapping):
         return {name: _only(fields[name], inner) for name, inner in value.items() if name in fields}
     if isinstance(value, list | tuple):
@@ -75,14 +74,14 @@ def _only(fields: Fields, value: Any) -> Any:
 
 
 def as_released(then: Any, now: Any) -> Any:
-    """What there is now, without the fields that were not there then."""
+    """Return ``now`` without the fields that ``then`` lacks."""
     fields: Fields = {}
     _note(fields, then)
     return _only(fields, now)
 
 
 def pin(lines: Sequence[Line], fields: Fields) -> Pin:
-    """The number of some lines, and digests of them over these fields."""
+    """Return the number of events and their digests, computed over the given fields."""
     rows = [_encode(_only(fields.get(line["event"], {}), line)) for line in lines]
     parts = ["\n".join(rows[first : first + PART]) for first in range(0, len(rows), PART)]
     return {
@@ -97,7 +96,7 @@ def _sha256(data: bytes) -> str:
 
 
 def departures(then: Mapping[str, Pin], now: Mapping[str, Pin]) -> list[str]:
-    """What is not as it was released, a sentence each, with the first lines that depart."""
+    """Describe each run that differs from the release, and where it first differs."""
     return [
         f"{name}: {'; '.join(found)}"
         for name, released in then.items()
@@ -107,21 +106,21 @@ def departures(then: Mapping[str, Pin], now: Mapping[str, Pin]) -> list[str]:
 
 def _departed(then: Pin, now: Pin | None) -> Iterator[str]:
     if now is None:
-        yield "it is gone"
+        yield "missing"
         return
     if then["sha256"] != now["sha256"]:
         parts = zip_longest(_parts(then), _parts(now))
         first = next((place for place, (old, new) in enumerate(parts) if old != new), 0)
         yield (
-            f"it departs within the lines {first * PART + 1} to {(first + 1) * PART}, "
-            f"and has {now['lines']}; {then['lines']} were released"
+            f"first difference in events {first * PART + 1} to {(first + 1) * PART}, "
+            f"with {now['lines']} events now and {then['lines']} in the release"
         )
     for name, released in then.items():
         if name in {"lines", "sha256", "parts"}:
             continue
         found = as_released(released, now[name])
         if found != released:
-            yield f"{name}: {found}; released was {released}"
+            yield f"{name}: {found}; the release had {released}"
 
 
 def _parts(made: Pin) -> list[str]:
@@ -133,7 +132,7 @@ def _parts(made: Pin) -> list[str]:
 
 
 def play_seed(seed: int) -> tuple[list[Line], dict[str, str]]:
-    """The lines of a seed of the fuzz, and a digest of each node's disk at the end."""
+    """Run a fuzzer seed, and return its events and a digest of each node's final disk."""
     run = _Run(make_plan(seed), CORRECT)
     try:
         run.perform()
@@ -154,9 +153,9 @@ def _disks(world: World) -> dict[str, str]:
 
 
 def story_lines() -> Iterator[tuple[str, list[Line]]]:
-    """The lines of every story, by name.
+    """Yield the name and the events of every story.
 
-    Nobody judges them, and no file is read a second time: that takes most of a story's time.
+    This skips the checker and parses each file once, which saves most of the time.
     """
     for story in _names().values():
         scenario = parse(story.path.stem, scenario_data()[story.scenario])
@@ -167,14 +166,14 @@ def story_lines() -> Iterator[tuple[str, list[Line]]]:
 
 
 def play_recipe(recipe: Mapping[str, Any]) -> tuple[list[Line], dict[str, Any]]:
-    """The lines of a recipe's run, and at which of them each command comes."""
+    """Run a recipe, and return its events, the position of each command, and the verdict."""
     told, data = run_to_bytes(recipe, scenario_data())
     places = {name: told[name] for name in ("given", "stood")}
     return lines_of(data), {**places, "verdict": told["verdict"]["verdict"]}
 
 
 def play_scenario(path: Path, seed: int, home: Path) -> tuple[list[Line], dict[str, Any]]:
-    """The lines of a scenario file, played in virtual time, and what is said of them."""
+    """Simulate a scenario file, and return its events, verdict and expectation results."""
     scenario = read_scenario(path)
     place, played = play_sim(scenario, scenario.node_counts[0], seed, path.stem)
     result = collect(Places(home), place, played)
@@ -185,12 +184,12 @@ def play_scenario(path: Path, seed: int, home: Path) -> tuple[list[Line], dict[s
 
 
 def lines_of(data: bytes) -> list[Line]:
-    """The lines of a log."""
+    """Parse the events of a log."""
     return [json.loads(row) for row in data.splitlines()]
 
 
 def judged(verdict: Mapping[str, Any]) -> dict[str, Any]:
-    """What a verdict says of each rule, where one is broken, and whether the core did it."""
+    """Reduce a verdict to facts: each rule's result, the violations, and conformance."""
     return {
         **{name: rule["verdict"] for name, rule in verdict["rules"].items()},
         "broken": [[found["rule"], found["at"]] for found in verdict["violations"]],

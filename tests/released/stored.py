@@ -1,7 +1,6 @@
-"""What a user may have stored, as plain data: scenarios that use all of their format, and recipes.
+"""Inputs for ``write_data.py``: scenarios, recipes, live commands and a faulty acceptor.
 
-``write_data.py`` has the checkout's own code play it and write it down. Where a
-format gains something, it is used here, and so the next release is pinned with it.
+When a format gains a feature, use the feature here, so that the next release records it.
 """
 
 from typing import Any, Final
@@ -13,7 +12,7 @@ Scenario = dict[str, Any]
 Recipe = dict[str, Any]
 
 LONG: Final = 800
-"""How often a word is repeated in a value of which a few fill a segment."""
+"""Repetitions of a word in a long value. A few such values fill a disk segment."""
 
 EVERY_VERB: Final[Scenario] = {
     "version": 1,
@@ -221,11 +220,47 @@ SCENARIOS: Final = {
     "long-values": LONG_VALUES,
     "torn": TORN,
 }
-"""By the names of their files."""
+"""The scenarios, by file name."""
+
+LIVE_FAULTS: Final = (
+    "propose n1 apple",
+    "learned",
+    "kill n3",
+    "start n3",
+    "drop lossy 20 --kinds learn --to n2",
+    "heal lossy",
+    "partition n1,n2 n3",
+    "propose n2 pear --instance new",
+    "heal",
+    "learned --value pear",
+)
+"""The commands of a live run with faults."""
+
+LIVE_MANUAL: Final = (
+    "propose n1 apple",
+    "deliver prepare n1 n2 --ballot 1.n1",
+    "deliver promise n2 n1 --ballot 1.n1",
+    "fire n1 patience",
+)
+"""The commands of a live run with manual delivery."""
+
+WRONG_ACCEPTOR: Final = """\
+import paxos
+
+
+class Forgetful(paxos.Acceptor):
+    def on_prepare(self, source, message):
+        state, effects = super().on_prepare(source, message)
+        promise = paxos.Send(source, paxos.Promise(self.instance, message.ballot, None))
+        if message.ballot < self.promised:
+            return state, effects
+        return state, [*effects[:-1], promise]
+"""
+"""An acceptor class that fails ``paxos-lab try``: its Promise omits the accepted value."""
 
 
 def recipes() -> dict[str, Recipe]:
-    """Recipes by name, with all fields that the page writes; forks of some among them."""
+    """Return recipes by name, including forks, with every field that the web UI writes."""
     crashes = recipe(
         (6, PEAR),
         (12, {"kill": ["n1", "n4"]}),
@@ -234,7 +269,7 @@ def recipes() -> dict[str, Recipe]:
         (110, {"power_loss": "all"}),
         (110, {"start": "all"}),
     )
-    # As the page's form gives it.
+    # The web UI's form produces this command.
     plum = {"propose": {"at": "n1", "value": "plum", "background": True, "instance": "second"}}
     found = {
         **MANY,

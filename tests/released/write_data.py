@@ -1,23 +1,26 @@
-"""Write down what users can store with this checkout, as the data that later ones must open.
+"""Record the data that users can store with this checkout, which later releases must open.
 
-To be run in the root of a clean checkout of the release, with Node on the path:
+Run it in the root of a clean checkout of the release, with Node.js on the path:
 
-    .venv/bin/python -m tests.released.write_data
+    .venv/bin/python -m tests.released.write_data [VERSION]
 
-Commit the new folder then, which has the release's number for a name; one that is
-there is left alone. Where the release's checkout has no such script, copy those
-of this folder into it first. What real processes wrote differs each time, as do
-the names of runs; all else is the same bytes.
+VERSION names the new folder and defaults to the installed package's version. An existing
+folder is never overwritten. If the release's checkout lacks this script, copy the scripts
+of this folder into it first. The output of real processes and the names of runs differ
+each time; everything else is reproducible byte for byte.
+
+The files are stored as the release wrote them, with two exceptions: the schema comment of
+a scenario file gets a neutral path, and the record of a live run loses its port and token.
 """
 
+import argparse
 import json
-import os
 import re
 import shutil
-import subprocess
 import sys
 import tempfile
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
 from importlib.metadata import version
 from pathlib import Path
 from typing import Any, Final
@@ -25,12 +28,14 @@ from typing import Any, Final
 from node.directories import read_directory
 from orchestrator.explore import write_scenario
 from orchestrator.judging import judge_path
-from orchestrator.places import HOME_VARIABLE
+from orchestrator.places import PROJECT
 from orchestrator.stories import SEED
 from paxos.events import Line, encode, line_id
 from paxos.scenario.steps import VERBS
 from paxos.simulator.fuzz import rare_collections
+from tests.node_cluster import accept, cluster
 from tests.released import stored
+from tests.released.lab_home import install_runs, lab, live_cluster
 from tests.released.played import (
     Fields,
     judged,
@@ -44,53 +49,82 @@ from tests.released.played import (
 from tests.web_node import ask_node
 
 Played = dict[str, tuple[list[Line], Mapping[str, Any]]]
-"""Lines by name, and what else is told of them."""
+"""The events of each run, and further facts to record about it, by the run's name."""
 
 HERE: Final = Path(__file__).parent
 SEEDS: Final = range(1, 61)
 VARIANT: Final = "promise-omits-accepted"
-"""What explorer and fuzz find a counterexample of."""
+"""The broken variant for which the model checker and the fuzzer save a counterexample."""
 
 DISKS: Final = {"disks": ("n1", "n2"), "torn": ("n3",), "long-values": ("n1",)}
-"""Whose state directories are kept of which scenarios, played by real processes."""
+"""The nodes whose state directories are recorded after each scenario on real processes."""
 
 EXPORTED: Final = ("by hand from there", "counterexample")
-"""Recipes whose log is kept as the page exports it: without the run's table."""
+"""Recipes whose log is recorded as the web UI exports it, without ``run.json``."""
 
 
 def main() -> None:
-    """Write all of it, or say why not."""
-    folder = HERE / version("paxos-lab")
+    """Write the folder of a release, unless it exists."""
+    parser = argparse.ArgumentParser(description="Record the data that this release stores.")
+    parser.add_argument(
+        "version",
+        nargs="?",
+        default=version("paxos-lab"),
+        help="name of the new folder (default: %(default)s, the installed version)",
+    )
+    folder = HERE / parser.parse_args().version
     if folder.exists():
-        sys.exit(f"{folder} is there: what was released stays as it is")
-    with tempfile.TemporaryDirectory() as home:
-        made = Path(home) / folder.name
+        sys.exit(f"{folder} exists, and released data is never rewritten; pass a new version")
+    with tempfile.TemporaryDirectory() as temporary:
+        home = Path(temporary)
+        made = home / folder.name
         made.mkdir()
-        _write_scenarios(made, Path(home))
-        _write_runs(made, Path(home))
-        _write_played(made, Path(home))
-        found = [path for path in made.rglob("*") if path.is_file() and _speaks_of(path, home)]
-        assert not found, f"these speak of this machine: {found}"
+        _write_scenarios(made, home)
+        _write_runs(made, home)
+        _write_live_runs(made, home)
+        _write_recovered_cluster(made, home / "recovered")
+        _write_upgraded_disk(made, home / "upgraded")
+        _write_trials(made, home)
+        _write_disk_contents(made)
+        _replace_schema_paths(made)
+        _write_run_list(made, home / "listed")
+        _write_played(made, home)
+        found = [path for path in made.rglob("*") if path.is_file() and _has_local_path(path, home)]
+        assert not found, f"these files contain a path of this machine: {found}"
+        _archive(made / "runs" / "try-program-passed")
         shutil.copytree(made, folder)
 
 
-def _speaks_of(path: Path, home: str) -> bool:
+def _archive(run: Path) -> None:
+    """Replace a large run folder with a ZIP archive, to keep the checkout small."""
+    shutil.make_archive(str(run), "zip", run)
+    shutil.rmtree(run)
+
+
+def _has_local_path(path: Path, home: Path) -> bool:
     data = path.read_bytes()
-    return any(str(place).encode() in data for place in (home, Path.cwd(), Path.home()))
+    places = (home, Path.cwd(), Path.home(), sys.prefix, f"{tempfile.gettempdir()}/")
+    return any(str(place).encode() in data for place in places)
+
+
+def _replace_schema_paths(made: Path) -> None:
+    """Replace this checkout's path in the comment that points editors to the schema."""
+    for path in made.rglob("*.yaml"):
+        local = f"$schema={PROJECT.as_uri()}/".encode()
+        path.write_bytes(path.read_bytes().replace(local, b"$schema=file:///paxos-lab/"))
 
 
 def _lab(home: Path, *words: str) -> None:
-    """Run a command of the lab, as a user does; its run is ``logs/latest`` then."""
-    command = [sys.executable, "-m", "orchestrator", *words]
-    done = subprocess.run(
-        command, env={**os.environ, HOME_VARIABLE: str(home)}, capture_output=True, check=False
-    )
-    # A rule that is broken, or in doubt, is what some are for.
-    assert done.returncode in {0, 1, 3}, done.stderr.decode()
+    """Run a command that may report a violation (exit code 1) or an unknown verdict (3)."""
+    lab(home, *words, exit_codes=(0, 1, 3))
+
+
+def _copy_latest_run(home: Path, made: Path, name: str) -> None:
+    shutil.copytree(home / "logs" / "latest", made / "runs" / name)
 
 
 def _write_scenarios(made: Path, home: Path) -> None:
-    """Those that use all of the format, and what explorer and fuzz save."""
+    """Record scenarios that use every verb, and those that ``explore`` and ``fuzz`` save."""
     used = {verb for data in stored.SCENARIOS.values() for step in data["steps"] for verb in step}
     assert used >= VERBS.keys(), f"no scenario uses {VERBS.keys() - used}"
     folder = made / "scenarios"
@@ -104,8 +138,7 @@ def _write_scenarios(made: Path, home: Path) -> None:
 
 
 def _write_runs(made: Path, home: Path) -> None:
-    """Folders of runs, state directories of their nodes, and what this checkout reads there."""
-    disks: dict[str, Any] = {}
+    """Record the run folders of scenarios, and the state directories of their nodes."""
     by_explorer = f"{VARIANT}-shortest"
     for name, world in (
         ("disks", "local"),
@@ -117,20 +150,108 @@ def _write_runs(made: Path, home: Path) -> None:
     ):
         file = made / "scenarios" / f"{name}.yaml"
         seed = ["--seed", str(SEED)] if world == "sim" else []
-        # Each on new disks.
+        # A separate home gives each run new disks.
         own = home / f"{name}-{world}"
         _lab(own, "scenario", str(file), "--world", world, "--nodes", "3", *seed)
         if name != "long-values":
-            shutil.copytree(own / "logs" / "latest", made / "runs" / own.name)
+            _copy_latest_run(own, made, own.name)
         for node in DISKS.get(name, ()):
             (disk,) = (own / "state" / "local").glob(f"*/{node}")
             shutil.copytree(disk, made / "disks" / name / node)
-            disks[f"{name}/{node}"] = read_directory(disk)
-    _write_rows(made / "disks.json", disks)
+
+
+def _write_live_runs(made: Path, home: Path) -> None:
+    """Record live runs: without a proposal (verdict unknown), with faults, and manual."""
+    with live_cluster(home / "live-idle"):
+        lab(home / "live-idle", "restart", "n2")
+    _copy_latest_run(home / "live-idle", made, "live-idle")
+    with _recording(made, home / "live-faults", "live-faults") as own:
+        for command in stored.LIVE_FAULTS:
+            lab(own, *command.split())
+    with _recording(made, home / "live-manual", "live-manual", "--manual") as own:
+        for command in stored.LIVE_MANUAL:
+            lab(own, *command.split())
+
+
+@contextmanager
+def _recording(made: Path, home: Path, name: str, *flags: str) -> Iterator[Path]:
+    """Start a live run in ``home``; afterwards record its folder and its exported scenario."""
+    with live_cluster(home, *flags):
+        yield home
+    _copy_latest_run(home, made, name)
+    shutil.copy(made / "runs" / name / "scenario.yaml", made / "scenarios" / f"{name}.yaml")
+
+
+def _write_recovered_cluster(made: Path, home: Path) -> None:
+    """Record the state of a cluster whose n3 was recovered from a damaged disk."""
+    state = home / "state" / "local" / "3"
+    with live_cluster(home):
+        lab(home, "propose", "n1", "apple")
+        lab(home, "learned")
+    segment = state / "n3" / "segment-000001.jsonl"
+    segment.write_bytes(segment.read_bytes().replace(b"apple", b"ample", 1))
+    lab(home, "recover", "n3", "--world", "local", "--nodes", "3")
+    with _recording(made, home, "live-recovered"):
+        lab(home, "propose", "n3", "pear")
+        lab(home, "learned")
+        # This file stays behind if the machine restarts during a live run.
+        (record,) = (home / "state" / "live").glob("*.json")
+        _write_rows(made / "live.json", json.loads(record.read_bytes()) | {"port": 0, "token": ""})
+    shutil.copytree(state, made / "disks" / "recovered")
+
+
+def _write_upgraded_disk(made: Path, home: Path) -> None:
+    """Record a disk that release 0.1.0 created and that this release has appended to."""
+    home.mkdir()
+    with cluster(home) as nodes:
+        node = nodes["n2"]
+        shutil.rmtree(node.state_dir)
+        shutil.copytree(HERE / "0.1.0" / "disks" / "disks" / "n2", node.state_dir)
+        node.start(PAXOS_CLUSTER=read_directory(node.state_dir)["cluster"])
+        assert accept(node, 9, 1, "fig").HasField("accepted")
+        node.terminate()
+    shutil.copytree(node.state_dir, made / "disks" / "upgraded" / "n2")
+
+
+def _write_trials(made: Path, home: Path) -> None:
+    """Record the runs of ``paxos-lab try``: a program and a class, each passing and failing."""
+    work = home / "trials"
+    examples = PROJECT / "examples"
+    lab(work, "try", "--skeleton", "python", str(work / "skeleton"))
+    (work / "wrong.py").write_text(stored.WRONG_ACCEPTOR, encoding="utf-8")
+    # A passing acceptor stores no run, so the passing program is a complete node.
+    for name, folder, exit_code, words in (
+        (
+            "program-passed",
+            examples,
+            0,
+            ["--only", "cluster.traps", "--", sys.executable, "node.py"],
+        ),
+        ("program-failed", work / "skeleton", 1, ["--", sys.executable, "acceptor.py"]),
+        ("class-passed", examples, 0, ["--only", "class.processes", "acceptor_class.py"]),
+        ("class-failed", work, 1, ["wrong.py"]),
+    ):
+        lab(work / name, "try", "--time", "300", *words, exit_codes=(exit_code,), cwd=folder)
+        _copy_latest_run(work / name, made, f"try-{name}")
+
+
+def _write_disk_contents(made: Path) -> None:
+    """Record what this release reads from each recorded state directory."""
+    disks = made / "disks"
+    folders = sorted(disks.glob("*/n*/"))
+    contents = {path.relative_to(disks).as_posix(): read_directory(path) for path in folders}
+    _write_rows(made / "disks.json", contents)
+
+
+def _write_run_list(made: Path, home: Path) -> None:
+    """Record what ``paxos-lab runs --json`` reports about each recorded run."""
+    names = install_runs(made, home / "logs")
+    listed = {run["run"]: run for run in json.loads(lab(home, "runs", "--json"))}
+    _write_rows(made / "runs.json", {name: listed[run] for name, run in names.items()})
 
 
 def _write_played(made: Path, home: Path) -> None:
-    """Links, an exported log, and digests of all that is played in virtual time."""
+    """Record links, exported logs, and the digests of all simulated runs."""
     with rare_collections():
         seeds: Played = {f"seed {seed}": play_seed(seed) for seed in SEEDS}
         stories: Played = {f"story {name}": (lines, {}) for name, lines in story_lines()}
@@ -166,13 +287,13 @@ def _write_played(made: Path, home: Path) -> None:
 
 
 def _seed_of(scenario: Path) -> int:
-    """The seed that a scenario says it is to be played with, or the stories'."""
+    """Return the seed that a scenario file names, or else the seed of the stories."""
     found = re.search(r"--seed (\d+)", scenario.read_text(encoding="utf-8"))
     return SEED if found is None else int(found[1])
 
 
 def _write_links(made: Path, recipes: dict[str, Any], runs: Played) -> None:
-    """A link to the middle of each recipe's run, and of a story."""
+    """Record a link to the middle of each recipe's run, and of a story."""
     moments = {}
     for name, (lines, _) in runs.items():
         story = {"source": {"kind": "story", "name": name}}
@@ -187,7 +308,7 @@ def _write_links(made: Path, recipes: dict[str, Any], runs: Played) -> None:
 
 
 def _write_rows(path: Path, data: Mapping[str, Any]) -> None:
-    """Write an object as JSON, a row for each name, so that a difference reads like a list."""
+    """Write an object as JSON, one line per key, so that diffs are easy to read."""
     rows = [f"{json.dumps(name)}: {json.dumps(entry)}" for name, entry in data.items()]
     path.write_text("{\n" + ",\n".join(rows) + "\n}\n", encoding="utf-8")
 

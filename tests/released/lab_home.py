@@ -1,0 +1,67 @@
+"""Helpers that run ``paxos-lab`` in a temporary home, to record released data and to open it."""
+
+import json
+import os
+import shutil
+import subprocess
+import sys
+from collections.abc import Collection, Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+from orchestrator.places import HOME_VARIABLE
+from tests.terminal import terminal_in
+
+
+def lab(
+    home: Path,
+    *words: str,
+    exit_codes: Collection[int] = (0,),
+    cwd: Path | None = None,
+    **variables: str,
+) -> str:
+    """Run a command, check its exit code, and return its standard output."""
+    # The socket does not exist, so no command finds the machine's Docker engine.
+    isolated = {HOME_VARIABLE: str(home), "DOCKER_HOST": f"unix://{home}/no-docker.sock"}
+    done = subprocess.run(
+        # With -P, a node.py in the working directory cannot shadow the package node.
+        [sys.executable, "-P", "-m", "orchestrator", *words],
+        env={**os.environ, **isolated, **variables},
+        cwd=cwd,
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        text=True,
+        timeout=360,
+        check=False,
+    )
+    assert done.returncode in exit_codes, f"{words}: {done.returncode}\n{done.stdout}{done.stderr}"
+    return done.stdout
+
+
+@contextmanager
+def live_cluster(home: Path, *flags: str) -> Iterator[None]:
+    """Run ``up`` for three local nodes on free ports, and ``down`` on exit."""
+    which = ("--world", "local", "--nodes", "3")
+    with terminal_in(home) as terminal:
+        lab(home, "up", *which, *flags, PAXOS_LAB_PORT_BASE=str(terminal.port_base))
+        try:
+            yield
+        finally:
+            lab(home, "down", *which)
+
+
+def install_runs(release: Path, logs: Path) -> dict[str, str]:
+    """Copy a release's runs into a log folder, and map each recorded name to the new name.
+
+    Archived runs are unpacked. Each new name starts with a timestamp, as ``runs`` requires.
+    """
+    names = {}
+    for source in sorted((release / "runs").iterdir()):
+        folder = logs / source.stem
+        if source.is_dir():
+            shutil.copytree(source, folder)
+        else:
+            shutil.unpack_archive(source, folder)
+        day, time, _ = json.loads((folder / "run.json").read_bytes())["run"].split("-", 2)
+        names[source.stem] = folder.rename(logs / f"{day}-{time}-{source.stem}").name
+    return names
