@@ -14,8 +14,8 @@ from typing import Any, Final
 import grpc
 import pytest
 
-from node.directories import read_directory
-from node.files import RealFiles
+from node.state.files import RealFiles
+from node.state.formatting import read_directory
 from paxos.events import Line, node_key
 from paxos.events.fold import empty, fold
 from paxos.events.lines import logged_value
@@ -24,7 +24,6 @@ from paxos.protocol import node_name
 from paxos.recorder import stored_fields
 from paxos.simulator.fuzz import rare_collections
 from paxos.storage import open_storage
-from tests.node_cluster import accept, cluster, prepare
 from tests.released.lab_home import install_runs, lab, live_cluster
 from tests.released.played import (
     as_released,
@@ -37,10 +36,12 @@ from tests.released.played import (
     play_seed,
     story_lines,
 )
-from tests.web_node import ask_node
-from tests.web_server import Page, serving
+from tests.support.node_cluster import accept, cluster, prepare
+from tests.support.paths import RELEASED
+from tests.support.web.nodejs import ask_node
+from tests.support.web.server import Page, serving
 
-RELEASES: Final = sorted(Path(__file__).parent.glob("released/[0-9]*/"))
+RELEASES: Final = sorted(RELEASED.glob("[0-9]*/"))
 SINCE_0_2: Final = pytest.mark.parametrize(
     "release", [path for path in RELEASES if path.name != "0.1.0"], ids=lambda path: path.name
 )
@@ -119,7 +120,7 @@ def test_scenario_files_produce_the_same_events_and_verdicts(release: Path, tmp_
 def test_links_open_the_same_event(release: Path) -> None:
     """Today's web UI reads the values that the released web UI wrote into the link."""
     links = recorded(release, "links")
-    read = ask_node("released/page.mjs", {"links": [link["link"] for link in links.values()]})
+    read = ask_node("../../released/page.mjs", {"links": [link["link"] for link in links.values()]})
     for (name, then), now in zip(links.items(), read["read"], strict=True):
         assert (now.get("at"), now.get("instance")) == (then["at"], then["instance"]), name
         if "recipe" in then:
@@ -157,7 +158,7 @@ def test_web_ui_reads_released_runs(release: Path, tmp_path: Path) -> None:
         name: lines_of((tmp_path / run / "events.jsonl").read_bytes())
         for name, run in install_runs(release, tmp_path).items()
     }
-    read = ask_node("released/page.mjs", {"runs": list(runs.values())})
+    read = ask_node("../../released/page.mjs", {"runs": list(runs.values())})
     for (name, lines), found in zip(runs.items(), read["folded"], strict=True):
         assert found["problems"] == [], name
         assert found["state"] == json.loads(json.dumps(reduce(fold, lines, empty()))), name

@@ -9,8 +9,8 @@ from collections.abc import Collection, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from orchestrator.places import HOME_VARIABLE
-from tests.terminal import terminal_in
+from orchestrator.utils.paths import HOME_VARIABLE
+from tests.support.terminal import terminal_in
 
 
 def lab(

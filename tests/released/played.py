@@ -12,13 +12,13 @@ from itertools import zip_longest
 from pathlib import Path
 from typing import Any, Final
 
-from orchestrator.collect import collect
-from orchestrator.core_archive import scenario_data
-from orchestrator.parts import parts_of
-from orchestrator.places import Places
-from orchestrator.sim import play_sim
-from orchestrator.stories import SEED, _count, _names, _varied
-from orchestrator.yaml_file import read_scenario
+from orchestrator.harness.simulation import play_sim
+from orchestrator.harness.variants import parts_of
+from orchestrator.results.writer import collect
+from orchestrator.scenarios.files import read_scenario
+from orchestrator.utils.paths import Places
+from orchestrator.web.assets.core_archive import scenario_data
+from orchestrator.web.assets.stories import SEED, _count, _names, _varied
 from paxos.events import Line
 from paxos.sandbox import run_to_bytes
 from paxos.scenario import parse

@@ -5,7 +5,7 @@ When a format gains a feature, use the feature here, so that the next release re
 
 from typing import Any, Final
 
-from orchestrator.core_archive import scenario_data
+from orchestrator.web.assets.core_archive import scenario_data
 from tests.support.core.sandbox_recipes import APPLE, MANY, PEAR, fork, recipe
 
 Scenario = dict[str, Any]

@@ -25,15 +25,14 @@ from importlib.metadata import version
 from pathlib import Path
 from typing import Any, Final
 
-from node.directories import read_directory
-from orchestrator.explore import write_scenario
-from orchestrator.judging import judge_path
-from orchestrator.places import PROJECT
-from orchestrator.stories import SEED
+from node.state.formatting import read_directory
+from orchestrator.utils.paths import PROJECT
+from orchestrator.verification.explore import write_scenario
+from orchestrator.web.assets.stories import SEED
 from paxos.events import Line, encode, line_id
+from paxos.judging import judge_path
 from paxos.scenario.steps import VERBS
 from paxos.simulator.fuzz import rare_collections
-from tests.node_cluster import accept, cluster
 from tests.released import stored
 from tests.released.lab_home import install_runs, lab, live_cluster
 from tests.released.played import (
@@ -46,6 +45,7 @@ from tests.released.played import (
     play_seed,
     story_lines,
 )
+from tests.support.node_cluster import accept, cluster
 from tests.support.web.nodejs import ask_node
 
 Played = dict[str, tuple[list[Line], Mapping[str, Any]]]
