@@ -4,6 +4,8 @@ import re
 import subprocess
 from pathlib import Path
 
+import pytest
+
 from paxos.events.__main__ import reference
 from tests.support.paths import ROOT
 
@@ -55,7 +57,7 @@ def test_make_help_lists_every_target_that_a_user_may_call() -> None:
 
 def test_every_file_and_heading_that_a_document_links_to_exists() -> None:
     """No link of a document leads nowhere."""
-    documents = [ROOT / "README.md", *sorted((ROOT / "docs").glob("*.md"))]
+    documents = [*sorted(ROOT.glob("*.md")), *sorted((ROOT / "docs").glob("*.md"))]
     assert len(documents) > 4
     for document in documents:
         links = re.findall(r"\]\(([^)#:]*)(?:#([\w-]+))?\)", document.read_text(encoding="utf-8"))
@@ -71,10 +73,10 @@ def _anchors(document: Path) -> set[str]:
     return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
 
 
-def test_every_place_on_the_way_of_a_message_exists() -> None:
-    """The page walks the code in the order in which one travels; each file is there."""
-    way = (ROOT / "docs" / "architecture.md").read_text(encoding="utf-8")
-    places = set(re.findall(r"`((?:paxos|node|orchestrator|proto|web|scenarios)/[\w/.-]*)`", way))
-    assert len(places) > 10
-    for place in places:
-        assert (ROOT / place).exists(), place
+@pytest.mark.parametrize("page", ["docs/architecture.md", "CONTRIBUTING.md"])
+def test_source_paths_in_the_docs_exist(page: str) -> None:
+    """A contributor can open every file and folder that these pages name."""
+    text = (ROOT / page).read_text(encoding="utf-8")
+    paths = set(re.findall(r"`((?:paxos|node|orchestrator|proto|web|tests)/[\w/.-]*)`", text))
+    assert len(paths) > 10
+    assert [path for path in paths if not (ROOT / path).exists()] == []

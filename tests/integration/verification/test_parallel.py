@@ -129,6 +129,14 @@ def test_local_processes_give_up_what_runs():
         assert next(results) != os.getpid()
 
 
+def test_code_digest_covers_the_source_files(tmp_path, monkeypatch):
+    """A digest of the wrong folder would accept a worker with any code."""
+    assert serialization._code_digest() == serialization.CODE
+    monkeypatch.setattr(serialization.resources, "CODE", tmp_path)
+    with pytest.raises(AssertionError, match="no source files"):
+        serialization._code_digest()
+
+
 def test_other_code_is_refused_by_each_task_and_at_the_start(address, monkeypatch):
     """A worker may join after the start."""
     results = parallel.results(itertools.repeat(int, 100), scheduler=address)
