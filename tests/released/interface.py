@@ -50,14 +50,10 @@ from orchestrator.web.safety import TOKEN_HEADER
 from orchestrator.yaml_file import broken_names, scenario_names
 from paxos.explorer import MODELS
 from paxos.variants import VARIANTS
+from tests.released.python_api import SPECIAL_METHODS, signature_text
 
 Facts = dict[str, Any]
 Found = Iterator[tuple[str, Any]]
-
-_OPERATIONS: Final = {
-    *("__call__", "__contains__", "__enter__", "__getitem__", "__iter__", "__len__", "__lt__")
-}
-"""What a program does with an object without naming a method."""
 
 
 def read_section(section: str) -> Facts:
@@ -327,7 +323,7 @@ def _object(name: str, found: Any) -> Found:
     if isinstance(found, type) and found.__module__.startswith("paxos."):
         yield from _class(name, found)
     elif inspect.isfunction(inspect.unwrap(found)):
-        yield name, _call(found)
+        yield name, signature_text(found)
     elif isinstance(found, str):
         yield name, _word(found)
     elif isinstance(found, Mapping | tuple) and all(isinstance(one, str) for one in found):
@@ -358,7 +354,7 @@ def _class(name: str, found: type) -> Found:
         others = found.__mro__[1 : found.__mro__.index(Exception)]
         yield name, [f"except {other.__name__}" for other in others]
     else:
-        yield name, _call(found)
+        yield name, signature_text(found)
     for member in members:
         yield f"{name}.{member}", _member(found, member)
 
@@ -370,27 +366,16 @@ def _members(base: type) -> Iterator[str]:
         # What an object gets when it is made stands in no list but the code's own.
         kept = re.findall(r"^ +self\.(\w+)(?:: .+)? = ", inspect.getsource(first), re.MULTILINE)
         names |= set(kept)
-    return (name for name in names if not name.startswith("_") or name in _OPERATIONS)
+    return (name for name in names if not name.startswith("_") or name in SPECIAL_METHODS)
 
 
 def _member(found: type, name: str) -> str:
     raw = inspect.getattr_static(found, name, None)
     if inspect.isfunction(raw):
-        return _call(raw, is_method=True)
-    return _call(getattr(found, name)) if isinstance(raw, classmethod | staticmethod) else ""
-
-
-def _call(function: Callable[..., Any], *, is_method: bool = False) -> str:
-    parameters = [
-        parameter.replace(
-            annotation=parameter.empty,
-            default=parameter.empty if parameter.default is parameter.empty else ...,
-        )
-        for parameter in inspect.signature(function).parameters.values()
-        if not parameter.name.startswith("_")
-    ]
-    signature = inspect.Signature(parameters[is_method:])
-    return str(signature).replace("Ellipsis", "...")
+        return signature_text(raw, is_method=True)
+    return (
+        signature_text(getattr(found, name)) if isinstance(raw, classmethod | staticmethod) else ""
+    )
 
 
 _SECTIONS: Final[Mapping[str, Callable[[], Found]]] = {

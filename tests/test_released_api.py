@@ -1,0 +1,112 @@
+"""Every public Python name of a release still resolves and accepts its recorded call."""
+
+import sys
+from importlib import import_module
+
+import pytest
+
+from tests.released import python_api
+
+
+def test_the_api_of_0_2_0_is_intact():
+    """Old module paths count, because the check only imports and calls getattr."""
+    assert python_api.incompatibilities(python_api.read_record("0.2.0")) == []
+
+
+SAMPLE = """
+import enum
+from dataclasses import dataclass
+from json import dumps
+from json import loads as loads
+
+LIMIT = 3
+
+class SampleError(ValueError): ...
+
+class Role(enum.Enum):
+    ACCEPTOR = 1
+    LEARNER = 2
+
+@dataclass
+class Vote:
+    ballot: int
+    value: str = ""
+
+class Node:
+    quorum = 2
+    def __init__(self):
+        self.name, self._secret = "n1", 0
+    @property
+    def alive(self): ...
+    def stop(self, force=False): ...
+
+def propose(value, timeout=1): ...
+def handle(request, _context): ...
+"""
+
+# What to replace in SAMPLE, the replacement, and the expected message.
+BREAKING = [
+    ("LIMIT = 3", "", "LIMIT is gone"),
+    ("from json import loads as loads", "", "loads is gone"),
+    ("def propose(", "def offer(", "propose is gone"),
+    ("def stop(", "def halt(", "Node.stop is gone"),
+    ("def alive(", "def running(", "Node.alive is gone"),
+    ("quorum = 2", "", "Node.quorum is gone"),
+    ("self.name,", "self.title,", "Node.name is gone"),
+    ("LEARNER = 2", "", "Role.LEARNER is gone"),
+    ("ballot: int", "number: int", "Vote.ballot is gone"),
+    ("(ValueError)", "(Exception)", "SampleError bases: builtins:ValueError is gone"),
+    ("timeout=1", "timeout", "propose(value) fails: missing a required argument: 'timeout'"),
+    (", force=False", "", "Node.stop(force) fails: too many positional arguments"),
+    (", _context", "", "handle(request, _context) fails: too many positional arguments"),
+    ("@property", "", "Node.alive must be called now"),
+]
+
+COMPATIBLE = [
+    ("LIMIT = 3", "LIMIT = 4"),
+    ("from json import dumps", ""),
+    ("self._secret", "self._hidden"),
+    ("timeout=1", "timeout=2, retries=0"),
+    ("_context", "context"),
+    (
+        "LIMIT = 3",
+        "def __getattr__(name):\n    return getattr(enum, name.replace('LIMIT', 'KEEP'))",
+    ),
+]
+
+
+@pytest.fixture
+def check_change(tmp_path, monkeypatch):
+    """Return a function that records SAMPLE, edits it and lists the incompatibilities."""
+    monkeypatch.setattr(python_api, "PACKAGES", ("released_sample", "changed_sample"))
+    monkeypatch.syspath_prepend(tmp_path)
+
+    def check(old, new):
+        assert old in SAMPLE
+        (tmp_path / "released_sample.py").write_text(SAMPLE, encoding="utf-8")
+        (tmp_path / "changed_sample.py").write_text(SAMPLE.replace(old, new), encoding="utf-8")
+        record = python_api.module_facts(import_module("released_sample"))
+        # The old path now leads to another module, as it does after a move.
+        sys.modules["released_sample"] = import_module("changed_sample")
+        return python_api.incompatibilities(record)
+
+    yield check
+    for name in python_api.PACKAGES:
+        sys.modules.pop(name, None)
+
+
+@pytest.mark.parametrize(("old", "new", "message"), BREAKING)
+def test_a_breaking_change_is_reported(check_change, old, new, message):
+    """Each planted change would break a program, and the message names it."""
+    assert f"released_sample:{message}" in check_change(old, new)
+
+
+@pytest.mark.parametrize(("old", "new"), COMPATIBLE)
+def test_a_compatible_change_passes(check_change, old, new):
+    """Values, private names, incidental imports and new optional parameters may change."""
+    assert check_change(old, new) == []
+
+
+def test_a_removed_module_is_reported():
+    """A failed import is reported like any other missing name."""
+    assert python_api.incompatibilities({"paxos.removed": ""}) == ["paxos.removed is gone"]
