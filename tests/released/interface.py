@@ -1,15 +1,14 @@
-"""What this checkout offers to programs, read from its own code: one fact a name.
+"""Read the public interface of this checkout: commands, routes, gRPC, library and more.
 
-Facts stand in sections, and a section maps a name, as a user would write it, to
-what holds of it. Its forms are few, so that ``interface_kept.py`` can compare
-them without knowing where they come from:
+The interface has sections. Each section maps a name, spelled as a user would type it, to a
+fact. ``interface_kept.py`` compares facts by their form alone:
 
-- ``""``: it is there;
-- a text that begins with ``(``: how it is called, defaults as ``...``;
-- another text or a number: exactly this;
-- a list: at least these;
-- an object: what an option or an argument of a command takes; ``required``
-  holds the spellings of which one must be given.
+- ``""``: the name exists;
+- a string that starts with ``(``: a signature, with defaults shown as ``...``;
+- any other string, or a number: this exact value;
+- a list: at least these items;
+- an object: what a command's option or argument accepts. ``required`` lists the spellings
+  of which one must be given.
 """
 
 import argparse
@@ -57,12 +56,12 @@ Found = Iterator[tuple[str, Any]]
 
 
 def read_section(section: str) -> Facts:
-    """The facts of one section, sorted, so that what belongs together stands together."""
+    """Return the facts of one section, sorted by name."""
     return dict(sorted(_SECTIONS[section]()))
 
 
 def read_interface() -> dict[str, Facts]:
-    """All sections."""
+    """Return all sections."""
     return {section: read_section(section) for section in _SECTIONS}
 
 
@@ -74,7 +73,7 @@ def _commands() -> Found:
     yield "paxos-lab", {}
     yield from _click_parameters("paxos-lab", lab)
     for name, command in app.commands.items():
-        # A command that is loaded late shows its parameters in its context only.
+        # A lazily loaded command exposes its parameters only through its context.
         context = command.make_context(name, [], parent=lab, resilient_parsing=True)
         yield f"paxos-lab {name}", {}
         yield from _click_parameters(f"paxos-lab {name}", context)
@@ -95,7 +94,7 @@ def _click_parameters(command: str, context: click.Context) -> Found:
         kind = told["type"]
         takes = "text" if kind["param_type"] == "Path" else kind["name"].removesuffix(" range")
         is_flag = told.get("is_flag") or told.get("count")
-        # How much is shown or measured is a matter of taste; a port is an address.
+        # Numeric defaults may be tuned, except for ports, on which clients rely.
         is_amount = takes in ("integer", "float") and "--port" not in spellings
         fact = {
             "takes": "nothing" if is_flag else list(kind.get("choices", ())) or takes,
@@ -111,7 +110,7 @@ def _click_parameters(command: str, context: click.Context) -> Found:
 
 
 def _node_parser(command: str) -> argparse.ArgumentParser:
-    """The parser of a command of the node, which lives only while it reads a command line."""
+    """Capture the parser of a node command, which exists only while arguments are parsed."""
     seen: list[argparse.ArgumentParser] = []
     with (
         mock.patch.object(argparse.ArgumentParser, "print_help", autospec=True) as print_help,
@@ -145,7 +144,7 @@ def _settings() -> Found:
             fact |= {"takes": "integer", "least": int(found[1]), "most": int(found[2])}
         elif found := re.fullmatch(r"must be (?:one of )?(\w+(?:(?:, | or )\w+)+)", refusal):
             fact |= {"takes": re.split(", | or ", found[1]), "default": doc.default}
-        # Clients rely on what a node bears. Its times, and how it packs, are for tuning.
+        # Clients rely on a node's limits. Its other timeouts and batch sizes may be tuned.
         if re.fullmatch(r"propose_timeout\w*|(?!batch|status)\w+_limit_\w+", doc.name):
             fact["default_at_least"] = int(doc.default)
         yield doc.flag, fact
@@ -160,7 +159,7 @@ def _refusal(parse: Callable[[str], Any]) -> str:
 
 
 def _said(fact: Facts) -> Facts:
-    """A fact without what says nothing."""
+    """Return a fact without its ``None`` and ``False`` entries."""
     return {key: value for key, value in fact.items() if value is not None and value is not False}
 
 
@@ -230,7 +229,7 @@ def _containers() -> Found:
 
 def _server() -> Found:
     for route in create_app(Path("no-runs")).routes:
-        # What a part of an address is called concerns nobody who asks for it.
+        # The names of path parameters do not matter to a client.
         path = re.sub(r"\{\w+(:path)?\}", lambda part: "**" if part[1] else "*", route.path)  # type: ignore[attr-defined]
         for method in route.methods - {"HEAD"}:  # type: ignore[attr-defined]
             yield f"{method} {path}", ""
@@ -319,7 +318,7 @@ def _python() -> Found:
 
 
 def _object(name: str, found: Any) -> Found:
-    # What is another name of `int` is no class of ours.
+    # An alias of a built-in type such as `int` is not recorded as a class.
     if isinstance(found, type) and found.__module__.startswith("paxos."):
         yield from _class(name, found)
     elif inspect.isfunction(inspect.unwrap(found)):
@@ -333,7 +332,7 @@ def _object(name: str, found: Any) -> Found:
 
 
 def _word(value: Any) -> str:
-    """What programs compare with; a sentence is for people, and may be told better."""
+    """Pin a string only if it is an identifier. Sentences may be reworded."""
     return repr(value) if isinstance(value, str) and re.fullmatch(r"[\w-]+", value) else ""
 
 
@@ -341,7 +340,7 @@ def _class(name: str, found: type) -> Found:
     own = [base for base in found.__mro__ if base.__module__.startswith("paxos.")]
     members = {member for base in own for member in _members(base)}
     if getattr(found, "_is_protocol", False):
-        # Programs bring their own: one thing more that is asked for, and theirs won't do.
+        # Programs implement protocols, so a new member would break them.
         asked = (f"{member}{_member(found, member)}" for member in sorted(members))
         yield name, f"asks for {', '.join(asked)}"
         return
@@ -363,7 +362,7 @@ def _members(base: type) -> Iterator[str]:
     names = {*vars(base), *inspect.get_annotations(base)}
     first = vars(base).get("__init__")
     if inspect.isfunction(first) and not dataclasses.is_dataclass(base):
-        # What an object gets when it is made stands in no list but the code's own.
+        # Instance attributes are listed only in the source of __init__.
         kept = re.findall(r"^ +self\.(\w+)(?:: .+)? = ", inspect.getsource(first), re.MULTILINE)
         names |= set(kept)
     return (name for name in names if not name.startswith("_") or name in SPECIAL_METHODS)

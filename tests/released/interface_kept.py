@@ -1,7 +1,7 @@
-"""Whether what was offered to programs still is: the facts of ``interface.py``, then and now.
+"""Compare a release's recorded interface with the current one.
 
-A later release may offer more and ask for less. What is compared is therefore
-what a program does with a fact, never its text.
+A later release may add names and relax requirements, so the comparison asks whether each
+old use still works, not whether the facts are equal.
 """
 
 import inspect
@@ -12,16 +12,16 @@ from typing import Any
 
 
 def lost(was: Mapping[str, Any], now: Mapping[str, Any]) -> list[str]:
-    """What a program that was written against ``was`` misses in ``now``, a sentence each.
+    """Return one message for each change from ``was`` to ``now`` that breaks a program.
 
     Args:
-        was: a section of what a release offered, sorted by name.
+        was: a section of a release's record, sorted by name.
         now: the same section today.
     """
     sentences: list[str] = []
     gone: tuple[str, ...] = ()
     for name, fact in was.items():
-        # With a command go its options, with a class its methods: one sentence is enough.
+        # Report a removed command or class once, not again for each option or member.
         if name.startswith(gone):
             continue
         if name in now:
@@ -75,7 +75,7 @@ def _refused(name: str, was: Any, now: Any) -> Iterator[str]:
     if isinstance(was, list) and isinstance(now, list):
         yield from (f"{name} {choice} is gone" for choice in was if choice not in now)
         return
-    # Any text may be a choice or a number, and a whole number is a number.
+    # Text accepts any former choice or number, and a float accepts an integer.
     wider = now == "text" and was != "nothing"
     wider |= now in ("integer", "float") and all(str(choice).isdigit() for choice in was)
     if now != was and not wider and (was, now) != ("integer", "float"):
@@ -86,7 +86,7 @@ def _newly_required(was: Mapping[str, Any], now: Mapping[str, Any]) -> Iterator[
     for name in sorted(now.keys() - was.keys()):
         command, _, spelling = name.rpartition(" ")
         needed = now[name].get("required", []) if isinstance(now[name], dict) else []
-        # A further spelling of what had to be given before asks for nothing more.
+        # A new spelling of an option that was already required breaks nothing.
         known = any(f"{command} {other}" in was for other in needed)
         if needed and command in was and not known:
             yield f"{command} wants {spelling} now"
@@ -104,7 +104,7 @@ def _signature(call: str) -> inspect.Signature:
 
 
 def _failing_calls(name: str, was: str, now: str) -> Iterator[str]:
-    """The first way of calling it that worked then and doesn't now."""
+    """Yield the first call that the old signature accepted and the new one does not."""
     after = _signature(now)
     for by_place, by_name in _calls(list(_signature(was).parameters.values())):
         call = f"{name}({', '.join([*by_place, *(f'{key}=' for key in by_name)])})"
@@ -114,14 +114,14 @@ def _failing_calls(name: str, was: str, now: str) -> Iterator[str]:
             yield f"{call} fails: {error}"
             return
         for parameter, given in bound.arguments.items():
-            # Each argument is the name that it had, so it tells where it has arrived.
+            # Each argument's value is its old parameter name, which reveals a reordering.
             if isinstance(given, str) and given != parameter and given in after.parameters:
                 yield f"{call} takes {given} for {parameter}"
                 return
 
 
 def _calls(parameters: list[Parameter]) -> Iterator[tuple[list[str], dict[str, str]]]:
-    """With as little as must be given and with all, by place where that may be and by name."""
+    """Yield calls with the required and with all arguments, by position and by keyword."""
     rest = {Parameter.VAR_POSITIONAL, Parameter.VAR_KEYWORD}
     needed = [one for one in parameters if one.default is one.empty and one.kind not in rest]
     named = {Parameter.KEYWORD_ONLY, Parameter.VAR_KEYWORD}

@@ -1,12 +1,11 @@
-"""Write down what this checkout offers to programs, as the record that later ones are held to.
+"""Record the interface of this checkout in ``interface.json``.
 
-To be run in the root of a clean checkout of the release:
+Run this in the root of a clean checkout of the release, then commit the file:
 
     .venv/bin/python -m tests.released.write_interface
 
-Commit ``interface.json`` then. Where the record that is there holds something
-that this checkout lacks, nothing is written: a release keeps what those before
-it have promised.
+Nothing is written if this checkout lacks something in the existing record, because each
+release must keep the interface of the earlier ones.
 """
 
 import json
@@ -21,13 +20,13 @@ RECORD: Final = Path(__file__).with_name("interface.json")
 
 
 def read_record() -> dict[str, dict[str, Any]]:
-    """What the last release offered."""
+    """Return the interface of the last release."""
     record: dict[str, dict[str, Any]] = json.loads(RECORD.read_text(encoding="utf-8"))
     return record
 
 
 def record_text(interface: dict[str, dict[str, Any]]) -> str:
-    """The record as JSON, a line for each fact, so that a diff reads like a list of changes."""
+    """Format the record as JSON with one fact per line, so that a diff lists the changes."""
     sections = []
     for section, facts in interface.items():
         lines = [f"  {json.dumps(name)}: {json.dumps(fact)}" for name, fact in facts.items()]
@@ -36,7 +35,7 @@ def record_text(interface: dict[str, dict[str, Any]]) -> str:
 
 
 def main() -> None:
-    """Write the record, or say what keeps it from being written."""
+    """Write the record, or exit with the list of breaking changes."""
     interface = read_interface()
     record = read_record() if RECORD.exists() else {}
     missing = [
