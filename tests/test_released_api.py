@@ -1,11 +1,58 @@
 """Every public Python name of a release still resolves and accepts its recorded call."""
 
+import re
 import sys
 from importlib import import_module
 
 import pytest
 
 from tests.released import python_api
+
+# 0.2.0 changed these names of 0.1.0. docs/compatibility.md gives the reasons and replacements.
+NOT_RESTORED = {
+    "orchestrator.clusters:Belongings",
+    "orchestrator.network:Network",
+    "orchestrator.network:Network.cut",
+    "orchestrator.network:Network.heal",
+    "orchestrator.network:Network.rule",
+    "orchestrator.operations:Operation",
+    "orchestrator.operations:Operation.ended",
+    "orchestrator.played:Played",
+    "orchestrator.stage:Stage",
+    "paxos.checker.reader:Log",
+    "paxos.explorer.tables:Cost",
+    "paxos.explorer.tables:Cost.price",
+    "paxos.explorer.tables:NodeTable.outgoing",
+    "paxos.sandbox.world:SandboxStage.done_to",
+    "paxos.storage.recovery:Replay",
+}
+
+# These work on objects, but the class does not show them or their signatures.
+# test_released_calls.py uses each of them.
+SET_ON_OBJECTS = {
+    "orchestrator.faults:Faults.exits",
+    "orchestrator.played:Played.journal",
+    "orchestrator.played:Played.watch",
+    "paxos.sandbox.world:SandboxStage.begin",
+    "paxos.sandbox.world:SandboxStage.configure",
+    "paxos.simulator.faults:Faults.allows",
+    "paxos.simulator.faults:Faults.exits",
+    "paxos.simulator.faults:Faults.refuse",
+    "paxos.simulator.stage:Stage.begin",
+    "paxos.simulator.stage:Stage.configure",
+}
+
+
+def test_the_api_of_0_1_0_is_intact_apart_from_the_listed_names():
+    """The comparison is exact, so a name that works again must leave the list."""
+    messages = python_api.incompatibilities(python_api.read_record("0.1.0"))
+    assert {re.split(r"[ (]", one)[0] for one in messages} == NOT_RESTORED | SET_ON_OBJECTS
+
+
+def test_the_docs_list_every_name_that_was_not_restored(root):
+    """Users find the replacement there."""
+    page = (root / "docs" / "compatibility.md").read_text(encoding="utf-8")
+    assert [name for name in NOT_RESTORED if f"`{name.replace(':', '.')}" not in page] == []
 
 
 def test_the_api_of_0_2_0_is_intact():

@@ -48,7 +48,7 @@ class Judgement:
         self._line_count = 0
         self._judged_count = 0
 
-    def read(self, size: int, now_ns: int) -> None:
+    def read(self, size: int, now_ns: int | None = None) -> None:
         """Take in the feed up to so many bytes, where a line ends; ``now_ns`` as in :meth:`judge`."""
         while self._at < size:
             want = min(_READ_BYTES, size - self._at)
@@ -63,7 +63,12 @@ class Judgement:
             self._at += len(whole)
             lines = [_needed(json.loads(row)) for row in whole.splitlines()]
             self._line_count += len(lines)
-            self._part.add(lines, now_ns)
+            if now_ns is not None:
+                self._part.add(lines, now_ns)
+                continue
+            # The call of release 0.1.0: an event arrives at the time in its own timestamp.
+            for line in lines:
+                self._part.add([line], line["at_ns"])
         # They stay: who looks for garbage need not look through them again.
         gc.freeze()
 

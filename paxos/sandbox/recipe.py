@@ -41,6 +41,8 @@ WAITS: Final = verbs.WAITS
 """Steps that command nothing, or that take time: a recipe's time passes by itself."""
 MESSAGE_VERBS: Final = tuple(verb.name for verb in verbs.IN_FLIGHT)
 """What the sandbox alone can do to one message in flight, named by the line that sent it."""
+RESTART: Final = "restart"
+"""The verb that stops nodes and starts them again. Released under this name."""
 BY_HAND: Final = "by_hand"
 """From this command on every message and every timer waits for a hand.
 

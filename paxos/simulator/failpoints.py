@@ -1,6 +1,6 @@
 """Released names of what is in :mod:`paxos.faults.failpoints`."""
 
 from paxos.events.failpoints import SIMULATED_WORDS
-from paxos.faults.failpoints import armed_at
+from paxos.simulator import _legacy
 
-Armed, FAILPOINTS = armed_at, SIMULATED_WORDS
+Armed, FAILPOINTS = _legacy.Armed, SIMULATED_WORDS

@@ -1,13 +1,15 @@
 """The faults of :mod:`paxos.lab.faults`, called as they were released."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from functools import partial
 
 from paxos.lab import errors, faults
+from paxos.scenario.model import gate_text
 from paxos.simulator.virtual import VirtualWorld
 from paxos.simulator.world import World
 
 NotPossible = errors.NotPossible
+as_text = gate_text
 
 
 class Faults(faults.Faults):
@@ -18,3 +20,7 @@ class Faults(faults.Faults):
         self.allows = partial(virtual.allows, faults=self)
         self.refuse = lambda name: self.refuses(name) is not None
         self.exits = lambda name, code: self.await_exit(name, 0.0, code)
+
+    def stop(self, nodes: Sequence[str], let_end: object = None) -> None:  # noqa: ARG002 - see below
+        """Stop nodes. ``let_end`` is ignored, because the world advances its own clock."""
+        super().stop(tuple(nodes))

@@ -12,11 +12,12 @@ from typing import Any, Final, Protocol
 
 from paxos.chance import Chance
 from paxos.events import Line
-from paxos.faults import gate, scripted
+from paxos.faults import gate
 from paxos.faults.gate import Passage
+from paxos.simulator import _legacy
 
 # Released under these names.
-Rule, rules_of = scripted.rule_of, scripted.rules_of
+Rule, rules_of = _legacy.Rule, _legacy.rules_of
 
 _MS: Final = 1_000_000
 

@@ -7,6 +7,7 @@ from paxos.lab import script
 from paxos.lab.operations import Operation
 from paxos.lab.run import Player, RunRecord
 from paxos.scenario import Scenario
+from paxos.simulator import _legacy
 from paxos.simulator.conditions import CALM, Conditions
 from paxos.simulator.parts import CORRECT, Parts
 from paxos.simulator.virtual import VirtualWorld
@@ -109,4 +110,5 @@ def play(
     return played
 
 
-Played, row_names = SimulatedRun, script.row_names  # Released under these names.
+# Released under these names.
+Played, row_names, begin_fields = SimulatedRun, script.row_names, _legacy.begin_fields

@@ -4,6 +4,7 @@ from collections.abc import Mapping
 
 from paxos import recorder
 from paxos.lab import errors, stage
+from paxos.simulator.clients import Clients
 from paxos.simulator.virtual import VirtualWorld
 from paxos.simulator.world import World
 
@@ -18,5 +19,6 @@ class Stage(stage.Stage):
         self, world: World, instances: Mapping[str, int], rows: Mapping[str, list[str]]
     ) -> None:
         super().__init__(virtual := VirtualWorld(world, instances), rows)
-        self.clients, self.begin = self.operations, self.operations.begin
+        self.operations = self.clients = Clients(virtual)
+        self.begin = self.clients.begin
         self.lines, self.configure = virtual.lines(), virtual.configure

@@ -187,6 +187,11 @@ class Replay:
     instances: dict[int, protocol.Stored] = field(default_factory=dict)
     record_count: int = 0
 
+    @property
+    def identity(self) -> FormatRecord | None:
+        """The name of ``first`` in release 0.1.0."""
+        return self.first
+
     def take(self, entry: Entry, segment: str, next_segment: str) -> None:
         """Take the record that comes next, and may only come where it does.
 
