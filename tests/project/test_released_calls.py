@@ -5,6 +5,7 @@ outside ``TestCallsOfBothReleases`` also pass with the code of 0.1.0.
 """
 
 import contextlib
+import copy
 import json
 import os
 import signal
@@ -33,7 +34,8 @@ from paxos.simulator import World
 def test_a_command_runs_from_its_old_module(name, arguments, expected):
     """Programs add these commands to their own click groups."""
     command = old(f"orchestrator.{name}")
-    result = CliRunner().invoke(command, arguments)
+    # Click caches the help option on a command, which would change `-h` for other tests.
+    result = CliRunner().invoke(copy.copy(command), arguments)
     assert (command.name, result.exit_code) == (name.split(":")[1].removesuffix("_command"), 0)
     assert expected in result.output
 
