@@ -7,6 +7,9 @@ from importlib import import_module
 import pytest
 
 from tests.released import python_api
+from tests.support.paths import RELEASED
+
+VERSIONS = sorted(path.stem.removeprefix("api-") for path in RELEASED.glob("api-*.json"))
 
 # 0.2.0 changed these names of 0.1.0. docs/compatibility.md gives the reasons and replacements.
 NOT_RESTORED = {
@@ -55,9 +58,10 @@ def test_the_docs_list_every_name_that_was_not_restored(root):
     assert [name for name in NOT_RESTORED if f"`{name.replace(':', '.')}" not in page] == []
 
 
-def test_the_api_of_0_2_0_is_intact():
+@pytest.mark.parametrize("version", [one for one in VERSIONS if one != "0.1.0"])
+def test_the_api_of_a_later_release_is_intact(version):
     """Old module paths count, because the check only imports and calls getattr."""
-    assert python_api.incompatibilities(python_api.read_record("0.2.0")) == []
+    assert python_api.incompatibilities(python_api.read_record(version)) == []
 
 
 SAMPLE = """

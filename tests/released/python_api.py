@@ -39,9 +39,8 @@ SPECIAL_METHODS: Final = {
 """Methods that a program calls through Python syntax, without naming them."""
 
 _GETATTR_SOURCES: Final = {
-    "orchestrator.__main__": "orchestrator.command_line",
-    "orchestrator.compose": "orchestrator.layout",
-    "orchestrator.terminal.commands": "paxos.scenario.verbs:VERBS",
+    "orchestrator.__main__": "orchestrator.cli.main",
+    "orchestrator.cli.commands.steps": "paxos.scenario.verbs:VERBS",
 }
 """For each module with a ``__getattr__`` and no ``__all__``: the module or the mapping that
 lists the names it serves."""
