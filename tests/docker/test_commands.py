@@ -4,7 +4,6 @@ import contextlib
 import json
 import re
 import subprocess
-import sys
 from collections.abc import Iterator
 from typing import Any, Final
 
@@ -27,7 +26,6 @@ from tests.support.docker_lab import PROJECT, Lab, lab_of
 
 SIZE: Final = ("--nodes", "3")
 
-docker_needed = pytest.mark.docker
 pytestmark = pytest.mark.timeout(600)
 
 
@@ -61,7 +59,6 @@ def play(lab: Lab, name: str) -> Result:
         return session.play(read_scenario(FOLDER / f"{name}.yaml"), "docker", 3)
 
 
-@docker_needed
 def test_up_returns_when_all_is_ready_and_says_what_to_try(lab: Lab) -> None:
     """Docker calls each node healthy, each node its links ready, and the ports are told."""
     said = lab.done("up", *SIZE)
@@ -78,7 +75,6 @@ def test_up_returns_when_all_is_ready_and_says_what_to_try(lab: Lab) -> None:
     assert [node["incarnation"] for node in lab.json("status")["nodes"]] == [1, 1, 1]
 
 
-@docker_needed
 def test_a_node_has_no_more_rights_than_it_needs(up: Lab) -> None:
     """Not root, no capability, a root that is read-only, and ports on 127.0.0.1 alone."""
     found = up.inspect(1)
@@ -93,7 +89,6 @@ def test_a_node_has_no_more_rights_than_it_needs(up: Lab) -> None:
     assert {place["HostIp"] for place in places} == {"127.0.0.1"}
 
 
-@docker_needed
 @pytest.mark.usefixtures("up")
 def test_a_node_finds_all_that_it_imports_compiled() -> None:
     """Its root is read-only: it would compile the same modules again at every start."""
@@ -110,7 +105,6 @@ def test_a_node_finds_all_that_it_imports_compiled() -> None:
     assert [path for path in loaded if path.endswith(".py")] == []
 
 
-@docker_needed
 def test_sizes_runs_on_three_containers(up: Lab) -> None:
     """The scenario that is for every size; the five-node ones are played elsewhere."""
     result = play(up, "sizes")
@@ -124,7 +118,6 @@ def disks(state: dict[str, Any]) -> dict[str, Any]:
     return {node: entry["disk"] for node, entry in nodes.items()}
 
 
-@docker_needed
 def test_state_shows_disks_beside_memories_whether_a_node_runs_or_not(up: Lab) -> None:
     """Copies lie in state/, of the killed, too; and when no container is left, of the volumes."""
     play(up, "sizes")
@@ -151,7 +144,6 @@ def test_state_shows_disks_beside_memories_whether_a_node_runs_or_not(up: Lab) -
     assert containers_of(up.api, up.layout) == {}
 
 
-@docker_needed
 def test_logs_are_merged_and_raw_lines_are_lines_of_the_log(up: Lab) -> None:
     """For a program: as they were written, in order; for a person: in words."""
     play(up, "sizes")
@@ -172,7 +164,6 @@ def test_logs_are_merged_and_raw_lines_are_lines_of_the_log(up: Lab) -> None:
     assert "'" in up.done(*words)
 
 
-@docker_needed
 def test_down_works_in_any_state_and_keeps_what_was_promised(up: Lab) -> None:
     """One paused, one killed, one cable out; then a half; then nothing at all."""
     play(up, "sizes")
@@ -193,7 +184,6 @@ def test_down_works_in_any_state_and_keeps_what_was_promised(up: Lab) -> None:
     assert "Nothing was up." in up.done("down", *SIZE)
 
 
-@docker_needed
 def test_up_mends_what_is_half_there(up: Lab) -> None:
     """A node removed, one paused, one killed and its cable out: all is made whole."""
     names = [up.layout.container_name(number) for number in (1, 2, 3)]
@@ -207,7 +197,6 @@ def test_up_mends_what_is_half_there(up: Lab) -> None:
     assert len(up.json("status")["links"]["ready"]) == 3
 
 
-@docker_needed
 def test_clean_asks_says_what_it_removes_and_touches_nothing_else(up: Lab) -> None:
     """Things that only look like the lab's, by name or by label, are not its own."""
     foreign_name, foreign_label = f"{PROJECT}-3_foreign", f"{PROJECT}-33_n1"
@@ -241,7 +230,6 @@ def test_clean_asks_says_what_it_removes_and_touches_nothing_else(up: Lab) -> No
         up.api.remove_volume(foreign_label)
 
 
-@docker_needed
 def test_a_port_that_is_taken_is_told_with_what_to_do(
     up: Lab, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -254,24 +242,3 @@ def test_a_port_that_is_taken_is_told_with_what_to_do(
     assert "PAXOS_LAB_PORT_BASE" in refused.stderr
     assert "Traceback" not in refused.stderr
     assert networks_of(up.api, layout_of(3)) == {}
-
-
-@pytest.mark.parametrize("command", ["up", "down", "status"])
-def test_without_an_engine_a_sentence_says_what_to_do(
-    command: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """No traceback; and the other world is named."""
-    monkeypatch.setenv("DOCKER_HOST", "unix:///nowhere/docker.sock")
-    words = [command, *(["--world", "docker"] if command == "status" else [])]
-    done = subprocess.run(
-        [sys.executable, "-m", "orchestrator", *words],
-        stdin=subprocess.DEVNULL,
-        capture_output=True,
-        text=True,
-        timeout=240,
-        check=False,
-    )
-    assert done.returncode == 2
-    assert "no Docker engine answers" in done.stderr
-    assert "WORLD=local" in done.stderr
-    assert "Traceback" not in done.stderr

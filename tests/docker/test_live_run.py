@@ -18,7 +18,7 @@ from paxos.judging import judge_path
 from tests.support.docker_lab import Lab, lab_that_is_up
 from tests.support.web.server import Listener, Page, lab_web, live_run
 
-pytestmark = [pytest.mark.docker, pytest.mark.timeout(600)]
+pytestmark = pytest.mark.timeout(600)
 
 NODE_COUNT: Final = 3
 

@@ -26,7 +26,7 @@ channel = grpc.insecure_channel(sys.argv[1], [("grpc.enable_http_proxy", 0)])
 print(ControlStub(channel).Info.future(InfoRequest(), timeout=60).code().name)
 """
 
-pytestmark = [pytest.mark.docker, pytest.mark.timeout(600)]
+pytestmark = pytest.mark.timeout(600)
 
 
 @pytest.fixture(scope="module")

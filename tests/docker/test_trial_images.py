@@ -2,13 +2,9 @@
 
 import contextlib
 import json
-import re
 import signal
-import socket
-import socketserver
 import subprocess
 import sys
-import threading
 import time
 from ipaddress import IPv4Network
 from pathlib import Path
@@ -24,14 +20,15 @@ from orchestrator.trial.cluster.world import RelayedWorld
 from orchestrator.trial.report import Outcome
 from orchestrator.trial.runner import Part
 from orchestrator.trial.targets.base import MEMBERS, Trouble
-from orchestrator.trial.targets.forwarder import Forwarder
 from orchestrator.utils import paths
 from tests.support.docker_lab import PROJECT, lab_of
 from tests.support.trial import programs
+from tests.support.trial.forwarding import LIMIT_S, relay
 from tests.support.trial.patched_node import whole_node
 
+__all__ = ["relay"]
+
 AS_USER, AS_ROOT = f"{PROJECT}/own:user", f"{PROJECT}/own:root"
-LIMIT_S = 120
 # The node's image has the stubs, and no compiler.
 STUBS = (
     'pb, rpc = grpc.protos_and_services("paxos.proto")',
@@ -98,21 +95,6 @@ def played(name, tag, *words):
         return program.guarded(part).play(programs.trial(program, serves))
 
 
-@pytest.fixture
-def relay():
-    """The address of a server that says hello."""
-
-    class Hello(socketserver.BaseRequestHandler):
-        def handle(self):
-            self.request.sendall(b"hello")
-
-    with socketserver.TCPServer(("127.0.0.1", 0), Hello) as server:
-        threading.Thread(target=server.serve_forever, args=(0.01,)).start()
-        yield f"127.0.0.1:{server.server_address[1]}"
-        server.shutdown()
-
-
-@pytest.mark.docker
 @pytest.mark.timeout(600)
 class TestOnTheEngine:
     @pytest.mark.usefixtures("lab")
@@ -249,25 +231,3 @@ def lines_of(run, event):
     """The lines of a kind in a run's folder."""
     rows = (row for file in Path(run).glob("*.jsonl") for row in file.read_text().splitlines())
     return [line for line in map(json.loads, rows) if line["event"] == event]
-
-
-@pytest.mark.parametrize(
-    ("name", "said"), [("mine", "no Docker engine.*try -- COMMAND"), ("", "--image is empty")]
-)
-def test_without_an_engine_or_a_name_nothing_runs(name, said, monkeypatch, tmp_path):
-    """Least of all on this machine; the advice is that of ``try``, which has no WORLD."""
-    monkeypatch.setenv("DOCKER_HOST", f"unix://{tmp_path}/none")
-    words = [sys.executable, "-m", "orchestrator", "try", "--image", name, "--", "true"]
-    done = subprocess.run(words, capture_output=True, text=True, timeout=LIMIT_S, check=False)
-    assert done.returncode == 2
-    assert re.search(said, " ".join(done.stderr.split()))
-
-
-@pytest.mark.skipif(sys.platform != "linux", reason="only there does the lab open doors")
-@pytest.mark.parametrize(("caller", "heard"), [("127.0.0.1", b"hello"), ("127.0.0.2", b"")])
-def test_a_door_lets_in_its_caller_alone(relay, caller, heard):
-    """Whoever comes from another address gets nothing of the relay."""
-    with contextlib.closing(Forwarder("127.0.0.1", caller, relay)) as door:
-        host, port = door.address.split(":")
-        with socket.create_connection((host, port), LIMIT_S) as way:
-            assert way.recv(5) == heard

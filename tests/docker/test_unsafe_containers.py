@@ -22,7 +22,7 @@ from tests.support.docker_lab import Lab, lab_of
 from tests.support.terminal import Terminal, play_by_hand
 from tests.support.thorough import THOROUGH
 
-pytestmark = [pytest.mark.docker, pytest.mark.timeout(600)]
+pytestmark = pytest.mark.timeout(600)
 
 
 @pytest.fixture(scope="module")

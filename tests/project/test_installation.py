@@ -14,7 +14,7 @@ import pytest
 
 from orchestrator.utils.command_hints import command, typed
 from orchestrator.utils.resources import CODE, standing_in
-from tests.integration.cli.test_new import schema_of
+from tests.support.core.scenarios import schema_of
 from tests.support.library_scripts import SCRIPTS, printed
 
 pytestmark = pytest.mark.slow

@@ -22,7 +22,7 @@ import pytest
 from orchestrator.backends.docker.engine import connect, layout_of
 from orchestrator.backends.docker.provision import bring_up
 from orchestrator.backends.docker.teardown import everything, remove, take_over
-from orchestrator.backends.topology import Layout
+from orchestrator.backends.topology import NODE_COUNTS, Layout
 from orchestrator.utils.paths import HOME_VARIABLE, Places
 
 PROJECT: Final = "paxos-test"
@@ -117,3 +117,9 @@ def _remove(node_count: int) -> None:
     take_over([node_count])
     found = everything(places, [node_count], engine=True, images=False)
     remove(places, [node_count], found, lambda _sentence: None)
+
+
+@pytest.fixture(params=NODE_COUNTS)
+def layout(request: pytest.FixtureRequest) -> Layout:
+    """The layout of each number of nodes in turn."""
+    return Layout(request.param)

@@ -13,6 +13,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 from orchestrator.admin.live_client import holders
 from orchestrator.utils.paths import Places
 
@@ -92,3 +94,14 @@ def play_by_hand(terminal: Terminal) -> None:
     assert "safety is ok. n3 stays down" in terminal.done("down", 1)
     assert "Not met: every fault was undone" in terminal.done("check", 1)
     terminal.done(f"scenario '{terminal.home}/logs/latest/scenario.yaml' --world sim --seed 1")
+
+
+UP = "up --world local --nodes 3"
+
+
+@pytest.fixture
+def terminal(tmp_path, monkeypatch):
+    """Nothing is up yet."""
+    monkeypatch.setenv("DOCKER_HOST", "unix:///nowhere/docker.sock")
+    with terminal_in(tmp_path) as found:
+        yield found

@@ -100,7 +100,7 @@ class TestViews:
         page.keyboard.press("h")
 
     def test_the_axis_changes_what_is_drawn(self, shared: Page) -> None:
-        """By time or by order, and back again; tests/unit/web/test_keys.py has the other gestures."""
+        """By time or by order, and back again; test_keyboard_and_mouse.py has the other gestures."""
         page = reopened(shared, run(CRASH))
         pictures = []
         for key in ("f", "t", "t"):

@@ -4,10 +4,10 @@ import pytest
 from playwright.sync_api import expect
 
 from orchestrator.utils.paths import Places
+from tests.support.trial.traffic import acceptor, proposer
 from tests.support.web.replay import run
 from tests.support.web.server import serving
 from tests.support.web.stage import CALM, SIZES, walk
-from tests.unit.orchestrator.test_traffic_recorder import acceptor, proposer
 
 VISIT = CALM
 

@@ -24,7 +24,6 @@ from tests.support.web.lessons import (
 )
 from tests.support.web.page import VIEWPORT, awaited, settled, visiting
 
-browsed = pytest.mark.browser
 __all__ = ["VISIT"]
 
 
@@ -69,7 +68,6 @@ def walk(page: Page, places: list[dict[str, Any]]) -> None:
             at_event(page, place["then"]["at"])
 
 
-@browsed
 def test_the_tour_goes_from_moment_to_moment_by_keyboard(
     visit: Callable[..., Page], room: dict[str, Any]
 ) -> None:
@@ -86,7 +84,6 @@ def test_the_tour_goes_from_moment_to_moment_by_keyboard(
     expect(stage(page)).to_have_count(0)
 
 
-@browsed
 @pytest.mark.parametrize("exhibit", EXHIBITS if THOROUGH else EXHIBITS[::2])
 def test_an_exhibit_goes_from_question_to_challenge(
     wide: Page, room: dict[str, Any], exhibit: str
@@ -100,7 +97,6 @@ def test_an_exhibit_goes_from_question_to_challenge(
     expect(stage(page).locator("[data-learn=sandbox]")).to_be_visible()
 
 
-@browsed
 def test_a_prediction_is_judged_once_and_then_explained(wide: Page, room: dict[str, Any]) -> None:
     """Every answer stays, marked and with its reason; a second try is ignored."""
     page = go(wide, "#tour=3")
@@ -128,7 +124,6 @@ def test_a_prediction_is_judged_once_and_then_explained(wide: Page, room: dict[s
     expect(stage(page).locator(".guess", has_text="you said this")).to_be_visible()
 
 
-@browsed
 def test_whoever_will_not_guess_is_shown_the_answer_and_not_judged(wide: Page) -> None:
     """The way on is never barred."""
     page = go(wide, "#tour=5")
@@ -145,7 +140,6 @@ ON_TOP = """answers => answers.map(answer => {
 })"""
 
 
-@browsed
 @pytest.mark.parametrize(
     "hash_",
     ["#tour=3", "#tour=5", *(f"#exhibit={one}" for one in EXHIBITS)][:: 1 if THOROUGH else 3],
@@ -169,7 +163,6 @@ UNCOVERED = """ring => {
 }"""
 
 
-@browsed
 @pytest.mark.parametrize("hash_", ["#tour=1", "#tour=4", "#exhibit=minority"])
 def test_on_a_phone_the_text_does_not_cover_what_it_speaks_of(phone: Page, hash_: str) -> None:
     """The ring stands between the screen's upper edge and the caption's."""
@@ -188,7 +181,6 @@ STICKY = """async guide => {
 }"""
 
 
-@browsed
 @pytest.mark.parametrize("hash_", ["#tour=2", "#tour=4.5", "#exhibit=persistence.3"])
 def test_the_caption_stays_in_sight_while_one_scrolls(wide: Page, hash_: str) -> None:
     """Whoever looks further down still reads what to look for, and can go on."""
@@ -199,7 +191,6 @@ def test_the_caption_stays_in_sight_while_one_scrolls(wide: Page, hash_: str) ->
     expect(stage(page).get_by_role("button", name="Next")).to_be_in_viewport()
 
 
-@browsed
 def test_each_caption_of_the_tour_is_the_one_of_its_moment(
     wide: Page, room: dict[str, Any]
 ) -> None:
@@ -220,7 +211,6 @@ def test_each_caption_of_the_tour_is_the_one_of_its_moment(
     )
 
 
-@browsed
 def test_a_word_that_no_disk_keeps_is_told_as_such(wide: Page) -> None:
     """Chosen by what was said is not chosen by what is on disk, and the exhibit says which."""
     page = go(wide, "#exhibit=persistence.3")
@@ -238,7 +228,6 @@ def test_a_word_that_no_disk_keeps_is_told_as_such(wide: Page) -> None:
     expect(page.locator(".by-word, .acceptors .ahead")).to_have_count(0)
 
 
-@browsed
 def test_what_is_to_come_stays_hidden_in_the_tour(wide: Page) -> None:
     """No arrow is drawn right of the cursor; out of the tour there are some."""
     ink = """() => {
@@ -266,7 +255,6 @@ def test_what_is_to_come_stays_hidden_in_the_tour(wide: Page) -> None:
     assert hidden < 5, "more than lanes and background"
 
 
-@browsed
 def test_a_link_leads_back_into_tour_exhibit_and_variant(
     visit: Callable[..., Page], room: dict[str, Any]
 ) -> None:
@@ -301,7 +289,6 @@ RECORD = """() => {
 }"""
 
 
-@browsed
 @pytest.mark.parametrize(("motion", "jumps"), [("reduce", True), ("no-preference", False)])
 def test_the_cursor_jumps_where_motion_is_unwelcome(
     wide: Page, room: dict[str, Any], motion: Literal["reduce", "no-preference"], jumps: bool
@@ -323,7 +310,6 @@ def test_the_cursor_jumps_where_motion_is_unwelcome(
     assert (seen == 2) == jumps, seen
 
 
-@browsed
 def test_each_caption_is_announced(wide: Page) -> None:
     """In a live region that stays where it is, so that a screen reader reads each new one."""
     page = go(wide, "#tour=1")
@@ -338,7 +324,6 @@ def test_each_caption_is_announced(wide: Page) -> None:
     assert page.evaluate("window.kept.map(one => one.isConnected)") == [True, True]
 
 
-@browsed
 def test_a_story_that_is_not_there_gets_a_sentence(visit: Callable[..., Page]) -> None:
     """The caption stays, and nothing is asked for again and again."""
     page = visit("#tour=1")
@@ -360,7 +345,6 @@ def test_a_story_that_is_not_there_gets_a_sentence(visit: Callable[..., Page]) -
     assert len(asked) == count
 
 
-@browsed
 def test_the_sandbox_opens_with_the_recipe_of_the_exhibit(
     sandbox: Page, room: dict[str, Any]
 ) -> None:
@@ -390,7 +374,6 @@ STICKS_OUT = """stage => {
 }"""
 
 
-@browsed
 @pytest.mark.parametrize(
     ("hash_", "judged"),
     [
@@ -423,7 +406,6 @@ def test_axe_finds_nothing(wide: Page, hash_: str, judged: int) -> None:
     page.set_viewport_size({"width": 1360, "height": 900})
 
 
-@browsed
 def test_the_tour_is_taken_with_the_keyboard_alone(visit: Callable[..., Page]) -> None:
     """From the menu to the first prediction, with Tab and Enter."""
     page = visit("")
@@ -447,7 +429,6 @@ def test_the_tour_is_taken_with_the_keyboard_alone(visit: Callable[..., Page]) -
     expect(stage(page)).to_contain_text("In phase 2")
 
 
-@browsed
 def test_the_side_tab_lists_tour_exhibits_and_variants(wide: Page) -> None:
     """A table of contents, which opens each."""
     page = wide

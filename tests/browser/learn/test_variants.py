@@ -16,7 +16,6 @@ from tests.support.thorough import THOROUGH
 from tests.support.web.lessons import VISIT, at_event, go, stage
 from tests.support.web.page import VIEWPORT, awaited, visiting
 
-browsed = pytest.mark.browser
 __all__ = ["VISIT"]
 
 
@@ -39,7 +38,6 @@ def repairing(page: Page, name: str = "promise-omits-accepted") -> Page:
     return page
 
 
-@browsed
 def test_the_list_of_variants_is_filtered(wide: Page) -> None:
     """By rule, by what is taken away, by any word."""
     page = go(wide, "#variants")
@@ -60,7 +58,6 @@ def test_the_list_of_variants_is_filtered(wide: Page) -> None:
     expect(entries).to_have_count(len(variants_json()["variants"]))
 
 
-@browsed
 def test_a_variant_shows_its_change_at_the_violation(wide: Page) -> None:
     """With plus and minus, in words for a screen reader, beside the events that prove it."""
     name = "promise-omits-accepted"
@@ -87,7 +84,6 @@ def test_a_variant_shows_its_change_at_the_violation(wide: Page) -> None:
     expect(page.locator("#now-title")).to_contain_text("of 185")
 
 
-@browsed
 def test_every_variant_can_be_opened(wide: Page) -> None:
     """Also those whose change is a setting, and that no story shows."""
     page = go(wide, "#variants")
@@ -100,7 +96,6 @@ def test_every_variant_can_be_opened(wide: Page) -> None:
             expect(stage(page).get_by_role("button", name="From the start")).to_be_visible()
 
 
-@browsed
 def test_the_editor_takes_tab_and_lets_the_keyboard_go(wide: Page) -> None:
     """Tab indents, Shift+Tab takes it back, Escape and Tab leave; no key of the page works in it."""
     page = repairing(wide)
@@ -121,7 +116,6 @@ def test_the_editor_takes_tab_and_lets_the_keyboard_go(wide: Page) -> None:
     expect(editor).to_have_value(re.compile("^def on_prepare"))
 
 
-@browsed
 def test_without_a_sandbox_all_but_repair_and_running_works(visit: Callable[..., Page]) -> None:
     """And the page says what is missing."""
     missing_engine = {"available": False, "why": "Pyodide is not here.", "pyodide": None}
@@ -138,7 +132,6 @@ def test_without_a_sandbox_all_but_repair_and_running_works(visit: Callable[...,
     expect(page.get_by_text("Pyodide is not here.").first).to_be_visible()
 
 
-@browsed
 def test_a_run_is_forked_once_it_is_known_what_it_is(visit: Callable[..., Page]) -> None:
     """Its seed and its nodes stand in the list of stories: before that has come another run would."""
     held: list[Route] = []
@@ -195,7 +188,6 @@ def asked(page: Page) -> Any:
     return stage(page).locator(".repair [role=status]")
 
 
-@browsed
 def test_a_search_that_was_cut_short_claims_no_more_than_it_saw(stand_in: Page) -> None:
     """Neither the headline nor the row speaks of every schedule."""
     answer = asked(stand_in)
@@ -208,7 +200,6 @@ def test_a_search_that_was_cut_short_claims_no_more_than_it_saw(stand_in: Page) 
     expect(answer).not_to_contain_text("Every schedule")
 
 
-@browsed
 @pytest.mark.parametrize("meanwhile", ["nothing", "types on", "a link", "the list"])
 def test_what_was_found_is_said_of_nothing_else(stand_in: Page, meanwhile: str) -> None:
     """The engine takes seconds; whoever goes on meanwhile has another source before them."""
@@ -291,7 +282,6 @@ def repaired(page: Page, change: Callable[[str], str]) -> Any:
     return answer
 
 
-@browsed
 def test_a_correct_repair_is_accepted(engine: Page) -> None:
     """The counterexample breaks nothing, every schedule is searched, a value is chosen."""
     answer = repaired(
@@ -305,7 +295,6 @@ def test_a_correct_repair_is_accepted(engine: Page) -> None:
     expect(answer).to_contain_text("no rule broken")
 
 
-@browsed
 def test_the_correct_handler_is_accepted_too(python: Page) -> None:
     """As it stands in the core."""
     page = repairing(python)
@@ -319,7 +308,6 @@ def test_the_correct_handler_is_accepted_too(python: Page) -> None:
     expect(answer.locator("h4")).to_contain_text("✓ Repaired", timeout=120_000)
 
 
-@browsed
 @pytest.mark.parametrize(
     ("name", "label", "source"),
     [
@@ -342,7 +330,6 @@ def test_so_is_one_of_another_name_and_a_setting(
     expect(answer.locator("h4")).to_contain_text("✓ Repaired", timeout=180_000)
 
 
-@browsed
 def test_a_wrong_repair_is_convicted(python: Page) -> None:
     """It still omits what was accepted."""
     answer = repaired(python, lambda text: text.replace("None)", "None and self.accepted)"))
@@ -350,7 +337,6 @@ def test_a_wrong_repair_is_convicted(python: Page) -> None:
     expect(answer).to_contain_text("still breaks R2")
 
 
-@browsed
 def test_refusing_everything_is_no_repair(python: Page) -> None:
     """It breaks no rule, and no value can be chosen."""
     answer = repaired(
@@ -361,7 +347,6 @@ def test_refusing_everything_is_no_repair(python: Page) -> None:
     expect(answer).to_contain_text("what refuses everything is safe, and useless")
 
 
-@browsed
 def test_a_slip_of_the_pen_is_told_with_its_line(python: Page) -> None:
     """A sentence, not a traceback."""
     answer = repaired(python, lambda text: text.replace("if message", "if if message", 1))
@@ -369,7 +354,6 @@ def test_a_slip_of_the_pen_is_told_with_its_line(python: Page) -> None:
     expect(answer.locator("h4")).to_have_count(0)
 
 
-@browsed
 @pytest.mark.parametrize(
     ("room", "said"),
     [("variants", "variants"), ("variant=no-such", "There is no variant named “no-such”.")],
@@ -391,7 +375,6 @@ def test_a_link_to_the_variants_has_a_run_behind_it(
     expect(page.locator(".run-title")).to_contain_text("Six steps")
 
 
-@browsed
 def test_a_variant_is_chosen_where_an_unknown_one_was_asked_for(wide: Page) -> None:
     """What stood behind the list gives way to the run of the one that was chosen."""
     page = go(wide, "#variant=no-such")

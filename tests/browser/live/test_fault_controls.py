@@ -10,12 +10,8 @@ from collections.abc import Iterator, Sequence
 import pytest
 from playwright.sync_api import Browser, Page, expect
 
-from orchestrator.utils.paths import Places
-from orchestrator.web.live.backend import LabWorld
-from orchestrator.web.live.controller import LiveController
-from tests.benchmarks.feed_load import serving_desk
 from tests.support.thorough import THOROUGH
-from tests.support.web.faults import FAULTS, Fault, Step, missing, press
+from tests.support.web.faults import FAULTS, Fault, Step, missing, press, site
 from tests.support.web.page import settled, visiting
 from tests.support.web.sandbox import (
     answer,
@@ -31,6 +27,8 @@ from tests.support.web.sandbox import (
 )
 from tests.support.web.server import Listener, lab_web
 from tests.support.web.server import Page as Site
+
+__all__ = ["site"]
 
 pytestmark = [pytest.mark.timeout(600)]
 
@@ -54,15 +52,6 @@ def node(page: Page, name: str, state: str) -> None:
 
 
 # --- live -----------------------------------------------------------------------------
-
-
-@pytest.fixture(scope="module")
-def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
-    """A live run of three local processes."""
-    places = Places(tmp_path_factory.mktemp("home"))
-    with serving_desk(places.logs, LiveController(LabWorld(places, "local", 3))) as found:
-        assert found.post("live/begin", {})[0] == 200
-        yield found
 
 
 @pytest.fixture(scope="module")
@@ -109,7 +98,6 @@ def lines_of(site: Site, after: int, wanted: Sequence[Step]) -> None:
     raise AssertionError(f"the stream ended without {left}")
 
 
-@pytest.mark.browser
 @pytest.mark.parametrize("fault", LIVE, ids=lambda fault: fault.name)
 def test_live_each_button_posts_its_step_and_the_run_obeys(
     tab: Page, site: Site, fault: Fault
@@ -140,7 +128,6 @@ def test_live_each_button_posts_its_step_and_the_run_obeys(
         site.command(kill="n2")
 
 
-@pytest.mark.browser
 def test_live_what_is_done_to_the_disk_of_a_dead_node(
     browser: Browser, tmp_path_factory: pytest.TempPathFactory
 ) -> None:
@@ -174,19 +161,6 @@ def test_live_what_is_done_to_the_disk_of_a_dead_node(
             node(page, name, "down")
 
 
-def test_a_way_that_is_cut_once_keeps_nobody_from_coming_back(site: Site) -> None:
-    """Its link is ready at neither end, which nobody who starts, resumes or heals may wait for."""
-    cut = {"name": "one-way", "from": ["n1"], "to": ["n3"]}
-    site.command(cut_one_way=cut)
-    site.command(isolate="n3")
-    site.command(restart="n2")
-    site.command(pause="n3")
-    site.command(resume="n3")
-    site.command(heal=["isolate n3"])
-    assert [fault["name"] for fault in site.live()["faults"]] == ["one-way"]
-    assert site.command(heal="all")["sentence"].startswith("cut one way of n1 is over")
-
-
 # --- sandbox --------------------------------------------------------------------------
 
 
@@ -197,7 +171,6 @@ def shared(sandbox: Page) -> Iterator[Page]:
         yield page
 
 
-@pytest.mark.browser
 @pytest.mark.parametrize("fault", BY_KEYS, ids=lambda fault: fault.name)
 def test_in_the_sandbox_each_button_is_the_last_command_of_the_link(
     shared: Page, fault: Fault
@@ -221,7 +194,6 @@ def test_in_the_sandbox_each_button_is_the_last_command_of_the_link(
     assert missing(fault.shows, later) == []
 
 
-@pytest.mark.browser
 def test_in_the_sandbox_the_disk_of_a_dead_node_is_hurt(shared: Page) -> None:
     """By the keyboard: a byte of n2's is changed, and n3's is lost."""
     apple = {"propose": {"at": "n1", "value": "apple"}}
@@ -245,7 +217,6 @@ def test_in_the_sandbox_the_disk_of_a_dead_node_is_hurt(shared: Page) -> None:
         node(shared, name, "down")
 
 
-@pytest.mark.browser
 def test_in_the_sandbox_a_proposal_and_a_step_by_hand(shared: Page) -> None:
     """The two that no live fault is: what is proposed is learned; from then on nothing moves."""
     open_recipe(shared, recipe(seed=151))
@@ -265,7 +236,6 @@ def test_in_the_sandbox_a_proposal_and_a_step_by_hand(shared: Page) -> None:
     assert sorted(learned) == ["n1", "n2", "n3"]
 
 
-@pytest.mark.browser
 def test_disks_that_lie_and_a_power_loss_end_in_a_violation(shared: Page) -> None:
     """Each node said that it had synced; without their power a majority has forgotten apple."""
     apple = {"propose": {"at": "n1", "value": "apple"}}

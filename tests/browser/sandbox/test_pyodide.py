@@ -9,11 +9,10 @@ from playwright.sync_api import Browser, Page, Route
 
 from orchestrator.web.assets.core_archive import scenario_data
 from paxos.sandbox import run, whatif
-from tests.support.core.sandbox_recipes import MANY, PEAR, need_pyodide, recipe
+from tests.support.core.sandbox_recipes import ACCEPT, MANY, PEAR, need_pyodide, recipe
 from tests.support.thorough import THOROUGH
 from tests.support.web.page import hear
 from tests.support.web.server import serving
-from tests.unit.paxos.sandbox.test_repair import ACCEPT
 
 START = """
 async () => {

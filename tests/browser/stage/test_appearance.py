@@ -1,17 +1,12 @@
 """The look: colour for values only, one typeface, whole lines, and the verdict said once."""
 
-import re
-
 import pytest
 from playwright.sync_api import Page, Route, expect
 
-from tests.support.paths import ROOT
 from tests.support.web.page import Visit, awaited, in_both_themes, settled
 from tests.support.web.replay import reopened, shared
 
 __all__ = ["shared"]
-
-WEB = ROOT / "web"
 
 _COLOURED = """() => [...document.querySelectorAll("#page *")].filter(one => {
     const style = getComputedStyle(one);
@@ -34,13 +29,6 @@ _WRITTEN = """{
 """Keeps of each canvas whether its last text was written in Inter."""
 
 
-def test_each_variable_of_the_styles_is_set() -> None:
-    """A browser passes over one that is not, and says nothing."""
-    styles = "".join(one.read_text("utf-8") for one in [WEB / "style.css", *WEB.glob("*/*.css")])
-    assert set(re.findall(r"var\((--[\w-]+)", styles)) <= set(re.findall(r"(--[\w-]+):", styles))
-
-
-@pytest.mark.browser
 class TestInABrowser:
     @pytest.mark.parametrize("hash_", ["#story=partition&at=n1/1/42", "#tour=3"])
     def test_only_values_have_a_colour(self, shared: Page, hash_: str) -> None:

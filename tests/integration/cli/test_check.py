@@ -12,8 +12,8 @@ from click.testing import CliRunner
 from orchestrator.__main__ import app
 from paxos.checker import check_lines
 from paxos.events import encode
+from tests.support.core.checker_cases import GOOD
 from tests.support.core.log_builder import build
-from tests.unit.paxos.checker.test_planted_faults import GOOD
 
 PLAIN = b"".join(map(encode, build(GOOD)))
 

@@ -4,7 +4,6 @@ import os
 import shlex
 import subprocess
 import sys
-from urllib.parse import unquote
 
 import pytest
 from click.testing import CliRunner
@@ -22,6 +21,7 @@ from orchestrator.scenarios.files import (
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.resources import SCHEMA
 from paxos.scenario.schema import json_schema
+from tests.support.core.scenarios import schema_of
 
 TEXT = TEMPLATE.read_text("utf-8")
 
@@ -31,13 +31,6 @@ def path(tmp_path, monkeypatch):
     """Of a scenario in the folder that one stands in."""
     monkeypatch.chdir(tmp_path)
     return tmp_path / "mine.yaml"
-
-
-def schema_of(path):
-    """The file that the first line names."""
-    first = path.read_text("utf-8").splitlines()[0]
-    place = first.split("# yaml-language-server: $schema=")[1].removeprefix("file://")
-    return (path.parent / unquote(place)).resolve()
 
 
 def read(path, text, encoding="utf-8"):

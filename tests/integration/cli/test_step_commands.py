@@ -13,7 +13,6 @@ from pathlib import Path
 
 import pytest
 from click.shell_completion import ShellComplete
-from playwright.sync_api import expect
 
 from orchestrator.admin.live_client import LiveClient, holders, noted
 from orchestrator.cli.commands.steps import command_of, in_own_words, step_of
@@ -23,19 +22,10 @@ from orchestrator.utils.paths import HOME_VARIABLE, Places
 from paxos.scenario import Names, ScenarioError, read_step, verbs
 from paxos.scenario.verb import Place
 from tests.support.paths import ROOT
-from tests.support.terminal import ended, play_by_hand, terminal_in
-from tests.support.web.page import visiting
+from tests.support.terminal import UP, ended, play_by_hand, terminal, terminal_in
 from tests.support.web.server import Listener, lab_web
 
-UP = "up --world local --nodes 3"
-
-
-@pytest.fixture
-def terminal(tmp_path, monkeypatch):
-    """Nothing is up yet."""
-    monkeypatch.setenv("DOCKER_HOST", "unix:///nowhere/docker.sock")
-    with terminal_in(tmp_path) as found:
-        yield found
+__all__ = ["terminal"]
 
 
 @pytest.fixture(scope="module")
@@ -206,18 +196,6 @@ def test_a_page_commands_the_same_run_and_its_end_undoes_nothing(up):
         assert server.wait(240) == 0
         assert not server.stderr.read()
     assert "healed" in up.done("heal 'cut n1-n2'")
-
-
-@pytest.mark.browser
-def test_a_page_that_is_open_finds_the_run(terminal, browser):
-    """Without a click, and it hears of its end."""
-    with lab_web(terminal.home) as (site, _), visiting(browser, site.url) as visit:
-        page = visit(f"#live&token={site.token}")
-        expect(page.locator(".card.start")).to_contain_text("No Docker engine")
-        terminal.done(UP)
-        expect(page.locator(".run-bar .now")).to_be_visible()
-        terminal.done("down")
-        expect(page.locator(".card.ended")).to_be_visible()
 
 
 def test_a_run_that_the_page_began_is_commanded_too(terminal):

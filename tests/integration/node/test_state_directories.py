@@ -23,8 +23,8 @@ from paxos.storage import NotCommitted, StorageError, open_storage
 from paxos.storage.damage import corrupt
 from paxos.storage.formatting import prepare_directory
 from paxos.storage.records import FormatRecord
+from tests.support.core.disks import record
 from tests.support.interrupted_io import FAULTS, cut_off
-from tests.unit.paxos.storage.test_torn_writes import record
 
 LAB = "lab", (1, 2, 3)
 

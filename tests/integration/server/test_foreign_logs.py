@@ -31,8 +31,8 @@ from paxos.whatif.by_hand import NotByHand, scenario_of
 from paxos.whatif.moment import find_moment
 from paxos.whatif.present import reconstruct
 from tests.support.paths import DATA
+from tests.support.web.indexer import theirs
 from tests.support.web.nodejs import ask_node
-from tests.unit.orchestrator.test_index import theirs
 
 FIXTURES = DATA / "fixtures"
 RUN = FIXTURES / "whatif" / "local-late-proposer.jsonl"

@@ -4,45 +4,21 @@ import contextlib
 import http.client
 import http.server
 import json
-import threading
-from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
-from playwright.sync_api import Browser
-from starlette.datastructures import Headers
 
 from orchestrator.utils.command_hints import typed
 from orchestrator.web.files import PageError
 from orchestrator.web.live.controller import LiveController
-from orchestrator.web.security import BODY_LIMIT_BYTES, _is_foreign, host_name, policy_of, said
-from tests.benchmarks.feed_load import Simulated, serving_feed
+from orchestrator.web.security import BODY_LIMIT_BYTES, host_name, policy_of, said
+from tests.support.web.recorded_commands import commands, served, site
 from tests.support.web.server import Listener, Page, lab_web
 
+__all__ = ["commands", "served", "site"]
+
 KILL = {"kill": "n1"}
-
-
-@pytest.fixture(scope="module")
-def served(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Page, Simulated]]:
-    """A page whose live run notes what it is commanded."""
-    with serving_feed(tmp_path_factory.mktemp("feed"), 0, 100) as (site, run):
-        yield site, run
-
-
-@pytest.fixture
-def site(served: tuple[Page, Simulated]) -> Iterator[Page]:
-    """The page's server; a test ends with nothing commanded unless it says so."""
-    found, run = served
-    run.commands.clear()
-    yield found
-    run.commands.clear()
-
-
-@pytest.fixture
-def commands(served: tuple[Page, Simulated]) -> list[Any]:
-    """What was carried out."""
-    return served[1].commands
 
 
 def test_the_page_itself_may_command(site: Page, commands: list[Any]) -> None:
@@ -294,104 +270,3 @@ def test_without_a_world_nothing_can_be_begun(tmp_path: Path) -> None:
         assert site.post("live/end", {})[0] == 409
         assert site.get("live/events")[0] == 409
         assert site.get("runs.json")[0] == 200
-
-
-STRANGER = """<!doctype html><meta charset="utf-8"><title>a stranger's page</title>
-<form id="form" method="post" enctype="text/plain" action="{url}live/commands" target="frame">
-  <input name='{{"kill":"n1","x":"' value='"}}' /></form>
-<iframe name="frame"></iframe><img src="{url}live.json" /><iframe src="{url}"></iframe>"""
-
-POSTS = 5
-"""What of the following comes as a POST: two plain fetches, two beacons and the form."""
-ATTACK = """async (url) => {
-  const body = JSON.stringify({kill: "n1"});
-  const tried = [];
-  const attempt = async (name, options) => {
-    try {
-      const answer = await fetch(url + "live/commands", {method: "POST", body, ...options});
-      tried.push(name + " " + answer.type + " " + answer.status);
-    } catch (error) { tried.push(name + " refused"); }
-  };
-  await attempt("plain", {mode: "no-cors"});
-  await attempt("form-like", {mode: "no-cors", headers: {"Content-Type": "text/plain"}});
-  await attempt("json", {headers: {"Content-Type": "application/json"}});
-  await attempt("token", {headers: {"Content-Type": "application/json",
-                                    "X-Paxos-Lab-Token": "guessed"}});
-  await attempt("read", {method: "GET", body: undefined});
-  navigator.sendBeacon(url + "live/end", body);
-  navigator.sendBeacon(url + "live/commands", body);
-  document.getElementById("form").submit();
-  tried.push(await new Promise((resolve) => {
-    const source = new EventSource(url + "live/events");
-    source.onopen = () => resolve("stream opened");
-    source.onerror = () => { source.close(); resolve("stream refused"); };
-  }));
-  return tried;
-}"""
-
-
-class _Strange(http.server.BaseHTTPRequestHandler):
-    """Another site on this machine."""
-
-    body = b""
-
-    def do_GET(self) -> None:
-        """The one page of it."""
-        self.send_response(200)
-        self.send_header("Content-Type", "text/html")
-        self.end_headers()
-        self.wfile.write(self.body)
-
-    def log_message(self, *_: object) -> None:
-        """Say nothing."""
-
-
-@pytest.mark.browser
-@pytest.mark.parametrize("host", ["127.0.0.1", "localhost"])
-def test_a_strangers_page_in_the_same_browser_can_do_nothing(
-    site: Page, commands: list[Any], browser: Browser, host: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """Fetch, form, beacon, stream, picture and frame, from another port and another name."""
-    came: list[str] = []
-    more = threading.Condition()
-
-    def is_foreign(headers: Headers, method: str) -> bool:
-        found = _is_foreign(headers, method)
-        if found:
-            with more:
-                came.append(method)
-                more.notify_all()
-        return found
-
-    monkeypatch.setattr("orchestrator.web.security._is_foreign", is_foreign)
-
-    class Handler(_Strange):
-        body = STRANGER.format(url=site.url).encode()
-
-    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
-        thread = threading.Thread(target=server.serve_forever, daemon=True)
-        thread.start()
-        try:
-            opened = browser.new_page()
-            opened.goto(f"http://{host}:{server.server_port}/")
-            tried = opened.evaluate(ATTACK, site.url)
-            opened.wait_for_load_state("networkidle")
-            with more:
-                # Nobody tells when a beacon, or the form of a frame, has arrived.
-                assert more.wait_for(lambda: came.count("POST") >= POSTS, timeout=60), came
-            opened.close()
-        finally:
-            server.shutdown()
-            thread.join()
-    assert tried == [
-        "plain refused",
-        "form-like refused",
-        "json refused",
-        "token refused",
-        "read refused",
-        "stream refused",
-    ]
-    # They did come; those with a header asked first.
-    assert "OPTIONS" in came
-    assert commands == []
-    assert site.live()["state"] == "running"

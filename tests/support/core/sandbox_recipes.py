@@ -1,6 +1,9 @@
 """Recipes for the tests of the sandbox, in CPython and in the browser."""
 
+import inspect
+import json
 import os
+import textwrap
 from typing import Any
 
 import pytest
@@ -8,6 +11,8 @@ import pytest
 from orchestrator.web.assets.core_archive import scenario_data
 from orchestrator.web.assets.pyodide import pyodide_files
 from paxos import sandbox
+from paxos.events import Line
+from paxos.protocol import Acceptor
 from paxos.sandbox import run
 
 PEAR = {"propose": {"at": "n2", "value": "pear"}}
@@ -73,3 +78,11 @@ def need_pyodide() -> None:
         if os.environ.get("CI") == "true":
             pytest.fail(f"CI=true, and {found}", pytrace=False)
         pytest.skip(found)
+
+
+ACCEPT = textwrap.dedent(inspect.getsource(Acceptor.on_accept))
+
+
+def lines_of(result: dict[str, Any]) -> list[Line]:
+    """The lines of a run of the sandbox."""
+    return [json.loads(line) for line in result["lines"].splitlines()]

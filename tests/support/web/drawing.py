@@ -125,3 +125,6 @@ def long_run(count: int) -> list[Line]:
         world.propose(now_ms + 2, (instance + 1) % 5 + 1, f"other {instance}", instance=instance)
         world.run(now_ms + 60)
     return world.lines
+
+
+SVG = "{http://www.w3.org/2000/svg}"

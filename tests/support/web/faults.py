@@ -4,13 +4,19 @@ One table for both worlds that take commands: a live run and the sandbox have
 the same panel and read the same steps.
 """
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, Final
 
+import pytest
 from playwright.sync_api import Page, expect
 
+from orchestrator.utils.paths import Places
+from orchestrator.web.live.backend import LabWorld
+from orchestrator.web.live.controller import LiveController
 from paxos.events import Line
+from tests.benchmarks.feed_load import serving_desk
+from tests.support.web.server import Page as Site
 
 Step = dict[str, Any]
 Press = str | tuple[str, str]
@@ -264,3 +270,12 @@ def missing(wanted: Iterable[Step], lines: Iterable[Line]) -> list[Step]:
     """The descriptions that no line fits."""
     lines = list(lines)
     return [one for one in wanted if not any(holds(one, line) for line in lines)]
+
+
+@pytest.fixture(scope="module")
+def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
+    """A live run of three local processes."""
+    places = Places(tmp_path_factory.mktemp("home"))
+    with serving_desk(places.logs, LiveController(LabWorld(places, "local", 3))) as found:
+        assert found.post("live/begin", {})[0] == 200
+        yield found

@@ -6,7 +6,8 @@ import re
 from collections.abc import Callable, Iterator
 from typing import Any, Final, Literal
 
-from playwright.sync_api import Browser, BrowserContext, ConsoleMessage, Page, expect
+from playwright.sync_api import Browser, BrowserContext, ConsoleMessage, Locator, Page, expect
+from playwright.sync_api import Page as Tab
 
 from tests.support.paths import ROOT
 
@@ -286,3 +287,8 @@ def sight(page: Page) -> tuple[float, float]:
     settled(page)
     left, wide = page.evaluate("window.sight")
     return left, wide
+
+
+def node(page: Tab, name: str) -> Locator:
+    """A node of the ring."""
+    return page.locator(".ring .node", has_text=name)

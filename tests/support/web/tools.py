@@ -11,7 +11,7 @@ from typing import Any, Final
 from playwright.sync_api import Page, expect
 
 from paxos.checker import check_lines
-from paxos.events import Line
+from paxos.events import Line, encode
 from paxos.simulator import World
 from paxos.simulator.conditions import Conditions
 from tests.support.web.nodejs import ask_node
@@ -98,3 +98,37 @@ def follow(page: Page, what: str, at: str = "") -> None:
 def words(text: str | None) -> str:
     """A text as it reads, whatever white space its markup has."""
     return " ".join((text or "").split())
+
+
+def forked(kill: int) -> list[Line]:
+    """A run that is the same as its siblings until a node is killed in it."""
+    world = World(7)
+    world.propose(1, 1, "apple")
+    world.kill(5, kill)
+    world.propose(60, 5, "pear")
+    world.run(400)
+    return world.lines
+
+
+def later(lines: list[Line]) -> list[Line]:
+    """The same run on another day."""
+    return [{**line, "at_ns": line["at_ns"] + 86_400_000_000_000} for line in lines]
+
+
+def first_apart(one: list[Line], other: list[Line]) -> int:
+    """The first place at which two logs are not the same bytes."""
+    pairs = zip(map(encode, one), map(encode, other), strict=False)
+    return next(at for at, (left, right) in enumerate(pairs) if left != right)
+
+
+def found(lines: list[Line], query: str, **about: Any) -> list[list[str]]:
+    """What a query finds: of each match the lines that sent its messages."""
+    (answer,) = ask("find", lines=lines, texts=[query], **about)
+    assert answer["error"] is None, answer["error"]
+    hits: list[list[str]] = answer["hits"]
+    return hits
+
+
+def singles(lines: list[Line], query: str, **about: Any) -> list[str]:
+    """What a query of one message finds."""
+    return [name for (name,) in found(lines, query, **about)]

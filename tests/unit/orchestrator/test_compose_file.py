@@ -2,7 +2,6 @@
 
 import itertools
 import os
-import shutil
 import subprocess
 from copy import deepcopy
 from functools import cache
@@ -23,6 +22,9 @@ from orchestrator.backends.topology import (
     ComposeSettings,
     Layout,
 )
+from tests.support.docker_lab import layout
+
+__all__ = ["layout"]
 
 # What Compose v1.29 refuses or ignores, or Compose v2 warns of.
 FORBIDDEN_KEYS = {"version", "name", "include", "start_interval", "create_host_path"}
@@ -33,12 +35,6 @@ def parse(text: str) -> dict[str, Any]:
     document = YAML(typ="safe", pure=True).load(text)
     assert isinstance(document, dict)
     return document
-
-
-@pytest.fixture(params=NODE_COUNTS)
-def layout(request: pytest.FixtureRequest) -> Layout:
-    """The layout of each number of nodes in turn."""
-    return Layout(request.param)
 
 
 @pytest.fixture
@@ -320,22 +316,3 @@ def test_only_the_default_cluster_has_a_committed_file(tmp_path: Path) -> None:
     assert path == tmp_path / "state" / "compose" / "docker-compose.7.yml"
     context = parse(path.read_text(encoding="utf-8"))["services"]["n7"]["build"]["context"]
     assert (path.parent / context).resolve() == tmp_path
-
-
-@pytest.mark.docker
-def test_compose_itself_accepts_the_file(layout: Layout, root: Path) -> None:
-    """Whichever Compose this machine has reads the file without a complaint."""
-    path = compose_file(root, layout)
-    plugin = subprocess.run(
-        ["docker", "compose", "version"], capture_output=True, check=False, timeout=120
-    )
-    command = ["docker", "compose"] if plugin.returncode == 0 else ["docker-compose"]
-    assert shutil.which(command[0]), "no Compose is installed"
-    done = subprocess.run(
-        [*command, "--project-name", layout.project, "--file", str(path), "config", "--quiet"],
-        capture_output=True,
-        text=True,
-        check=False,
-        timeout=160,
-    )
-    assert (done.returncode, done.stdout, done.stderr) == (0, "", "")

@@ -33,17 +33,12 @@ from tests.support.core.big_log import log_lines
 from tests.support.core.log_builder import build
 from tests.support.paths import DATA
 from tests.support.thorough import THOROUGH
-from tests.support.web.nodejs import ask_node
-from tests.unit.web.test_reducer import samples, spoiled, walls
+from tests.support.web.indexer import page, theirs
+from tests.support.web.reducer import samples, spoiled, walls
 
 FIXTURES = sorted((DATA / "fixtures" / "fold").glob("*.jsonl"))
 SCRIPTS = sorted((DATA / "logs").glob("*.txt"))
 SEEDS = (3, 11, 15, 25, 59)
-
-
-def page(ask: str, **request: Any) -> Any:
-    """What the page's modules answer, run in Node."""
-    return ask_node("columns.mjs", {"ask": ask, **request})
 
 
 def odd() -> list[Line]:
@@ -90,14 +85,6 @@ LOGS = [
     pytest.param(walls(), id="walls"),
     pytest.param(list(log_lines(4_000 if THOROUGH else 1_500)), id="long"),
 ]
-
-
-def theirs(data: bytes, folder: Path, piece: int = 1 << 20, members: Any = None) -> bytes | str:
-    """The page's index of a log, or its sentence."""
-    (folder / "log").write_bytes(data)
-    request = {"from": str(folder / "log"), "to": str(folder / "index"), "piece": piece}
-    sentence = page("index", **request, members=members)
-    return str(sentence) if sentence is not None else (folder / "index").read_bytes()
 
 
 class TestTwins:

@@ -28,7 +28,7 @@ from paxos.protocol import ROLES, Roles
 from paxos.simulator import Conditions, World
 from paxos.simulator.fuzz import run_seed
 from paxos.variants import VARIANTS
-from tests.unit.paxos.checker.test_simulated_runs import rough_world
+from tests.support.core.random_faults import rough_world
 
 SEED = 11
 """Of a world with rivals, kills, refusals and long values."""

@@ -11,7 +11,7 @@ from orchestrator.__main__ import app
 from paxos.checker import OK
 from paxos.events import Line, encode, line_id
 from paxos.judging import judge_path
-from tests.unit.paxos.checker.test_simulated_runs import rough_world
+from tests.support.core.random_faults import rough_world
 
 SEED = 11
 

@@ -21,10 +21,10 @@ from paxos.checker.reader import collect
 from paxos.checker.why import KINDS
 from paxos.events import Line, LogFormatError, decode, line_id
 from paxos.simulator import World
+from tests.support.core.checker_cases import LOGS, head
 from tests.support.core.log_builder import build
 from tests.support.paths import DATA
 from tests.support.thorough import THOROUGH
-from tests.unit.paxos.checker.test_example_logs import LOGS, head
 
 FIXTURES = sorted((DATA / "fixtures" / "fold").glob("*.jsonl"))
 

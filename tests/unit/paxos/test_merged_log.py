@@ -14,7 +14,7 @@ from paxos.chance import Chance
 from paxos.checker import Run, check_lines, check_path, load_run, run_told
 from paxos.events import Line, LogFormatError, line_id
 from paxos.sandbox import judge, run, whatif
-from tests.support.core.sandbox_recipes import MANY, PEAR, played, recipe
+from tests.support.core.sandbox_recipes import MANY, PEAR, lines_of, played, recipe
 
 FIG = {"propose": {"at": "n1", "value": "fig"}}
 EMPTY = {"rest"}
@@ -29,11 +29,6 @@ def closing_name(line: Line) -> str:
     """The name of a closing line, as sentences have it."""
     assert line["event"] == "log_closed"
     return line_id(line)
-
-
-def lines_of(result: dict[str, Any]) -> list[Line]:
-    """The lines of a run of the sandbox."""
-    return [json.loads(line) for line in result["lines"].splitlines()]
 
 
 def saved(result: dict[str, Any], folder: Path) -> str:

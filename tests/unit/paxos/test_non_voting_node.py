@@ -35,14 +35,14 @@ from paxos.protocol import (
 )
 from paxos.scenario import parse
 from paxos.scenario.model import DiskFault, Failpoint, GateRule
-from paxos.simulator.faults import Faults, NotPossible
+from paxos.simulator.faults import NotPossible
 from paxos.simulator.fuzz import SOMETIMES, SOMETIMES_RECOVERED, find, run_seed
 from paxos.simulator.parts import Parts
 from paxos.simulator.player import play
 from paxos.simulator.shrink import reproduces
-from paxos.simulator.world import World
 from paxos.whatif import whatif
 from tests.support.core.protocol_cases import inputs
+from tests.support.core.recovery import lines_of, outcome_at_n3, recover, recovered, started
 
 PLANTED = pytest.mark.parametrize(
     ("roles", "rule"),
@@ -50,41 +50,6 @@ PLANTED = pytest.mark.parametrize(
     ids=["it votes", "it begins ballots"],
 )
 SMALL = Model(3, 1, 1, 1, 1, 1, whole_steps=True, recovered=1)
-
-
-def started(count=3, roles=ROLES):
-    """A world whose nodes run, and its faults."""
-    world = World(1, count, roles=roles)
-    world.run()
-    return world, Faults(world, {"fruit": 1})
-
-
-def recover(faults, name, hurt="lose"):
-    """Hurt the disk of a node that is down, replace it, and start the node."""
-    for fault in (hurt, "recover"):
-        faults.disk_fault(DiskFault(name, fault))
-    faults.start([name])
-
-
-def recovered(count=3, roles=ROLES):
-    """A world whose n3 has no vote, and its faults."""
-    world, faults = started(count, roles)
-    faults.kill(["n3"])
-    recover(faults, "n3")
-    world.run()
-    return world, faults
-
-
-def lines_of(world, node, event):
-    """A node's lines of one event."""
-    return [line for line in world.lines if (line["node"], line["event"]) == (node, event)]
-
-
-def outcome_at_n3(world):
-    """What a client of n3 is told."""
-    world.propose(0, 3, "apple")
-    world.run(10_000)
-    return lines_of(world, "n3", "propose_answered")[-1]["outcome"]
 
 
 def changing(kind, **fields):

@@ -3,12 +3,9 @@
 from typing import Any
 
 import pytest
-from playwright.sync_api import Page, expect
 
-from tests.support.web.lessons import EXHIBITS, go, stage
+from tests.support.web.lessons import EXHIBITS
 from tests.support.web.nodejs import ask_node
-from tests.support.web.page import awaited, choose
-from tests.support.web.sandbox import done, still
 
 PEAR = {"after": 400, "do": {"propose": {"name": "pear", "at": "n5", "value": "pear"}}}
 
@@ -62,43 +59,3 @@ def test_a_challenge_is_not_shown_beside_another_run() -> None:
         sandbox("binding"),
     )
     assert found["shown"] == [{"id": None, "field": ""}] * 8
-
-
-@pytest.mark.browser
-def test_your_turn_stays_in_sight_and_leads_back(sandbox: Page) -> None:
-    """It survives a command and a reload, is put away with a button, and leads to the exhibit."""
-    with still(sandbox) as page:
-        go(page, "#exhibit=two-phases.4")
-        text = stage(page).locator(".challenge p").first.inner_text()
-        assert text.startswith("Your turn:")
-        stage(page).locator("[data-learn=sandbox]").click()
-        card = page.get_by_role("region", name="Your turn")
-        expect(card).to_contain_text(text.removeprefix("Your turn:").strip())
-        expect(page.locator("#now-title")).to_contain_text("event 17 of")
-        expect(card).to_be_visible()
-        page.get_by_role("button", name="n1", exact=True).click()
-        page.get_by_role("button", name="Kill", exact=True).click()
-        done(page, "kill n1")
-        expect(card).to_be_visible()
-        awaited(page, "location.hash.includes('challenge=two-phases')")
-        page.reload()
-        expect(page.locator("#now-title")).to_be_visible(timeout=180_000)
-        expect(card).to_be_visible()
-        card.get_by_role("button", name="Back to the exhibit").click()
-        expect(stage(page).locator(".challenge")).to_be_visible()
-        expect(card).to_have_count(0)
-        choose(page, "A sandbox")
-        expect(card).to_be_visible()
-        card.get_by_role("button", name="Put the challenge away").click()
-        expect(card).to_have_count(0)
-
-
-@pytest.mark.browser
-def test_the_whole_run_of_a_last_caption_opens_without_the_caption(sandbox: Page) -> None:
-    """It begins at its start, where what the caption says has not happened yet."""
-    with still(sandbox) as page:
-        go(page, "#exhibit=degradation.3")
-        stage(page).get_by_role("button", name="See the whole run").click()
-        expect(stage(page)).to_have_count(0)
-        expect(page.locator("#now-title")).to_contain_text("event 1 of")
-        expect(page.locator(".lit")).to_have_count(0)

@@ -1,53 +1,26 @@
 """Two runs side by side: which lines match, where they first differ, what came of it."""
 
 import json
-import re
-from collections.abc import Callable, Iterator
-from pathlib import Path
 
-import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from playwright.sync_api import Browser, Page, expect
 
 from orchestrator.web.assets.stories import story_files
-from paxos.events import Line, encode, narrate
-from paxos.simulator import World
-from tests.support.web.accessibility import assert_accessible
-from tests.support.web.page import VIEWPORT, awaited, choose, drop, visiting
-from tests.support.web.server import recorded, write_run
-from tests.support.web.tools import BROKEN, LATE, PARTITION, ask, served, simulated, write_runs
-
-ONE = "20260105-one"
-OTHER = "20260106-other"
-LATER = "20260107-later"
-
-
-def forked(kill: int) -> list[Line]:
-    """A run that is the same as its siblings until a node is killed in it."""
-    world = World(7)
-    world.propose(1, 1, "apple")
-    world.kill(5, kill)
-    world.propose(60, 5, "pear")
-    world.run(400)
-    return world.lines
+from paxos.events import Line, narrate
+from tests.support.web.server import recorded
+from tests.support.web.tools import (
+    ask,
+    first_apart,
+    forked,
+    later,
+    simulated,
+)
 
 
 def story(name: str) -> list[Line]:
     """The log of a story."""
     text = story_files(name)["events.jsonl"].decode("utf-8")
     return [json.loads(row) for row in text.splitlines()]
-
-
-def later(lines: list[Line]) -> list[Line]:
-    """The same run on another day."""
-    return [{**line, "at_ns": line["at_ns"] + 86_400_000_000_000} for line in lines]
-
-
-def first_apart(one: list[Line], other: list[Line]) -> int:
-    """The first place at which two logs are not the same bytes."""
-    pairs = zip(map(encode, one), map(encode, other), strict=False)
-    return next(at for at, (left, right) in enumerate(pairs) if left != right)
 
 
 def is_alignment(a: list[str], b: list[str], rows: list[list[int]]) -> bool:
@@ -241,213 +214,6 @@ class TestMatching:
         wish = next(line for line in lines if line["event"] == "propose_received")
         assert float(figures["From the first wish to the choice"].split()[0]) > 0
         assert wish["at_ns"] > lines[0]["at_ns"]
-
-
-@pytest.fixture(scope="module")
-def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
-    """The page, with two forks of one run and the first of them on another day."""
-    logs = tmp_path_factory.mktemp("logs")
-    write_runs(logs)
-    write_run(logs, ONE, forked(3), title="n3 killed")
-    write_run(logs, OTHER, forked(4), title="n4 is killed")
-    write_run(logs, LATER, later(forked(3)), title="n3 is killed, later")
-    with served(logs) as url:
-        yield url
-
-
-@pytest.fixture(scope="module")
-def opened(browser: Browser, address: str) -> Iterator[Page]:
-    """A page for whoever compares runs of their own; a size is changed back."""
-    with visiting(browser, address) as open_page:
-        yield open_page(f"#run={ONE}", reduced_motion="reduce")
-
-
-def follow(page: Page, hash_: str) -> Page:
-    """The page once it has followed a link, with no comparison left from before."""
-    if page.locator(".sheet").count():
-        page.locator(".sheet > .close").click()
-    expect(page.locator(".compare")).to_have_count(0)
-    page.evaluate("hash => { location.hash = hash; }", hash_)
-    return page
-
-
-def compared(page: Page, a: str = f"run:{ONE}", b: str = f"run:{OTHER}") -> Page:
-    """The page with two runs side by side, at their first difference."""
-    follow(page, f"#compare={a},{b}")
-    expect(page.locator(".compare-told")).to_be_visible()
-    first = page.get_by_role("button", name="First difference")
-    # Two that were compared before stand where they were left.
-    if first.is_enabled():
-        first.press("Enter")
-    return page
-
-
-def row(page: Page) -> int:
-    """Where the cursor stands."""
-    return int(page.get_by_role("slider", name="Line", exact=True).input_value())
-
-
-@pytest.mark.browser
-class TestPage:
-    def test_a_link_opens_both_at_their_first_difference(self, visit: Callable[..., Page]) -> None:
-        """It is told in a sentence, and marked by the cursor in both."""
-        page = visit(f"#compare=run:{ONE},run:{OTHER}")
-        first = first_apart(forked(3), forked(4))
-        expect(page.locator(".compare-told")).to_contain_text(
-            f"The first {first} lines are the same."
-        )
-        expect(page.locator(".compare-told")).to_contain_text("n3 killed")
-        expect(page.locator(".compare-told")).to_contain_text("n4 killed")
-        assert row(page) == first
-        expect(page.locator(".compare-here.differs")).to_have_count(2)
-        expect(page).to_have_url(re.compile(f"#compare=run:{ONE},run:{OTHER}$"))
-        # Behind the sheet stands the first of the two.
-        page.get_by_role("button", name="Close").click()
-        expect(page).to_have_url(re.compile(f"#run={ONE}"))
-        expect(page.locator(".sentence")).to_be_visible()
-
-    def test_a_sentence_that_both_say_is_said_once_with_what_differs(self, opened: Page) -> None:
-        """The pair of the tour's end: the same promises, and another value that is pushed."""
-        page = compared(opened, "story:tour", "story:tour--ignore-accepted")
-        told = page.locator(".compare-told")
-        expect(told).to_contain_text("Both runs then say: “n5 has promises of 3.n5")
-        pushes = "what the proposer pushes then"
-        pair = f"{pushes}: “apple at 3.n5” in the first, “pear at 3.n5” in the second."
-        expect(told).to_contain_text(f"but they differ: {pair}")
-        here = page.locator(".compare-here.differs strong")
-        expect(here).to_have_text([f"({pushes}: apple at 3.n5)", f"({pushes}: pear at 3.n5)"])
-        expect(told).not_to_contain_text("The first run then says")
-
-    def test_next_and_previous_go_from_difference_to_difference(self, opened: Page) -> None:
-        """By buttons, which the keyboard reaches."""
-        page = compared(opened)
-        begins = [hunk["from"] for hunk in ask("compare", a=forked(3), b=forked(4))["hunks"]]
-        assert len(begins) > 2
-        for begin in begins[1:3]:
-            page.get_by_role("button", name="Next difference").press("Enter")
-            expect(page.get_by_role("slider", name="Line", exact=True)).to_have_value(str(begin))
-        page.get_by_role("button", name="Previous difference").press("Enter")
-        expect(page.get_by_role("slider", name="Line", exact=True)).to_have_value(str(begins[1]))
-        page.get_by_role("button", name="First difference").press("Enter")
-        expect(page.get_by_role("slider", name="Line", exact=True)).to_have_value(str(begins[0]))
-
-    def test_one_cursor_moves_in_both(self, opened: Page) -> None:
-        """By the slider's keys, by its buttons, and by a click on either view."""
-        page = compared(opened)
-        begin = row(page)
-        slider = page.get_by_role("slider", name="Line", exact=True)
-        slider.press("ArrowLeft")
-        expect(slider).to_have_value(str(begin - 1))
-        expect(page.locator(".compare-here.differs")).to_have_count(0)
-        texts = page.locator(".compare-here").all_inner_texts()
-        assert texts[0] == texts[1]
-        page.get_by_role("button", name="Step on").click()
-        expect(slider).to_have_value(str(begin))
-        canvas = page.locator("#compare-b")
-        canvas.click(position={"x": 200, "y": 100})
-        expect(slider).not_to_have_value(str(begin))
-
-    def test_both_views_are_drawn_and_the_wheel_and_a_drag_move_both(self, opened: Page) -> None:
-        """What is drawn changes in both together."""
-        page = compared(opened)
-
-        def pictures() -> list[str]:
-            page.evaluate(
-                "new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done)))"
-            )
-            # Both of one moment: something may be drawn between two looks.
-            found: list[str] = page.evaluate(
-                "['a', 'b'].map(one => document.getElementById(`compare-${one}`).toDataURL())"
-            )
-            return found
-
-        before = pictures()
-        assert before[0] != before[1]
-        assert all(len(picture) > 5_000 for picture in before)
-        for _ in range(4):
-            page.locator(".compare").get_by_role("button", name="Zoom in").click()
-        zoomed = pictures()
-        assert all(one != other for one, other in zip(before, zoomed, strict=True))
-        box = page.locator("#compare-a").bounding_box()
-        assert box is not None
-        page.mouse.move(box["x"] + 500, box["y"] + 100)
-        page.mouse.down()
-        page.mouse.move(box["x"] + 300, box["y"] + 100, steps=4)
-        page.mouse.up()
-        dragged = pictures()
-        assert all(one != other for one, other in zip(zoomed, dragged, strict=True))
-        page.keyboard.down("Control")
-        page.mouse.wheel(0, -300)
-        page.keyboard.up("Control")
-        # The wheel is told to the page at some frame, not at once.
-        turned = next((now for now in (pictures() for _ in range(60)) if now != dragged), dragged)
-        assert all(one != other for one, other in zip(dragged, turned, strict=True))
-
-    def test_the_notion_of_a_difference_is_said_and_can_be_changed(self, opened: Page) -> None:
-        """The same run on another day: nothing, until times count."""
-        page = compared(opened, b=f"run:{LATER}")
-        expect(page.locator(".compare-told")).to_contain_text("No difference")
-        expect(page.locator(".compare-notions")).to_contain_text("differ only in times")
-        page.get_by_label("Count differences of time, too").check()
-        expect(page.locator(".compare-told")).to_contain_text("differ from the first line on")
-        expect(page.locator(".compare-notions")).to_contain_text("when their bytes are")
-        expect(page).to_have_url(re.compile("&exact=1$"))
-
-    def test_figures_and_verdicts_stand_side_by_side(self, opened: Page) -> None:
-        """What differs is marked with a sign, not with weight alone."""
-        page = compared(opened, f"run:{BROKEN}", f"run:{LATE}")
-        table = page.locator(".compare-figures")
-        verdict = table.get_by_role("row", name="Verdict")
-        expect(verdict).to_contain_text("violated")
-        expect(verdict).to_contain_text("unknown")
-        expect(verdict.get_by_role("img", name="differs")).to_be_visible()
-        expect(table.get_by_role("row", name="Broken")).to_contain_text("R4")
-
-    def test_two_runs_are_chosen_from_the_lists(self, opened: Page) -> None:
-        """What is shown, a run, a story; then swapped."""
-        page = follow(opened, f"#run={ONE}")
-        choose(page, "Compare")
-        page.get_by_label("First run", exact=True).select_option("shown:")
-        expect(page.get_by_label("First run", exact=True)).to_have_value(f"run:{ONE}")
-        page.get_by_label("Second run", exact=True).select_option(f"run:{OTHER}")
-        expect(page.locator(".compare-told")).to_contain_text("n4 killed")
-        page.get_by_role("button", name="Swap").click()
-        expect(page.get_by_label("First run", exact=True)).to_have_value(f"run:{OTHER}")
-        page.get_by_label("Second run", exact=True).select_option("story:basic")
-        expect(page.locator("#compare-title-b")).to_contain_text("Second run")
-        expect(page.get_by_label("Second run", exact=True)).to_have_value("story:basic")
-
-    def test_a_file_is_put_beside_a_run(self, opened: Page, tmp_path: Path) -> None:
-        """Picked or dropped; a foreign one gets a sentence and changes nothing."""
-        path = tmp_path / "fork.jsonl"
-        path.write_bytes(b"".join(map(encode, forked(4))))
-        page = follow(opened, f"#run={ONE}")
-        choose(page, "Compare")
-        page.get_by_label("First run", exact=True).select_option("shown:")
-        picked = page.get_by_label("Second run: pick a log (.jsonl)")
-        expect(picked).to_have_attribute("accept", re.compile(r"\.gz"))
-        picked.set_input_files(path)
-        expect(page.locator(".compare-told")).to_contain_text("n4 killed")
-        drop(page, {"foreign.jsonl": "no log\n"}, on=".compare")
-        expect(page.locator(".compare .bad")).to_contain_text("foreign.jsonl is no log")
-        expect(page.locator(".compare-told")).to_contain_text("n4 killed")
-
-    def test_a_link_to_nothing_says_so(self, visit: Callable[..., Page]) -> None:
-        """A sentence, not a blank sheet."""
-        page = visit("#compare=run:nothing")
-        expect(page.locator(".compare .bad")).to_contain_text("names no two runs")
-        follow(page, f"#compare=run:{ONE},run:gone")
-        expect(page.locator(".compare .bad")).to_contain_text("gone")
-
-    @pytest.mark.parametrize("width", [1360, 390])
-    def test_axe_finds_nothing_and_nothing_sticks_out(self, opened: Page, width: int) -> None:
-        """In light and dark, at the width of a phone, too."""
-        page = compared(opened, f"run:{PARTITION}", f"run:{LATE}")
-        page.set_viewport_size({"width": width, "height": 844})
-        awaited(page, f"innerWidth === {width}")
-        assert_accessible(page)
-        assert page.evaluate("document.documentElement.scrollWidth") <= width
-        page.set_viewport_size({"width": VIEWPORT["width"], "height": VIEWPORT["height"]})
 
 
 def test_the_helper_makes_runs_that_agree_at_first() -> None:

@@ -4,33 +4,11 @@ Of a live run only the newest lines stay as they are; older ones lie packed in
 the page (``web/log/shelf.js``). Of a long recorded run the server has them.
 """
 
-import json
-from pathlib import Path
 from typing import Any
 
 import pytest
-from playwright.sync_api import Browser, expect
-from playwright.sync_api import Page as Tab
 
-from paxos.events import Line, line_id, narrate
-from tests.benchmarks.feed_load import serving_feed
-from tests.support.core.big_log import log_lines
-from tests.support.thorough import THOROUGH
-from tests.support.web.accessibility import assert_clean
 from tests.support.web.nodejs import ask_node
-from tests.support.web.page import hear, visiting
-from tests.support.web.server import serving, write_run
-
-# A test can end the stream.
-STREAM_AT_HAND = """
-    window.EventSource = class extends EventSource {
-        constructor(...settings) {
-            super(...settings);
-            window.stream = this;
-        }
-    };
-"""
-
 
 TEXTS = [f"{'so ' * 4_000}{number} ä\n" for number in range(6)]
 
@@ -76,106 +54,3 @@ class TestShelf:
     def test_what_could_not_be_had_is_asked_for_again(self) -> None:
         """A server that was away for a moment."""
         assert page("again", worker="works") == ["Nobody answers.", 1]
-
-
-COUNT = 34_000
-"""More than stays as it is: 32 chunks of 1,024 lines and the one that is being filled."""
-
-LATER = 5_000
-"""An old line that lies some chunks after the first."""
-
-RUN = "20260101-long"
-
-
-@pytest.fixture(scope="module")
-def lines(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """Where simulated lines are kept between tests."""
-    return tmp_path_factory.mktemp("lines")
-
-
-def cut(tab: Tab) -> None:
-    """End the connection. A browser that is set offline keeps the streams that are open."""
-    tab.context.set_offline(True)
-    tab.evaluate(
-        "() => { window.stream.close(); window.stream.dispatchEvent(new Event('error')); }"
-    )
-    expect(tab.locator(".run-bar .now")).to_have_count(0)
-
-
-def without_worker(tab: Tab) -> None:
-    """Whatever packs the old lines does not even start."""
-    tab.route("**/shelf_worker.js", lambda route: route.abort())
-
-
-@pytest.mark.browser
-@pytest.mark.parametrize("packed", [True, False] if THOROUGH else [True])
-def test_an_old_line_of_a_live_run_tells_what_it_did_and_why(
-    browser: Browser, lines: Path, packed: bool
-) -> None:
-    """Scrubbed back to it, it comes back from the shelf: nothing is asked of the server."""
-    complaints: list[str] = []
-    with (
-        serving_feed(lines, 0, COUNT) as (site, feed),
-        # A browser writes each try without a network to its console, and a worker that is missing.
-        visiting(browser, site.url, complains=False) as visit,
-    ):
-        rows = (lines / f"simulated-{COUNT}.jsonl").read_text("utf-8").splitlines()
-        told: list[Line] = [json.loads(row) for row in rows[: LATER + 1]]
-        events = [line["event"] for line in told[:400]]
-        proof, at = events.index("promise_received"), events.index("accept_sent")
-        why: dict[str, Any] = {"line": line_id(told[at]), "kind": "pushes", "sentence": "So it is."}
-        why["events"] = [line_id(told[proof])]
-        feed.bring(COUNT - 1)
-
-        def prepare(tab: Tab) -> None:
-            tab.add_init_script(STREAM_AT_HAND)
-            if not packed:
-                without_worker(tab)
-            hear(tab.context, complaints)
-
-        tab = visit("#live", prepare=prepare)
-        expect(tab.locator(".run-bar")).to_contain_text(f"{COUNT - 1:,} events")
-        feed.live.judged["why"] = json.dumps({"v": 1, "whys": [why]}).encode()
-        feed.bring(1)
-        expect(tab.locator(".run-bar")).to_contain_text(f"{COUNT:,} events")
-        tab.locator(".controls input[type=range]").fill(str(at))
-        expect(tab.locator(".happening h2")).to_contain_text(f"{at + 1} of")
-        expect(tab.locator(".sentence")).to_have_text(narrate(told[at]))
-        expect(tab.locator(".whys")).to_contain_text("So it is.")
-        # The way to the proof is in the page, too.
-        tab.locator(".whys button").first.click()
-        expect(tab.locator(".sentence")).to_have_text(narrate(told[proof]))
-        assert complaints == [] or not packed
-        cut(tab)
-        # It lies in a part that nobody has asked for yet.
-        tab.locator(".controls input[type=range]").fill(str(LATER))
-        expect(tab.locator(".happening h2")).to_contain_text(f"{LATER + 1:,} of")
-        expect(tab.locator(".sentence")).to_have_text(narrate(told[LATER]))
-        expect(tab.locator(".card.notice", has_text="without their details")).to_have_count(0)
-
-
-@pytest.mark.browser
-def test_the_page_says_that_lines_cannot_be_had_and_tries_again(
-    browser: Browser, tmp_path: Path
-) -> None:
-    """The server of a long run is gone for a while; what the index knows is shown meanwhile."""
-    told = list(log_lines(25_000))
-    write_run(tmp_path, RUN, told, title="A long one")
-
-    def only_the_beginning(route):
-        is_first = route.request.headers.get("range", "").startswith("bytes=0-")
-        return route.continue_() if is_first else route.abort()
-
-    with serving(tmp_path) as address, visiting(browser, address, complains=False) as visit:
-        # From the start, or it may have fetched the last lines already.
-        tab = visit(
-            f"#run={RUN}", prepare=lambda new: new.route("**/events.jsonl", only_the_beginning)
-        )
-        expect(tab.locator(".happening h2")).to_contain_text("of 25,000")
-        tab.keyboard.press("End")
-        trouble = tab.locator(".card.notice", has_text="without their details")
-        expect(trouble).to_be_visible()
-        assert_clean(tab, "light")
-        tab.unroute("**/events.jsonl")
-        expect(trouble).to_have_count(0)
-        expect(tab.locator(".sentence")).to_have_text(narrate(told[-1]))

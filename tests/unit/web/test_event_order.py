@@ -2,77 +2,18 @@
 
 import itertools
 import json
-import random
-from collections.abc import Callable
-from pathlib import Path
 from typing import Any
 
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from playwright.sync_api import Page, expect
 
-from orchestrator.harness.session import Session
 from orchestrator.results.journal import NODE as LAB
-from orchestrator.scenarios.files import FOLDER, read_scenario
-from orchestrator.utils.paths import Places
-from orchestrator.web.assets.stories import story_files
 from paxos.checker.order import merge
-from paxos.events import Line, decode, encode, line_id
+from paxos.events import Line, line_id
 from paxos.simulator.fuzz import run_seed
-from tests.support.shifted_clock import nodes_shifted
+from tests.support.web.event_order import PATIENCE_MS, STORY, line, mixed, named, page_merged, shown
 from tests.support.web.nodejs import ask_node
-from tests.support.web.page import drop
-
-STORY = [decode(row) for row in story_files("partition")["events.jsonl"].splitlines()]
-PATIENCE_MS = 800
-
-
-def shown(*moments: list[Line], ends: bool = False) -> list[list[Line]]:
-    """What is shown when so many lines arrive at each moment, one millisecond after the other.
-
-    Args:
-        moments: what arrives at each.
-        ends: whether nothing comes after the last.
-    """
-    asked: list[dict[str, Any]] = [{"at": at, "lines": lines} for at, lines in enumerate(moments)]
-    if ends:
-        asked[-1]["at"] = None
-    found: list[list[Line]] = ask_node("order.mjs", asked)
-    return found
-
-
-def line(node: str, seq: int, at_ns: int, **more: Any) -> Line:
-    """Some line."""
-    return {"node": node, "incarnation": 1, "seq": seq, "at_ns": at_ns, **more}
-
-
-def named(lines: list[Line]) -> list[str]:
-    """The lines' names."""
-    return [f"{line['node']}/{line['seq']}" for line in lines]
-
-
-def mixed(lines: list[Line]) -> list[Line]:
-    """The same in another order."""
-    return random.Random(7).sample(lines, len(lines))
-
-
-def page_merged(lines: list[Line]) -> list[str]:
-    """The names of lines in the page's order."""
-    rows = [encode(line).decode().rstrip("\n") for line in lines]
-    return [line_id(lines[place]) for place in ask_node("order.mjs", {"rows": rows})]
-
-
-@pytest.fixture(scope="module")
-def real_run(tmp_path_factory: pytest.TempPathFactory) -> list[Line]:
-    """The merged log of local processes whose clocks were set back by ten seconds."""
-    session = Session(Places(tmp_path_factory.mktemp("lab")), silent=True)
-    with nodes_shifted(0, -10, after=40):
-        try:
-            folder = session.play(read_scenario(FOLDER / "partition.yaml"), "local", 5).folder
-        finally:
-            session.close()
-    return [decode(row) for row in Path(folder, "events.jsonl").read_bytes().splitlines()]
 
 
 class TestTwins:
@@ -83,22 +24,6 @@ class TestTwins:
         """In virtual time, where many lines share one."""
         lines = list(run_seed(seed).lines)
         assert page_merged(mixed(lines)) == [line_id(one) for one in merge(lines)]
-
-    @pytest.mark.parametrize("off_s", [0, 0.05, -0.05, 30, -30, 1800, -1800])
-    @pytest.mark.parametrize("of", ["all", "n2"])
-    def test_a_real_log_is_merged_alike_whatever_its_nodes_clocks_say(
-        self, real_run: list[Line], off_s: float, of: str
-    ) -> None:
-        """Lines that lie less than a microsecond apart, too: a double can't tell them."""
-        lines = [
-            {**one, "at_ns": one["at_ns"] + int(off_s * 1e9)}
-            if one["node"] == of or (of == "all" and one["node"] != LAB)
-            else one
-            for one in real_run
-        ]
-        near = [{**one, "at_ns": lines[0]["at_ns"] + one["at_ns"] % 200} for one in lines]
-        for log in (lines, near):
-            assert page_merged(mixed(log)) == [line_id(one) for one in merge(log)]
 
     @settings(max_examples=150, deadline=None)
     @given(st.data())
@@ -234,19 +159,3 @@ def test_a_clock_that_is_set_back_does_not_turn_a_node_s_lines_round() -> None:
     """Its own order is the surer one."""
     lines = [line("n1", 1, 10), line("n1", 2, 3), line("n2", 1, 5), line("n1", 3, 12)]
     assert [named(part) for part in shown(lines)] == [["n2/1", "n1/1", "n1/2", "n1/3"]]
-
-
-@pytest.mark.browser
-def test_a_node_whose_clock_is_behind_learns_no_sooner(visit: Callable[..., Page]) -> None:
-    """It learns from a message, which was not there before it was sent."""
-    rows = [
-        {**line, "at_ns": line["at_ns"] - 5_000_000_000} if line["node"] == "n4" else line
-        for line in STORY
-    ]
-    page = visit("#story=basic")
-    drop(page, {"mine.jsonl": b"".join(map(encode, rows)).decode()})
-    expect(page.locator("#now-title")).to_contain_text(f"of {len(rows)}")
-    page.keyboard.press("End")
-    expect(page.locator(".choice")).to_contain_text("+843 ms")
-    expect(page.locator(".choice")).not_to_contain_text("by the clocks")
-    expect(page.locator(".choice .bad")).to_have_count(0)

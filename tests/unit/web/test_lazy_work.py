@@ -5,22 +5,15 @@ How quick it is tests/benchmarks/web_ui.py measures; here stands what that rests
 
 import asyncio
 import socket
-from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 from typing import Any
 
 import pytest
-from playwright.sync_api import Browser
 
 from orchestrator.web.serve import listening
 from tests.support.core.big_log import log_lines
 from tests.support.thorough import THOROUGH
-from tests.support.web.page import Visit, awaited, visiting
-from tests.support.web.server import recorded, serving, write_run
-from tests.unit.orchestrator.test_index import page
-
-RUN = "20260101-short"
+from tests.support.web.indexer import page
 
 
 def panels(*frames: dict[str, Any]) -> list[str]:
@@ -89,43 +82,3 @@ def test_small_answers_are_sent_at_once() -> None:
     # In a thread of its own: a browser's loop runs in this one.
     with listening(0) as (listener, _), ThreadPoolExecutor(1) as pool:
         assert pool.submit(asyncio.run, accepted(listener.dup())).result() != 0
-
-
-@pytest.fixture
-def visit(browser: Browser, tmp_path: Path) -> Iterator[Visit]:
-    """The page with one short run."""
-    write_run(tmp_path, RUN, recorded("local-partition"), title="Three here, two there")
-    with serving(tmp_path) as address, visiting(browser, address) as visit:
-        yield visit
-
-
-_SHELVED = """async () => {
-  const { shelf } = await import("./log/shelf.js");
-  const texts = Array.from({ length: 3 }, (_, run) => `${"so ".repeat(40_000)}${run} ä\\n`);
-  const shelves = [shelf(), shelf()];
-  texts.forEach((text, number) => shelves[number % 2].put(number, text));
-  const at_once = await shelves[0].get(2);
-  while (shelves.some((one) => one.waitingCount() > 0)) await new Promise(requestAnimationFrame);
-  const packed = await Promise.all(texts.map((_, number) => shelves[number % 2].get(number)));
-  const twice = await Promise.all([shelves[0].get(2), shelves[0].get(2)]);
-  const same = twice.every((text) => text === texts[2]);
-  return [at_once === texts[2], packed.every((text, number) => text === texts[number]), same];
-}"""
-
-
-@pytest.mark.browser
-def test_the_text_of_old_lines_lies_packed(visit: Visit) -> None:
-    """It can be had before the worker has packed it, and after, of several runs, and nothing else."""
-    tab = visit(f"#run={RUN}")
-    assert tab.evaluate(_SHELVED) == [True, True, True]
-
-
-@pytest.mark.browser
-def test_the_page_marks_when_a_run_stands_there_first(visit: Visit) -> None:
-    """The measure of how soon something can be seen; to move in the run is no new run."""
-    tab = visit(f"#run={RUN}")
-    marks = "performance.getEntriesByName('run drawn').length"
-    awaited(tab, f"{marks} === 1")
-    tab.keyboard.press("End")
-    awaited(tab, "location.hash.includes('at=')")
-    assert tab.evaluate(marks) == 1

@@ -1,46 +1,17 @@
 """A log that lacks lines is shown, and the page says at its top that it lacks them."""
 
-import json
-from collections.abc import Callable
 from typing import Any
 
-import pytest
-from playwright.sync_api import Page, expect
-
-from orchestrator.web.assets.stories import stories_json, story_files
+from orchestrator.web.assets.stories import stories_json
 from tests.support.thorough import THOROUGH
+from tests.support.web.log_gaps import Row, named, story, text, without
 from tests.support.web.nodejs import ask_node
-from tests.support.web.page import drop
-
-Row = dict[str, Any]
-
-
-def story(name: str) -> list[Row]:
-    """The log of a story."""
-    return [json.loads(row) for row in story_files(name)["events.jsonl"].splitlines()]
-
-
-def named(row: Row) -> str:
-    """The name of a line."""
-    return f"{row['node']}/{row['incarnation']}/{row['seq']}"
-
-
-def text(rows: list[Row]) -> str:
-    """The bytes of a log."""
-    return "".join(json.dumps(row) + "\n" for row in rows)
 
 
 def notices(*logs: list[Row]) -> list[str | None]:
     """What the page says at its top about each."""
     found: list[str | None] = ask_node("gaps.mjs", [text(log) for log in logs])
     return found
-
-
-def without(rows: list[Row], *names: str) -> list[Row]:
-    """The log without some of its lines."""
-    left = [row for row in rows if named(row) not in names]
-    assert len(left) == len(rows) - len(names)
-    return left
 
 
 def test_a_whole_log_is_said_nothing_about() -> None:
@@ -126,14 +97,3 @@ def test_a_strangers_closing_line_may_say_anything() -> None:
     for pieces in strange:
         changed = [*rows[:close], {**rows[close], "pieces": pieces}, *rows[close + 1 :]]
         assert notices(changed) == [None]
-
-
-@pytest.mark.browser
-def test_a_dropped_log_with_a_hole_says_so_at_its_top(visit: Callable[..., Page]) -> None:
-    """It is opened all the same."""
-    page = visit("#story=basic")
-    rows = story("partition")
-    own = [named(row) for row in rows if row["node"] == "n3"]
-    drop(page, {"mine.jsonl": text(without(rows, *own[5:8]))})
-    expect(page.locator(".notice")).to_contain_text("3 lines of this log are missing")
-    expect(page.locator("#now-title")).to_contain_text(f"of {len(rows) - 3}")

@@ -1,6 +1,6 @@
 """A live run one of whose nodes' lines are lost for good: the others' are shown all the same."""
 
-from tests.unit.web.test_event_order import PATIENCE_MS, line, named, shown
+from tests.support.web.event_order import PATIENCE_MS, line, named, shown
 
 
 def test_lines_that_have_waited_as_long_are_given_up_together() -> None:

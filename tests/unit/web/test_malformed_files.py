@@ -1,58 +1,22 @@
 """Odd files: whatever stands in them the page shows, or says in a sentence, and blames the right one."""
 
 import base64
-import gzip
 import json
-from collections.abc import Callable
-from pathlib import Path
-from typing import Any, Final
+from typing import Any
 
 import pytest
-from playwright.sync_api import Page, expect
 
 from orchestrator.results.index.file import encode_columns
-from orchestrator.web.assets.stories import story_files
-from paxos.events import Line, decode, encode, line_id
+from paxos.events import decode, encode, line_id
+from tests.support.core.log_formats import FORMS, OTHERS, PLAIN
 from tests.support.web.drawing import long_run
+from tests.support.web.malformed_logs import LINES, ODD, text_of, with_proposer
 from tests.support.web.nodejs import ask_node
-from tests.support.web.page import choose, drop
-from tests.unit.paxos.checker.test_input_formats import FORMS, OTHERS, PLAIN
-
-LINES: Final = [decode(row) for row in story_files("basic")["events.jsonl"].splitlines()]
-DEEP: Final[Any] = json.loads("[" * 40 + "]" * 40)
-ODD: Final[list[dict[str, Any]]] = [
-    {"phase": {"name": "waiting"}},
-    {"phase": {"toString": 1}},
-    {"ballot": {"bytes": "many", "sha256": 7}},
-    {"promises": {"ballot": "1.n1", "value": "x", "acceptors": "n1"}},
-    {"promises": [{"ballot": 3, "value": {"of": [1, None, True]}, "acceptors": [[]]}]},
-    {"refused_by": {"node": {"node": 1}}},
-    {"refused_by": DEEP},
-    {"phase": 12, "ballot": False, "promises": "all"},
-    {"wishes": [{"value": 7}]},
-]
 
 
 def ask(what: str, **more: Any) -> Any:
     """An answer of the page's modules."""
     return ask_node("odd.mjs", {"ask": what, **more})
-
-
-def text_of(lines: list[Line]) -> str:
-    """The lines as a file."""
-    return b"".join(map(encode, lines)).decode()
-
-
-def with_proposer(odd: dict[str, Any]) -> tuple[list[Line], int]:
-    """A run one of whose proposers remembers otherwise, and at which line."""
-    at = next(
-        at
-        for at, line in enumerate(LINES)
-        if at > 20 and line["event"].endswith("_received") and "proposer" in line.get("after", {})
-    )
-    after = LINES[at]["after"]
-    line = {**LINES[at], "after": {**after, "proposer": {**after["proposer"], **odd}}}
-    return [*LINES[:at], line, *LINES[at + 1 :]], at
 
 
 class TestProposersOfOthers:
@@ -69,20 +33,6 @@ class TestProposersOfOthers:
         """What it holds, to a depth at which a person still reads it."""
         lines, at = with_proposer(ODD[0])
         assert "name: waiting" in ask("happening", text=text_of(lines), at=at)[0]
-
-    @pytest.mark.browser
-    def test_the_page_steps_onto_such_a_line(self, visit: Callable[..., Page]) -> None:
-        """And off it again; nothing stays at the moment before, and the ring is drawn."""
-        page = visit("#story=basic")
-        for number, odd in enumerate(ODD):
-            lines, at = with_proposer(odd)
-            (begun,) = [place for place, line in enumerate(lines) if line["event"] == "run_started"]
-            lines[begun] = {**lines[begun], "title": f"Odd {number}"}
-            drop(page, {"mine.jsonl": text_of(lines)})
-            expect(page.locator(".run-title")).to_have_text(f"Odd {number}")
-            page.get_by_label("Event", exact=True).fill(str(at))
-            expect(page.locator("#now-title")).to_contain_text(f"event {at + 1} of")
-            expect(page.locator(".detail")).to_contain_text("Changes in memory")
 
 
 def test_what_nobody_foresaw_becomes_a_sentence_and_the_page_waits_no_more() -> None:
@@ -111,12 +61,6 @@ def dropped(name: str, data: bytes, **more: bytes) -> Any:
     return ask("dropped", files={one: base64.b64encode(its).decode() for one, its in files.items()})
 
 
-def named_gzip(data: bytes, name: bytes) -> bytes:
-    """Packed data that says what its file was called."""
-    packed = gzip.compress(data)
-    return packed[:3] + b"\x08" + packed[4:10] + name + b"\0" + packed[10:]
-
-
 class TestForms:
     """The page reads what `paxos-lab check` reads; tests/unit/paxos/checker/test_input_formats.py has the forms."""
 
@@ -127,21 +71,6 @@ class TestForms:
         found = dropped(name, FORMS[form])
         assert "said" not in found, found
         assert found["text"].replace("\r", "").encode() == PLAIN
-
-    @pytest.mark.browser
-    def test_a_browser_unpacks_what_was_packed_in_parts(
-        self, visit: Callable[..., Page], tmp_path: Path
-    ) -> None:
-        """Browsers refuse what follows the first part, where Node goes on."""
-        first, *rows = PLAIN.splitlines(keepends=True)
-        path = tmp_path / "mine.jsonl.gz"
-        # What looks like the beginning of a part may stand within one.
-        packed = [named_gzip(first, b"\x1f\x8b\x08\x01"), *map(gzip.compress, rows)]
-        path.write_bytes(b"".join(packed))
-        page = visit("#story=basic")
-        choose(page, "Another run")
-        page.locator("input[type=file]").first.set_input_files(path)
-        expect(page.locator(".happening")).to_contain_text(f"of {len(packed)}")
 
     @pytest.mark.parametrize("what", sorted(OTHERS))
     def test_another_kind_of_file_is_called_what_it_is(self, what: str) -> None:

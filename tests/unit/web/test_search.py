@@ -5,32 +5,20 @@ lines, which shares no code with the page.
 """
 
 import itertools
-import json
 import operator
-import re
-from collections.abc import Iterator
-from typing import Any
 
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from playwright.sync_api import Browser, Page, expect
 
 from paxos.events import Line, line_id
-from tests.support.web.accessibility import assert_accessible
-from tests.support.web.page import VIEWPORT, awaited, settled, visiting
 from tests.support.web.server import recorded, scripted
 from tests.support.web.tools import (
-    BROKEN,
-    CRASH,
-    LATE,
     ask,
-    follow,
+    found,
     judged,
-    served,
     simulated,
-    words,
-    write_runs,
+    singles,
 )
 
 KINDS = ["prepare", "promise", "accept", "accepted", "nack", "learn", "learned", "status"]
@@ -44,19 +32,6 @@ def sends(lines: list[Line], *kinds: str) -> list[Line]:
 def names(lines: list[Line]) -> list[str]:
     """The names of lines."""
     return [line_id(line) for line in lines]
-
-
-def found(lines: list[Line], query: str, **about: Any) -> list[list[str]]:
-    """What a query finds: of each match the lines that sent its messages."""
-    (answer,) = ask("find", lines=lines, texts=[query], **about)
-    assert answer["error"] is None, answer["error"]
-    hits: list[list[str]] = answer["hits"]
-    return hits
-
-
-def singles(lines: list[Line], query: str, **about: Any) -> list[str]:
-    """What a query of one message finds."""
-    return [name for (name,) in found(lines, query, **about)]
 
 
 def number(ballot: str) -> tuple[int, int]:
@@ -348,154 +323,3 @@ class TestMotifs:
             if line_id(line) in promised or line.get("cause") in promised
         ]
         assert answer["mask"] == wanted
-
-
-@pytest.fixture(scope="module")
-def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
-    """The page with runs."""
-    logs = tmp_path_factory.mktemp("logs")
-    write_runs(logs)
-    with served(logs) as url:
-        yield url
-
-
-@pytest.fixture(scope="module")
-def opened(browser: Browser, address: str) -> Iterator[Page]:
-    """A page for whoever searches a run of their own; a size is changed back."""
-    with visiting(browser, address) as open_page:
-        page = open_page(f"#run={LATE}", reduced_motion="reduce")
-        page.get_by_role("tab", name="Find").click()
-        yield page
-
-
-def searching(page: Page, run: str = LATE, text: str = "") -> Page:
-    """The page at the beginning of a run, which is searched for a text and for nothing before."""
-    follow(page, f"run={run}")
-    page.locator("#find-text").fill("")
-    expect(page.locator(".find-count, .find-wrong")).to_have_count(0)
-    page.locator("#find-text").fill(text)
-    return page
-
-
-def with_form(page: Page) -> None:
-    """Have the form for a query open, as it then stays."""
-    if not page.get_by_label("Kind").first.is_visible():
-        page.get_by_text("How to ask, and a form").click()
-    expect(page.get_by_label("Kind").first).to_be_visible()
-
-
-@pytest.mark.browser
-class TestPanel:
-    def test_matches_are_counted_listed_and_lead_to_their_moments(self, opened: Page) -> None:
-        """As many as the log has; a click goes there."""
-        page = searching(opened, text="promise reports:any")
-        lines = recorded("local-late-proposer")
-        hits = singles(lines, "promise reports:any")
-        expect(page.locator(".find-count")).to_have_text(f"{len(hits)} matches.")
-        expect(page.locator(".find-hits li")).to_have_count(len(hits))
-        page.locator(".find-hit").nth(1).click()
-        expect(page.locator(".find-hit").nth(1)).to_have_attribute("aria-current", "true")
-        expect(page).to_have_url(re.compile(f"at={hits[1]}$"))
-
-    def test_enter_goes_from_match_to_match(self, opened: Page) -> None:
-        """With Shift back; buttons do the same."""
-        page = searching(opened, text="promise reports:any")
-        hits = singles(recorded("local-late-proposer"), "promise reports:any")
-        page.locator("#find-text").press("Enter")
-        expect(page.locator(".find-hit").first).to_have_attribute("aria-current", "true")
-        page.locator("#find-text").press("Enter")
-        expect(page.locator(".find-hit").nth(1)).to_have_attribute("aria-current", "true")
-        page.locator("#find-text").press("Shift+Enter")
-        expect(page.locator(".find-hit").first).to_have_attribute("aria-current", "true")
-        page.get_by_role("button", name="Next match").click()
-        expect(page).to_have_url(re.compile(f"at={hits[1]}$"))
-
-    def test_an_error_is_shown_where_it_is(self, opened: Page) -> None:
-        """In words, and marked in the text."""
-        page = searching(opened, text="accept form:n1")
-        expect(page.locator("#find-error")).to_contain_text("At character 8")
-        expect(page.locator(".find-where mark")).to_have_text("form")
-        expect(page.locator("#find-text")).to_have_attribute("aria-invalid", "true")
-        expect(page.locator(".find-hits")).to_have_count(0)
-        page.locator("#find-text").fill("accept from:n1")
-        expect(page.locator("#find-text")).to_have_attribute("aria-invalid", "false")
-        expect(page.locator(".find-count")).to_be_visible()
-
-    def test_a_pattern_teaches_what_to_look_at(self, opened: Page) -> None:
-        """Chosen from a list, it becomes the query."""
-        page = searching(opened, BROKEN)
-        page.get_by_label("Try one").select_option(
-            label="A Promise reports a value, an Accept pushes another"
-        )
-        expect(page.locator("#find-text")).to_have_value(
-            "promise reports:$v ballot:$b then accept ballot:$b value!=$v"
-        )
-        expect(page.locator(".find-teaches")).to_contain_text("R4 is broken")
-        expect(page.locator(".find-count")).to_have_text("1 match.")
-        expect(page.locator(".find-hits li").first.locator(".find-hit")).to_have_count(2)
-
-    def test_the_form_and_the_text_are_one_query(self, opened: Page) -> None:
-        """What is chosen in the form stands in the text, and the other way round."""
-        page = searching(opened, CRASH)
-        with_form(page)
-        page.get_by_label("Kind").select_option("accept")
-        page.get_by_label("From", exact=True).select_option("n1")
-        page.get_by_label("Value", exact=True).fill("green apple")
-        page.get_by_label("Value", exact=True).press("Tab")
-        expect(page.locator("#find-text")).to_have_value('accept from:n1 value:"green apple"')
-        page.get_by_role("button", name="Add a message").click()
-        expect(page.get_by_text("Second message")).to_be_visible()
-        page.locator("#find-text").fill("accept answered-by nack promised>2.n1")
-        expect(page.get_by_label("Joined by")).to_have_value("answered-by")
-        expect(page.get_by_label("Kind").nth(1)).to_have_value("nack")
-        page.get_by_role("button", name="Remove this message").click()
-        expect(page.locator("#find-text")).to_have_value("accept")
-
-    def test_what_is_found_is_lit_in_the_drawing(self, opened: Page) -> None:
-        """The drawing changes with the query, and comes back without it."""
-        page = searching(opened)
-        # Its first line asks for a guess, and what is to come is hidden there.
-        page.locator("h1").click()
-        page.keyboard.press("End")
-        drawn = "document.getElementById('spacetime').toDataURL()"
-        settled(page)
-        before = page.evaluate(drawn)
-        page.locator("#find-text").fill("promise reports:any")
-        expect(page.locator(".find-count")).to_be_visible()
-        awaited(page, f"{drawn} !== {json.dumps(before)}")
-        page.locator("#find-text").fill("")
-        expect(page.locator(".find-count")).to_have_count(0)
-        awaited(page, f"{drawn} === {json.dumps(before)}")
-
-    def test_the_list_of_events_can_be_narrowed_to_what_was_found(self, opened: Page) -> None:
-        """Both ends of each message, and nothing else."""
-        page = searching(opened, text="accept from:n5")
-        everything = words(page.locator("#events-title").inner_text())
-        page.get_by_label("Only these in the list of events").check()
-        expect(page.locator("#events-title")).not_to_have_text(everything)
-        texts = page.locator("#event-rows .what").all_text_contents()
-        assert texts
-        assert [text for text in texts if "accept" not in text.lower()] == []
-        page.get_by_label("Only these in the list of events").uncheck()
-
-    def test_values_of_strangers_are_text(self, opened: Page) -> None:
-        """In results and in errors."""
-        page = searching(opened, text="<img/src=x>")
-        expect(page.locator("#find-error")).to_contain_text("<")
-        assert page.locator("img").count() == 0
-
-    @pytest.mark.parametrize("width", [1360, 390])
-    def test_axe_finds_nothing_and_nothing_sticks_out(self, opened: Page, width: int) -> None:
-        """With results, with the form open, and with an error."""
-        page = searching(opened, BROKEN, "request")
-        page.set_viewport_size({"width": width, "height": 844})
-        awaited(page, f"innerWidth === {width}")
-        with_form(page)
-        for text in ("request", "accept form:n1"):
-            page.locator("#find-text").fill(text)
-            expect(page.locator("#find-text")).to_have_attribute(
-                "aria-invalid", json.dumps(text != "request")
-            )
-            assert_accessible(page)
-        assert page.evaluate("document.documentElement.scrollWidth") <= width
-        page.set_viewport_size({"width": VIEWPORT["width"], "height": VIEWPORT["height"]})

@@ -8,8 +8,8 @@ from hypothesis import strategies as st
 from paxos.checker import merge
 from paxos.checker.order import Order, by_writer, key_of, name_at, named
 from paxos.events import Line, line_id
+from tests.support.core.checker_cases import GOOD
 from tests.support.core.log_builder import build
-from tests.unit.paxos.checker.test_planted_faults import GOOD
 
 
 def assert_causal(merged: list[Line]) -> None:

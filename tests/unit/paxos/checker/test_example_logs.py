@@ -10,10 +10,8 @@ from pathlib import Path
 import pytest
 
 from paxos.checker import RULES, Verdict, check_lines
+from tests.support.core.checker_cases import LOGS, head
 from tests.support.core.log_builder import build
-from tests.support.paths import DATA
-
-LOGS = sorted((DATA / "logs").glob("*.txt"))
 
 # Each must be legal, in the words of the rules.
 ODDITIES = [
@@ -24,12 +22,6 @@ ODDITIES = [
     "legal-resent-accept",
     "legal-duplicated-accepted",
 ]
-
-
-def head(path: Path) -> tuple[str, list[str]]:
-    """What a log's second line expects: a verdict, and the rules in question."""
-    kind, _, rules = path.read_text("utf-8").splitlines()[1].removeprefix("# ").partition(": ")
-    return {"broken": "violated"}.get(kind, kind), rules.split()
 
 
 def judged(name: str) -> Verdict:

@@ -15,10 +15,9 @@ from paxos.checker import Verdict, check_lines, merge
 from paxos.events import Line, closing_fields
 from paxos.sandbox import run
 from tests.support.core.log_builder import build
-from tests.support.core.sandbox_recipes import MANY
+from tests.support.core.sandbox_recipes import MANY, lines_of
 from tests.support.paths import DATA
 from tests.support.thorough import THOROUGH
-from tests.unit.paxos.test_merged_log import lines_of
 
 HEARD = {"prepare_received", "promise_received", "accept_received", "accepted_received"}
 LEGAL = sorted((DATA / "logs").glob("legal-*.txt"))

@@ -14,12 +14,10 @@ from paxos.chance import Chance
 from paxos.checker import Verdict, check_lines, check_path, explain_path
 from paxos.events import encode
 from paxos.sandbox import run
+from tests.support.core.checker_cases import FAULTS, GOOD, LOGS, reasons, write
 from tests.support.core.log_builder import build
 from tests.support.core.sandbox_recipes import MANY, played, recipe
 from tests.support.paths import ROOT
-from tests.unit.paxos.checker.test_example_logs import LOGS
-from tests.unit.paxos.checker.test_planted_faults import FAULTS, GOOD
-from tests.unit.paxos.checker.test_reader import reasons, write
 
 RELEASED = ROOT / "tests/released/0.1.0/runs"
 SCENARIOS = ("basic", "competing", "late-proposer", "lossy", "crash-minority")

@@ -1,7 +1,6 @@
 """What is read, and what is missing: folders, files, pieces, ends."""
 
 import json
-from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
 
@@ -9,6 +8,7 @@ import pytest
 
 from paxos.checker import LogFormatError, Run, Verdict, check_lines, check_path, merge
 from paxos.events import Line, encode, line_id
+from tests.support.core.checker_cases import last_seq, reasons, table, write
 from tests.support.core.log_builder import build
 
 RUN = """
@@ -20,44 +20,6 @@ n1 learn 1.n1 apple by n1 n2 to n2
 n2 gets learn 1.n1 from n1
 n2 learns 1.n1 apple by n1 n2
 """
-
-
-def write(folder: Path, lines: Iterable[Line]) -> Path:
-    """Each writer's lines in a file of its own."""
-    for line in lines:
-        with (folder / f"{line['node']}.jsonl").open("ab") as file:
-            file.write(encode(line))
-    return folder
-
-
-def last_seq(lines: list[Line], node: str, incarnation: int = 1) -> int:
-    """The number of a node's last line in an incarnation."""
-    own = [line for line in lines if (line["node"], line["incarnation"]) == (node, incarnation)]
-    return int(own[-1]["seq"]) if own else 1
-
-
-def table(lines: list[Line], **changes: Any) -> dict[str, Any]:
-    """The runner's table of a run that saw all these lines, of one life of each node."""
-    return {
-        "v": 1,
-        "run": "20260101-basic",
-        "scenario": "basic",
-        "title": "One proposer",
-        "world": "local",
-        "members": ["n1", "n2", "n3"],
-        "guests": [],
-        "instances": {"main": 1},
-        "pieces": {
-            node: [{"incarnation": 1, "first": 1, "last": last_seq(lines, node)}]
-            for node in ("n1", "n2", "n3")
-        },
-        **changes,
-    }
-
-
-def reasons(verdict: Verdict) -> str:
-    """Why the verdict is unknown."""
-    return "\n".join(doubt.reason for doubt in verdict.unknown)
 
 
 class TestFolders:

@@ -8,10 +8,8 @@ import pytest
 
 from paxos.checker import RULES, check_lines
 from paxos.events import LONG_VALUE_BYTES, Line, logged_value, narrate
+from tests.support.core.checker_cases import GOOD, LOGS, table
 from tests.support.core.log_builder import build
-from tests.unit.paxos.checker.test_example_logs import LOGS
-from tests.unit.paxos.checker.test_planted_faults import GOOD
-from tests.unit.paxos.checker.test_reader import table
 
 BAD = "n1 prepare 1.n1 to n2\nn2 gets prepare 1.n1\nn2 promise 1.n1"
 

@@ -9,16 +9,14 @@ import pytest
 
 from orchestrator.web.assets.core_archive import scenario_data
 from orchestrator.web.assets.stories import variants_json
-from paxos.protocol import Acceptor
 from paxos.sandbox import SandboxError, repair
 from paxos.sandbox.handler import _home, repaired_parts
 from paxos.storage import Storage
 from paxos.variants import VARIANTS
+from tests.support.core.sandbox_recipes import ACCEPT
 from tests.support.thorough import THOROUGH
 
 pytestmark = pytest.mark.slow
-
-ACCEPT = textwrap.dedent(inspect.getsource(Acceptor.on_accept))
 
 
 GALLERY = {one["name"]: one for one in variants_json()["variants"]}

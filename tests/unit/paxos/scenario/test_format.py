@@ -31,40 +31,7 @@ from paxos.scenario.model import (
     Wait,
 )
 from paxos.variants import VARIANTS
-
-SMALL: dict[str, Any] = {
-    "version": 1,
-    "title": "small",
-    "predict": "what?",
-    "nodes": 5,
-    "steps": [
-        {"propose": {"name": "apple", "at": "n1", "value": "apple"}},
-        {"hold": {"name": "late", "from": "n1", "kinds": "accept"}},
-    ],
-    "expectations": [{"answer": {"of": "apple", "outcome": "ok"}}],
-    "must_happen": [{"fact": "it was asked for", "lines": {"event": "propose_received"}}],
-    "notice": "that.",
-}
-
-
-def changed(**fields: Any) -> dict[str, Any]:
-    """A small scenario with other fields."""
-    return {**SMALL, **fields}
-
-
-def with_step(step: dict[str, Any]) -> dict[str, Any]:
-    """A small scenario with a third step."""
-    return changed(steps=[*SMALL["steps"], step])
-
-
-def by_hand(*steps: dict[str, Any]) -> dict[str, Any]:
-    """A small scenario in which nothing moves by itself."""
-    return changed(manual=True, steps=[SMALL["steps"][0], *steps])
-
-
-def delivery(**fields: Any) -> dict[str, Any]:
-    """A step that delivers n1's Prepare to n2, or another message."""
-    return {"deliver": {"kind": "prepare", "from": "n1", "to": "n2", "ballot": "1.n1", **fields}}
+from tests.support.core.scenarios import SMALL, by_hand, changed, delivery, with_step
 
 
 @pytest.mark.parametrize("name", ORDER)

@@ -15,28 +15,16 @@ from click.testing import CliRunner
 
 from orchestrator.__main__ import app
 from orchestrator.harness.session import Session
-from orchestrator.harness.variants import parts_of
 from orchestrator.results.writer import Result
 from orchestrator.scenarios.files import BROKEN, FOLDER, broken_names, read_scenario, scenario_names
 from orchestrator.utils.paths import HOME_VARIABLE, PROJECT, Places
 from paxos.checker import OK, check_path, merge
-from paxos.events import encode
 from paxos.scenario import Lines, Run, judge, parse
-from paxos.simulator.player import SimulatedRun, play
+from paxos.simulator.player import play
+from tests.support.core.scenarios import log_of, played
 from tests.support.thorough import THOROUGH
 
 SEEDS = range(1, 4 if THOROUGH else 2)
-
-
-def played(name: str, seed: int, folder: Path = FOLDER) -> SimulatedRun:
-    """A scenario, played on the first size that it is for."""
-    scenario = read_scenario(folder / f"{name}.yaml")
-    return play(scenario, scenario.node_counts[0], seed, parts_of(scenario.variant))
-
-
-def log_of(run: SimulatedRun) -> bytes:
-    """The bytes of a run's merged log."""
-    return b"".join(encode(line) for line in merge(run.lines))
 
 
 @pytest.fixture(scope="module")
@@ -121,7 +109,7 @@ def test_equal_seeds_give_equal_bytes_whatever_the_clock_and_the_hash_seed(home:
     names = ("lossy", "crash-after-accept", "duel")
     program = (
         "import hashlib\n"
-        "from tests.unit.paxos.scenario.test_simulated_scenarios import log_of, played\n"
+        "from tests.support.core.scenarios import log_of, played\n"
         f"for name in {names}:\n"
         "    print(hashlib.sha256(log_of(played(name, 5))).hexdigest())\n"
     )

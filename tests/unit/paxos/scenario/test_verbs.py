@@ -11,8 +11,8 @@ from paxos.scenario.obstacles import ClusterState, able_nodes, obstacles
 from paxos.scenario.schema import json_schema, schema_text
 from paxos.scenario.steps import write_step
 from paxos.scenario.verb import Button, Input, Role, Verb
+from tests.support.core.scenarios import SMALL, by_hand, changed, delivery, with_step
 from tests.support.web.nodejs import ask_node
-from tests.unit.paxos.scenario.test_format import SMALL, by_hand, changed, delivery, with_step
 
 NAMES = Names(("n1", "n2", "n3", "n4"), ("fruit",))
 SCHEMA = Draft7Validator(json_schema())

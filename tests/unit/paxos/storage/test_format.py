@@ -22,13 +22,10 @@ from paxos.protocol import (
 )
 from paxos.storage import (
     Damaged,
-    Files,
     ForeignDirectory,
     NotEmpty,
     NotFormatted,
     Recovered,
-    Storage,
-    StorageError,
     Torn,
     Unsupported,
     format_directory,
@@ -43,9 +40,18 @@ from paxos.storage.records import (
     encode_line,
 )
 from paxos.storage.virtual import VirtualFiles
+from tests.support.core.disks import (
+    FIRST,
+    MEMBERS,
+    SECOND,
+    THIRD,
+    contents,
+    disk_with,
+    formatted,
+    opened,
+    refusal,
+)
 
-MEMBERS = (1, 2, 3, 4, 5)
-FIRST, SECOND, THIRD = (f"segment-{index:06}.jsonl" for index in (1, 2, 3))
 LONG = "x" * 6_000
 """Two records with it have room in one segment, three do not."""
 
@@ -67,28 +73,6 @@ RECORDS: st.SearchStrategy[Record] = st.one_of(
 )
 
 
-def formatted() -> VirtualFiles:
-    """The disk of a node that was never started."""
-    files = VirtualFiles(name="state/n5")
-    format_directory(files, "lab", 5, MEMBERS)
-    return files
-
-
-def opened(files: Files) -> tuple[Storage, Recovered]:
-    """Start the node that the disk was formatted for."""
-    return open_storage(files, "lab", 5, MEMBERS)
-
-
-def disk_with(*records: Record) -> VirtualFiles:
-    """The disk of a node that was started once and wrote these, one by one."""
-    files = formatted()
-    storage, _ = opened(files)
-    for record in records:
-        storage.append([record])
-        storage.sync()
-    return files
-
-
 def three_segments() -> dict[str, bytes]:
     """Contents with two sealed segments and one in use."""
     files = disk_with(*(RoundRecord(1, round_) for round_ in range(3)))
@@ -100,11 +84,6 @@ def three_segments() -> dict[str, bytes]:
         storage.sync()
     assert files.names() == [FIRST, SECOND, THIRD]
     return contents(files)
-
-
-def contents(files: VirtualFiles) -> dict[str, bytes]:
-    """Every file with its bytes."""
-    return {name: files.read(name) for name in files.names()}
 
 
 def line(number: int, record: object) -> bytes:
@@ -119,19 +98,6 @@ def with_lines(files: VirtualFiles, *lines: bytes) -> VirtualFiles:
     end = data.index(b"\t")
     joined = b"".join(lines)
     return VirtualFiles({FIRST: data[:end] + joined + data[end + len(joined) :]})
-
-
-def refusal(files: VirtualFiles, error: type[StorageError]) -> str:
-    """The text with which every way to read refuses the disk, which stays as it is."""
-    before = contents(files)
-    with pytest.raises(error) as read:
-        read_storage(files)
-    with pytest.raises(error) as start:
-        opened(files)
-    assert str(read.value) == str(start.value)
-    assert contents(files) == before
-    assert files.verb_count == 0 or not files.names()
-    return str(start.value)
 
 
 class TestFormat:

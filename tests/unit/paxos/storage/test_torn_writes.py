@@ -7,18 +7,19 @@ from itertools import product
 
 import pytest
 
-from paxos.protocol import AcceptorRecord, Ballot, Proposal, Stored
+from paxos.protocol import Stored
 from paxos.storage import Damaged, format_directory, open_storage, read_storage
 from paxos.storage.virtual import VirtualFiles
-from tests.support.thorough import THOROUGH
-from tests.unit.paxos.storage.test_format import (
+from tests.support.core.disks import (
     FIRST,
     MEMBERS,
     contents,
     disk_with,
     opened,
+    record,
     refusal,
 )
+from tests.support.thorough import THOROUGH
 
 BLOCKS = (512, 4096)
 
@@ -42,13 +43,6 @@ class Filmed(VirtualFiles):
         if name in self._states:
             self.scenes.append((contents(self), name, [*self._states.pop(name), self.read(name)]))
         super().sync(name)
-
-
-def record(instance, length):
-    """An accepted value of so many characters."""
-    # With all that a reader could take for a mark, a hole or an end.
-    value = ('ä🍐\t,"synced":999}\n' + "x" * length)[:length]
-    return AcceptorRecord(instance, Ballot(1, 1), Proposal(Ballot(1, 1), value))
 
 
 def written(synced, unsynced=()):

@@ -1,0 +1,42 @@
+"""The labels that show in a browser when a value is chosen."""
+
+import re
+
+from playwright.sync_api import Page, expect
+
+from tests.support.web.lessons import VISIT
+from tests.support.web.replay import reopened, shared
+
+__all__ = ["VISIT", "shared"]
+
+
+class TestTheMomentOfChoice:
+    def test_a_value_that_is_not_chosen_has_no_time_since_its_choice(self, shared: Page) -> None:
+        """n1 takes apple for chosen, and nothing is: the time is that of the run."""
+        page = reopened(shared, "#exhibit=minority.3")
+        expect(page.locator(".choice")).to_contain_text("Nothing is chosen yet")
+        one = page.locator(".choice .moments li", has_text="n1")
+        expect(one).to_contain_text(re.compile(r"apple\s*\S at \d+\.\d+ ms, and it is not chosen"))
+        expect(page.locator(".choice")).not_to_contain_text("+")
+
+    def test_each_node_is_told_with_the_value_that_it_learned_where_they_differ(
+        self, shared: Page
+    ) -> None:
+        """Pear is chosen; n1 had learned apple long before, and n5 pear after it."""
+        page = reopened(shared, "#exhibit=minority.4")
+        expect(page.locator(".choice .chosen")).to_contain_text("pear at 1.n5")
+        learned = page.locator(".choice .moments li:not(.chosen)")
+        expect(learned.filter(has_text="n1")).to_contain_text("apple")
+        expect(learned.filter(has_text="n1")).to_contain_text("not chosen")
+        expect(learned.filter(has_text="n5")).to_contain_text(re.compile(r"pear\s+\+\d"))
+
+    def test_of_two_chosen_values_each_has_its_own_moment(self, shared: Page) -> None:
+        """It is said which one a node has learned; where one value is about, it is not repeated."""
+        page = reopened(shared, "#exhibit=one-value.3")
+        expect(page.locator(".choice .chosen")).to_have_count(2)
+        learned = page.locator(".choice .moments li:not(.chosen)", has_text=re.compile(r"n\d"))
+        expect(learned).to_contain_text([re.compile(r"pear\s+\+\d")] * 3)
+        page = reopened(shared, "#exhibit=one-value.2")
+        expect(page.locator(".choice .chosen")).to_have_count(1)
+        expect(page.locator(".choice .moments li:not(.chosen)").nth(1)).to_contain_text("+")
+        expect(page.locator(".choice .moments li:not(.chosen) .value")).to_have_count(0)

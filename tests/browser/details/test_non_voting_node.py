@@ -1,0 +1,29 @@
+"""The web UI shows that a non-voting node forwarded a client request."""
+
+import pytest
+from playwright.sync_api import expect
+
+from paxos.events import line_id
+from tests.support.core.recovery import world
+from tests.support.web.replay import place, reopened, run, shared
+from tests.support.web.server import serving, write_run
+
+__all__ = ["shared", "world"]
+
+VISIT = {"reduced_motion": "reduce"}
+RUN = "20260101-recovered"
+
+
+@pytest.fixture(scope="module")
+def address(world, tmp_path_factory):
+    """The page, with that run."""
+    logs = tmp_path_factory.mktemp("logs")
+    write_run(logs, RUN, world.lines)
+    with serving(logs) as url:
+        yield url
+
+
+def test_the_page_tells_of_a_passed_wish(world, shared):
+    """In the catalogue's words."""
+    at = line_id(world.lines[place(world.lines, "wish_passed")])
+    expect(reopened(shared, run(RUN, at=at)).locator("body")).to_contain_text("n3 has no vote")

@@ -1,0 +1,328 @@
+"""The share dialog in a browser: pictures, reports, logs, exports and links."""
+
+import json
+import re
+import xml.etree.ElementTree as ET
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import Literal
+
+import pytest
+from playwright.sync_api import Browser, Page, expect
+
+from orchestrator.scenarios.files import FOLDER, read_scenario
+from paxos.checker import merge
+from paxos.events import encode, line_id, narrate
+from tests.benchmarks.feed_load import serving_feed
+from tests.support.core.big_log import log_lines
+from tests.support.web.accessibility import assert_accessible, assert_clean
+from tests.support.web.drawing import SVG
+from tests.support.web.export_rules import clocks_tell, shiviz_events, trace_faults
+from tests.support.web.page import VIEWPORT, awaited, choose, drop, settled, visiting
+from tests.support.web.server import recorded, text_of
+from tests.support.web.tools import (
+    BROKEN,
+    CRASH,
+    LATE,
+    PARTITION,
+    follow,
+    on_a_real_day,
+    served,
+    words,
+    write_runs,
+)
+
+
+@pytest.fixture(scope="module")
+def logs(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """A folder of runs."""
+    folder = tmp_path_factory.mktemp("logs")
+    write_runs(folder)
+    return folder
+
+
+@pytest.fixture(scope="module")
+def address(logs: Path) -> Iterator[str]:
+    """The page with those runs."""
+    with served(logs) as url:
+        yield url
+
+
+Theme = Literal["light", "dark"]
+
+
+@pytest.fixture(scope="module")
+def opened(browser: Browser, address: str) -> Iterator[Page]:
+    """A page for whoever shares a run of their own; a theme and a size are changed back."""
+    with visiting(browser, address) as open_page:
+        yield open_page(f"#run={LATE}", reduced_motion="reduce")
+
+
+def shared(page: Page, what: str = f"run={LATE}", at: str = "", theme: Theme = "light") -> Page:
+    """The page as a link shows it to somebody new, with its share sheet open."""
+    if page.locator(".sheet").count():
+        page.locator(".sheet > .close").click()
+    page.emulate_media(color_scheme=theme)
+    awaited(page, f"document.documentElement.dataset.theme === '{theme}'")
+    follow(page, what, at)
+    settled(page)
+    choose(page, "Share")
+    page.get_by_label("what is in sight").check()
+    return page
+
+
+def made(page: Page, button: str) -> tuple[str, bytes]:
+    """Press a button, and take what the page hands over: its name and its content."""
+    with page.expect_download() as download:
+        page.get_by_role("button", name=button, exact=True).click()
+    return download.value.suggested_filename, Path(download.value.path()).read_bytes()
+
+
+class TestSheet:
+    def test_a_picture_is_what_is_seen(self, opened: Page) -> None:
+        """Its name says run and moment; the whole run is wider."""
+        page = shared(opened, at="n1/4/225")
+        name, picture = made(page, "SVG picture")
+        assert name == f"{LATE}-at-n1-4-225.svg"
+        seen = ET.fromstring(picture)  # noqa: S314
+        canvas = page.locator("#spacetime").bounding_box()
+        assert canvas is not None
+        assert float(seen.get("width", "0")) == pytest.approx(canvas["width"], abs=1)
+        page.get_by_label("the whole run").check()
+        whole = ET.fromstring(made(page, "SVG picture")[1])  # noqa: S314
+        assert float(whole.get("width", "0")) > float(seen.get("width", "0"))
+        assert "chosen: apple at 1.n1" in [text.text for text in whole.iter(f"{SVG}text")]
+
+    def test_a_report_shows_the_whole_run_wherever_the_page_stands(self, opened: Page) -> None:
+        """Nothing in its picture is pale because it is still to come."""
+        page = shared(opened, at="n1/4/225")
+        pictures = []
+        for key in ("Home", "End"):
+            page.keyboard.press(key)
+            report = made(page, "HTML report")[1].decode()
+            pictures.append(report[report.index("<svg ") : report.index("</svg>")])
+        assert pictures[0] == pictures[1]
+
+    def test_no_label_is_cut_at_the_end_of_a_whole_run(self, opened: Page) -> None:
+        """Measured with the letters of the screen, on a run that ends with a wish being pushed."""
+        page = shared(opened, "story=broken--stale-promises-shortest")
+        page.get_by_label("the whole run").check()
+        picture = made(page, "SVG picture")[1].decode()
+        root = ET.fromstring(picture)  # noqa: S314
+        assert root.findtext(f"{SVG}title", "").startswith("Space-time view of The shortest way")
+        assert "Each node is a lane" in root.findtext(f"{SVG}desc", "")
+        drawn = page.context.new_page()
+        drawn.set_content(picture)
+        cut = drawn.evaluate(
+            """() => {
+                const width = document.querySelector("svg").width.baseVal.value;
+                return [...document.querySelectorAll("svg text")].filter((text) => {
+                    const box = text.getBBox();
+                    return box.x < 0 || box.x + box.width > width;
+                }).map((text) => text.textContent);
+            }"""
+        )
+        assert cut == []
+        assert drawn.locator("svg text", has_text="pushes apple").count() == 1
+        drawn.close()
+
+    def test_a_picture_wears_the_theme(self, opened: Page) -> None:
+        """Light or dark as shown."""
+        light = made(shared(opened, theme="light"), "SVG picture")[1].decode()
+        dark = made(shared(opened, theme="dark"), "SVG picture")[1].decode()
+        assert '<rect width="' in light
+        assert 'fill="#ffffff"' in light
+        assert 'fill="#171d25"' in dark
+        assert 'fill="#ffffff"' not in dark
+
+    def test_a_png_is_twice_as_fine(self, opened: Page) -> None:
+        """Twice the pixels of the screen each way, and not empty."""
+        page = shared(opened)
+        canvas = page.locator("#spacetime").bounding_box()
+        assert canvas is not None
+        name, png = made(page, "PNG picture")
+        assert name.endswith(".png")
+        assert png[:8] == b"\x89PNG\r\n\x1a\n"
+        size = [int.from_bytes(png[at : at + 4]) for at in (16, 20)]
+        assert size[0] == pytest.approx(canvas["width"] * 2, abs=2)
+        assert size[1] == pytest.approx(canvas["height"] * 2, abs=2)
+        assert len(png) > 10_000
+
+    @pytest.mark.parametrize("theme", ["light", "dark"])
+    def test_the_report_opens_without_a_network(
+        self, opened: Page, browser: Browser, tmp_path: Path, theme: Theme
+    ) -> None:
+        """From a file, in a browser without scripts, with nothing refused and nothing asked for."""
+        page = shared(opened, f"run={BROKEN}", theme=theme)
+        name, report = made(page, "HTML report")
+        path = tmp_path / name
+        path.write_bytes(report)
+        context = browser.new_context(offline=True)
+        try:
+            read = context.new_page()
+            complaints: list[str] = []
+            asked: list[str] = []
+            read.on("console", lambda message: complaints.append(message.text))
+            read.on("request", lambda request: asked.append(request.url))
+            read.goto(path.as_uri())
+            expect(read.get_by_role("heading", name="Verdict")).to_be_visible()
+            expect(read.locator(".violation").first).to_contain_text("R4")
+            expect(read.locator(".wide svg").first).to_be_visible()
+            assert read.evaluate("document.documentElement.scrollWidth <= innerWidth")
+            assert read.locator("html").get_attribute("data-theme") == theme
+            assert_clean(read, theme)
+            read.emulate_media(media="print")
+            # Paper is white, whatever the page wears.
+            ink = read.evaluate("getComputedStyle(document.body).color")
+            assert ink == "rgb(24, 32, 48)"
+            # Between the margins of a sheet of A4 every row is there to its right edge.
+            read.set_viewport_size({"width": 700, "height": 1000})
+            rows = read.locator(".wide svg")
+            for row in rows.all():
+                box = row.bounding_box()
+                assert box is not None
+                assert box["x"] + box["width"] <= 700
+                assert box["height"] > 150
+            assert complaints == []
+            assert asked == [path.as_uri()]
+        finally:
+            context.close()
+
+    def test_the_log_is_the_log_byte_for_byte(self, opened: Page, logs: Path) -> None:
+        """Though its times are numbers that a browser cannot hold exactly."""
+        name, log = made(shared(opened, f"run={PARTITION}"), "Log")
+        assert name == f"{PARTITION}.jsonl"
+        assert log == (logs / PARTITION / "events.jsonl").read_bytes()
+
+    def test_single_nodes_logs_are_merged_and_every_row_is_as_it_was(
+        self, visit: Callable[..., Page]
+    ) -> None:
+        """Dropped as files of nodes; times in nanoseconds survive."""
+        lines = recorded("local-partition")
+        page = visit()
+        nodes = {line["node"] for line in lines}
+        drop(
+            page,
+            {
+                f"{node}.jsonl": text_of(line for line in lines if line["node"] == node)
+                for node in nodes
+            },
+        )
+        expect(page.locator("#now-title")).to_contain_text(f"of {len(lines)}")
+        choose(page, "Share")
+        expect(page.locator(".share")).to_contain_text(f"of {len(lines)}")
+        log = made(page, "Log")[1]
+        assert sorted(log.splitlines(keepends=True)) == sorted(map(encode, lines))
+
+    def test_of_a_long_run_the_bytes_come_from_where_they_lie(
+        self, visit: Callable[..., Page], tmp_path: Path
+    ) -> None:
+        """Its index alone is in memory; lines are read again for what is made of them."""
+        path = tmp_path / "long.jsonl"
+        path.write_bytes(b"".join(map(encode, log_lines(26_000))))
+        assert path.stat().st_size > 5_000_000
+        page = visit(f"#run={PARTITION}")
+        choose(page, "Another run")
+        page.locator("input[type=file]").first.set_input_files(path)
+        expect(page.locator(".happening")).to_contain_text("of 26,000")
+        choose(page, "Share")
+        assert made(page, "Log")[1] == path.read_bytes()
+        trace = json.loads(made(page, "Chrome trace")[1])["traceEvents"]
+        told = [one["args"] for one in trace if "line" in one.get("args", {})]
+        assert {one["line"]: one["tells"] for one in told} == {
+            line_id(line): narrate(line) for line in log_lines(26_000)
+        }
+
+    def test_the_log_of_a_live_run_is_what_has_come(self, browser: Browser, tmp_path: Path) -> None:
+        """Byte for byte, while it goes on; and its other forms are made of the same lines."""
+        lines = merge(on_a_real_day(log_lines(1_500)))
+        path = tmp_path / "simulated-1500.jsonl"
+        path.write_text(text_of(lines), "utf-8")
+        with (
+            serving_feed(tmp_path, 0, 1_500) as (site, feed),
+            visiting(browser, site.url) as open_page,
+        ):
+            feed.bring(1_000)
+            page = open_page("#live")
+            expect(page.locator(".run-bar")).to_contain_text("1,000 events")
+            choose(page, "Share")
+            assert made(page, "Log")[1].decode() == text_of(lines[:1_000])
+            feed.bring(500)
+            expect(page.locator(".share")).to_contain_text("of 1,500")
+            assert made(page, "Log")[1].decode() == text_of(lines)
+            events = shiviz_events(made(page, "ShiViz log")[1].decode())
+            assert clocks_tell(lines[:400], [clock for _, clock, _ in events[:400]])
+            assert trace_faults(json.loads(made(page, "Chrome trace")[1])) == []
+
+    def test_other_programs_get_their_forms(self, opened: Page) -> None:
+        """ShiViz and Perfetto, named after the run."""
+        page = shared(opened, f"run={CRASH}")
+        name, text = made(page, "ShiViz log")
+        assert name == f"{CRASH}.shiviz.log"
+        assert len(shiviz_events(text.decode())) == len(recorded("local-crash-after-promise"))
+        name, trace = made(page, "Chrome trace")
+        assert name == f"{CRASH}.trace.json"
+        assert trace_faults(json.loads(trace)) == []
+
+    def test_a_story_has_a_scenario_and_a_bare_log_says_that_it_has_none(
+        self, opened: Page, tmp_path: Path
+    ) -> None:
+        """The file is read by the lab's own reader."""
+        page = shared(opened, "story=basic")
+        name, text = made(page, "Scenario")
+        assert name.endswith(".yaml")
+        path = tmp_path / "basic.yaml"
+        path.write_bytes(text)
+        assert read_scenario(path).title == read_scenario(FOLDER / "basic.yaml").title
+        page = shared(opened, f"run={BROKEN}")
+        page.get_by_role("button", name="Scenario", exact=True).click()
+        expect(page.locator(".share-said")).to_contain_text("a log alone")
+
+    def test_the_link_leads_to_the_moment(self, opened: Page, visit: Callable[..., Page]) -> None:
+        """In a field that can be copied from; the page that it opens shows the same."""
+        page = shared(opened, at="n1/4/225")
+        page.get_by_role("button", name="Make the link").click()
+        link = page.get_by_role("textbox", name="Link")
+        expect(link).to_have_value(re.compile(f"#run={LATE}&at=n1/4/225$"))
+        said = words(page.locator(".sentence").inner_text())
+        other = visit(link.input_value()[link.input_value().index("#") :])
+        expect(other.locator(".sentence")).to_have_text(said)
+
+    def test_where_copying_is_refused_the_field_is_selected(self, opened: Page) -> None:
+        """And the page says what to do."""
+        page = shared(opened)
+        page.evaluate(
+            "() => { navigator.clipboard.writeText = () => Promise.reject(new Error('no')); }"
+        )
+        page.get_by_role("button", name="Make the link").click()
+        page.get_by_role("button", name="Copy", exact=True).click()
+        expect(page.locator(".share-said")).to_contain_text("it is selected")
+        selected = """() => {
+            const { value, selectionStart, selectionEnd } = document.activeElement;
+            return value.slice(selectionStart, selectionEnd);
+        }"""
+        assert page.evaluate(selected) == page.get_by_label("Link", exact=True).input_value()
+        page.evaluate("() => { delete navigator.clipboard.writeText; }")
+
+    def test_the_keyboard_is_enough(self, opened: Page) -> None:
+        """Tab to a button, Enter, and the file is there."""
+        page = shared(opened)
+        page.get_by_role("button", name="HTML report").focus()
+        page.keyboard.press("Tab")
+        assert page.evaluate("document.activeElement.textContent") == "Log"
+        with page.expect_download() as download:
+            page.keyboard.press("Enter")
+        assert download.value.suggested_filename == f"{LATE}.jsonl"
+        expect(page.locator(".share-said")).to_contain_text("is made")
+
+    @pytest.mark.parametrize("width", [1360, 390])
+    def test_axe_finds_nothing_and_nothing_sticks_out(self, opened: Page, width: int) -> None:
+        """In light and dark, at the width of a phone, too."""
+        page = shared(opened, f"run={BROKEN}")
+        page.set_viewport_size({"width": width, "height": 844})
+        awaited(page, f"innerWidth === {width}")
+        page.get_by_role("button", name="Make the link").click()
+        expect(page.get_by_role("textbox", name="Link")).to_be_visible()
+        assert_accessible(page)
+        assert page.evaluate("document.documentElement.scrollWidth") <= width
+        page.set_viewport_size({"width": VIEWPORT["width"], "height": VIEWPORT["height"]})

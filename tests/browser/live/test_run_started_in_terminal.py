@@ -1,0 +1,20 @@
+"""An open web UI finds a live run that was started from the command line."""
+
+from playwright.sync_api import expect
+
+from tests.support.terminal import UP, terminal
+from tests.support.web.page import visiting
+from tests.support.web.server import lab_web
+
+__all__ = ["terminal"]
+
+
+def test_a_page_that_is_open_finds_the_run(terminal, browser):
+    """Without a click, and it hears of its end."""
+    with lab_web(terminal.home) as (site, _), visiting(browser, site.url) as visit:
+        page = visit(f"#live&token={site.token}")
+        expect(page.locator(".card.start")).to_contain_text("No Docker engine")
+        terminal.done(UP)
+        expect(page.locator(".run-bar .now")).to_be_visible()
+        terminal.done("down")
+        expect(page.locator(".card.ended")).to_be_visible()

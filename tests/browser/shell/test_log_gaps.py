@@ -1,0 +1,18 @@
+"""The web UI shows a notice when an opened log has missing events."""
+
+from collections.abc import Callable
+
+from playwright.sync_api import Page, expect
+
+from tests.support.web.log_gaps import named, story, text, without
+from tests.support.web.page import drop
+
+
+def test_a_dropped_log_with_a_hole_says_so_at_its_top(visit: Callable[..., Page]) -> None:
+    """It is opened all the same."""
+    page = visit("#story=basic")
+    rows = story("partition")
+    own = [named(row) for row in rows if row["node"] == "n3"]
+    drop(page, {"mine.jsonl": text(without(rows, *own[5:8]))})
+    expect(page.locator(".notice")).to_contain_text("3 lines of this log are missing")
+    expect(page.locator("#now-title")).to_contain_text(f"of {len(rows) - 3}")

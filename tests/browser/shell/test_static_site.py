@@ -1,0 +1,165 @@
+"""The site that ``paxos-lab site`` builds, opened in a browser."""
+
+import functools
+import re
+import threading
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+from typing import Final
+
+import pytest
+from playwright.sync_api import Browser, Page, expect
+
+from orchestrator.web.assets.core_archive import scenario_data
+from paxos.sandbox import run
+from tests.support.core.sandbox_recipes import MANY
+from tests.support.web.page import hear
+from tests.support.web.static_site import made
+
+__all__ = ["made"]
+
+TOUR: Final = "Six steps over one run"
+
+
+@contextmanager
+def served(folder: Path) -> Iterator[str]:
+    """``python -m http.server`` over a folder; its address."""
+
+    class Quiet(SimpleHTTPRequestHandler):
+        def log_message(self, *_args: object) -> None:
+            """Say nothing."""
+
+    handler = functools.partial(Quiet, directory=str(folder))
+    with ThreadingHTTPServer(("127.0.0.1", 0), handler) as server:
+        thread = threading.Thread(target=server.serve_forever, daemon=True)
+        thread.start()
+        yield f"http://127.0.0.1:{server.server_address[1]}/"
+        server.shutdown()
+        thread.join(timeout=20)
+
+
+@dataclass(frozen=True, slots=True)
+class Published:
+    """The page from a plain web server, below a folder.
+
+    Attributes:
+        page: how a reader opens it, with nothing but its address.
+        url: where.
+        complaints: what it has written to its console as errors and warnings.
+        asked: each address that it asked for, and the answer's status.
+    """
+
+    page: Page
+    url: str
+    complaints: list[str]
+    asked: list[tuple[str, int]]
+
+    def follow(self, hash_: str) -> None:
+        """Go there as a link does that is pasted into the open page."""
+        self.page.evaluate("hash => { location.hash = hash; }", hash_)
+
+
+@pytest.fixture(scope="module")
+def opened(made: Path, browser: Browser) -> Iterator[Published]:
+    """The page, opened once for all that follows."""
+    with served(made.parent.parent) as url:
+        context = browser.new_context(
+            viewport={"width": 1360, "height": 1000}, reduced_motion="reduce"
+        )
+        found = Published(context.new_page(), f"{url}some/where/", [], [])
+        hear(context, found.complaints)
+        context.on("response", lambda answer: found.asked.append((answer.url, answer.status)))
+        found.page.set_default_timeout(60_000)
+        found.page.goto(found.url)
+        yield found
+        context.close()
+
+
+_ENGINE_AT_HAND: Final = """async () => {
+    const { Engine } = await import(new URL("sandbox/engine.js", document.baseURI));
+    const { start } = Engine;
+    Engine.start = (...settings) => window.engine = start.apply(Engine, settings);
+}"""
+"""Keeps the engine that the page starts, for whoever wants to ask it more."""
+
+
+@pytest.mark.timeout(600)
+class TestInTheBrowser:
+    def test_it_opens_with_a_story(self, opened: Published) -> None:
+        """No link is needed to see something, and what it is."""
+        page = opened.page
+        expect(page.locator(".title")).to_contain_text(TOUR)
+        expect(page.locator(".say")).not_to_be_empty()
+        expect(page.get_by_role("button", name="Take the tour")).to_be_visible()
+        assert any("/stories/tour/" in url for url, _ in opened.asked)
+
+    def test_an_exhibit_is_played(self, opened: Published) -> None:
+        """Its caption, and the story that it is about."""
+        opened.follow("#exhibit=binding")
+        page = opened.page
+        expect(page.locator(".stage")).to_contain_text("A chosen value binds")
+        # It asks first: an answer, then on.
+        page.keyboard.press("A")
+        page.keyboard.press("n")
+        expect(page).to_have_url(re.compile(r"#exhibit=binding\.2$"))
+        expect(page.locator("#ring .middle-chosen")).to_be_visible()
+
+    def test_it_says_where_a_live_run_is_to_be_had(self, opened: Published) -> None:
+        """There is none here: the sentence is that of ``live.json``, and nothing can be begun."""
+        page = opened.page
+        page.locator(".title").click()
+        page.get_by_role("button", name="A live cluster").click()
+        expect(page.locator(".start")).to_contain_text("This is a published copy of the page")
+        expect(page.locator(".start")).to_contain_text("make web")
+        expect(page.get_by_role("button", name="Begin a live run")).to_have_count(0)
+
+    def test_its_sandbox_is_broken_by_oneself(self, opened: Published) -> None:
+        """From the first card on: Python starts, a value is proposed by a button, and is chosen."""
+        page = opened.page
+        # The first card stands beside what the page shows when no link leads elsewhere.
+        opened.follow("#variants")
+        opened.follow("#")
+        page.evaluate(_ENGINE_AT_HAND)
+        page.get_by_role("button", name="Break it yourself").click()
+        # Python starts in a tab of a busy machine.
+        # A cluster that rests has the form for a proposal open.
+        expect(page.locator("#at .form")).to_be_visible(timeout=180_000)
+        page.get_by_label("Value").fill("published")
+        page.locator(".form").get_by_role("button", name="Do it").click()
+        expect(page.locator("#ring .middle-chosen")).to_contain_text("published")
+        expect(page.locator(".verdict-sign")).to_have_text("Safe so far")
+
+    def test_its_engine_gives_the_bytes_of_cpython(self, opened: Published) -> None:
+        """Of a fork of a scenario."""
+        told = opened.page.evaluate(
+            """async (recipe) => {
+              const { Engine } = await import(new URL("sandbox/engine.js", document.baseURI));
+              // Another start would take seconds.
+              const engine = await (window.engine ?? Engine.start());
+              const { sha256 } = await engine.run(recipe);
+              return sha256;
+            }""",
+            MANY["fork of a scenario"],
+        )
+        assert told == run(MANY["fork of a scenario"], scenario_data())["sha256"]
+
+    def test_a_recorded_run_opens(self, opened: Published) -> None:
+        """Though this server answers no part of a file."""
+        opened.follow("#run=20260101-a-run")
+        expect(opened.page.locator(".title")).to_contain_text(
+            "An acceptor is killed after it wrote its promise"
+        )
+        opened.page.get_by_role("button", name="Details").click()
+        expect(opened.page.locator("#now-title")).to_contain_text("of 468")
+        assert any("/runs/20260101-a-run/" in url for url, _ in opened.asked)
+
+    def test_nothing_is_missing_and_nothing_complains(self, opened: Published) -> None:
+        """The last of these tests: over all that was done above."""
+        assert opened.complaints == []
+        assert [entry for entry in opened.asked if entry[1] >= 400] == []
+        assert len(opened.asked) > 100
+        root = opened.url.removesuffix("some/where/")
+        assert [url for url, _ in opened.asked if not url.startswith(root)] == []

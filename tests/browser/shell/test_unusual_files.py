@@ -1,0 +1,50 @@
+"""The web UI opens compressed logs and logs with unexpected proposer state."""
+
+import gzip
+from collections.abc import Callable
+from pathlib import Path
+
+from playwright.sync_api import Page, expect
+
+from tests.support.core.log_formats import PLAIN
+from tests.support.web.malformed_logs import ODD, text_of, with_proposer
+from tests.support.web.page import choose, drop
+
+
+class TestProposersOfOthers:
+    def test_the_page_steps_onto_such_a_line(self, visit: Callable[..., Page]) -> None:
+        """And off it again; nothing stays at the moment before, and the ring is drawn."""
+        page = visit("#story=basic")
+        for number, odd in enumerate(ODD):
+            lines, at = with_proposer(odd)
+            (begun,) = [place for place, line in enumerate(lines) if line["event"] == "run_started"]
+            lines[begun] = {**lines[begun], "title": f"Odd {number}"}
+            drop(page, {"mine.jsonl": text_of(lines)})
+            expect(page.locator(".run-title")).to_have_text(f"Odd {number}")
+            page.get_by_label("Event", exact=True).fill(str(at))
+            expect(page.locator("#now-title")).to_contain_text(f"event {at + 1} of")
+            expect(page.locator(".detail")).to_contain_text("Changes in memory")
+
+
+def named_gzip(data: bytes, name: bytes) -> bytes:
+    """Packed data that says what its file was called."""
+    packed = gzip.compress(data)
+    return packed[:3] + b"\x08" + packed[4:10] + name + b"\0" + packed[10:]
+
+
+class TestForms:
+    """The page reads what `paxos-lab check` reads; tests/unit/paxos/checker/test_input_formats.py has the forms."""
+
+    def test_a_browser_unpacks_what_was_packed_in_parts(
+        self, visit: Callable[..., Page], tmp_path: Path
+    ) -> None:
+        """Browsers refuse what follows the first part, where Node goes on."""
+        first, *rows = PLAIN.splitlines(keepends=True)
+        path = tmp_path / "mine.jsonl.gz"
+        # What looks like the beginning of a part may stand within one.
+        packed = [named_gzip(first, b"\x1f\x8b\x08\x01"), *map(gzip.compress, rows)]
+        path.write_bytes(b"".join(packed))
+        page = visit("#story=basic")
+        choose(page, "Another run")
+        page.locator("input[type=file]").first.set_input_files(path)
+        expect(page.locator(".happening")).to_contain_text(f"of {len(packed)}")

@@ -1,0 +1,29 @@
+"""The error that cluster commands print when no Docker engine is available."""
+
+import subprocess
+import sys
+
+import pytest
+
+pytestmark = pytest.mark.timeout(600)
+
+
+@pytest.mark.parametrize("command", ["up", "down", "status"])
+def test_without_an_engine_a_sentence_says_what_to_do(
+    command: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """No traceback; and the other world is named."""
+    monkeypatch.setenv("DOCKER_HOST", "unix:///nowhere/docker.sock")
+    words = [command, *(["--world", "docker"] if command == "status" else [])]
+    done = subprocess.run(
+        [sys.executable, "-m", "orchestrator", *words],
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        text=True,
+        timeout=240,
+        check=False,
+    )
+    assert done.returncode == 2
+    assert "no Docker engine answers" in done.stderr
+    assert "WORLD=local" in done.stderr
+    assert "Traceback" not in done.stderr

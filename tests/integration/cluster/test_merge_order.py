@@ -1,0 +1,46 @@
+"""Python and the web UI merge the log of a real cluster in the same order, despite clock skew."""
+
+from pathlib import Path
+
+import pytest
+
+from orchestrator.harness.session import Session
+from orchestrator.results.journal import NODE as LAB
+from orchestrator.scenarios.files import FOLDER, read_scenario
+from orchestrator.utils.paths import Places
+from paxos.checker.order import merge
+from paxos.events import Line, decode, line_id
+from tests.support.shifted_clock import nodes_shifted
+from tests.support.web.event_order import mixed, page_merged
+
+
+@pytest.fixture(scope="module")
+def real_run(tmp_path_factory: pytest.TempPathFactory) -> list[Line]:
+    """The merged log of local processes whose clocks were set back by ten seconds."""
+    session = Session(Places(tmp_path_factory.mktemp("lab")), silent=True)
+    with nodes_shifted(0, -10, after=40):
+        try:
+            folder = session.play(read_scenario(FOLDER / "partition.yaml"), "local", 5).folder
+        finally:
+            session.close()
+    return [decode(row) for row in Path(folder, "events.jsonl").read_bytes().splitlines()]
+
+
+class TestTwins:
+    """Python's order and the page's."""
+
+    @pytest.mark.parametrize("off_s", [0, 0.05, -0.05, 30, -30, 1800, -1800])
+    @pytest.mark.parametrize("of", ["all", "n2"])
+    def test_a_real_log_is_merged_alike_whatever_its_nodes_clocks_say(
+        self, real_run: list[Line], off_s: float, of: str
+    ) -> None:
+        """Lines that lie less than a microsecond apart, too: a double can't tell them."""
+        lines = [
+            {**one, "at_ns": one["at_ns"] + int(off_s * 1e9)}
+            if one["node"] == of or (of == "all" and one["node"] != LAB)
+            else one
+            for one in real_run
+        ]
+        near = [{**one, "at_ns": lines[0]["at_ns"] + one["at_ns"] % 200} for one in lines]
+        for log in (lines, near):
+            assert page_merged(mixed(log)) == [line_id(one) for one in merge(log)]

@@ -1,0 +1,22 @@
+"""The TCP forwarder accepts connections from one address only."""
+
+import contextlib
+import socket
+import sys
+
+import pytest
+
+from orchestrator.trial.targets.forwarder import Forwarder
+from tests.support.trial.forwarding import LIMIT_S, relay
+
+__all__ = ["relay"]
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="only there does the lab open doors")
+@pytest.mark.parametrize(("caller", "heard"), [("127.0.0.1", b"hello"), ("127.0.0.2", b"")])
+def test_a_door_lets_in_its_caller_alone(relay, caller, heard):
+    """Whoever comes from another address gets nothing of the relay."""
+    with contextlib.closing(Forwarder("127.0.0.1", caller, relay)) as door:
+        host, port = door.address.split(":")
+        with socket.create_connection((host, port), LIMIT_S) as way:
+            assert way.recv(5) == heard

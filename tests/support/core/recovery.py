@@ -1,0 +1,54 @@
+"""Simulated clusters in which a node lost its disk and rejoined without a vote."""
+
+import pytest
+
+from paxos.protocol import ROLES
+from paxos.scenario.model import DiskFault, GateRule
+from paxos.simulator.faults import Faults
+from paxos.simulator.world import World
+
+
+def started(count=3, roles=ROLES):
+    """A world whose nodes run, and its faults."""
+    world = World(1, count, roles=roles)
+    world.run()
+    return world, Faults(world, {"fruit": 1})
+
+
+def recover(faults, name, hurt="lose"):
+    """Hurt the disk of a node that is down, replace it, and start the node."""
+    for fault in (hurt, "recover"):
+        faults.disk_fault(DiskFault(name, fault))
+    faults.start([name])
+
+
+def recovered(count=3, roles=ROLES):
+    """A world whose n3 has no vote, and its faults."""
+    world, faults = started(count, roles)
+    faults.kill(["n3"])
+    recover(faults, "n3")
+    world.run()
+    return world, faults
+
+
+def lines_of(world, node, event):
+    """A node's lines of one event."""
+    return [line for line in world.lines if (line["node"], line["event"]) == (node, event)]
+
+
+def outcome_at_n3(world):
+    """What a client of n3 is told."""
+    world.propose(0, 3, "apple")
+    world.run(10_000)
+    return lines_of(world, "n3", "propose_answered")[-1]["outcome"]
+
+
+@pytest.fixture(scope="module")
+def world():
+    """A wish is dropped once, then held, and then chosen."""
+    world, faults = recovered()
+    faults.rule(GateRule("drop", "loss", sources=("n3",), to=("n1",), percent=100))
+    faults.rule(GateRule("hold", "wait", sources=("n3",), to=("n2",)))
+    world.after(10**9, faults.heal)
+    assert outcome_at_n3(world) == "chosen"
+    return world

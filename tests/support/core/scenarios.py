@@ -1,0 +1,64 @@
+"""Helpers that build, run and inspect scenarios."""
+
+from pathlib import Path
+from typing import Any
+from urllib.parse import unquote
+
+from orchestrator.harness.variants import parts_of
+from orchestrator.scenarios.files import FOLDER, read_scenario
+from paxos.checker import merge
+from paxos.events import encode
+from paxos.simulator.player import SimulatedRun, play
+
+
+def schema_of(path):
+    """The file that the first line names."""
+    first = path.read_text("utf-8").splitlines()[0]
+    place = first.split("# yaml-language-server: $schema=")[1].removeprefix("file://")
+    return (path.parent / unquote(place)).resolve()
+
+
+SMALL: dict[str, Any] = {
+    "version": 1,
+    "title": "small",
+    "predict": "what?",
+    "nodes": 5,
+    "steps": [
+        {"propose": {"name": "apple", "at": "n1", "value": "apple"}},
+        {"hold": {"name": "late", "from": "n1", "kinds": "accept"}},
+    ],
+    "expectations": [{"answer": {"of": "apple", "outcome": "ok"}}],
+    "must_happen": [{"fact": "it was asked for", "lines": {"event": "propose_received"}}],
+    "notice": "that.",
+}
+
+
+def changed(**fields: Any) -> dict[str, Any]:
+    """A small scenario with other fields."""
+    return {**SMALL, **fields}
+
+
+def with_step(step: dict[str, Any]) -> dict[str, Any]:
+    """A small scenario with a third step."""
+    return changed(steps=[*SMALL["steps"], step])
+
+
+def by_hand(*steps: dict[str, Any]) -> dict[str, Any]:
+    """A small scenario in which nothing moves by itself."""
+    return changed(manual=True, steps=[SMALL["steps"][0], *steps])
+
+
+def delivery(**fields: Any) -> dict[str, Any]:
+    """A step that delivers n1's Prepare to n2, or another message."""
+    return {"deliver": {"kind": "prepare", "from": "n1", "to": "n2", "ballot": "1.n1", **fields}}
+
+
+def played(name: str, seed: int, folder: Path = FOLDER) -> SimulatedRun:
+    """A scenario, played on the first size that it is for."""
+    scenario = read_scenario(folder / f"{name}.yaml")
+    return play(scenario, scenario.node_counts[0], seed, parts_of(scenario.variant))
+
+
+def log_of(run: SimulatedRun) -> bytes:
+    """The bytes of a run's merged log."""
+    return b"".join(encode(line) for line in merge(run.lines))

@@ -1,0 +1,19 @@
+"""Helpers that run the web UI's log indexer in Node.js."""
+
+from pathlib import Path
+from typing import Any
+
+from tests.support.web.nodejs import ask_node
+
+
+def page(ask: str, **request: Any) -> Any:
+    """What the page's modules answer, run in Node."""
+    return ask_node("columns.mjs", {"ask": ask, **request})
+
+
+def theirs(data: bytes, folder: Path, piece: int = 1 << 20, members: Any = None) -> bytes | str:
+    """The page's index of a log, or its sentence."""
+    (folder / "log").write_bytes(data)
+    request = {"from": str(folder / "log"), "to": str(folder / "index"), "piece": piece}
+    sentence = page("index", **request, members=members)
+    return str(sentence) if sentence is not None else (folder / "index").read_bytes()

@@ -1,0 +1,31 @@
+"""A fixture that builds the static site, for tests with and without a browser."""
+
+from pathlib import Path
+
+import pytest
+
+from orchestrator.web import static_site
+from tests.support.core.sandbox_recipes import need_pyodide
+from tests.support.thorough import THOROUGH
+from tests.support.web.server import recorded, write_run
+
+
+@pytest.fixture(scope="module")
+def made(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """A site with one recorded run, in a folder below a folder."""
+    need_pyodide()
+    logs = tmp_path_factory.mktemp("logs")
+    write_run(
+        logs, "20260101-a-run", recorded("local-crash-after-promise"), title="A node is killed"
+    )
+    write_run(logs, "20260102-another", recorded("local-crash-after-promise"))
+    out = tmp_path_factory.mktemp("published") / "some" / "where"
+    # A third of all lines is in one of them, which is written as others are.
+    entries = [
+        one for one in static_site.stories.list_stories() if THOROUGH or one["name"] != "degrade"
+    ]
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(static_site.stories, "list_stories", lambda: entries)
+        patch.setattr(static_site.stories, "stories_json", lambda: {"v": 1, "stories": entries})
+        static_site.make_site(out, logs, ["20260101-a-run"])
+    return out

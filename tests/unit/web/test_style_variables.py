@@ -1,0 +1,13 @@
+"""Every CSS variable that the web UI's styles use is defined."""
+
+import re
+
+from tests.support.paths import ROOT
+
+WEB = ROOT / "web"
+
+
+def test_each_variable_of_the_styles_is_set() -> None:
+    """A browser passes over one that is not, and says nothing."""
+    styles = "".join(one.read_text("utf-8") for one in [WEB / "style.css", *WEB.glob("*/*.css")])
+    assert set(re.findall(r"var\((--[\w-]+)", styles)) <= set(re.findall(r"(--[\w-]+):", styles))
