@@ -192,8 +192,8 @@ stubs-check: setup-dev ## Compare node/wire's stubs with proto/
 schema: setup ## Write the schema and the docs of scenarios from the verbs
 	@text=$$($(PY) -c 'from paxos.scenario.schema import schema_text; print(schema_text())') \
 		&& printf '%s\n' "$$text" > scenarios/schema.json
-	@text=$$($(PY) -X utf8 -c 'import sys; from paxos.scenario.field_tables import with_fields; print(with_fields(sys.stdin.read()))' < docs/scenarios.md) \
-		&& printf '%s\n' "$$text" > docs/scenarios.md
+	@text=$$($(PY) -X utf8 -c 'import sys; from paxos.scenario.field_tables import with_fields; print(with_fields(sys.stdin.read()))' < docs/reference/scenario-format.md) \
+		&& printf '%s\n' "$$text" > docs/reference/scenario-format.md
 
 .PHONY: lock
 lock: ## Solve the locked requirements anew (UPGRADE=1 for newer versions)

@@ -43,7 +43,7 @@ USAGE = """usage: python -m node COMMAND …
   survey       prints which disks are sound, as JSON: --cluster --members --root
   recover      replaces a lost or damaged one: the same, and --node --above
 
-COMMAND --help says more; docs/settings.md lists the settings and the exit codes.
+COMMAND --help says more; docs/reference/settings.md lists the settings and the exit codes.
 """
 
 SWITCH_INTERVAL_S: Final = 0.0005

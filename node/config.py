@@ -1,7 +1,7 @@
 """Every setting of a node: its flag, its environment variable, its unit and its default.
 
 A setting ``call_timeout_ms`` is given as ``--call-timeout-ms 1000`` or as
-``PAXOS_CALL_TIMEOUT_MS=1000``; a flag wins. ``docs/settings.md`` is made of
+``PAXOS_CALL_TIMEOUT_MS=1000``; a flag wins. ``docs/reference/settings.md`` is made of
 this file. What all nodes must agree on is part of the wire contract and no
 setting (see ``node/codec.py``).
 """
@@ -341,7 +341,7 @@ BOUNDS: Final = {field.name: field.metadata["bounds"] for field in dataclasses.f
 
 @dataclass(frozen=True, slots=True)
 class SettingDoc:
-    """One row of the table in ``docs/settings.md``."""
+    """One row of the table in ``docs/reference/settings.md``."""
 
     name: str
     unit: str

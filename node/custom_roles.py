@@ -78,7 +78,7 @@ def _need_own_code(path: Path, own: type, base: type) -> None:
     if names.keys().isdisjoint(known):
         raise BadClass(
             f"{place_of(path, own)}: {own.__name__} replaces nothing of {base.__name__}, "
-            "so only the lab's code would be judged. docs/library.md shows a class that does."
+            "so only the lab's code would be judged. docs/how-to/use-the-library.md shows a class that does."
         )
 
 
@@ -136,7 +136,7 @@ def _run(path: Path) -> ModuleType:
 
 
 def _no_class(path: Path) -> BadClass:
-    advice = "docs/library.md shows one."
+    advice = "docs/how-to/use-the-library.md shows one."
     if _SERVER.search(path.read_bytes()):
         advice = f"It looks like a server: paxos-lab try -- python {os.path.relpath(path)}"
     return BadClass(f"{path.name} has no subclass of paxos.Acceptor, Proposer or Learner. {advice}")

@@ -2,7 +2,7 @@
 
 Lines are written ahead of what they announce: a SIGKILL loses none that another
 node could know of. There are two ways, and both give the bytes of every other
-world (docs/log-format.md):
+world (docs/reference/log-format.md):
 
 - :meth:`Log.write` tells of the node's life (starts, links, faults, refusals),
   at once. structlog carries the line; its last processor is the schema's encoder.

@@ -1,6 +1,6 @@
 """Paxos as a library: the protocol, a cluster in virtual time, and a checker of logs.
 
-``docs/library.md`` shows the names that stand here. Nothing in this package needs more than
+``docs/how-to/use-the-library.md`` shows the names that stand here. Nothing in this package needs more than
 the standard library, so all of it runs in a container, in a test and in a browser tab alike.
 """
 

@@ -1,7 +1,7 @@
 ----------------------------- MODULE PaxosNodes -----------------------------
 (***************************************************************************)
 (* The node model of this project, once more and in another language: an   *)
-(* oracle for the explorer (docs/exploring.md, "The model").  TLC's number *)
+(* oracle for the explorer (docs/how-to/find-bugs.md, "The model").  TLC's number *)
 (* of distinct states must be the explorer's, configuration by             *)
 (* configuration; tests/integration/verification/test_tlc.py says so.                              *)
 (*                                                                         *)

@@ -133,7 +133,9 @@ class _Commands(click.Group):
         del ctx
         sections = {
             "Commands": sorted(self.commands.items()),
-            "By hand, on a cluster that is up (docs/terminal.md)": list(_verbs().items()),
+            "By hand, on a cluster that is up (docs/how-to/run-a-cluster.md)": list(
+                _verbs().items()
+            ),
         }
         for title, commands in sections.items():
             with formatter.section(title):

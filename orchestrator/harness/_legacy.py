@@ -1,4 +1,4 @@
-"""Adapters for the harness's calls of release 0.1.0. See docs/compatibility.md."""
+"""Adapters for the harness's calls of release 0.1.0. See docs/reference/compatibility.md."""
 
 import time
 from collections.abc import Mapping, Sequence

@@ -1,4 +1,4 @@
-"""What is told of a broken variant: what changed, where it was seen, and docs/variants.md."""
+"""What is told of a broken variant: what changed, where it was seen, and docs/reference/variants.md."""
 
 import difflib
 import inspect
@@ -15,7 +15,7 @@ from paxos.variants import GROUPS, LIVENESS, TOLD, VARIANTS, InMessages, Size, V
 _CONTEXT: Final = 100
 """Rows of a diff around a change: all that a handler has."""
 _DOCSTRING: Final = re.compile(r'^ +""".*?"""\n', re.DOTALL | re.MULTILINE)
-_COMMAND: Final = "paxos-lab variants --docs > docs/variants.md"
+_COMMAND: Final = "paxos-lab variants --docs > docs/reference/variants.md"
 
 Handler = Callable[..., object] | property
 
@@ -105,7 +105,7 @@ def _bounds_of_messages(found: InMessages) -> str:
 
 
 def markdown() -> str:
-    """docs/variants.md."""
+    """docs/reference/variants.md."""
     rows = [
         "# Broken variants",
         "",

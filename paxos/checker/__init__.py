@@ -18,7 +18,7 @@ It shares no code with the roles that it judges: it reads lines
 ``why``      why this was refused, pushed, learned: the facts in sentences;
 ``stuck``    what a proposal without an answer is waiting for.
 
-``docs/checker.md`` says for each rule what counts as evidence and what makes
+``docs/explanation/checker.md`` says for each rule what counts as evidence and what makes
 it unknown.
 """
 

@@ -4,7 +4,7 @@ A line is a flat JSON object. Its header says who wrote it and where in the
 writer's own order it stands; the rest are the fields that ``catalogue.json``
 lists for its event. Nodes, the simulator and the orchestrator write lines,
 the checker and the page read them, and nobody needs a second channel:
-commands and faults are lines too. ``docs/log-format.md`` is the reference.
+commands and faults are lines too. ``docs/reference/log-format.md`` is the reference.
 
 This package imports nothing of the project, so that a checker built on it
 shares no code with the roles that it judges.

@@ -1,4 +1,4 @@
-"""Print the reference of all events, as ``docs/log-format.md`` shows it.
+"""Print the reference of all events, as ``docs/reference/log-format.md`` shows it.
 
 ``python -m paxos.events`` is for whoever changes the catalogue; a test holds
 the document equal to it.

@@ -7,7 +7,7 @@ together.
 
 The state is omniscient: it tells what is so in the cluster as far as the
 lines say, not what any one node knows. What is *chosen* follows
-``docs/log-format.md``'s words: a majority on disk at one ballot, or the reply
+``docs/reference/log-format.md``'s words: a majority on disk at one ballot, or the reply
 where one runs ahead of the disk. ``web/log/types.d.ts`` names every field.
 
 It is for those tests and for users' programs. The lab itself needs only who is up

@@ -12,7 +12,7 @@
 ``latecomer`` one of all orders in which requests reach one acceptor;
 ``messages`` another model, that of ``Paxos.tla``, whose counts others published.
 
-``docs/exploring.md`` describes the model and how to use it.
+``docs/how-to/find-bugs.md`` describes the model and how to use it.
 """
 
 from collections.abc import Collection

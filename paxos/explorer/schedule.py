@@ -1,6 +1,6 @@
 """A counterexample as a scenario that any world can play, message by message.
 
-The explorer's moves become steps of ``docs/scenarios.md``: who proposes,
+The explorer's moves become steps of ``docs/reference/scenario-format.md``: who proposes,
 which message is handed over, which timer fires, where a process dies. Played
 by hand like that, the real objects of the simulator, real processes and real
 containers come to the same violation, and the log's checker says so.

@@ -143,7 +143,7 @@ class Recipe:
 
 
 def read_recipe(data: object, stories: Stories) -> Recipe:
-    """Read and check a recipe in plain data, as ``docs/sandbox.md`` describes it.
+    """Read and check a recipe in plain data, as ``docs/reference/recipes.md`` describes it.
 
     Raises:
         SandboxError: the first thing that is wrong, with its place.

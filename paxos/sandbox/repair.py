@@ -56,7 +56,7 @@ def repair(name: str, source: str, stories: Stories | None = None) -> dict[str, 
         stories: the recorded counterexamples; those of the archive where none are given.
 
     Returns:
-        What ``docs/sandbox.md`` lists.
+        What ``docs/reference/recipes.md`` lists.
 
     Raises:
         SandboxError: there is no such variant, or the source cannot be used;

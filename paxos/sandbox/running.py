@@ -32,7 +32,7 @@ def run(recipe: object, stories: Stories) -> tuple[dict[str, Any], bytes]:
     """Play a recipe, and judge what happened.
 
     Returns:
-        What ``docs/sandbox.md`` lists, but for the lines; and those, merged, in
+        What ``docs/reference/recipes.md`` lists, but for the lines; and those, merged, in
         their canonical bytes.
 
     Raises:

@@ -1,4 +1,4 @@
-"""The tables of fields in ``docs/scenarios.md``; ``make schema`` writes them."""
+"""The tables of fields in ``docs/reference/scenario-format.md``; ``make schema`` writes them."""
 
 from collections.abc import Iterable, Iterator
 from itertools import groupby

@@ -457,6 +457,7 @@ class Scenario:
         breaks: the rule that the variant breaks first.
         manual: every message, also a node's to itself, and every timer waits
             until a step hands it over. Only nodes that are marked unsafe do so.
+        show: the events that the terminal must show, even when it shortens the run.
     """
 
     name: str
@@ -473,6 +474,7 @@ class Scenario:
     variant: str | None = None
     breaks: str | None = None
     manual: bool = False
+    show: tuple[Sight, ...] = ()
     measures: int = field(init=False, default=0)
 
     def __post_init__(self) -> None:

@@ -144,6 +144,9 @@ FILE: Final = record(
     Field("variant", TEXT, "The broken variant that it runs with.", None),
     Field("breaks", choice(RULES), "What that variant breaks first.", None),
     _MANUAL,
+    Field(
+        "show", listed(SIGHT), "Events that the terminal shows even when it shortens the run.", ()
+    ),
     check=_check_file,
     dependencies={"variant": ["breaks"], "breaks": ["variant"]},
 )

@@ -9,7 +9,9 @@ from paxos.scenario.pattern import Condition, Pattern, Sight
 from paxos.scenario.reading import DataNode, Errors, Names, ScenarioError, closest, hint
 
 OWN: Final = (
-    shapes.Field("event", shapes.TEXT, "An event of the log, as docs/log-format.md lists them."),
+    shapes.Field(
+        "event", shapes.TEXT, "An event of the log, as docs/reference/log-format.md lists them."
+    ),
     shapes.Field("count", shapes.whole(1, 10_000), "So many such lines.", 1),
     shapes.Field("each", shapes.TEXT, "They differ in this field, node say.", None),
 )
@@ -95,7 +97,7 @@ def _read_pattern(node: DataNode, instances: tuple[str, ...], *, absent: bool) -
 def _read_event(node: DataNode) -> str:
     event, known = node.text(), CATALOGUE["events"]
     if event not in known:
-        advice = hint(event, known) or "; docs/log-format.md lists them"
+        advice = hint(event, known) or "; docs/reference/log-format.md lists them"
         raise node.error(f"no such event: {event!r}{advice}")
     return event
 

@@ -1,4 +1,4 @@
-"""Adapters for the simulator's calls of release 0.1.0. See docs/compatibility.md."""
+"""Adapters for the simulator's calls of release 0.1.0. See docs/reference/compatibility.md."""
 
 from collections.abc import Mapping
 from dataclasses import fields

@@ -40,6 +40,6 @@ def load(name: str) -> Variant:
         near = get_close_matches(name[:_NAME_CHARACTERS], VARIANTS, n=3, cutoff=0)
         raise UnknownVariant(
             f"no variant is called {name[:_NAME_CHARACTERS]!r}; the nearest are "
-            f"{', '.join(near)}, and docs/variants.md lists all {len(VARIANTS)}"
+            f"{', '.join(near)}, and docs/reference/variants.md lists all {len(VARIANTS)}"
         )
     return VARIANTS[name]

@@ -1,7 +1,7 @@
 """How fast the page is: opening, panning and zooming, live feeds, memory; in Chromium.
 
 Run by hand: ``python -m tests.benchmarks.web_ui`` prints the tables of
-``docs/performance.md``. ``--live SECONDS`` measures live feeds so long each (0:
+``docs/explanation/performance.md``. ``--live SECONDS`` measures live feeds so long each (0:
 not at all), ``--sizes`` other sizes of runs, ``--rounds`` how often; a figure is
 the median of the rounds. Simulated logs are kept in the temporary directory for
 the next time.

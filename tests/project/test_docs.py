@@ -11,8 +11,8 @@ from tests.support.paths import ROOT
 
 
 def test_the_log_format_document_lists_every_event_as_the_catalogue_has_it() -> None:
-    """``docs/log-format.md`` ends with the catalogue's reference (``python -m paxos.events``)."""
-    document = (ROOT / "docs" / "log-format.md").read_text(encoding="utf-8")
+    """``docs/reference/log-format.md`` ends with the catalogue's reference (``python -m paxos.events``)."""
+    document = (ROOT / "docs/reference/log-format.md").read_text(encoding="utf-8")
     assert document.split("## Events\n\n", 1)[1] == reference()
 
 
@@ -57,7 +57,7 @@ def test_make_help_lists_every_target_that_a_user_may_call() -> None:
 
 def test_every_file_and_heading_that_a_document_links_to_exists() -> None:
     """No link of a document leads nowhere."""
-    documents = [*sorted(ROOT.glob("*.md")), *sorted((ROOT / "docs").glob("*.md"))]
+    documents = [*sorted(ROOT.glob("*.md")), *sorted((ROOT / "docs").rglob("*.md"))]
     assert len(documents) > 4
     for document in documents:
         links = re.findall(r"\]\(([^)#:]*)(?:#([\w-]+))?\)", document.read_text(encoding="utf-8"))
@@ -73,7 +73,7 @@ def _anchors(document: Path) -> set[str]:
     return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
 
 
-@pytest.mark.parametrize("page", ["docs/architecture.md", "CONTRIBUTING.md"])
+@pytest.mark.parametrize("page", ["docs/explanation/architecture.md", "CONTRIBUTING.md"])
 def test_source_paths_in_the_docs_exist(page: str) -> None:
     """A contributor can open every file and folder that these pages name."""
     text = (ROOT / page).read_text(encoding="utf-8")

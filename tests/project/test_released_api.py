@@ -11,7 +11,7 @@ from tests.support.paths import RELEASED
 
 VERSIONS = sorted(path.stem.removeprefix("api-") for path in RELEASED.glob("api-*.json"))
 
-# 0.2.0 changed these names of 0.1.0. docs/compatibility.md gives the reasons and replacements.
+# 0.2.0 changed these names of 0.1.0. docs/reference/compatibility.md gives the reasons and replacements.
 NOT_RESTORED = {
     "orchestrator.clusters:Belongings",
     "orchestrator.network:Network",
@@ -54,7 +54,7 @@ def test_the_api_of_0_1_0_is_intact_apart_from_the_listed_names():
 
 def test_the_docs_list_every_name_that_was_not_restored(root):
     """Users find the replacement there."""
-    page = (root / "docs" / "compatibility.md").read_text(encoding="utf-8")
+    page = (root / "docs/reference/compatibility.md").read_text(encoding="utf-8")
     assert [name for name in NOT_RESTORED if f"`{name.replace(':', '.')}" not in page] == []
 
 

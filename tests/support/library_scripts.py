@@ -1,11 +1,11 @@
-"""The scripts of ``docs/library.md``, for whoever runs them."""
+"""The scripts of ``docs/how-to/use-the-library.md``, for whoever runs them."""
 
 import re
 import subprocess
 
 from tests.support.paths import ROOT
 
-DOCUMENT = (ROOT / "docs" / "library.md").read_text(encoding="utf-8")
+DOCUMENT = (ROOT / "docs/how-to/use-the-library.md").read_text(encoding="utf-8")
 SCRIPTS = re.findall(r"```python\n# (\S+)\n(.*?)```\n(?:\n```text\n(.*?)```)?", DOCUMENT, re.DOTALL)
 """Name, code, and what it prints."""
 

@@ -1,6 +1,6 @@
 // What a person is about to command, and what became of what was commanded.
 
-/** @typedef {Record<string, any>} Step one step of a scenario, as docs/scenarios.md has it */
+/** @typedef {Record<string, any>} Step one step of a scenario, as docs/reference/scenario-format.md has it */
 
 /**
  * @typedef {object} Sent a command that was given

@@ -1,4 +1,4 @@
-// Commands as steps of a scenario (docs/scenarios.md), made of what a form
+// Commands as steps of a scenario (docs/reference/scenario-format.md), made of what a form
 // holds. The live server and the sandbox read the very same steps.
 
 /** @import {App} from "../state.js" */

@@ -7,7 +7,7 @@
 //
 // The state is omniscient: it tells what is so in the cluster as far as the
 // lines say, not what any one node knows. What is *chosen* follows
-// docs/log-format.md's words: a majority on disk at one ballot, or the reply
+// docs/reference/log-format.md's words: a majority on disk at one ballot, or the reply
 // where one runs ahead of the disk.
 //
 // How states are copied stands in copies.js, where walls are in walls.js.

@@ -1,4 +1,4 @@
-"""Names that only programs written for release 0.1.0 use. See docs/compatibility.md."""
+"""Names that only programs written for release 0.1.0 use. See docs/reference/compatibility.md."""
 
 import ctypes
 import os

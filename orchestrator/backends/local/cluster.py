@@ -31,7 +31,7 @@ from paxos.storage import StorageError
 # that is down for a while must find its port free.
 _PORTS: Final = range(20_000, 32_000)
 PORT_BASE: Final = 7000
-"""Of a cluster that stays, as in docs/wire.md."""
+"""Of a cluster that stays, as in docs/reference/grpc.md."""
 CONTROL_ABOVE: Final = 100
 _STOP_LIMIT_S: Final = 10.0
 _PAUSE_LIMIT_S: Final = 20.0

@@ -182,7 +182,7 @@ def _tell_what_next(layout: Layout, roster: "Membership", elapsed_s: float) -> N
 def recover(node: str, world: str | None, nodes: str | None) -> None:
     """Bring back a node that lost or damaged its disk; it never votes again.
 
-    NODE is its name: n3. What is left of the old disk is kept. See docs/disks.md.
+    NODE is its name: n3. What is left of the old disk is kept. See docs/how-to/recover-a-node.md.
     """
     from orchestrator.admin import recovery
     from orchestrator.admin.discovery import find

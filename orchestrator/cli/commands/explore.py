@@ -43,7 +43,7 @@ def _complete_model(_context: Any, _parameter: Any, incomplete: str) -> list[str
 @SCHEDULER
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object for each model.")
 def explore_command(**asked: Any) -> None:
-    """Visit every schedule of a bounded model; see docs/exploring.md.
+    """Visit every schedule of a bounded model; see docs/how-to/find-bugs.md.
 
     MODEL is tiny, crash (the default), pair, disk, again, duel, or messages.
     Bounds that are given change it. With a variant and nothing else it is the

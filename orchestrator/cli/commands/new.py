@@ -11,7 +11,9 @@ from orchestrator.utils.command_hints import command
 from orchestrator.utils.errors import LabError
 
 TEMPLATE: Final = Path(__file__).with_name("new_scenario.yml")
-_GUIDE: Final = "# Every field: docs/scenarios.md. Every event: docs/log-format.md.\n"
+_GUIDE: Final = (
+    "# Every field: docs/reference/scenario-format.md. Every event: docs/reference/log-format.md.\n"
+)
 
 
 @click.command("new")

@@ -39,7 +39,7 @@ _FIELD: Final = re.compile(r"`\w+`|^'\w+'(?= is missing)")
 """How a reason names a field."""
 _EXIT_CODES: Final = (
     "Exit codes: 0 done; 1 waited in vain, or a wish has failed; 2 not done; "
-    "3 what becomes of a wish is unknown. See docs/terminal.md."
+    "3 what becomes of a wish is unknown. See docs/how-to/run-a-cluster.md."
 )
 
 

@@ -98,7 +98,7 @@ def try_command(
     paxos-lab try -- node my-acceptor.js
     paxos-lab try my_classes.py   (of paxos.Acceptor, Proposer or Learner)
 
-    It runs with your rights: this is no sandbox. See docs/own.md.
+    It runs with your rights: this is no sandbox. See docs/how-to/test-your-implementation.md.
 
     \b
     Exit codes: 0 all that could be judged is kept

@@ -17,7 +17,7 @@ def _complete(_context: Any, _parameter: Any, incomplete: str) -> list[str]:
 
 @click.command("variants")
 @click.argument("names", nargs=-1, shell_complete=_complete)
-@click.option("--docs", is_flag=True, help="Print docs/variants.md instead.")
+@click.option("--docs", is_flag=True, help="Print docs/reference/variants.md instead.")
 @jobs_option("one without it")
 @SCHEDULER
 @JSON
@@ -29,7 +29,7 @@ def variants_command(
     jobs: int | None = None,
     scheduler: str | None = None,
 ) -> None:
-    """Try every broken protocol (or NAMES): is it caught? See docs/variants.md."""
+    """Try every broken protocol (or NAMES): is it caught? See docs/reference/variants.md."""
     with Loading():
         from orchestrator.verification.variant_docs import markdown  # noqa: PLC0415
         from orchestrator.verification.variants import run_variants  # noqa: PLC0415 - fast --help

@@ -35,7 +35,7 @@ def whatif_command(
     as_json: bool,
     **bounds: Any,
 ) -> None:
-    """Can a run still go wrong from one of its lines on? See docs/exploring.md.
+    """Can a run still go wrong from one of its lines on? See docs/how-to/find-bugs.md.
 
     RUN is a run's name, its folder, or a .jsonl file.
 

@@ -95,7 +95,7 @@ def stories_json() -> dict[str, Any]:
 
 
 def list_stories() -> list[dict[str, Any]]:
-    """All stories, in the order in which they teach; see ``docs/scenarios.md``."""
+    """All stories, in the order in which they teach; see ``docs/reference/scenario-format.md``."""
     return [_entry(story) for story in _names().values()]
 
 

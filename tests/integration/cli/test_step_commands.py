@@ -129,8 +129,8 @@ def test_the_shell_completes_verbs_choices_and_the_nodes_that_there_are(up, monk
 
 
 def test_the_documented_session_ends_as_a_run_and_leaves_nothing(terminal):
-    """Every command of docs/terminal.md, and then its scenario."""
-    text = (ROOT / "docs" / "terminal.md").read_text(encoding="utf-8")
+    """Every command of docs/how-to/run-a-cluster.md, and then its scenario."""
+    text = (ROOT / "docs/how-to/run-a-cluster.md").read_text(encoding="utf-8")
     said = [terminal.done(words) for words in re.findall(r"^paxos-lab (.*)", text, re.MULTILINE)]
     assert "'pear' is chosen in instance 2." in said
     assert "safety is ok" in said[-1]

@@ -1,4 +1,4 @@
-"""A stranger's client, which knows nothing but an address: docs/wire.md through reflection."""
+"""A stranger's client, which knows nothing but an address: docs/reference/grpc.md through reflection."""
 
 import contextlib
 import json
@@ -55,7 +55,7 @@ class Stranger:
 @pytest.fixture
 def strangers(tmp_path: Path) -> Iterator[dict[str, Stranger]]:
     """Clients of the cluster that the document starts, by its addresses; the ports are moved."""
-    text = (ROOT / "docs" / "wire.md").read_text(encoding="utf-8")
+    text = (ROOT / "docs/reference/grpc.md").read_text(encoding="utf-8")
     with terminal_in(tmp_path) as terminal, contextlib.ExitStack() as stack:
         for words in re.findall(r"^paxos-lab (.*)", text, flags=re.MULTILINE):
             terminal.done(words)
@@ -83,8 +83,8 @@ def three(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
 
 
 def documented_session() -> list[tuple[list[str], str]]:
-    """Every command of docs/wire.md with what it prints."""
-    text = (ROOT / "docs" / "wire.md").read_text(encoding="utf-8")
+    """Every command of docs/reference/grpc.md with what it prints."""
+    text = (ROOT / "docs/reference/grpc.md").read_text(encoding="utf-8")
     session = []
     for block in re.findall(r"```console\n(.*?)```", text, flags=re.DOTALL):
         for step in re.split(r"^\$ ", block, flags=re.MULTILINE)[1:]:

@@ -125,7 +125,7 @@ def test_it_goes_with_nothing_else(more, tmp_path):
 
 def test_the_worked_example_shows_the_fillings_that_are_tried_here():
     """And the page names every part."""
-    text = (CODE / "docs" / "own.md").read_text(encoding="utf-8")
+    text = (CODE / "docs/how-to/test-your-implementation.md").read_text(encoding="utf-8")
     shown = re.findall(r"```python\n(.*?)\n```", text, re.DOTALL)
     assert shown
     assert set(shown) <= set(FILLINGS["python"])

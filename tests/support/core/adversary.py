@@ -45,7 +45,7 @@ from tests.support.core.protocol_cases import INSTANCE, Timers, check_step, writ
 
 
 class Broken(Exception):
-    """A rule of ``docs/log-format.md``'s world is broken; ``rule`` is its short name."""
+    """A rule of ``docs/reference/log-format.md``'s world is broken; ``rule`` is its short name."""
 
     def __init__(self, rule: str, text: str) -> None:
         super().__init__(f"{rule}: {text}")

@@ -31,7 +31,7 @@ EXHIBITS = (
     "retries",
     "degradation",
 )
-"""One for each insight, in the order of docs/scenarios.md."""
+"""One for each insight, in the order of docs/reference/scenario-format.md."""
 
 
 STORIES = (

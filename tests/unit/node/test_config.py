@@ -1,4 +1,4 @@
-"""Settings: what is read, what is refused, and that docs/settings.md is true."""
+"""Settings: what is read, what is refused, and that docs/reference/settings.md is true."""
 
 import re
 
@@ -141,12 +141,12 @@ def test_help_names_every_setting() -> None:
 
 
 def test_the_documented_settings_are_the_settings() -> None:
-    """docs/settings.md holds the table that the code gives."""
+    """docs/reference/settings.md holds the table that the code gives."""
     rows = [
         f"| `{doc.flag}` | `{doc.variable}` | {doc.unit} | {doc.default} | {doc.about} |"
         for doc in setting_docs()
     ]
-    text = (ROOT / "docs" / "settings.md").read_text(encoding="utf-8")
+    text = (ROOT / "docs/reference/settings.md").read_text(encoding="utf-8")
     assert [line for line in text.splitlines() if line.startswith("| `--")] == rows
 
 
@@ -166,8 +166,8 @@ def test_what_is_told_of_the_settings_names_no_place() -> None:
 
 
 def test_the_documented_exit_codes_are_the_exit_codes() -> None:
-    """docs/settings.md lists each of node.ending."""
+    """docs/reference/settings.md lists each of node.ending."""
     source = (ROOT / "node" / "runtime" / "shutdown.py").read_text(encoding="utf-8")
     codes = re.findall(r"^EXIT_[A-Z_]+: Final = ([0-9]+)", source, flags=re.MULTILINE)
-    text = (ROOT / "docs" / "settings.md").read_text(encoding="utf-8")
+    text = (ROOT / "docs/reference/settings.md").read_text(encoding="utf-8")
     assert re.findall(r"^\| ([0-9]+) \|", text, flags=re.MULTILINE) == [*codes, "137"]

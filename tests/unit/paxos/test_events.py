@@ -129,7 +129,7 @@ class TestEncoding:
         )
 
     def test_the_example_of_the_document(self) -> None:
-        """As ``docs/log-format.md`` shows it."""
+        """As ``docs/reference/log-format.md`` shows it."""
         assert encode({**PREPARE}) == (
             b'{"v":1,"node":"n1","incarnation":2,"seq":41,"at_ns":5,"event":"prepare_sent",'
             b'"instance":7,"to":"n5","ballot":"3.n5"}\n'

@@ -25,7 +25,7 @@ def test_every_breach_is_a_kind_of_answer():
 
 def test_the_manual_has_a_row_for_every_rule():
     """In the order in which they are told."""
-    manual = (ROOT / "docs" / "checker.md").read_text("utf-8")
+    manual = (ROOT / "docs/explanation/checker.md").read_text("utf-8")
     table = manual.split("## The rules\n\n")[1].split("\n\n")[0]
     _, *names = re.findall(r"^\| (\w+)", table, re.MULTILINE)
     assert list(dict.fromkeys(names)) == list(RULEBOOK)

@@ -201,8 +201,8 @@ class TestCommands:
 
 class TestTold:
     def test_the_document_is_true(self, root: Path) -> None:
-        """Write it anew with: paxos-lab variants --docs > docs/variants.md."""
-        assert (root / "docs" / "variants.md").read_text(encoding="utf-8") == markdown()
+        """Write it anew with: paxos-lab variants --docs > docs/reference/variants.md."""
+        assert (root / "docs/reference/variants.md").read_text(encoding="utf-8") == markdown()
 
     @pytest.mark.parametrize(
         "name", ["strict-accept", "lowest-report", "half-quorum", "no-backoff"]

@@ -1,22 +1,18 @@
-"""docs/scenarios.md says what is so."""
+"""docs/reference/scenario-format.md says what is so."""
 
 import re
 from dataclasses import replace
 
 import pytest
 
-from orchestrator.cli.commands.new import TEMPLATE
 from orchestrator.harness.variants import parts_of
 from orchestrator.scenarios.files import BROKEN, FOLDER, broken_names, read_scenario, scenario_names
 from paxos.checker import check_lines
-from paxos.scenario import model
-from paxos.scenario.field_tables import with_fields
-from paxos.scenario.steps import VERBS
 from paxos.simulator.player import play
 from paxos.variants import VARIANTS
 from tests.support.paths import ROOT
 
-DOCUMENT = (ROOT / "docs" / "scenarios.md").read_text(encoding="utf-8")
+DOCUMENT = (ROOT / "docs/tutorial/experiments.md").read_text(encoding="utf-8")
 
 INSIGHTS = (
     "Two phases",
@@ -91,20 +87,3 @@ def test_every_broken_scenario_is_named_with_its_rule(name: str) -> None:
     listed = re.search(rf"`{name}`(?: and `[a-z-]+`)? \((R[1-7])\)", DOCUMENT)
     assert listed is not None
     assert listed[1] == rule
-
-
-def test_every_verb_and_failpoint_is_explained() -> None:
-    """The reference of the file format leaves none out."""
-    for word in (*VERBS, "repeat", *model.FAILPOINTS):
-        assert f"`{word}" in DOCUMENT, word
-
-
-def test_the_tables_of_fields_are_fresh() -> None:
-    """They are made of what the reader reads by."""
-    is_fresh = with_fields(DOCUMENT) == DOCUMENT
-    assert is_fresh, "run `make schema`"
-
-
-def test_the_example_is_what_new_writes() -> None:
-    """And that is run in ``test_own_scenario``."""
-    assert re.findall(r"```yaml\n(.*?)```", DOCUMENT, re.DOTALL) == [TEMPLATE.read_text("utf-8")]
