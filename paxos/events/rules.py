@@ -40,6 +40,16 @@ RULEBOOK: Final[Mapping[str, RuleEntry]] = {
 }
 """The rules by their short names, in the order in which they are told."""
 
+
+def rule_label(name: str) -> str:
+    """Return a rule as it is shown to people, for example ``R1 (promise kept)``.
+
+    ``agreement``, ``validity`` and names that are not in the rulebook are returned unchanged.
+    """
+    is_numbered = name in RULEBOOK and name[1:].isdigit()
+    return f"{name} ({RULEBOOK[name].title})" if is_numbered else name
+
+
 OWN_CLASSES: Final = "own-classes"
 """What a log names as its variant where somebody's own classes ran: a name, never a path.
 
