@@ -17,6 +17,8 @@ FOLDER: Final = PROJECT / "scenarios"
 BROKEN: Final = FOLDER / "broken"
 
 _STEPS: Final = re.compile(r"^steps:", re.MULTILINE)
+_DEFAULT_NODE_COUNT: Final = 5
+"""The parser's default for ``nodes``, repeated here because the parser is slow to import."""
 
 
 def scenario_names() -> list[str]:
@@ -91,8 +93,11 @@ def _entry(path: Path) -> dict[str, Any]:
     from ruamel.yaml.error import YAMLError  # noqa: PLC0415
 
     try:
-        top = YAML(typ="safe").load(_STEPS.split(read_text(path), maxsplit=1)[0])
-        nodes = top["nodes"]
+        text = read_text(path)
+        top = YAML(typ="safe").load(_STEPS.split(text, maxsplit=1)[0]) or {}
+        if "title" not in top or "nodes" not in top:
+            top = YAML(typ="safe").load(text)  # These fields may follow the steps.
+        nodes = top.get("nodes", _DEFAULT_NODE_COUNT)
         return {
             "name": path.stem,
             "title": str(top["title"]),

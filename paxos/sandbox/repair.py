@@ -20,6 +20,7 @@ from paxos.sandbox.logs import table_of
 from paxos.sandbox.play import Play
 from paxos.sandbox.recipe import SandboxError, Stories, read_recipe
 from paxos.sandbox.stories import bundled_stories
+from paxos.scenario import parse
 from paxos.simulator.fuzz import Tally, find
 from paxos.simulator.parts import Parts
 from paxos.storage import KEEPING
@@ -89,8 +90,7 @@ def _replayed(variant: Variant, parts: Parts, stories: Stories) -> dict[str, Any
     story = next((name for name in names if name in stories), None)
     if story is None:
         return None
-    nodes = stories[story]["nodes"]
-    node_count = nodes[0] if isinstance(nodes, list) else nodes
+    node_count = parse(story, stories[story]).node_counts[0]
     recipe = read_recipe({"v": 1, "seed": SEED, "nodes": node_count, "scenario": story}, stories)
     play = Play(replace(recipe, parts=parts))
     play.perform()

@@ -57,9 +57,7 @@ def _instances(node: DataNode, _names: Names) -> tuple[str, ...]:
 
 def _must_happen(node: DataNode, names: Names) -> tuple[do.MustHappen, ...]:
     if not node.data:
-        raise node.error(
-            "say what must happen for a run to have shown anything: a run without it fails"
-        )
+        raise node.error("list at least one event that must happen, or leave this field out")
     return node.each(lambda entry: do.MustHappen(**MUST_HAPPEN.read(entry, names)))
 
 
@@ -107,11 +105,15 @@ MUST_HAPPEN: Final = record(
 )
 _COUNT: Final = shapes.Shape("whole", {"enum": list(NODE_COUNTS)}, _node_counts)
 _COUNTS: Final = replace(several(_COUNT, uniqueItems=True), read=_node_counts)
-_VERSION: Final = Field("version", shapes.whole(do.VERSION, do.VERSION), "Of the file's format: 1.")
+_VERSION: Final = Field(
+    "version", shapes.whole(do.VERSION, do.VERSION), "The version of the file format.", do.VERSION
+)
 _NODES: Final = Field(
     "nodes",
     _COUNTS,
-    "How many nodes; it runs on each size. 4 has no containers.",
+    "The number of nodes (default: 5). With a list, the scenario runs once for each size. "
+    "Docker does not support 4.",
+    (5,),
     kept_as="node_counts",
 )
 _INSTANCES: Final = Field(
@@ -133,13 +135,14 @@ FILE: Final = record(
         replace(STEPS, schema={**STEPS.schema, "minItems": 1}),
         "What is done, in order; one verb each.",
     ),
-    Field("expectations", listed(EXPECTATION), "What holds in the end; it may be []."),
+    Field("expectations", listed(EXPECTATION), "Conditions to check after the last step.", ()),
     Field(
         "must_happen",
         replace(listed(MUST_HAPPEN, minItems=1), read=_must_happen),
-        "Lines of the log without which a run has shown nothing, and fails.",
+        "Events that the log must contain. The run fails without them.",
+        (),
     ),
-    Field("notice", TEXT, "What to look at afterwards."),
+    Field("notice", TEXT, "The lesson to print after the run.", ""),
     Field("broken_by", several(TEXT), "Broken variants that break what it shows.", ()),
     Field("variant", TEXT, "The broken variant that it runs with.", None),
     Field("breaks", choice(RULES), "What that variant breaks first.", None),
@@ -150,7 +153,7 @@ FILE: Final = record(
     check=_check_file,
     dependencies={"variant": ["breaks"], "breaks": ["variant"]},
 )
-"""The fields of a scenario file."""
+"""The fields of a scenario file. Only ``title`` and ``steps`` are required."""
 
 
 def parse(name: str, data: object) -> Scenario:

@@ -85,7 +85,7 @@ def test_a_small_scenario_becomes_its_model() -> None:
         (changed(titel="x"), ("titel",), "no field 'titel'"),
         (changed(steps=[]), ("steps",), "at least one step"),
         (changed(steps=[{}]), ("steps", 0), "here is none"),
-        (changed(must_happen=[]), ("must_happen",), "a run without it fails"),
+        (changed(must_happen=[]), ("must_happen",), "or leave this field out"),
         (changed(instances=["a", "a"]), ("instances",), "one name"),
         (changed(settings={"patience_ms": 0}), ("settings", "patience_ms"), "0 is not from 1"),
         (changed(settings={"number_scheme": "odd"}), ("settings", "number_scheme"), "none of"),
