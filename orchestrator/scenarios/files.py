@@ -88,6 +88,11 @@ def write_scenario(path: Path, data: dict[str, Any]) -> None:
     path.write_text(schema_comment(path) + text, encoding="utf-8")
 
 
+def has_yaml_suffix(name: str) -> bool:
+    """Return whether a name ends in ``.yaml`` or ``.yml``, in any letter case."""
+    return name.lower().endswith((".yaml", ".yml"))
+
+
 def find_scenario(name: str) -> Path:
     """The file of a scenario, by its name or by its path.
 
@@ -95,7 +100,7 @@ def find_scenario(name: str) -> Path:
         LabError: there is none; the text lists those that there are.
     """
     given = Path(name)
-    if name.endswith((".yaml", ".yml")):
+    if has_yaml_suffix(name):
         if not given.exists() and (advice := _meant(given)):
             raise LabError(f"{name} cannot be read: there is no such file{advice}")
         return given
@@ -114,6 +119,7 @@ def find_scenario(name: str) -> Path:
 def _meant(given: Path) -> str:
     """Which of the lab's scenarios, or of the files beside it, a wrong name is like."""
     known = {name: name for name in (*scenario_names(), *broken_names())}
-    known |= {path.stem: str(path) for path in given.parent.glob("*.y*ml")}
+    nearby = (path for path in given.parent.glob("*") if has_yaml_suffix(path.name))
+    known |= {path.stem: str(path) for path in nearby}
     meant = closest(given.stem, known)
     return f"; did you mean {known[meant]}?" if meant else ""

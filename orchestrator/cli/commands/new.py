@@ -6,7 +6,7 @@ from typing import Final
 
 import click
 
-from orchestrator.scenarios.files import schema_comment
+from orchestrator.scenarios.files import has_yaml_suffix, schema_comment
 from orchestrator.utils.command_hints import command
 from orchestrator.utils.errors import LabError
 
@@ -23,7 +23,7 @@ def new_command(name: str) -> None:
 
     NAME.yaml has comments and runs as it is. NAME may be a path; no file is overwritten.
     """
-    path = Path(name if name.endswith((".yaml", ".yml")) else f"{name}.yaml")
+    path = Path(name if has_yaml_suffix(name) else f"{name}.yaml")
     if path.name.strip().startswith("."):
         raise LabError(f"{name!r} is no name for a scenario; try `paxos-lab new my-story`")
     if not path.parent.is_dir():

@@ -153,6 +153,16 @@ def test_a_wrong_name_leads_to_the_right_one(path, name, meant):
         find_scenario(name)
 
 
+@pytest.mark.parametrize("name", ["own.YAML", "own.Yml"])
+def test_yaml_suffix_is_recognised_in_any_case(path, name):
+    """``new`` adds no second suffix, and the file is found by its path and suggested."""
+    CliRunner().invoke(app, ["new", name])
+    assert [one.name for one in path.parent.iterdir()] == [name]
+    assert read_with_data(find_scenario(name))[0].name == "own"
+    with pytest.raises(LabError, match=rf"did you mean {name}\?"):
+        find_scenario("own")
+
+
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "utf-16-be", "utf-32"])
 @pytest.mark.parametrize("end", ["\r\n", "\r", " \n"])
 def test_a_file_is_read_however_it_was_saved(path, encoding, end):
