@@ -36,14 +36,15 @@ Parsed = TypeVar("Parsed")
 
 USAGE = """usage: python -m node COMMAND …
 
-  serve        runs a node; every setting is a flag or an environment variable
-  format       makes one state directory: --cluster --node --members --state-dir
-  format-all   makes those of a whole cluster, once: --cluster --members --root
-  read         prints what a state directory holds, as JSON: read DIRECTORY
-  survey       prints which disks are sound, as JSON: --cluster --members --root
-  recover      replaces a lost or damaged one: the same, and --node --above
+  serve        run a node; each setting is a flag or an environment variable
+  format       create one node's state directory
+  format-all   create the state directories of a new cluster
+  read         print the contents of a state directory as JSON
+  survey       print the health of a cluster's state directories as JSON
+  recover      replace a lost or damaged state directory with a non-voting one
 
-COMMAND --help says more; docs/reference/settings.md lists the settings and the exit codes.
+Run `python -m node COMMAND --help` for a command's flags.
+docs/reference/settings.md lists the settings and the exit codes.
 """
 
 SWITCH_INTERVAL_S: Final = 0.0005
@@ -85,9 +86,9 @@ def _command(arguments: list[str]) -> int:
             print(USAGE, end="")
             return 0
         case []:
-            raise BadConfiguration("a command is missing: see python -m node --help")
+            raise BadConfiguration("missing command; see python -m node --help")
         case _:
-            raise BadConfiguration(f"no command is called {arguments[0]!r}: see --help")
+            raise BadConfiguration(f"unknown command {arguments[0]!r}; see python -m node --help")
 
 
 def _serve(arguments: list[str]) -> int:
@@ -108,11 +109,13 @@ def _serve(arguments: list[str]) -> int:
 
 def _format(arguments: list[str]) -> int:
     parser = SentenceParser(prog="node format")
-    parser.add_argument("--cluster", required=True, help="the cluster's name")
-    parser.add_argument("--node", required=True, help="whose state it is: n1")
-    parser.add_argument("--members", required=True, help="all nodes: n1,n2,n3")
-    parser.add_argument("--state-dir", required=True, help="an empty directory")
-    parser.add_argument("--identity", default="", help="random, and the same for all its nodes")
+    parser.add_argument("--cluster", required=True, help="cluster name")
+    parser.add_argument("--node", required=True, help="node that owns the directory, such as n1")
+    parser.add_argument("--members", required=True, help="all nodes, such as n1,n2,n3")
+    parser.add_argument("--state-dir", required=True, help="empty or missing directory")
+    parser.add_argument(
+        "--identity", default="", help="cluster identity: 16 random hex digits, equal on all nodes"
+    )
     given = parser.parse_args(arguments)
     members = _parsed("--members", parse_members, given.members)
     node = _member(given, members)
@@ -125,9 +128,9 @@ def _format(arguments: list[str]) -> int:
 
 def _whole_cluster(command: str) -> SentenceParser:
     parser = SentenceParser(prog=f"node {command}")
-    parser.add_argument("--cluster", required=True, help="the cluster's name")
-    parser.add_argument("--members", required=True, help="all nodes: n1,n2,n3")
-    parser.add_argument("--root", required=True, help="holds a directory per node")
+    parser.add_argument("--cluster", required=True, help="cluster name")
+    parser.add_argument("--members", required=True, help="all nodes, such as n1,n2,n3")
+    parser.add_argument("--root", required=True, help="parent of the state directories n1, n2, …")
     return parser
 
 
@@ -139,14 +142,16 @@ def _disks(given: Namespace) -> tuple[Path, str, tuple[NodeId, ...]]:
 def _member(given: Namespace, members: tuple[NodeId, ...]) -> NodeId:
     node = _parsed("--node", parse_node, given.node)
     if node not in members:
-        raise BadConfiguration(f"--members must name the node, {given.node}")
+        raise BadConfiguration(f"--members must include the node {given.node}")
     return node
 
 
 def _format_all(arguments: list[str]) -> int:
     parser = _whole_cluster("format-all")
     parser.add_argument(
-        "--majority", action="store_true", help="a majority of sound disks will do; prints a survey"
+        "--majority",
+        action="store_true",
+        help="succeed if a majority of the disks is healthy, and print the survey",
     )
     given = parser.parse_args(arguments)
     root, cluster, members = _disks(given)
@@ -155,7 +160,7 @@ def _format_all(arguments: list[str]) -> int:
     elif format_all(root, cluster, members):
         print(f"formatted {len(members)} nodes of {cluster}")
     else:
-        print(f"all {len(members)} nodes of {cluster} are formatted already")
+        print(f"all {len(members)} nodes of {cluster} are already formatted")
     return 0
 
 
@@ -167,14 +172,17 @@ def _survey(arguments: list[str]) -> int:
 
 def _recover(arguments: list[str]) -> int:
     parser = _whole_cluster("recover")
-    parser.add_argument("--node", required=True, help="whose disk is lost or damaged: n3")
+    parser.add_argument("--node", required=True, help="node whose disk is lost or damaged")
     parser.add_argument(
-        "--above", required=True, type=int, help="its highest incarnation in any log or peer"
+        "--above",
+        required=True,
+        type=int,
+        help="highest incarnation of that node known to any log or peer",
     )
     given = parser.parse_args(arguments)
     root, cluster, members = _disks(given)
     if not 0 <= given.above <= INCARNATION_LIMIT:
-        raise BadConfiguration(f"--above must be from 0 to {INCARNATION_LIMIT}")
+        raise BadConfiguration(f"--above must be from 0 to {INCARNATION_LIMIT} (got {given.above})")
     done = replace_disk(root, cluster, members, _member(given, members), given.above)
     print(json.dumps(asdict(done)))
     return 0
@@ -182,7 +190,7 @@ def _recover(arguments: list[str]) -> int:
 
 def _read(arguments: list[str]) -> int:
     parser = SentenceParser(prog="node read")
-    parser.add_argument("directory", help="a state directory")
+    parser.add_argument("directory", help="state directory to read")
     given = parser.parse_args(arguments)
     print(json.dumps(read_directory(Path(given.directory)), ensure_ascii=False))
     return 0
@@ -192,7 +200,7 @@ def _parsed(flag: str, parse: Callable[[str], Parsed], text: str) -> Parsed:
     try:
         return parse(text)
     except BadConfiguration as error:
-        raise BadConfiguration(f"{flag} {error}, and is {text!r}") from error
+        raise BadConfiguration(f"{flag} {error} (got {text!r})") from error
 
 
 if __name__ == "__main__":

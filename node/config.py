@@ -78,7 +78,7 @@ def parse_node(text: str) -> NodeId:
         BadConfiguration: it is none.
     """
     if not re.fullmatch("n[1-9][0-9]?", text):
-        raise BadConfiguration("must be a node's name, n1 to n99")
+        raise BadConfiguration("must be a node name from n1 to n99")
     return int(text[1:])
 
 
@@ -93,7 +93,7 @@ def parse_members(text: str) -> tuple[NodeId, ...]:
     except BadConfiguration as error:
         raise BadConfiguration("must be a list of nodes, such as n1,n2,n3") from error
     if len(set(members)) != len(members):
-        raise BadConfiguration("names a node twice")
+        raise BadConfiguration("lists a node twice")
     return tuple(sorted(members))
 
 
@@ -102,7 +102,7 @@ parse_cluster: Final = _text(
     "1 to 64 letters, digits, dots, dashes or underscores",
 )
 parse_identity: Final = _text(
-    f"([0-9a-f]{{{IDENTITY_DIGIT_COUNT}}})?", f"{IDENTITY_DIGIT_COUNT} of the digits 0-9 and a-f"
+    f"([0-9a-f]{{{IDENTITY_DIGIT_COUNT}}})?", f"{IDENTITY_DIGIT_COUNT} lowercase hex digits"
 )
 
 
@@ -131,10 +131,10 @@ def _peers(text: str) -> tuple[tuple[NodeId, Address], ...]:
     for part in text.split(",") if text.strip() else ():
         name, equals, address = part.strip().partition("=")
         if not equals:
-            raise BadConfiguration("must be like n2=host:port,n3=host:port")
+            raise BadConfiguration("must have the form n2=host:port,n3=host:port")
         peer = parse_node(name)
         if peer in peers:
-            raise BadConfiguration(f"names {name} twice")
+            raise BadConfiguration(f"lists {name} twice")
         peers[peer] = _address(address)
     return tuple(sorted(peers.items()))
 
@@ -160,162 +160,183 @@ def _scheme(text: str) -> NumberScheme:
 class Config:
     """The settings of one node. Build it with :func:`read_config`."""
 
-    node: NodeId = _setting(parse_node, "Which node this is.")  # noqa: RUF009 - it is a field
+    node: NodeId = _setting(parse_node, "This node's name, such as n1.")  # noqa: RUF009 - a field
     members: tuple[NodeId, ...] = _setting(
-        parse_members, "The acceptors of the cluster, this node among them."
+        parse_members, "All acceptors of the cluster, including this node: n1,n2,n3."
     )
     cluster: str = _setting(
-        parse_cluster, "The cluster's name; must be that of the state directory."
+        parse_cluster, "Cluster name. It must match the name in the state directory."
     )
     identity: str = _setting(
         parse_identity,
-        "The cluster's identity, if it is known: a state directory with another is refused.",
+        "Expected cluster identity. A state directory with a different one is rejected.",
         default="",
     )
     state_dir: str = _setting(
-        _text(".+", "a directory"), "The state directory, made by `node format`."
+        _text(".+", "a directory"), "State directory, created by `node format`."
     )
     listen: tuple[Address, ...] = _setting(
-        _addresses, "Where peers and clients reach this node: one address or several."
+        _addresses, "Addresses to listen on for peers and clients: host:port,…"
     )
-    control_listen: Address = _setting(  # noqa: RUF009 - it is a field
+    control_listen: Address = _setting(  # noqa: RUF009 - a field
         _address,
-        "Where the orchestrator reaches it; no peer should be able to. Clients can use it too.",
+        "Address to listen on for the orchestrator and clients. Peers should not reach it.",
     )
     control_refuses: tuple[IPv4Network | IPv6Network, ...] = _setting(
         _networks,
-        "The addresses and networks of peers, whom the Control service refuses: "
-        "10.0.0.2,10.0.1.0/24,…",
+        "Peer addresses and networks that may not call the Control service: 10.0.0.2,10.0.1.0/24,…",
         default=(),
     )
     peers: tuple[tuple[NodeId, Address], ...] = _setting(
-        _peers, "Where this node reaches each other member: n2=host:port,…", default=()
+        _peers, "Address of every other member: n2=host:port,…", default=()
     )
     health_file: str = _setting(
         _text(".+", "a file"),
-        "A file that is touched while the node serves; on tmpfs, best.",
+        "File that the running node touches regularly, for health checks. Put it on a tmpfs.",
         default="",
     )
-    health_interval_ms: int = _number("How often it is touched.", 500, 10, 60_000)
+    health_interval_ms: int = _number(
+        "Interval between touches of the health file.", 500, 10, 60_000
+    )
     seed: int | None = _setting(
         _count(0, 2**64 - 1),
-        "Decides chance (jitter, drops); without it the operating system does.",
+        "Random seed for timer jitter and injected message faults. Random if omitted.",
         default=None,
     )
     unsafe_variant: str = _setting(
         _text("[a-z0-9-]+", "the name of a broken variant"),
-        "Runs a protocol that is broken on purpose. Not for data.",
+        "Run this deliberately broken variant of the protocol. Never use with real data.",
         default="",
     )
     unsafe_classes: str = _setting(
         _text(".+", "a file"),
-        "Runs the roles of this Python file, under the name of `--unsafe-variant`. Not for data.",
+        "Run the role classes in this Python file, logged under the name in `--unsafe-variant`. "
+        "Never use with real data.",
         default="",
     )
     unsafe_manual: bool = _switch(
-        "Lets no message and no timer move by itself: the orchestrator hands over each. "
-        "Who can inject can forge. Not for data."
+        "Manual delivery: the orchestrator delivers each message and fires each timer, "
+        "so it can also forge messages. Never use with real data."
     )
-    unsafe_faults: bool = _switch("Lets the orchestrator make the disk fail. Not for data.")
+    unsafe_faults: bool = _switch(
+        "Allow the orchestrator to inject disk faults. Never use with real data."
+    )
 
     propose_timeout_ms: int = _number(
-        "How long a client waits that doesn't say how long.", 10_000, 1, 3_600_000
+        "Timeout of a Propose call that does not set its own.", 10_000, 1, 3_600_000
     )
     propose_timeout_most_ms: int = _number(
-        "The longest that a client may wait.", 600_000, 1, 3_600_000
+        "Maximum timeout that a Propose call may set.", 600_000, 1, 3_600_000
     )
-    call_timeout_ms: int = _number("The deadline of a call to a peer.", 1_000, 10, 600_000)
+    call_timeout_ms: int = _number("Timeout of a call to a peer.", 1_000, 10, 600_000)
     stop_grace_ms: int = _number(
-        "How long a stop waits for replies that are on their way.", 500, 0, 60_000
+        "How long shutdown waits for replies that are still being sent.", 500, 0, 60_000
     )
     reconnect_least_ms: int = _number(
-        "The first wait before a lost connection is tried again.", 100, 10, 60_000
+        "Initial delay before reconnecting to a peer.", 100, 10, 60_000
     )
-    reconnect_most_ms: int = _number("The longest such wait.", 500, 10, 60_000)
-    connect_timeout_ms: int = _number(
-        "How long one attempt to connect may take.", 2_000, 2_000, 600_000
+    reconnect_most_ms: int = _number(
+        "Maximum delay before reconnecting to a peer.", 500, 10, 60_000
     )
+    connect_timeout_ms: int = _number("Timeout of one connection attempt.", 2_000, 2_000, 600_000)
     keepalive_time_ms: int = _number(
-        "How long a silent connection is trusted.", 1_000, 500, 600_000
+        "Idle time after which a peer connection is pinged.", 1_000, 500, 600_000
     )
     keepalive_timeout_ms: int = _number(
-        "How long its peer has to answer a ping.", 1_000, 10, 600_000
+        "How long a peer has to answer a keepalive ping.", 1_000, 10, 600_000
     )
     refusal_interval_ms: int = _number(
-        "How far apart lines about refusals of one kind are.", 5_000, 10, 600_000
+        "Minimum interval between `request_refused` events of the same kind.", 5_000, 10, 600_000
     )
 
     queue_limit_count: int = _number(
-        "How many requests may wait for the driver.", 4_096, 1, 1_000_000
+        "Maximum number of requests waiting to be processed.", 4_096, 1, 1_000_000
     )
-    batch_limit_count: int = _number("How many instances share one sync at most.", 128, 1, 100_000)
-    propose_limit_count: int = _number("How many clients may wait at once.", 1_024, 1, 1_000_000)
-    call_limit_count: int = _number("How many calls are served at once.", 4_096, 1, 1_000_000)
+    batch_limit_count: int = _number(
+        "Maximum number of instances that share one disk sync.", 128, 1, 100_000
+    )
+    propose_limit_count: int = _number(
+        "Maximum number of Propose calls in progress.", 1_024, 1, 1_000_000
+    )
+    call_limit_count: int = _number("Maximum number of concurrent gRPC calls.", 4_096, 1, 1_000_000)
     instance_limit_count: int = _number(
-        "How many instances the node remembers; no new one is begun beyond.",
+        "Maximum number of instances. Requests for further ones are rejected.",
         100_000,
         1,
         100_000_000,
     )
     state_limit_bytes: int = _number(
-        "How much memory instances may take before new ones are refused; open ones get a "
-        "quarter more.",
+        "Memory limit for instances. Above it, new instances are rejected; those in progress "
+        "may use 25% more.",
         268_435_456,
         1_048_576,
         2**40,
     )
     message_limit_bytes: int = _number(
-        "The largest message that is read.", 4_194_304, 1_048_576, 268_435_456
+        "Maximum size of a received gRPC message.", 4_194_304, 1_048_576, 268_435_456
     )
-    status_limit_count: int = _number("How many instances a page of Status holds.", 100, 1, 10_000)
+    status_limit_count: int = _number(
+        "Maximum number of instances in one page of a Status reply.", 100, 1, 10_000
+    )
     status_limit_bytes: int = _number(
-        "How many bytes of values end a page of Status.", 524_288, 1, 134_217_728
+        "Total size of values at which a page of a Status reply ends.", 524_288, 1, 134_217_728
     )
     held_limit_count: int = _number(
-        "How many messages the gate holds; further ones are dropped.", 10_000, 1, 1_000_000
+        "Maximum number of messages that the message filter holds. Further ones are dropped.",
+        10_000,
+        1,
+        1_000_000,
     )
-    rule_limit_count: int = _number("How many rules the gate takes.", 1_000, 1, 100_000)
+    rule_limit_count: int = _number("Maximum number of message filter rules.", 1_000, 1, 100_000)
     settings_limit_count: int = _number(
-        "How many ranges of instances may have settings of their own.", 10_000, 1, 1_000_000
+        "Maximum number of instance ranges with their own settings.", 10_000, 1, 1_000_000
     )
 
-    number_scheme: NumberScheme = _setting(  # noqa: RUF009 - it is a field
+    number_scheme: NumberScheme = _setting(  # noqa: RUF009 - a field
         _scheme,
-        "How a proposer chooses its next round: rounds, interleaved or ranges.",
+        "How a proposer picks the round of its next ballot: rounds, interleaved or ranges.",
         default=_CORE.scheme,
     )
     patience_ms: int = _number(
-        "How long a proposer waits for a quorum in either phase.", _CORE.patience_ms, 1, 600_000
+        "Phase timeout: how long a proposer waits for a majority in each phase.",
+        _CORE.patience_ms,
+        1,
+        600_000,
     )
     backoff: bool = _switch(
-        "Whether a proposer waits before it tries again.", default=_CORE.backoff
+        "Whether a proposer waits a random time before it retries.", default=_CORE.backoff
     )
     backoff_base_ms: int = _number(
-        "The longest wait before its second attempt; doubles with every further one.",
+        "Upper bound of the first backoff. It doubles with each further retry.",
         _CORE.backoff_base_ms,
         0,
         600_000,
     )
-    backoff_most_ms: int = _number("Where the doubling ends.", _CORE.backoff_most_ms, 0, 600_000)
+    backoff_most_ms: int = _number("Maximum backoff.", _CORE.backoff_most_ms, 0, 600_000)
     attempt_limit_count: int = _number(
-        "How many ballots it begins once no client waits any more.",
+        "Maximum number of ballots that a proposer starts once no client is waiting.",
         _CORE.attempt_limit,
         1,
         1_000_000,
     )
     learn_interval_ms: int = _number(
-        "How often a peer is told again, and how soon a node first asks.",
+        "Interval for resending Learn, and the delay before a node first asks its peers "
+        "for the chosen value.",
         _CORE.learn_interval_ms,
         1,
         600_000,
     )
     learn_timeout_ms: int = _number(
-        "After how long a node that can't find out starts a ballot of its own.",
+        "How long a node that accepted a value waits to learn the outcome before it starts "
+        "its own ballot.",
         _CORE.learn_timeout_ms,
         1,
         600_000,
     )
-    own_ballots: bool = _switch("Whether it does so.", default=_CORE.own_ballots)
+    own_ballots: bool = _switch(
+        "Whether a node starts its own ballot after `--learn-timeout-ms`.",
+        default=_CORE.own_ballots,
+    )
 
     def with_core(self, changed: Mapping[str, Any]) -> "Config":
         """The same with some of the core's settings changed, by the core's names."""
@@ -396,12 +417,12 @@ def read_config(arguments: Sequence[str], environment: Mapping[str, str]) -> Con
             text, place = environment.get(doc.variable), doc.variable
         if text is None:
             if field.default is dataclasses.MISSING:
-                raise BadConfiguration(f"{doc.variable} (or {doc.flag}) must be given: {doc.about}")
+                raise BadConfiguration(f"{doc.variable} (or {doc.flag}) is required: {doc.about}")
             continue
         try:
             values[field.name] = field.metadata["parse"](_checked_text(text))
         except BadConfiguration as error:
-            raise BadConfiguration(f"{place} {error}, and is {text!r}") from error
+            raise BadConfiguration(f"{place} {error} (got {text!r})") from error
     config = Config(**values)
     _check_together(config)
     return config
@@ -416,23 +437,21 @@ def _checked_text(text: str) -> str:
 
 def _check_together(config: Config) -> None:
     if config.node not in config.members:
-        raise BadConfiguration(
-            f"PAXOS_MEMBERS must name this node, {node_name(config.node)}, and doesn't"
-        )
+        raise BadConfiguration(f"PAXOS_MEMBERS must include this node, {node_name(config.node)}")
     others = [member for member in config.members if member != config.node]
     named = [peer for peer, _ in config.peers]
     for member in others:
         if member not in named:
-            raise BadConfiguration(
-                f"PAXOS_PEERS must say where {node_name(member)} is, which is a member"
-            )
+            raise BadConfiguration(f"PAXOS_PEERS has no address for the member {node_name(member)}")
     for peer in named:
         if peer not in others:
-            raise BadConfiguration(f"PAXOS_PEERS names {node_name(peer)}, which is no other member")
+            raise BadConfiguration(
+                f"PAXOS_PEERS lists {node_name(peer)}, which is not one of the other members"
+            )
     if config.control_listen in config.listen:
         raise BadConfiguration(
-            "PAXOS_CONTROL_LISTEN must be another address than PAXOS_LISTEN: "
-            "whoever reaches control can kill the node"
+            "PAXOS_CONTROL_LISTEN must differ from PAXOS_LISTEN, "
+            "because any caller of the Control service can kill the node"
         )
     for least, most in (
         ("backoff_base_ms", "backoff_most_ms"),

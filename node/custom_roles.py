@@ -73,12 +73,13 @@ def _need_own_code(path: Path, own: type, base: type) -> None:
         if meant and callable(names[name]) and not name.startswith("_"):
             where = place_of(path, names[name])
             raise BadClass(
-                f"{where}: {name} is no handler of {base.__name__}; did you mean {meant[0]}?"
+                f"{where}: {name} is not a handler of {base.__name__}; did you mean {meant[0]}?"
             )
     if names.keys().isdisjoint(known):
         raise BadClass(
-            f"{place_of(path, own)}: {own.__name__} replaces nothing of {base.__name__}, "
-            "so only the lab's code would be judged. docs/how-to/use-the-library.md shows a class that does."
+            f"{place_of(path, own)}: {own.__name__} overrides nothing in {base.__name__}, "
+            "so only the built-in code would be tested. "
+            "See docs/how-to/use-the-library.md for an example."
         )
 
 
@@ -109,7 +110,10 @@ def raised(path: Path, error: BaseException, who: str, otherwise: str) -> BadCla
     elif isinstance(error, SystemExit):
         did = "exits, which would end the node"
     elif isinstance(error, ImportError):
-        did += ". It can import what the lab's Python has, and files beside it by their plain names"
+        did += (
+            ". It can import the packages installed with Paxos Lab, "
+            "and files in its own directory by their plain names (no relative imports)"
+        )
     elif stack[-1].name == "__setattr__":
         did = IN_PLACE
     return BadClass(f"{place(path, frames) or otherwise}: {who} {did}.")
@@ -136,7 +140,7 @@ def _run(path: Path) -> ModuleType:
 
 
 def _no_class(path: Path) -> BadClass:
-    advice = "docs/how-to/use-the-library.md shows one."
+    advice = "See docs/how-to/use-the-library.md for an example."
     if _SERVER.search(path.read_bytes()):
         advice = f"It looks like a server: paxos-lab try -- python {os.path.relpath(path)}"
     return BadClass(f"{path.name} has no subclass of paxos.Acceptor, Proposer or Learner. {advice}")

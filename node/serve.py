@@ -82,7 +82,7 @@ async def serve(config: Config, played: NodeParts = CORRECT) -> int:
     """
     if config.health_file and not Path(config.health_file).parent.is_dir():
         raise BadConfiguration(
-            f"PAXOS_HEALTH_FILE must be in a directory that exists, and is {config.health_file!r}"
+            f"PAXOS_HEALTH_FILE must be in a directory that exists (got {config.health_file!r})"
         )
     # Bound before the disk is touched: an address in use costs no incarnation.
     public = _server(config, config.listen, "PAXOS_LISTEN", stream_count=len(config.peers))
@@ -331,8 +331,8 @@ def _server(
             server.add_insecure_port(str(address))
         except RuntimeError as error:
             raise BadConfiguration(
-                f"{setting} names {address}, which can't be listened on: it is in use, or "
-                "no address of this machine"
+                f"{setting}: cannot listen on {address}; the port is in use, or the address "
+                "does not belong to this machine"
             ) from error
     return server
 

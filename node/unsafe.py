@@ -52,8 +52,8 @@ def played_by(config: Config) -> NodeParts:
     given = [name for name, text in asked.items() if text]
     if given and importlib.util.find_spec(_VARIANTS) is None:
         raise BadConfiguration(
-            f"{given[0]} is given, and this installation is not for that: use the image "
-            "that is built with the target unsafe"
+            f"{given[0]} is set, but this installation does not support unsafe settings: "
+            "use the image built with --target unsafe"
         )
     if config.unsafe_classes:
         return _load_classes(config)
@@ -63,7 +63,7 @@ def played_by(config: Config) -> NodeParts:
 def _load_classes(config: Config) -> NodeParts:
     if not config.unsafe_variant:
         raise BadConfiguration(
-            "PAXOS_UNSAFE_CLASSES needs PAXOS_UNSAFE_VARIANT: the log must say what runs"
+            "PAXOS_UNSAFE_CLASSES requires PAXOS_UNSAFE_VARIANT, which names the classes in the log"
         )
     # What they print must not get into the log, which is written to the descriptor itself.
     sys.stdout = sys.stderr
@@ -77,7 +77,8 @@ def _load(name: str) -> NodeParts:
     variants = importlib.import_module(_VARIANTS)
     if name not in variants.VARIANTS:
         raise BadConfiguration(
-            f"PAXOS_UNSAFE_VARIANT is {name!r}; known are {', '.join(variants.VARIANTS)}"
+            f"PAXOS_UNSAFE_VARIANT: unknown variant {name!r}; "
+            f"choose from {', '.join(variants.VARIANTS)}"
         )
     variant = variants.load(name)
     return NodeParts(variant.roles, variant.keeping, variant.settings)

@@ -39,7 +39,7 @@ def owned(folder: Path) -> Iterator[RealFiles]:
             yield files
         except OSError as error:
             raise StorageFailed(
-                f"{folder} can't be made: {error.strerror}. See to the disk, and try again"
+                f"{folder} cannot be created: {error.strerror}. Fix the disk and try again"
             ) from error
 
 
@@ -70,11 +70,11 @@ def make_ready(root: Path, cluster: str, members: tuple[NodeId, ...]) -> Survey:
     if len(sound) < found.quorum:
         reasons = "; ".join(f"{node_name(one.node_id)}: {one.reason}" for one in found.out)
         if found.having(Health.UNREADABLE, Health.UNWRITABLE):
-            raise StorageFailed(f"{reasons}. See to those disks, and try again")
+            raise StorageFailed(f"{reasons}. Fix those disks and try again")
         raise DiskLost(
-            f"it takes {found.quorum} sound disks of {len(members)}, and {names_of(sound)} "
-            f"{'have' if len(sound) > 1 else 'has'} one. {reasons}. Put a disk back as it was "
-            "last, or format all nodes of the cluster anew"
+            f"the cluster needs {found.quorum} healthy disks of {len(members)}, but has "
+            f"{len(sound)}{f' ({names_of(sound)})' if sound else ''}. {reasons}. "
+            "Restore a disk in its latest state, or format all nodes of the cluster again"
         )
     return found
 
@@ -95,17 +95,17 @@ def format_all(root: Path, cluster: str, members: tuple[NodeId, ...]) -> bool:
         folder = root / node_name(one.node_id)
         if one.health is Health.FOREIGN:
             whose = one.reason.removeprefix("its disk ")
-            raise ForeignDirectory(f"{folder} {whose}: give this cluster another place")
+            raise ForeignDirectory(f"{folder} {whose}: use another directory for this cluster")
         if one.health is not Health.LOST:
             # It is refused in the words of storage, as its node would be.
             read_steadily(RealFiles(folder))
     if lost := found.having(Health.LOST):
         kept = found.having(Health.SOUND)
         raise DiskLost(
-            f"{names_of(lost)} lost the disk, and {names_of(kept)} still "
-            f"{'has' if len(kept) == 1 else 'have'} one: a node that forgot its promises can "
-            "let two values be chosen. Put the lost directory back, recover the node, or give "
-            "up all of them and format the cluster anew"
+            f"the state of {names_of(lost)} is lost, but {names_of(kept)} still "
+            f"{'has' if len(kept) == 1 else 'have'} state. A node that forgot its promises can "
+            "let two values be chosen. Restore the lost directory, recover the node, or delete "
+            "all state directories and format the cluster again"
         )
     return is_new
 

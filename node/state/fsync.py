@@ -45,7 +45,7 @@ def _flushed(descriptor: int) -> bool:
 @functools.cache
 def _say_weaker() -> None:
     print(  # noqa: T201 - standard output is the log, and this is no line of it.
-        "This file system has no F_FULLFSYNC: fsync must do, so a power loss may take what "
-        "the drive's cache held.",
+        "warning: this file system does not support F_FULLFSYNC. Falling back to\n"
+        "fsync, so a power loss may lose data that is still in the drive's cache.",
         file=sys.stderr,
     )

@@ -88,19 +88,19 @@ def need_replacement(found: Survey, node_id: NodeId) -> None:
     """
     name = node_name(node_id)
     refusals = {
-        Health.SOUND: "is sound, and there is nothing to recover: start the node",
-        Health.UNWRITABLE: "has lost nothing: make room on it, or make it writable",
-        Health.PREPARED: "was never used: starting the cluster finishes its format",
-        Health.UNSUPPORTED: "was written by another version of this program: start that one",
+        Health.SOUND: "is healthy, so there is nothing to recover: start the node",
+        Health.UNWRITABLE: "has lost nothing: free some space on it, or make it writable",
+        Health.PREPARED: "was never used: start the cluster to finish formatting it",
+        Health.UNSUPPORTED: "was written by another version of Paxos Lab: run that version",
     }
     for health, refusal in refusals.items():
         if node_id in found.having(health):
             raise NotReplaced(f"the disk of {name} {refusal}")
     if len(found.voters) < found.quorum:
         raise NotReplaced(
-            f"{name} is not recovered: {names_of(found.voters)} would be left to vote, and it "
-            f"takes {found.quorum} to choose a value. Put a lost disk back as it was last, or "
-            "give up all of them and format the cluster anew"
+            f"cannot recover {name}: {names_of(found.voters)} would be left to vote, but a "
+            f"majority needs {found.quorum}. Restore a lost disk in its latest state, or "
+            "delete all disks and format the cluster again"
         )
 
 

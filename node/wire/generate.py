@@ -58,7 +58,7 @@ def main(arguments: list[str]) -> int:
     if arguments == ["--check"]:
         names = differing()
         for name in names:
-            print(f"node/wire/{name} is not what proto/ gives: run make stubs")  # noqa: T201 - the answer
+            print(f"node/wire/{name} is out of date: run make stubs")  # noqa: T201 - CLI output
         return 1 if names else 0
     if arguments:
         print("usage: python -m node.wire.generate [--check]", file=sys.stderr)  # noqa: T201 - the answer

@@ -48,4 +48,4 @@ class TestImages:
                 timeout=240,
             )
             assert refused.returncode == 2
-            assert "use the image that is built with the target unsafe" in refused.stderr
+            assert "use the image built with --target unsafe" in refused.stderr

@@ -68,7 +68,7 @@ def test_a_schedule_is_played_by_hand_on_containers_to_its_violation(
 
 def test_a_cluster_that_does_not_come_up_leaves_nothing(lab: Lab) -> None:
     """A node ends at once, for there is no such variant; what was made is removed."""
-    with pytest.raises(LabError, match="known are"):
+    with pytest.raises(LabError, match="unknown variant"):
         UnsafeDockerCluster(Places(lab.home), 3, Unsafe("no-such-variant"), print)
     assert left_behind(lab) == []
 

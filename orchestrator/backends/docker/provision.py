@@ -28,7 +28,7 @@ _LOOK_EVERY_S: Final = 0.1
 
 
 # Of what refuses to make disks, what only disks made anew can help.
-_LOST: Final = "format all nodes of the cluster anew"
+_LOST: Final = "format all nodes of the cluster"
 
 
 def bring_up(places: Places, node_count: int, say: Say) -> Layout:

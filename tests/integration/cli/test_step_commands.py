@@ -268,7 +268,7 @@ def test_recover_brings_a_node_back_and_clean_ends_all(terminal):
     """The run is not ended for a disk that is sound."""
     terminal.done(UP)
     run = terminal.json("kill n3")["run"]
-    assert "is sound" in terminal.done("recover n3", 2)
+    assert "is healthy" in terminal.done("recover n3", 2)
     assert [one.run for one in holders(Places(terminal.home))] == [run]
     disks = terminal.home / "state" / "local" / "3"
     shutil.rmtree(disks / "n3")

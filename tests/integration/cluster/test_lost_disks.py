@@ -115,14 +115,14 @@ def test_fewer_voters_than_a_quorum_is_said_and_nothing_is_waited_for(lab, disks
     assert "fewer voters than a quorum" in said
     assert "make recover" not in said
     assert "needs n2, which stays out, and the vote of n3" in lab("scenario", "sizes", code=2)
-    assert "n2 is not recovered" in lab("recover", "n2", code=2)
+    assert "cannot recover n2" in lab("recover", "n2", code=2)
     _flip(disks / "n1")
-    assert "it takes 2 sound disks" in lab("scenario", "sizes", code=2)
+    assert "needs 2 healthy disks" in lab("scenario", "sizes", code=2)
 
 
 def test_recover_refuses_a_sound_disk_a_stranger_and_disks_in_use(lab, disks, tmp_path):
     """Nothing is changed."""
-    assert "is sound" in lab("recover", "n3", code=2)
+    assert "is healthy" in lab("recover", "n3", code=2)
     assert "has n1 to n3" in lab("recover", "n4", code=2)
     _flip(disks / "n3")
     with contextlib.closing(LocalCluster(Places(tmp_path), 3)) as other:

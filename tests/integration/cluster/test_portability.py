@@ -77,7 +77,7 @@ class TestSync:
         apple = Apple(monkeypatch, errno.ENOTSUP)
         assert format_all(tmp_path, "lab", (1, 2, 3))
         assert len(apple.synced) >= 6
-        assert capsys.readouterr().err.count("no F_FULLFSYNC") == 1
+        assert capsys.readouterr().err.count("does not support F_FULLFSYNC") == 1
 
     def test_a_failed_flush_is_not_tried_in_another_way(
         self, monkeypatch: pytest.MonkeyPatch

@@ -137,7 +137,7 @@ def test_a_majority_is_ready_and_a_minority_is_not(root, harm):
     with pytest.raises(StorageError, match="n3"):
         format_all(root, *LAB)
     shutil.rmtree(root / "n2")
-    with pytest.raises(DiskLost, match=r"n1 has one. n2: its disk is lost; n3: its disk is"):
+    with pytest.raises(DiskLost, match=r"has 1 \(n1\). n2: its disk is lost; n3: its disk is"):
         make_ready(root, *LAB)
     assert segments(root / "n3") == old
 
@@ -154,14 +154,14 @@ def test_directories_that_were_formatted_one_by_one_are_one_cluster(tmp_path):
 
 def test_no_disk_is_replaced_that_is_sound_in_use_or_needed_for_a_quorum(root):
     """A node that was recovered before counts for no quorum."""
-    with pytest.raises(NotReplaced, match="is sound"):
+    with pytest.raises(NotReplaced, match="is healthy"):
         replace_disk(root, *LAB, 3, 0)
     damage(root / "n3")
     with owned(root / "n3"), pytest.raises(InUse):
         replace_disk(root, *LAB, 3, 0)
     replace_disk(root, *LAB, 3, 0)
     shutil.rmtree(root / "n2")
-    with pytest.raises(NotReplaced, match="n1 would be left to vote, and it takes 2"):
+    with pytest.raises(NotReplaced, match="n1 would be left to vote, but a majority needs 2"):
         replace_disk(root, *LAB, 2, 0)
     assert not (root / "n2").exists()
 

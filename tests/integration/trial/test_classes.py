@@ -263,10 +263,10 @@ OUTSIDE = "KEPT[0] = max(KEPT.get(0, Ballot.ZERO), message.ballot); self = repla
 WITH_FIELD = HEAD + "@dataclass(frozen=True)\nclass Mine(Acceptor):\n    seen: list = field({})"
 WITH_FIELD += "\n    def on_accept(self, *given): return super().on_accept(*given)"
 UNUSABLE = {
-    "line 6: on_prepar is no .* mean on_prepare": preparing("").replace(
+    "line 6: on_prepar is not a .* mean on_prepare": preparing("").replace(
         "def on_prepare", "def on_prepar"
     ),
-    "line 5: Mine replaces nothing": HEAD + "class Mine(Acceptor): ...",
+    "line 5: Mine overrides nothing": HEAD + "class Mine(Acceptor): ...",
     "line 7: the file has a syntax error": preparing("if"),
     "has no subclass .* docs/how-to/use-the-library.md": "import paxos",
     "paxos-lab try -- python .*mine.py": "import os\nos.environ['PAXOS_LISTEN']",

@@ -350,7 +350,7 @@ class TestDirectories:
         format_all(tmp_path, "lab", MEMBERS)
         for path in (tmp_path / "n2").iterdir():
             path.unlink()
-        with pytest.raises(DiskLost, match=r"^n2 lost the disk, and n1 and n3 still have one"):
+        with pytest.raises(DiskLost, match=r"^the state of n2 is lost, but n1 and n3 still have"):
             format_all(tmp_path, "lab", MEMBERS)
         assert list((tmp_path / "n2").iterdir()) == []
 
@@ -371,7 +371,7 @@ class TestDirectories:
     def test_a_directory_that_cannot_be_made_is_named(self, tmp_path: Path) -> None:
         """The sentence says where."""
         (tmp_path / "file").write_text("")
-        with pytest.raises(StorageError, match="file/n1 can't be made"):
+        with pytest.raises(StorageError, match="file/n1 cannot be created"):
             format_one(tmp_path / "file" / "n1", "lab", 1, MEMBERS)
 
 

@@ -21,9 +21,9 @@ GOOD = {
 }
 
 BAD = [
-    ({"PAXOS_NODE": "2"}, [], "PAXOS_NODE must be a node's name, n1 to n99, and is '2'"),
-    ({"PAXOS_NODE": "n4"}, [], "PAXOS_MEMBERS must name this node, n4"),
-    ({"PAXOS_MEMBERS": "n1,n2,n2"}, [], "PAXOS_MEMBERS names a node twice"),
+    ({"PAXOS_NODE": "2"}, [], "PAXOS_NODE must be a node name from n1 to n99 (got '2')"),
+    ({"PAXOS_NODE": "n4"}, [], "PAXOS_MEMBERS must include this node, n4"),
+    ({"PAXOS_MEMBERS": "n1,n2,n2"}, [], "PAXOS_MEMBERS lists a node twice"),
     ({"PAXOS_MEMBERS": "one"}, [], "PAXOS_MEMBERS must be a list of nodes"),
     ({"PAXOS_CLUSTER": "a b"}, [], "PAXOS_CLUSTER must be 1 to 64 letters"),
     ({"PAXOS_STATE_DIR": ""}, [], "PAXOS_STATE_DIR must be a directory"),
@@ -34,15 +34,15 @@ BAD = [
     (
         {"PAXOS_CONTROL_LISTEN": "10.0.0.2:7000"},
         [],
-        "PAXOS_CONTROL_LISTEN must be another address than PAXOS_LISTEN",
+        "PAXOS_CONTROL_LISTEN must differ from PAXOS_LISTEN",
     ),
-    ({"PAXOS_PEERS": "n1=10.0.0.1:7000"}, [], "PAXOS_PEERS must say where n3 is"),
-    ({"PAXOS_PEERS": GOOD["PAXOS_PEERS"] + ",n7=h:1"}, [], "PAXOS_PEERS names n7"),
-    ({"PAXOS_PEERS": "n1=h:1,n1=h:2"}, [], "PAXOS_PEERS names n1 twice"),
-    ({"PAXOS_PEERS": "h:1"}, [], "PAXOS_PEERS must be like n2=host:port"),
+    ({"PAXOS_PEERS": "n1=10.0.0.1:7000"}, [], "PAXOS_PEERS has no address for the member n3"),
+    ({"PAXOS_PEERS": GOOD["PAXOS_PEERS"] + ",n7=h:1"}, [], "PAXOS_PEERS lists n7"),
+    ({"PAXOS_PEERS": "n1=h:1,n1=h:2"}, [], "PAXOS_PEERS lists n1 twice"),
+    ({"PAXOS_PEERS": "h:1"}, [], "PAXOS_PEERS must have the form n2=host:port"),
     ({}, ["--call-timeout-ms", "fast"], "--call-timeout-ms must be a whole number from 10"),
     ({}, ["--call-timeout-ms", "9"], "--call-timeout-ms must be a whole number from 10"),
-    ({"PAXOS_BACKOFF": "maybe"}, [], "PAXOS_BACKOFF must be yes or no, and is 'maybe'"),
+    ({"PAXOS_BACKOFF": "maybe"}, [], "PAXOS_BACKOFF must be yes or no (got 'maybe')"),
     ({"PAXOS_NUMBER_SCHEME": "odd"}, [], "PAXOS_NUMBER_SCHEME must be one of rounds, int"),
     (
         {"PAXOS_BACKOFF_BASE_MS": "3000"},
@@ -93,24 +93,24 @@ def test_a_bad_setting_is_refused_by_name(
 def test_a_missing_setting_is_named(missing: str) -> None:
     """Variable and flag, and what it is for."""
     environment = {name: value for name, value in GOOD.items() if name != missing}
-    with pytest.raises(BadConfiguration, match=f"^{missing} \\(or --[a-z-]+\\) must be given: "):
+    with pytest.raises(BadConfiguration, match=f"^{missing} \\(or --[a-z-]+\\) is required: "):
         read_config([], environment)
 
 
 @pytest.mark.parametrize(
     ("arguments", "sentence"),
     [
-        (["serve", "--node", "x"], "error: --node must be a node's name, n1 to n99, and is 'x'"),
-        (["sing"], "error: no command is called 'sing'"),
-        ([], "error: a command is missing"),
+        (["serve", "--node", "x"], "error: --node must be a node name from n1 to n99 (got 'x')"),
+        (["sing"], "error: unknown command 'sing'"),
+        ([], "error: missing command"),
         (["format", "--node", "n1"], "error: the following arguments are required: --cluster"),
         (
             ["format-all", "--cluster", "lab", "--members", "1", "--root", "r"],
-            "error: --members must be a list of nodes, such as n1,n2,n3, and is '1'",
+            "error: --members must be a list of nodes, such as n1,n2,n3 (got '1')",
         ),
         (
             ["format", "--cluster=c", "--node=n9", "--members=n1,n2", "--state-dir=d"],
-            "error: --members must name the node, n9",
+            "error: --members must include the node n9",
         ),
     ],
 )
@@ -129,7 +129,7 @@ def test_the_process_ends_with_the_code_of_its_command() -> None:
     """And what it complains of goes the same way."""
     done = run_node("sing", check=False)
     assert (done.returncode, done.stdout) == (2, "")
-    assert done.stderr.startswith("error: no command is called 'sing'")
+    assert done.stderr.startswith("error: unknown command 'sing'")
 
 
 def test_help_names_every_setting() -> None:

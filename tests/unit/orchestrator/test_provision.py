@@ -209,7 +209,7 @@ def test_a_compose_that_is_too_old_is_told_so(
 @pytest.mark.parametrize(
     ("said", "advised"),
     [
-        ("error: Put a disk back, or format all nodes of the cluster anew", True),
+        ("error: Restore a disk, or format all nodes of the cluster again", True),
         ("PermissionError: [Errno 13] Permission denied: '/app/node/state/files.py'", False),
     ],
 )
