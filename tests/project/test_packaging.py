@@ -365,7 +365,7 @@ class TestImportContracts:
             for path in (root / "paxos").iterdir()
             if not path.name.startswith("_") and (path.is_dir() or path.suffix == ".py")
         }
-        rows = {row["source"] for row in project["tool"]["importlinter"]["contracts"]}
+        rows = {row.get("source") for row in project["tool"]["importlinter"]["contracts"]}
         assert parts
         assert parts <= rows
 

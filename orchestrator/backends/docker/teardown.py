@@ -249,7 +249,8 @@ def remove(places: Places, node_counts: Sequence[int], found: Belongings, say: S
         say(f"removing {len(found.folders)} folders below {Places.shown(places.state)}")
     for path in found.folders:
         try:
-            shutil.rmtree(path) if path.is_dir() else path.unlink()
+            # A daemon that has just been stopped may have removed its own file.
+            shutil.rmtree(path) if path.is_dir() else path.unlink(missing_ok=True)
         except OSError as error:
             raise LabError(f"{Places.shown(path)} cannot be removed: {error.strerror}") from error
 

@@ -15,6 +15,7 @@ import pytest
 from click.shell_completion import ShellComplete
 
 from orchestrator.admin.live_client import LiveClient, holders, noted
+from orchestrator.backends.docker import teardown
 from orchestrator.cli.commands.steps import command_of, in_own_words, step_of
 from orchestrator.cli.main import app
 from orchestrator.utils.errors import LabError
@@ -282,3 +283,12 @@ def test_a_wrong_path_is_told_as_what_it_is(terminal):
     """A skeleton's folder for its command, and a file in a folder that is not there."""
     assert "is a folder" in terminal.done(f"try '{terminal.home}'", 2)
     assert "make its folder" in terminal.done(f"try a.py --junit '{terminal.home}/no/a.xml'", 2)
+
+
+def test_clean_ignores_a_file_that_the_daemon_has_already_removed(tmp_path: Path) -> None:
+    """The daemon deletes its error file as it exits, after ``clean`` has listed that file."""
+    places, folder = Places(tmp_path), tmp_path / "state" / "local" / "3"
+    folder.mkdir(parents=True)
+    gone = tmp_path / "state" / "live" / "local-3.stderr"
+    teardown.remove(places, [3], teardown.Belongings(folders=(gone, folder)), print)
+    assert not folder.exists()
