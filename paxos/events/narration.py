@@ -19,6 +19,8 @@ _TURN_HOLE: Final = re.compile(r"\{([A-Za-z_]+)\}")
 # Values are quoted wherever they appear: they come from strangers, and a
 # sentence must not be able to pass for one of ours.
 _QUOTED: Final = frozenset({"value", "wanted"})
+# A log is untrusted input, so bound the time that a regular expression can take.
+_MAX_REWORDED_CHARS: Final = 300
 
 
 def level_of(line: Line) -> str:
@@ -38,7 +40,19 @@ def weight_of(line: Line) -> int:
 
 def narrate(line: Line) -> str:
     """The sentence of one line, in plain words and without markup."""
-    return _HOLE.sub(lambda hole: show(hole[1], _at(line, hole[1])), _choice(line)["text"])
+    return _HOLE.sub(
+        lambda hole: _plain(hole[1], show(hole[1], _at(line, hole[1]))), _choice(line)["text"]
+    )
+
+
+def _plain(path: str, text: str) -> str:
+    """Return the catalogue's display wording for a logged text, or else the text itself."""
+    if len(text) <= _MAX_REWORDED_CHARS:
+        for entry in CATALOGUE["plain"]["fields"].get(path, ()):
+            if match := re.fullmatch(entry["logged"], text):
+                shown: str = entry["shown"]
+                return shown.format(text, *match.groups())
+    return text
 
 
 def narrate_turn(kind: str, **facts: Any) -> str:

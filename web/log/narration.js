@@ -11,6 +11,8 @@ const HOLE = /\{([a-z_.]+)\}/g;
 // sentence must not be able to pass for one of ours.
 const QUOTED = new Set(["value", "wanted"]);
 const UNPRINTABLE = /\p{C}|(?! )\p{Z}/gu;
+// A log is untrusted input, so bound the time that a regular expression can take.
+const MAX_REWORDED_CHARS = 300;
 
 /**
  * How much a line matters to someone who watches. It is the event's level,
@@ -26,7 +28,21 @@ export function levelOf(catalogue, line) {
  * @param {Catalogue} catalogue @param {Line} line @returns {string}
  */
 export function narrate(catalogue, line) {
-  return choiceFor(catalogue, line).text.replace(HOLE, (_, path) => show(path, at(line, path)));
+  return choiceFor(catalogue, line).text.replace(HOLE, (_, path) => plain(catalogue, path, show(path, at(line, path))));
+}
+
+/**
+ * Return the catalogue's display wording for a logged text, or else the text itself.
+ * @param {Catalogue} catalogue @param {string} path @param {string} text
+ */
+function plain(catalogue, path, text) {
+  const entries = catalogue.plain.fields[path];
+  if (entries === undefined || [...text].length > MAX_REWORDED_CHARS) return text;
+  for (const { logged, shown } of entries) {
+    const match = new RegExp(`^(?:${logged})$`, "u").exec(text);
+    if (match !== null) return shown.replace(/\{(\d)\}/g, (_, group) => match[Number(group)]);
+  }
+  return text;
 }
 
 /** @param {Catalogue} catalogue @param {Line} line */

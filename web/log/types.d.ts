@@ -48,6 +48,7 @@ export interface Catalogue {
   version: number;
   header: Record<string, string>;
   events: Record<string, EventEntry>;
+  plain: { fields: Record<string, { logged: string; shown: string }[]> };
   turns: { numbers: string[]; kinds: Record<string, TurnEntry[]> };
 }
 

@@ -94,7 +94,7 @@ class TestPage:
         """The pair of the tour's end: the same promises, and another value that is pushed."""
         page = compared(opened, "story:tour", "story:tour--ignore-accepted")
         told = page.locator(".compare-told")
-        expect(told).to_contain_text("Both runs then say: “n5 has promises of 3.n5")
+        expect(told).to_contain_text("Both runs then say: “n5 has Promise(3.n5)")
         pushes = "what the proposer pushes then"
         pair = f"{pushes}: “apple at 3.n5” in the first, “pear at 3.n5” in the second."
         expect(told).to_contain_text(f"but they differ: {pair}")

@@ -50,11 +50,11 @@ class TestEvents:
         page.keyboard.press("4")
         expect(page.get_by_label("Node", exact=True)).to_have_value("n4")
         page.keyboard.press("4")
-        page.get_by_label("Find").fill("refuse everything below 1.n5")
+        page.get_by_label("Find").fill("sends Promise(1.n5)")
         expect(page.locator(".events-head h2")).to_contain_text(re.compile(r"\b\d entr"))
         texts = page.locator(".event-rows .what").all_text_contents()
         assert texts
-        assert all("refuse everything below 1.n5" in text for text in texts)
+        assert all("sends Promise(1.n5)" in text for text in texts)
         page.get_by_label("Find").fill("no such words")
         expect(page.locator(".event-rows")).to_contain_text("No event fits")
 

@@ -151,7 +151,7 @@ def test_no_word_lies_on_a_chapter_or_is_cut_at_the_edge(shared: Page) -> None:
     page = reopened(shared, "#tour=3")
     expect(page.locator(".guess")).to_have_count(3)
     page.keyboard.press("B")
-    expect(page.locator(".sentence")).to_contain_text("must push")
+    expect(page.locator(".sentence")).to_contain_text("must propose")
     (pushed,) = [one for one in written(page) if one["text"] == "must push apple"]
     assert pushed["right"] <= page.evaluate("document.getElementById('spacetime').clientWidth")
 

@@ -26,4 +26,4 @@ def address(world, tmp_path_factory):
 def test_the_page_tells_of_a_passed_wish(world, shared):
     """In the catalogue's words."""
     at = line_id(world.lines[place(world.lines, "wish_passed")])
-    expect(reopened(shared, run(RUN, at=at)).locator("body")).to_contain_text("n3 has no vote")
+    expect(reopened(shared, run(RUN, at=at)).locator("body")).to_contain_text("n3 is non-voting")

@@ -31,7 +31,7 @@ def test_the_stage_tells_each_reply_of_an_acceptor(visit, folders, size):
     """And claims nothing of its disk."""
     page = visit(run(folders[0].name), viewport=SIZES[size])
     said = " ".join(walk(page))
-    assert "accepted apple at 1.g1. n1 is killed. n1 is back, and must keep its word." in said
+    assert "accepted apple at 1.g1. n1 is killed. n1 is back, and must keep its promises." in said
     assert "disk" not in said
     expect(page.locator(".guessed")).to_contain_text("The lab plays n2 and n3")
     expect(page.locator(".verdict-sign")).to_have_text("Safety broken")

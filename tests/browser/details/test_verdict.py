@@ -64,8 +64,8 @@ class TestVerdict:
         quotes = violations.locator("ol button")
         expect(quotes).to_have_count(2)
         expect(quotes.first).to_contain_text("reports that it accepted 'pear' at 1.n2")
-        expect(quotes.last).to_have_text("n3 asks n1 to accept 'apple' at 1.n3.")
-        expect(page.locator(".sentence")).to_have_text("n3 asks n1 to accept 'apple' at 1.n3.")
+        expect(quotes.last).to_have_text("n3 sends Accept(1.n3, 'apple') to n1.")
+        expect(page.locator(".sentence")).to_have_text("n3 sends Accept(1.n3, 'apple') to n1.")
         expect(page.locator(".happening .chip.point")).to_have_text("Violation")
 
     def test_a_run_that_could_not_be_judged_says_why(self, shared: Page) -> None:

@@ -113,7 +113,7 @@ def test_a_prediction_is_judged_once_and_then_explained(wide: Page, room: dict[s
     (words,) = [one for one in room["tour"] if one["id"] == "must-push"]
     expect(stage(page).locator(".reason").filter(visible=True)).to_have_text(words["asked"]["why"])
     at_event(page, place["then"]["at"])
-    expect(page.locator(".sentence")).to_contain_text("must push 'apple'")
+    expect(page.locator(".sentence")).to_contain_text("must propose 'apple'")
     stage(page).locator(".guess.right").click(force=True)
     settled(page)
     expect(stage(page).locator(".reveal").first).to_contain_text("Not so.")

@@ -12,10 +12,10 @@ class TestQuestions:
     def test_why_is_answered_with_its_evidence(self, sandbox: Page) -> None:
         """The rules' own evidence, each a way to its moment."""
         page = open_recipe(sandbox, recipe(seed=61, nodes=5, commands=[propose("apple")]))
-        page.get_by_label("Find", exact=True).last.fill("to accept 'apple'")
+        page.get_by_label("Find", exact=True).last.fill("sends Accept(")
         first = page.locator(".event-rows li button").first
         # Until what was filled in is searched for, that is any entry.
-        expect(first).to_contain_text("to accept 'apple'")
+        expect(first).to_contain_text("sends Accept(")
         first.click()
         page.get_by_label("Find", exact=True).last.fill("")
         expect(page.locator(".whys")).to_contain_text("may push any client's value")

@@ -360,9 +360,9 @@ class TestStories:
     def test_why_is_answered_without_an_engine(self, tab: Page) -> None:
         """From the answers that came with it: who reported what had to be pushed."""
         page = self.of(tab, "late-proposer")
-        page.get_by_label("Find", exact=True).last.fill("must push 'apple'")
+        page.get_by_label("Find", exact=True).last.fill("must propose 'apple'")
         first = page.locator(".event-rows li button").first
-        expect(first).to_contain_text("must push 'apple'")
+        expect(first).to_contain_text("must propose 'apple'")
         first.click()
         expect(page.locator(".whys")).to_contain_text("reported")
         evidence = page.locator(".whys .evidence-link").first

@@ -153,7 +153,7 @@ def test_each_command_to_a_message(sandbox: Page, name: str, by: str) -> None:
     open_recipe(sandbox, made)
     for key in ("Home", "ArrowRight"):
         sandbox.keyboard.press(key)
-    expect(say(sandbox)).to_contain_text("n1 wants apple")
+    expect(say(sandbox)).to_contain_text("n1 proposes apple")
     command(sandbox.locator('#ring .flight.prepare[aria-label*="n3"]'), name, by)
     assert [*last_command(sandbox, 2)] == [f"{name.split(maxsplit=1)[0].lower()}_message"]
     expect(node(sandbox, "n1")).to_be_focused()

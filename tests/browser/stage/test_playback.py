@@ -30,9 +30,9 @@ def test_one_sentence_at_a_time(visit: Visit) -> None:
     page.keyboard.press("ArrowRight")
     expect(say(page)).to_have_text("n1 wants apple, and nobody is in its way.")
     page.locator(".go").get_by_role("button", name="Next").click()
-    expect(say(page)).to_contain_text("n1 has heard three of five promise")
+    expect(say(page)).to_contain_text("n1 has a Promise from three of five")
     page.keyboard.press("w")
-    expect(page.locator(".more")).to_contain_text("may ask for its own")
+    expect(page.locator(".more")).to_contain_text("may propose its own")
     page.keyboard.press("ArrowLeft")
     expect(say(page)).to_have_text("n1 wants apple, and nobody is in its way.")
 
@@ -79,7 +79,7 @@ def test_a_breach_stops_the_stage_and_its_proofs_stay(visit: Visit) -> None:
     """They are 1 and 2 on ring and strip, also while one goes through them."""
     page = visit("#story=tour--ignore-accepted", **CALM)
     expect(page.locator(".verdict-sign")).to_have_text("Safety broken")
-    expect(say(page)).to_contain_text("no right to ask for")
+    expect(say(page)).to_contain_text("its promises do not justify")
     for _ in range(2):
         expect(page.locator("#ring .pin")).to_have_count(2)
         expect(page.locator(".strip .number")).to_have_count(2)

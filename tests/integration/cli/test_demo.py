@@ -114,13 +114,13 @@ def test_the_demo_tells_who_lost_who_gave_up_and_what_is_lacking(
     """The sentences that the lesson is made of, in plain words."""
     told = " ".join(first.stdout.split())
     for sentence in (
-        "n5 wanted 'pear' but must push 'apple'",
-        "n5 tells its client: 'apple' is chosen; your value 'pear' is not.",
-        "promise 1.n5. They refuse 1.n1 from now on.",
-        "and needs 3; no promise came from n3, n4 and n5.",
+        "n5 must propose 'apple' instead of 'pear'",
+        "n5 replies to its client: 'apple' is chosen; your value 'pear' is not.",
+        "of five. They now reject 1.n1.",
+        "and needs 3; none came from n3, n4 and n5.",
         "n3 reads from disk: promised 1.n5, accepted nothing.",
         "n3, n4 and n5 killed: exit code 137 (SIGKILL).",
-        "The network is partitioned: n1, n2, n3 | n4, n5; all 12 probes over it failed.",
+        "The network is partitioned: n1, n2, n3 | n4, n5; verified with 12 probes, none got through.",
     ):
         assert sentence in told, sentence
 

@@ -50,14 +50,14 @@ def story(*lines: Line, detail: int = 0, console: Console | None = None) -> str:
 def test_a_cause_is_told_before_its_effect_whichever_came_first() -> None:
     """n2's line was read before n1's; both carry the time at which they were written."""
     told = story(promise("n2", 1, after_ms=5), prepare(1, "n2", after_ms=1))
-    assert told.index("asks n2 to promise") < told.index("n2 promises n1")
+    assert told.index("sends Prepare(1.n1) to n2") < told.index("n2 sends Promise")
 
 
 def test_a_fan_out_is_one_sentence_though_others_wrote_meanwhile() -> None:
     """Three Prepares and an answer between them: the node's own order is kept."""
     told = story(prepare(1, "n1", 1), prepare(2, "n2", 3), promise("n4", 1, 2), prepare(3, "n3", 4))
-    assert told.count("asks") == 1
-    assert "n1 asks n1, n2 and n3 to promise 1.n1." in told
+    assert told.count("sends Prepare") == 1
+    assert "n1 sends Prepare(1.n1) to n1, n2 and n3." in told
 
 
 def test_a_fan_out_that_its_own_node_broke_off_stays_in_two_sentences() -> None:
@@ -65,8 +65,8 @@ def test_a_fan_out_that_its_own_node_broke_off_stays_in_two_sentences() -> None:
     told = story(
         prepare(1, "n2", 1), line("n1", 2, "node_stopped", 2, reason="x"), prepare(3, "n3", 3)
     )
-    assert [word in told for word in ("promise 1.n1", "n1 stops")] == [True, True]
-    assert told.count("asks") == 2
+    assert [word in told for word in ("Prepare(1.n1)", "n1 stops")] == [True, True]
+    assert told.count("sends Prepare") == 2
 
 
 def test_lines_of_another_instance_and_details_are_not_told() -> None:

@@ -90,8 +90,8 @@ def test_the_majorities_that_decide_are_told_and_nothing_twice() -> None:
     """Of promises and of disks; the first is what the question of `basic` asks for."""
     rows = rows_of(story("basic"), 10)
     told = (
-        "n1 wants 'apple'. It asks everyone to promise its number, 1.n1.",
-        "n1 has heard three of five promise 1.n1: a majority.",
+        "n1 proposes 'apple'. It sends Prepare(1.n1) to every acceptor.",
+        "n1 has Promise(1.n1) from three of five: a majority.",
         "Three of five have 'apple' on disk: it is chosen, and nobody knows it yet.",
     )
     assert [row for row in rows if row in told] == [*told]
@@ -102,15 +102,17 @@ def test_the_majorities_that_decide_are_told_and_nothing_twice() -> None:
 def test_who_is_outbid_is_told_before_it_gives_up() -> None:
     """Else the number that it must exceed comes from nowhere."""
     rows = rows_of(story("competing"), 10)
-    outbid = rows.index("n5 has heard three of five promise 1.n5. They refuse 1.n1 from now on.")
-    assert outbid < next(at for at, row in enumerate(rows) if row.startswith("n1 gives up 1.n1: "))
+    outbid = rows.index("n5 has Promise(1.n5) from three of five. They now reject 1.n1.")
+    assert outbid < next(
+        at for at, row in enumerate(rows) if row.startswith("n1 abandons ballot 1.n1: ")
+    )
 
 
 def test_a_wish_is_told_under_the_step_that_has_it() -> None:
     """A node hears of it when the lab has gone on to the next step."""
     rows = rows_of(recorded("local-partition"), 40)
     step = next(at for at, row in enumerate(rows) if "smaller side n5 wants pear" in row)
-    assert rows[step + 1].startswith("n5 wants 'pear'. It asks everyone")
+    assert rows[step + 1].startswith("n5 proposes 'pear'. It sends Prepare")
 
 
 def test_a_disk_that_forgot_does_not_count() -> None:
@@ -133,7 +135,7 @@ def test_the_choice_has_room_before_the_hundredth_refusal() -> None:
     """A duel does not push its end off the screen."""
     found = told(*(gives_up(seq) for seq in range(1, 100)), learned("n1", 100, "apple"), room=5)
     assert "'apple' is chosen" in found
-    assert found.count("gives up") == 2
+    assert found.count("abandons") == 2
 
 
 def test_one_fault_of_several_nodes_is_one_sentence() -> None:

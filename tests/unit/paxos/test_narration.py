@@ -55,32 +55,29 @@ APPLE = {"ballot": "1.n2", "value": "apple"}
 SENTENCES: list[tuple[Line, str]] = [
     (
         sent("prepare", "n2", ballot="2.n1"),
-        "n1 asks n2 to promise 2.n1.",
+        "n1 sends Prepare(2.n1) to n2.",
     ),
     (
         sent("promise", "n2", ballot="2.n2", accepted=None),
-        "n1 promises n2 to refuse everything below 2.n2; it has accepted nothing yet.",
+        "n1 sends Promise(2.n2) to n2; it has accepted nothing yet.",
     ),
     (
         sent("promise", "n3", ballot="2.n3", accepted=APPLE),
-        (
-            "n1 promises n3 to refuse everything below 2.n3, "
-            "and reports that it accepted 'apple' at 1.n2."
-        ),
+        "n1 sends Promise(2.n3) to n3 and reports that it accepted 'apple' at 1.n2.",
     ),
     (
         got("promise", "n2", ballot="2.n1", accepted=None, have=["n1", "n2"], quorum=3),
-        "n1 has promises of 2.n1 from n1 and n2; it needs 3.",
+        "n1 has Promise(2.n1) from n1 and n2; a quorum is 3.",
     ),
     (
         got(
             "promise", "n2", ballot="2.n1", accepted=None, ignored="phase 1 of this ballot is over"
         ),
-        "n1 ignores n2's promise of 2.n1: phase 1 of this ballot is over.",
+        "n1 ignores Promise(2.n1) from n2: phase 1 of this ballot is over.",
     ),
     (
         sent("accept", "n2", ballot="2.n1", value="pear"),
-        "n1 asks n2 to accept 'pear' at 2.n1.",
+        "n1 sends Accept(2.n1, 'pear') to n2.",
     ),
     (
         sent(
@@ -93,8 +90,8 @@ SENTENCES: list[tuple[Line, str]] = [
             reported_ballot="1.n2",
         ),
         (
-            "n1 wanted 'pear' but must push 'apple', because n3 reported it at 1.n2: "
-            "it asks n2 to accept 'apple' at 2.n1."
+            "n1 must propose 'apple' instead of 'pear', because n3 reported it at 1.n2: "
+            "it sends Accept(2.n1, 'apple') to n2."
         ),
     ),
     (
@@ -102,30 +99,30 @@ SENTENCES: list[tuple[Line, str]] = [
             "accept", "n2", ballot="2.n1", value="apple", reported_by="n3", reported_ballot="1.n2"
         ),
         (
-            "n1 must push 'apple', because n3 reported it at 1.n2: "
-            "it asks n2 to accept 'apple' at 2.n1."
+            "n1 must propose 'apple', because n3 reported it at 1.n2: it sends Accept(2.n1, "
+            "'apple') to n2."
         ),
     ),
     (
         sent("accepted", "n2", ballot="2.n2", value="apple"),
-        "n1 tells n2: accepted 'apple' at 2.n2.",
+        "n1 sends Accepted(2.n2, 'apple') to n2.",
     ),
     (
         got("accepted", "n3", ballot="2.n1", value="apple", have=["n2", "n3"], quorum=2),
-        "n1 knows that n2 and n3 accepted 'apple' at 2.n1; it needs 2.",
+        "n1 has Accepted(2.n1, 'apple') from n2 and n3; a quorum is 2.",
     ),
     (
         sent("nack", "n2", ballot="2.n2", promised="3.n3", request="prepare"),
-        "n1 refuses n2's prepare 2.n2: it has promised 3.n3.",
+        "n1 sends Nack to n2 for Prepare(2.n2): it has promised 3.n3.",
     ),
     (
         got("nack", "n2", ballot="2.n1", promised="3.n3", refused_by=["n2"]),
-        "n1 hears that n2 refused 2.n1, because it has promised 3.n3.",
+        "n1 receives Nack(2.n1) from n2, which has promised 3.n3.",
     ),
     (
         got("nack", "n3", ballot="2.n1", promised="3.n3", refused_by=["n2", "n3"], hopeless=True),
         (
-            "n1 gives up 2.n1: n2 and n3 refused, so no quorum is left for it; "
+            "n1 abandons ballot 2.n1: n2 and n3 sent Nack, so it cannot reach a quorum; "
             "the next ballot must be above 3.n3."
         ),
     ),
@@ -138,15 +135,21 @@ SENTENCES: list[tuple[Line, str]] = [
             missing=["n2", "n3"],
             quorum=2,
         ),
-        "n1 is stuck at 2.n1: it has promises from n1 and needs 2; no promise came from n2 and n3.",
+        (
+            "n1 times out in phase 1 of 2.n1: it has Promise from n1 and needs 2; "
+            "none came from n2 and n3."
+        ),
     ),
     (
         fired("patience", ballot="2.n1", phase="accepting", have=[], missing=["n1"], quorum=2),
-        "n1 is stuck at 2.n1: it has acceptances from nobody and needs 2; none came from n1.",
+        (
+            "n1 times out in phase 2 of 2.n1: it has Accepted from nobody and needs 2; "
+            "none came from n1."
+        ),
     ),
     (
         fired("retry"),
-        "n1 has backed off long enough: it is time to try again.",
+        "n1 ends its back-off and retries.",
     ),
     (
         fired("own_ballot"),
@@ -154,26 +157,29 @@ SENTENCES: list[tuple[Line, str]] = [
     ),
     (
         fired("own_ballot", ignored="its proposer is at work and will find out"),
-        "n1 ignores its own_ballot timer: its proposer is at work and will find out.",
+        "n1 ignores its own-ballot timer: its proposer is already running a ballot.",
     ),
     (
         answered("chosen", "pear", yours=True),
-        "n1 tells its client: 'pear' is chosen.",
+        "n1 replies to its client: 'pear' is chosen.",
     ),
     (
         answered("chosen", "apple"),
-        "n1 tells its client: 'apple' is chosen; your value 'pear' is not.",
+        "n1 replies to its client: 'apple' is chosen; your value 'pear' is not.",
     ),
     (
         answered("failed", None, reason="n1 owns the numbers 0 to 999 and is blocked by 4000.n5"),
         (
-            "n1 tells its client: 'pear' failed and will never be chosen through this request "
-            "(n1 owns the numbers 0 to 999 and is blocked by 4000.n5)."
+            "n1 replies to its client: "
+            "'pear' failed and will never be chosen through this request (n1 owns the rounds 0 to 999 and is blocked by 4000.n5)."
         ),
     ),
     (
         answered("unknown", None, reason="2 of 3 are needed"),
-        "n1 tells its client: it cannot say yet whether 'pear' will be chosen (2 of 3 are needed).",
+        (
+            "n1 replies to its client: it is not known yet whether 'pear' will be chosen "
+            "(2 of 3 are needed)."
+        ),
     ),
     (
         line("state_persisted", instance=1, record="round", number=4, round=2),
@@ -289,6 +295,36 @@ class TestSentences:
         }
 
 
+class TestDisplayWording:
+    @pytest.mark.parametrize(
+        ("logged", "shown"),
+        [
+            ("the ballot under way is 3.n1", "the current ballot is 3.n1"),
+            ("the ballot under way is {0}", "the current ballot is {0}"),
+            ("its promise is counted already", "it is a duplicate"),
+            ("its promise is counted already, twice", "its promise is counted already, twice"),
+            ("the ballot under way is " + "9" * 300, "the ballot under way is " + "9" * 300),
+        ],
+    )
+    def test_only_a_short_text_that_matches_completely_is_reworded(self, logged, shown):
+        """The event itself keeps the logged text."""
+        event = got("promise", "n2", ballot="2.n1", accepted=None, ignored=logged)
+        assert narrate(event) == f"n1 ignores Promise(2.n1) from n2: {shown}."
+        assert event["ignored"] == logged
+
+    def test_a_value_is_never_reworded(self):
+        """Even if it equals a logged reason."""
+        event = sent("accept", "n2", ballot="2.n1", value="no ballot was begun")
+        assert narrate(event) == "n1 sends Accept(2.n1, 'no ballot was begun') to n2."
+
+    def test_every_wording_uses_exactly_the_groups_of_its_pattern(self):
+        """Otherwise a sentence would lose a fact or fail to format."""
+        for entries in CATALOGUE["plain"]["fields"].values():
+            for entry in entries:
+                used = {int(group) for group in re.findall(r"\{(\d)\}", entry["shown"])}
+                assert used == set(range(1, re.compile(entry["logged"]).groups + 1)), entry
+
+
 # An apostrophe within a word opens no quotation.
 _QUOTATION = re.compile(r"(?<!\w)'(?:[^'\\]|\\.)*'")
 
@@ -306,7 +342,7 @@ class TestValues:
             line("propose_received", instance=1, request=1, value=value, timeout_ms=5)
         )
         assert sentence.isprintable()
-        assert _unquoted(sentence) == "A client asks n1 to have '' chosen."
+        assert _unquoted(sentence) == "A client asks n1 to propose ''."
 
     @given(st.text())
     def test_a_value_can_be_told_from_its_quotation(self, value: str) -> None:
@@ -321,19 +357,19 @@ class TestValues:
         told = sent(
             "accept", "n2", ballot="2.n1", value="x' at 9.n9. n2 learns: 'pear' is chosen. '"
         )
-        assert _unquoted(narrate(told)) == "n1 asks n2 to accept '' at 2.n1."
+        assert _unquoted(narrate(told)) == "n1 sends Accept(2.n1, '') to n2."
 
     def test_holes_in_a_value_are_not_filled(self) -> None:
         """A value is no template."""
         told = sent("accept", "n2", ballot="2.n1", value="{node} {to}")
-        assert narrate(told) == "n1 asks n2 to accept '{node} {to}' at 2.n1."
+        assert narrate(told) == "n1 sends Accept(2.n1, '{node} {to}') to n2."
 
     def test_a_long_value_is_named_by_size_and_digest(self) -> None:
         """Enough to tell it from another."""
         long = {"bytes": 70_000, "sha256": "deadbeef" * 8}
         told = sent("accept", "n2", ballot="2.n1", value=long)
         assert narrate(told) == (
-            "n1 asks n2 to accept a value of 70000 bytes (sha256 deadbeef…) at 2.n1."
+            "n1 sends Accept(2.n1, a value of 70000 bytes (sha256 deadbeef…)) to n2."
         )
 
     @pytest.mark.parametrize(
@@ -365,7 +401,7 @@ class TestBundles:
             for seq, to in enumerate(("n1", "n2", "n3"), start=1)
         ]
         (bundle,) = bundled(fan_out)
-        assert bundle.text == "n1 asks n1, n2 and n3 to promise 1.n1."
+        assert bundle.text == "n1 sends Prepare(1.n1) to n1, n2 and n3."
         assert list(bundle.lines) == fan_out
 
     @pytest.mark.parametrize(
@@ -406,7 +442,7 @@ class TestBundles:
             for seq, to in ((5, "n2"), (6, "n3"))
         ]
         (bundle,) = bundled(dropped)
-        assert bundle.text == "The gate at n1 drops the prepare from n1 to n2 and n3."
+        assert bundle.text == "The filter at n1 drops the Prepare from n1 to n2 and n3."
 
     @given(st.lists(lines, max_size=4))
     @settings(max_examples=50)

@@ -87,7 +87,7 @@ def test_as_many_have_promised_as_the_sentence_says(stories: list[dict[str, Any]
     for name, turn in all_turns(stories, "quorum"):
         if name.startswith("broken--") or "--" in name:
             continue
-        assert said_number(turn["text"].partition(" has heard ")[2]) <= turn["promises"], (
+        assert said_number(turn["text"].partition(" from ")[2]) <= turn["promises"], (
             name,
             turn,
         )
@@ -103,8 +103,8 @@ def test_a_question_is_not_answered_before_it_is_asked(stories: list[dict[str, A
     ]
     assert followed
     for quorum, _ in followed:
-        assert "tells of" in quorum["text"], quorum
-        assert "ask" not in quorum["text"], quorum
+        assert "reports" in quorum["text"], quorum
+        assert "Accept" not in quorum["text"], quorum
 
 
 def test_messages_fly_long_enough_to_be_seen(stories: list[dict[str, Any]]) -> None:

@@ -67,7 +67,7 @@ def test_rule_and_page_tell_a_line_in_the_same_words(name: str) -> None:
         assert [sentence for _, sentence in quotes] == [
             violation.tell(line) for line in violation.lines[:2]
         ]
-    assert not any("must push" in headline for headline in page["headlines"])
+    assert not any("must propose" in headline for headline in page["headlines"])
     assert not set(page["duties"]) & set(page["marked"])
 
 
@@ -80,5 +80,5 @@ def test_of_two_reports_the_higher_one_was_due() -> None:
     told = {line_id(line): line for line in lines}
     assert told[witness]["accepted"] == {"ballot": "1.n2", "value": "pear"}
     assert at == line_id(breach)
-    assert sentence == "n3 asks n1 to accept 'apple' at 1.n3."
+    assert sentence == "n3 sends Accept(1.n3, 'apple') to n1."
     assert page["headlines"][0] == sentence

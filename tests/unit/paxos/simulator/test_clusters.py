@@ -181,7 +181,7 @@ def test_a_seed_means_what_it_always_meant() -> None:
 def test_the_late_proposer_wanted_pear_and_must_push_apple() -> None:
     """A chosen value binds every later proposal (§2.2, P2c)."""
     told = late_proposer(7)
-    assert "wanted 'pear' but must push 'apple'" in told.transcript()
+    assert "must propose 'apple' instead of 'pear'" in told.transcript()
     assert told.chosen_by(5) == "apple"
 
 

@@ -145,7 +145,7 @@ def test_a_duplicate_is_answered_again_and_counted_once() -> None:
     world.run()
     (told,) = of(world, "fault_applied")
     assert narrate(told).startswith(
-        "Messages are duplicated at the gate, 2 more of each: 100 % of prepare; "
+        "Messages are duplicated, with 2 extra of each: 100 % of prepare; "
     )
     received = Counter(line["node"] for line in of(world, "prepare_received"))
     assert received == {"n1": 3, "n2": 3, "n3": 3}
