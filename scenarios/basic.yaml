@@ -1,15 +1,15 @@
 # yaml-language-server: $schema=schema.json
 version: 1
-title: One proposer, nobody in its way
+title: One proposer gets a value chosen in two phases
 predict: >-
-  n1 wants apple. How often must it ask a majority, and what is on how many
-  disks before anybody may call apple chosen?
+  n1 proposes apple. How many round trips to a majority does it need, and how
+  many acceptors must have apple on disk before it is chosen?
 nodes: 5
 instances: [fruit]
 steps:
-  - say: A client asks n1 to have apple chosen.
+  - say: A client asks n1 to propose apple.
     propose: {name: apple, at: n1, value: apple}
-  - say: Everybody learns.
+  - say: Every node learns that apple is chosen.
     learned: {by: all, value: apple}
 expectations:
   - answer: {of: apple, outcome: ok, value: apple, yours: true}
@@ -17,21 +17,21 @@ expectations:
   - learned: {by: all, value: apple}
     fact: every node learned apple
 must_happen:
-  - fact: n1 asked for promises, and had them from three nodes before it asked for acceptance
+  - fact: n1 received Promises from three acceptors before it sent an Accept
     lines:
       - {event: prepare_sent, node: n1, ballot: $ballot}
       - {event: promise_received, node: n1, ballot: $ballot, count: 3, each: source}
       - {event: accept_sent, node: n1, ballot: $ballot, value: apple}
-  - fact: apple was on three disks before anybody learned it
+  - fact: three acceptors had apple on disk before any node learned it
     lines:
       - {event: state_persisted, accepted.value: apple, count: 3, each: node}
       - {event: value_learned, value: apple}
-  - fact: an acceptor wrote its promise to disk before it gave it
+  - fact: an acceptor wrote its promise to disk before it sent the Promise
     lines:
       - {event: state_persisted, node: n2, record: acceptor, promised: $ballot}
       - {event: promise_sent, node: n2, ballot: $ballot}
 notice: >-
-  Two phases: a majority promises, then a majority accepts. Each of their
-  answers was on disk before it was sent. Chosen is what a majority has
-  accepted; n1 is only the first to know.
+  Paxos has two phases: a majority promises, then a majority accepts. Each
+  acceptor writes to disk before it replies. A value is chosen as soon as a
+  majority has accepted it; n1 is only the first to learn that.
 broken_by: [reply-before-write]

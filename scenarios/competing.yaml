@@ -1,42 +1,42 @@
 # yaml-language-server: $schema=schema.json
 version: 1
-title: Two and three proposers at once, made to meet
+title: A higher ballot preempts a lower one
 predict: >-
-  n1 has its majority of promises for apple. Before its Accepts arrive, n5
-  prepares a higher number for pear. Can both values be chosen? Who finds out,
-  and how?
+  n1 has Promises from a majority and proposes apple. Before its Accepts
+  arrive, n5 prepares a higher ballot for pear. Can both values be chosen? How
+  does the losing proposer find out?
 nodes: 5
 instances: [two, three]
 settings:
-  # Who lost waits long enough for the winner to win: this is no duel.
+  # A preempted proposer backs off long enough for the other to finish.
   backoff_base_ms: 30000
   backoff_most_ms: 30000
   patience_ms: 60000
   own_ballots: false
 steps:
-  - say: "Two proposers: the gates hold every Accept, so that the two can meet."
+  - say: Every Accept is held back, so that two proposers overlap.
     hold: {name: accepts, kinds: accept}
-  - say: n1 wants apple and gets a majority of promises.
+  - say: n1 proposes apple and gets Promises from a majority.
     propose: {name: apple, at: n1, value: apple, instance: two, background: true}
   - wait: {event: message_held, node: n1, instance: two, kind: accept, count: 5, each: to}
-  - say: n5 wants pear. The same nodes promise again, for its number is higher.
+  - say: n5 proposes pear with a higher ballot, and the acceptors promise again.
     propose: {name: pear, at: n5, value: pear, instance: two, background: true}
   - wait: {event: message_held, node: n5, instance: two, kind: accept, count: 5, each: to}
-  - say: n1's Accepts go first, and are too late.
+  - say: n1's Accepts arrive first, but their ballot is now too low.
     release: {name: accepts, first: 5}
   - wait: {event: nack_received, node: n1, instance: two, hopeless: true}
-  - say: n5's Accepts go.
+  - say: n5's Accepts arrive.
     release: {name: accepts, first: 5}
   - await: [apple, pear]
   - learned: {by: all, instance: two, value: pear}
-  - say: "Three proposers: kiwi, lemon and mango meet in the same way."
+  - say: In a second instance, n1, n3 and n5 propose kiwi, lemon and mango.
     propose: {name: kiwi, at: n1, value: kiwi, instance: three, background: true}
   - wait: {event: message_held, node: n1, instance: three, kind: accept, count: 5, each: to}
   - propose: {name: lemon, at: n3, value: lemon, instance: three, background: true}
   - wait: {event: message_held, node: n3, instance: three, kind: accept, count: 5, each: to}
   - propose: {name: mango, at: n5, value: mango, instance: three, background: true}
   - wait: {event: message_held, node: n5, instance: three, kind: accept, count: 5, each: to}
-  - say: All fifteen Accepts go at once.
+  - say: All fifteen Accepts are released at once.
     release: {name: accepts}
   - wait: {event: nack_received, instance: three, node: [n1, n3], count: 2, each: node}
   - await: [kiwi, lemon, mango]
@@ -53,26 +53,27 @@ expectations:
   - learned: {by: all, instance: two, value: pear}
   - learned: {by: all, instance: three, value: mango}
 must_happen:
-  - fact: two ballots were begun before one value was learned
+  - fact: two ballots started before a value was learned
     lines:
       - {event: prepare_sent, instance: two, node: n1, ballot: $first}
       - {event: prepare_sent, instance: two, node: n5, ballot: {above: $first}}
       - {event: value_learned, instance: two}
-  - fact: an acceptor that had promised n5's number refused n1's Accept for it
+  - fact: an acceptor that had promised n5's ballot rejected n1's Accept
     lines:
       - {event: promise_sent, instance: two, to: n5, ballot: $rival}
       - {event: nack_sent, instance: two, to: n1, promised: $rival, request: accept}
-  - fact: three ballots were begun before one value was learned
+  - fact: three ballots started before a value was learned
     lines:
       - {event: prepare_sent, instance: three, node: n1, ballot: $one}
       - {event: prepare_sent, instance: three, node: n3, ballot: {above: $one}}
       - {event: prepare_sent, instance: three, node: n5, ballot: {above: $one}}
       - {event: value_learned, instance: three}
-  - fact: both other proposers were refused
+  - fact: both proposers with lower ballots received a Nack
     lines:
       - {event: nack_received, instance: three, node: [n1, n3], count: 2, each: node}
 notice: >-
-  A majority of promises is a permission that any higher number takes away.
-  Both proposers had one; only the one whose Accepts came in time used it. The
-  loser's client is answered, with the other's value.
+  Promises from a majority do not reserve the decision: any higher ballot
+  preempts them. Both proposers completed phase 1, but only the highest ballot
+  was accepted. The losing proposer still answers its client, with the value
+  that was chosen.
 broken_by: [accept-below-promise]

@@ -1,23 +1,23 @@
 # yaml-language-server: $schema=schema.json
 version: 1
-title: A majority is killed, nothing moves, then it comes back
+title: Without a majority, nothing can be chosen
 predict: >-
-  Three of five nodes are killed and n1 proposes apple. What can the two that
-  are left do? And what is needed to go on: all three, or fewer?
+  Three of five nodes are killed, and n1 proposes apple. What can the other two
+  do? How many nodes must restart before a value can be chosen?
 nodes: 5
 instances: [fruit]
 settings: {backoff_most_ms: 300}
 steps:
   - say: n3, n4 and n5 are killed.
     kill: [n3, n4, n5]
-  - say: n1 wants apple chosen.
+  - say: n1 proposes apple.
     propose: {name: apple, at: n1, value: apple, background: true}
-  - say: No quorum is left. n1 waits, gives up its ballot, and tries a higher one.
+  - say: n1 gets no quorum, times out, and retries with a higher ballot.
     wait: {event: timeout_fired, node: n1, timer: patience, have: [[n1, n2]], count: 2}
-  - say: One node comes back, and three of five are a majority.
+  - say: n3 restarts, and three of five nodes are a majority.
     start: n3
   - await: apple
-  - say: The other two come back and ask what they missed.
+  - say: n4 and n5 restart and catch up.
     start: [n4, n5]
   - learned: {by: all, value: apple}
 expectations:
@@ -25,10 +25,10 @@ expectations:
     fact: the client is told that its value, apple, is chosen
   - learned: {by: all, value: apple}
 must_happen:
-  - fact: three processes ended with exit code 137
+  - fact: three processes were killed (exit code 137)
     lines:
       - {event: node_exited, exit_code: 137, of: [n3, n4, n5], count: 3, each: of}
-  - fact: without a majority nothing was learned, and n1 had two promises where it needed three
+  - fact: without a majority, n1 timed out in phase 1 and no node learned a value
     lines:
       - {event: fault_applied, fault: kill}
       - absent: {event: value_learned}
@@ -36,17 +36,17 @@ must_happen:
       - absent: {event: value_learned}
       - {event: node_started, node: n3}
       - {event: value_learned, node: n1, value: apple}
-  - fact: n1 began a higher ballot after one that got no quorum
+  - fact: n1 started a higher ballot after one that got no quorum
     lines:
       - {event: prepare_sent, node: n1, ballot: $first}
       - {event: timeout_fired, node: n1, timer: patience, ballot: $first}
       - {event: prepare_sent, node: n1, ballot: {above: $first}}
-  - fact: a node that was away learned it after its return
+  - fact: n5 learned apple after its restart
     lines:
       - {event: node_started, node: n5}
       - {event: value_learned, node: n5, value: apple}
 notice: >-
-  Two of five can do nothing, and lose nothing: what they promised stays on
-  disk. One node more is enough. N nodes stand F failures when N is at least
-  2F + 1, and with F + 1 down they wait, safely.
+  Two of five nodes cannot choose a value, but they lose nothing: their
+  promises stay on disk. One more node is enough. N nodes tolerate F failures
+  if N is at least 2F + 1. With more failures they stay safe and wait.
 broken_by: [small-quorum]

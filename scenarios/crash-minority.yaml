@@ -1,18 +1,18 @@
 # yaml-language-server: $schema=schema.json
 version: 1
-title: Two of five are killed, and nobody notices
+title: Five nodes tolerate two crashes
 predict: >-
-  n4 and n5 are killed while n1 wants apple. Does a decision take longer? And
-  what do the two know when they come back?
+  n4 and n5 are killed, and n1 proposes apple. Does the decision take longer?
+  What do n4 and n5 know after they restart?
 nodes: 5
 instances: [fruit]
 steps:
   - say: n4 and n5 are killed.
     kill: [n4, n5]
-  - say: n1 wants apple chosen; three of five are a majority.
+  - say: n1 proposes apple, and three of five nodes are still a majority.
     propose: {name: apple, at: n1, value: apple}
   - learned: {by: [n1, n2, n3], value: apple}
-  - say: n4 and n5 come back, and ask.
+  - say: n4 and n5 restart and catch up.
     start: [n4, n5]
   - learned: {by: all, value: apple}
 expectations:
@@ -20,20 +20,21 @@ expectations:
     fact: the client is told that its value, apple, is chosen
   - learned: {by: all, value: apple}
 must_happen:
-  - fact: apple was learned while two processes were gone, with exit code 137
+  - fact: apple was learned after n4 and n5 were killed (exit code 137) and before they restarted
     lines:
       - {event: node_exited, exit_code: 137, of: [n4, n5], count: 2, each: of}
       - {event: value_learned, node: n1, value: apple}
       - {event: node_started, node: [n4, n5], count: 2, each: node}
-  - fact: n4 learned it after its return, though it had never heard of the instance
+  - fact: n4 learned apple after its restart, although it took no part in the instance
     lines:
       - {event: node_started, node: n4}
       - {event: value_learned, node: n4, value: apple}
-  - fact: and so did n5
+  - fact: n5 also learned apple after its restart
     lines:
       - {event: node_started, node: n5}
       - {event: value_learned, node: n5, value: apple}
 notice: >-
-  N is 5, and F may be 2: N is at least 2F + 1. The three that were left are a
-  majority like any other, and whoever asks a majority later meets one of them.
+  N nodes tolerate F failures if N is at least 2F + 1, so five tolerate two.
+  The remaining three are a majority like any other, and every later majority
+  includes at least one of them.
 broken_by: [small-quorum]

@@ -1,21 +1,21 @@
 # yaml-language-server: $schema=schema.json
 version: 1
-title: Two proposers outbid each other, until they back off
+title: Duelling proposers livelock until they back off
 predict: >-
-  An Accept is slow: before it arrives, the rival has promises for a higher
-  number. Whoever is refused tries again at once. When will a value be chosen?
-  And what changes when both wait a while, by chance, before they try again?
+  Accepts are slow: before one arrives, the other proposer has Promises for a
+  higher ballot. A rejected proposer retries at once. When will a value be
+  chosen? What changes if both wait for a random time before they retry?
 nodes: 5
 instances: [fruit]
 settings: {backoff: false, own_ballots: false, patience_ms: 60000}
 steps:
-  - say: The gates hold every Accept until its rival has outbid it.
+  - say: Every Accept is held back until the other proposer has preempted it.
     hold: {name: slow, kinds: accept}
   - propose: {name: apple, at: n1, value: apple, background: true}
   - wait: {event: message_held, node: n1, kind: accept, count: 5, each: to}
   - propose: {name: pear, at: n5, value: pear, background: true}
   - wait: {event: message_held, node: n5, kind: accept, count: 5, each: to}
-  - say: Ten rounds without back-off. Each time the refused one is back, with a higher number.
+  - say: Without back-off, the proposers preempt each other ten times.
     repeat:
       times: 5
       steps:
@@ -25,14 +25,14 @@ steps:
         - release: {name: slow, first: 5, from: n5}
         - wait: {event: message_held, node: n5, kind: accept, count: 5, each: to}
           new: true
-  - say: From now on whoever is refused waits, by chance, longer each time.
+  - say: From now on, a rejected proposer waits for a random, growing time.
     configure: {backoff: true, backoff_base_ms: 400, backoff_most_ms: 4000}
-  - say: n1 is refused, and waits before it outbids n5.
+  - say: n1 is rejected, and backs off before it preempts n5.
     release: {name: slow, first: 5, from: n1}
   - wait: {event: message_held, node: n1, kind: accept, count: 5, each: to}
     new: true
     limit_s: 30
-  - say: n5 is refused, and waits, too.
+  - say: n5 is rejected, and backs off too.
     release: {name: slow, first: 5, from: n5}
   - wait: {event: timer_set, node: n5, timer: retry}
     new: true
@@ -47,24 +47,24 @@ expectations:
   - answer: {of: pear, outcome: ok}
     fact: n5's client is told which value is chosen
 must_happen:
-  - fact: ten ballots were given up without back-off, and nobody learned anything
+  - fact: without back-off, ten ballots were abandoned and no node learned a value
     lines:
       - {event: run_started}
       - absent: {event: value_learned}
       - {event: nack_received, hopeless: true, count: 10, each: ballot}
       - absent: {event: value_learned}
       - {event: settings_changed, settings.backoff: true}
-  - fact: with back-off somebody waited, tried again, and a value was learned
+  - fact: with back-off, a proposer waited and retried, and a value was learned
     lines:
       - {event: settings_changed, settings.backoff: true}
       - {event: timer_set, timer: retry, node: $waits}
       - {event: timeout_fired, timer: retry, node: $waits}
       - {event: value_learned}
-  - fact: every node learned one and the same value
+  - fact: every node learned the same value
     lines:
       - {event: value_learned, value: $value, count: 5, each: node}
 notice: >-
-  The duel broke no rule: safety needs no luck. Progress does, and no protocol
-  can promise it on a network that may always be slower than the rival. Waiting
-  for a time that chance chooses is what lets one of two get through.
+  The duel violated no rule, because safety does not depend on timing. Progress
+  does: no protocol can guarantee it if messages may be delayed at will.
+  Randomised back-off gives one proposer enough time to finish.
 broken_by: [small-quorum]

@@ -1,33 +1,33 @@
 # yaml-language-server: $schema=schema.json
 version: 1
-title: Every message arrives three times
+title: A quorum counts acceptors, not messages
 predict: >-
-  Each message of each node passes three times. n1 hears of acceptance from
-  itself and from n2, from each again and again, and needs three of five. Can
-  three messages of one acceptor pass for three acceptors?
+  Every message is delivered three times. n1 needs Accepted from three of five
+  acceptors, and receives it repeatedly from n1 and n2. Can three messages from
+  one acceptor count as three acceptors?
 nodes: 5
 instances: [fruit]
 settings: {patience_ms: 60000, own_ballots: false}
 steps:
-  - say: Every message passes three times.
+  - say: Every message is delivered three times.
     duplicate: {name: echo, copies: 2}
-  - say: n1's Accepts reach n1 and n2 only.
+  - say: n1 proposes apple, but its Accepts reach only n1 and n2.
     hold: {name: accepts, from: n1, to: [n3, n4, n5], kinds: accept}
   - propose: {name: apple, at: n1, value: apple, background: true}
   - wait: {event: accepted_received, node: n1, source: n1, count: 3}
   - wait: {event: accepted_received, node: n1, source: n2, cause: $reply, count: 3}
-  - say: The others are asked, too.
+  - say: The Accepts to the other three acceptors are released.
     release: {name: accepts}
   - await: apple
   - learned: {by: all, value: apple}
-  - say: Messages pass once again.
+  - say: Messages are no longer duplicated.
     heal: echo
 expectations:
   - answer: {of: apple, outcome: ok, value: apple, yours: true}
     fact: n1's client is told that apple is chosen
   - learned: {by: all, value: apple}
 must_happen:
-  - fact: one acceptance of n2 reached n1 three times, and nothing was learned of it
+  - fact: n2's Accepted reached n1 three times, and n1 did not count that as a quorum
     lines:
       - {event: accepted_received, node: n1, source: n2, cause: $reply}
       - absent: {event: value_learned, node: n1}
@@ -37,16 +37,16 @@ must_happen:
       - absent: {event: value_learned, node: n1}
       - {event: message_released, kind: accept}
       - {event: value_learned, node: n1, value: apple}
-  - fact: one request reached n2 three times, and was answered three times with one promise
+  - fact: one Prepare reached n2 three times, and n2 replied with the same Promise each time
     lines:
       - {event: prepare_received, node: n2, source: n1, cause: $request, count: 3}
       - {event: promise_received, node: n1, source: n2, ballot: $ballot, count: 3}
-  - fact: a held message passed three times, too, when it was released
+  - fact: a held message was also delivered three times after its release
     lines:
       - {event: message_released, kind: accept, to: n3, message: $held}
       - {event: accept_received, node: n3, cause: $held, count: 3}
 notice: >-
-  Quorums are sets of acceptors, not numbers of messages. What an acceptor is
-  asked again it answers again, from what is on its disk, and nothing is written
-  for it. So a message may be sent again whenever its sender is in doubt.
+  A quorum is a set of acceptors, not a number of messages. An acceptor answers
+  a repeated request from its stored state, without writing again. So a sender
+  can safely resend any message that may have been lost.
 broken_by: [promise-counted-twice, accepted-counted-twice]

@@ -1,24 +1,25 @@
 # yaml-language-server: $schema=schema.json
 version: 1
-title: Messages are lost and late
+title: Lost messages cost time, never safety
 predict: >-
-  A quarter of all messages is lost, the others take up to 40 ms. n1 wants
-  apple. Can a lost or late message make a wrong decision? What can it cost?
+  A quarter of all messages are lost, and the rest take up to 40 ms. n1
+  proposes apple and n5 proposes pear. Can a lost or late message cause a wrong
+  decision? What does it cost?
 nodes: 5
 instances: [fruit]
 settings: {patience_ms: 200, backoff_most_ms: 200}
 steps:
-  - say: Every link loses and delays.
+  - say: Every link drops and delays messages.
     drop: {name: loss, percent: 25}
   - delay: {name: lag, delay_ms: 5, delay_most_ms: 40}
-  - say: n1 wants apple, n5 wants pear.
+  - say: n1 proposes apple, and n5 proposes pear.
     propose: {name: apple, at: n1, value: apple, background: true}
   - propose: {name: pear, at: n5, value: pear, background: true}
   - await: [apple, pear]
     limit_s: 40
   - wait: {event: message_dropped, count: 3}
     limit_s: 40
-  - say: The links are good again.
+  - say: The links stop dropping and delaying messages.
     heal: all
   - learned: {by: all}
 expectations:
@@ -27,16 +28,17 @@ expectations:
   - answer: {of: pear, outcome: ok}
     fact: n5's client is told which value is chosen
 must_happen:
-  - fact: messages of the protocol were lost
+  - fact: some Paxos messages were lost
     lines:
       - {event: message_dropped, rule: loss, kind: [prepare, promise, accept, accepted], instance: fruit}
-  - fact: others were late
+  - fact: other messages were delayed
     lines:
       - {event: message_delayed, rule: lag, instance: fruit}
-  - fact: every node learned one and the same value
+  - fact: every node learned the same value
     lines:
       - {event: value_learned, value: $value, count: 5, each: node}
 notice: >-
-  A lost message costs time: a proposer waits, tries a higher number, and asks
-  everybody again. It never costs safety, for nothing is concluded from silence.
+  A lost message costs time: the proposer times out and retries with a higher
+  ballot. It never costs safety, because no node concludes anything from a
+  missing reply.
 broken_by: [small-quorum]

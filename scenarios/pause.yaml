@@ -1,35 +1,35 @@
 # yaml-language-server: $schema=schema.json
 version: 1
-title: A proposer sleeps through a decision and wakes with stale Accepts
+title: Promises make a paused proposer's Accepts harmless
 predict: >-
-  n1 has its promises and has sent its Accepts of apple, which are still on
-  their way, when it is paused. n5 gets pear chosen. n1 wakes, and its old
-  Accepts arrive. What becomes of them?
+  n1 completes phase 1 and sends Accepts for apple. It is paused while they are
+  in flight, and n5 gets pear chosen. Then n1 resumes, and its old Accepts
+  arrive. What do the acceptors do with them?
 nodes: 5
 instances: [fruit]
 settings:
-  # n1 does not give up its ballot when it wakes: it has noticed nothing.
+  # n1 does not time out, so it still uses its old ballot when it resumes.
   patience_ms: 60000
   own_ballots: false
 steps:
-  - say: The gate holds n1's Accepts.
+  - say: n1 proposes apple, but its Accepts are held back.
     hold: {name: accepts, from: n1, kinds: accept}
   - propose: {name: apple, at: n1, value: apple, background: true}
   - wait: {event: message_held, node: n1, kind: accept, count: 5, each: to}
-  - say: It holds everything that n1 sends after them, and what n1 could learn, too.
+  - say: n1's later messages, and Learn messages to n1, are held back too.
     hold: {name: later, from: n1}
   - hold: {name: news, to: n1, kinds: learn}
-  - say: n1 is paused. It is not dead, and does not know that time goes by.
+  - say: "n1 is paused: its process is alive, but does not run."
     pause: n1
-  - say: n5 wants pear.
+  - say: n5 proposes pear.
     propose: {name: pear, at: n5, value: pear}
   - learned: {by: [n2, n3, n4, n5], value: pear}
-  - say: n1 wakes.
+  - say: n1 resumes.
     resume: n1
-  - say: One stale Accept arrives, at n2.
+  - say: One stale Accept arrives at n2.
     release: {name: accepts, first: 1, to: n2}
   - wait: {event: nack_received, node: n1, source: n2}
-  - say: The others arrive, and all that n1 sent after them.
+  - say: The other stale Accepts arrive, and then n1's later messages.
     release: {name: accepts}
   - wait: {event: nack_received, node: n1, hopeless: true}
   - release: {name: later}
@@ -43,7 +43,7 @@ expectations:
     fact: n1's client is told that pear is chosen and its apple is not
   - learned: {by: all, value: pear}
 must_happen:
-  - fact: n1's process was stopped and then ran on in the same incarnation
+  - fact: n1's process was paused and resumed without a restart
     lines:
       - {event: fault_applied, fault: pause, targets: [[n1]]}
       - absent: {event: node_started, node: n1}
@@ -53,7 +53,7 @@ must_happen:
       - {event: fault_applied, fault: pause}
       - {event: value_learned, node: n5, value: pear, ballot: $rival}
       - {event: fault_undone, fault: pause}
-  - fact: the first stale Accept was refused for the rival's ballot, before any other arrived
+  - fact: n2 rejected the first stale Accept because of n5's ballot, before any other arrived
     lines:
       - {event: value_learned, node: n5, value: pear, ballot: $rival}
       - {event: fault_undone, fault: pause}
@@ -62,7 +62,7 @@ must_happen:
       - {event: nack_sent, node: n2, to: n1, promised: $rival, request: accept}
       - {event: message_released, node: n1, kind: accept, to: n3}
 notice: >-
-  A pause is no crash: n1 lost nothing and learned nothing. No clock and no
-  lease could have told it to be silent. The acceptors' promises make its old
-  messages harmless, whenever they arrive.
+  A pause is not a crash: n1 lost no state, and learned nothing. No clock or
+  lease could have stopped the messages that it had already sent. The
+  acceptors' promises make those messages harmless, whenever they arrive.
 broken_by: [accept-below-promise]

@@ -1,32 +1,32 @@
 # yaml-language-server: $schema=schema.json
 version: 1
-title: Persist before you reply, beside a kill that loses nothing
+title: A power loss erases only what was not synced
 predict: >-
-  n3 is ended three times with an acceptance on its way: twice between the
-  write and its sync, once after the sync. Once it is killed, twice it loses
-  power. When is the acceptance on its disk, and who misses it where it is not?
+  n3 crashes three times while it handles an Accept: it is killed before the
+  sync, loses power before the sync, and loses power after the sync. In which
+  cases is the acceptance on its disk? Does it matter when it is not?
 nodes: 5
 instances: [killed, unsynced, synced]
 settings: {patience_ms: 60000, own_ballots: false}
 steps:
-  - say: n3 is to be killed between the write of its acceptance and the sync.
+  - say: n1 proposes apple, and n3 is killed between its write and its sync.
     failpoint: {node: n3, point: before_sync, kind: accept, instance: killed}
   - propose: {name: apple, at: n1, value: apple, instance: killed}
   - exits: n3
   - start: n3
-  - say: The same again, but n3 loses power. What was not synced is gone.
+  - say: In a second instance, n3 loses power there, and the unsynced write is lost.
     failpoint: {node: n3, point: before_sync, kind: accept, instance: unsynced, power: true}
   - propose: {name: pear, at: n1, value: pear, instance: unsynced}
   - exits: n3
   - start: n3
-  - say: And again, but n3 loses power when the sync is done and its reply is not out.
+  - say: In a third instance, n3 loses power after its sync and before its reply.
     failpoint: {node: n3, point: after_sync, kind: accept, instance: synced, power: true}
   - hold: {name: news, kinds: learn, instance: synced}
   - propose: {name: kiwi, at: n1, value: kiwi, instance: synced}
   - exits: n3
   - wait: {event: accepted_sent, instance: synced, count: 4, each: node}
   - start: n3
-  - say: All five lose power at once. Then n5, which never heard of kiwi, wants lemon.
+  - say: All nodes lose power; then n5, which has not learned kiwi, proposes lemon.
     power_loss: all
   - start: all
   - propose: {name: lemon, at: n5, value: lemon, instance: synced}
@@ -38,39 +38,39 @@ expectations:
   - answer: {of: pear, outcome: ok, value: pear, yours: true}
     fact: n1's client is told that pear is chosen, without n3
   - answer: {of: lemon, outcome: ok, value: kiwi, yours: false}
-    fact: n5's client is told that kiwi was chosen, though everybody has lost power since
+    fact: n5's client is told that kiwi is chosen, although every node has lost power since
   - learned: {by: all, instance: synced, value: kiwi}
 must_happen:
-  - fact: the kill lost nothing, for the page cache outlives a process
+  - fact: the kill lost nothing, because the page cache outlives a process
     lines:
       - {event: failpoint_hit, node: n3, instance: killed, power: null}
       - {event: fault_applied, fault: kill, targets: [[n3]], mechanism: failpoint}
       - {event: state_recovered, node: n3, instance: killed, accepted.value: apple}
-  - fact: the power loss took the acceptance, and nobody had been told of it
+  - fact: the power loss erased the acceptance, but n3 had not sent Accepted
     lines:
       - {event: accept_received, node: n3, instance: unsynced, value: pear}
       - absent: {event: accepted_sent, node: n3, instance: unsynced}
       - {event: failpoint_hit, node: n3, instance: unsynced, power: true}
       - {event: fault_applied, fault: power_loss, targets: [[n3]], mechanism: failpoint}
       - {event: state_recovered, node: n3, instance: unsynced, accepted: null}
-  - fact: the promise that it had sent before was there
+  - fact: the promise that n3 had already sent survived
     lines:
       - {event: promise_sent, node: n3, instance: unsynced, ballot: $promised}
       - {event: failpoint_hit, node: n3, instance: unsynced, power: true}
       - {event: state_recovered, node: n3, instance: unsynced, promised: $promised}
-  - fact: what was synced no power loss took, though its reply was not out
+  - fact: the synced acceptance survived the power loss, although n3 had not replied yet
     lines:
       - {event: state_persisted, node: n3, instance: synced, accepted.value: kiwi}
       - absent: {event: accepted_sent, node: n3, instance: synced}
       - {event: failpoint_hit, node: n3, instance: synced, power: true}
       - {event: state_recovered, node: n3, instance: synced, accepted.value: kiwi}
-  - fact: all five lost power, and their disks carried kiwi to n5
+  - fact: all five nodes lost power, and n5 still proposed kiwi instead of lemon
     lines:
       - {event: power_lost, count: 5, each: node}
       - {event: accept_sent, node: n5, instance: synced, value: kiwi, wanted: lemon}
 notice: >-
-  A kill is no test of a disk. What counts is what a sync has brought there
-  before a reply left: n3 may lose an acceptance that nobody knows of, and is
-  then an acceptor that was never asked. Had it replied first, n1 would have
-  counted on a record that is gone.
+  Killing a process does not test durability; only a power loss does. An
+  acceptor must sync before it replies. n3 may lose an acceptance that it has
+  not reported, which is the same as if the Accept had been lost. If it had
+  replied first, n1 would have counted a record that no longer exists.
 broken_by: [reply-before-write, sync-lies, written-in-place]

@@ -1,24 +1,24 @@
 # yaml-language-server: $schema=schema.json
 version: 1
-title: Later messages overtake earlier ones
+title: Paxos does not depend on message order
 predict: >-
-  n1's Accept overtakes its own Prepare on the way to n4 and to n5: they are
-  asked to accept before they have promised anything. Do they? And what do they
-  answer when the Prepare arrives at last?
+  n1's Accept overtakes its own Prepare on the way to n4 and n5, so they
+  receive an Accept before they have promised anything. Do they accept it? What
+  do they reply when the Prepare finally arrives?
 nodes: 5
 instances: [own, rivals]
 settings:
-  # n1 begins one ballot at first: a second Prepare would overtake the first.
+  # n1 must not time out at first: a second Prepare would overtake the first.
   patience_ms: 60000
   own_ballots: false
 steps:
-  - say: What n1 sends to n4 and n5 waits for the next message, and follows that.
+  - say: n1 proposes apple; its Accept overtakes its Prepare to n4 and n5.
     reorder: {name: overtaken, from: n1, to: [n4, n5], kinds: [prepare, accept], delay_most_ms: 20000}
   - propose: {name: apple, at: n1, value: apple, instance: own}
   - wait: {event: promise_received, instance: own, node: n1, source: [n4, n5], count: 2, each: source}
   - heal: overtaken
   - configure: {patience_ms: 300, backoff_most_ms: 200}
-  - say: Now half of all messages are overtaken, and two proposers meet.
+  - say: In a second instance, n1 and n5 compete, and half the messages are late.
     reorder: {name: mixed, percent: 50, delay_most_ms: 1000, instance: rivals}
   - propose: {name: pear, at: n1, value: pear, instance: rivals, background: true}
   - propose: {name: kiwi, at: n5, value: kiwi, instance: rivals, background: true}
@@ -36,28 +36,28 @@ expectations:
     fact: n5's client is told which value is chosen
   - learned: {by: all, instance: own, value: apple}
 must_happen:
-  - fact: n4 accepted apple first, and promised that number afterwards, with apple reported
+  - fact: n4 accepted apple first, and then promised the same ballot and reported apple
     lines:
       - {event: accept_received, instance: own, node: n4, source: n1, ballot: $ballot}
       - {event: accepted_sent, instance: own, node: n4, ballot: $ballot, value: apple}
       - {event: prepare_received, instance: own, node: n4, source: n1, ballot: $ballot}
       - {event: promise_sent, instance: own, node: n4, ballot: $ballot, accepted.value: apple}
-  - fact: the Accept had been sent later
+  - fact: the Accept was sent after the Prepare
     lines:
       - {event: prepare_sent, instance: own, node: n1, to: n4, ballot: $ballot}
       - {event: accept_sent, instance: own, node: n1, to: n4, ballot: $ballot}
       - {event: message_reordered, instance: own, kind: prepare, to: n4, behind: "*"}
-  - fact: n1 was past its first phase and ignored the late promise
+  - fact: n1 had finished phase 1, and ignored the late Promise
     lines:
       - {event: promise_received, instance: own, node: n1, source: n4, ignored: "*"}
-  - fact: messages of the rivals were overtaken, too
+  - fact: messages in the second instance were reordered too
     lines:
       - {event: message_reordered, instance: rivals, behind: "*"}
-  - fact: every node learned one and the same value of the rivals
+  - fact: every node learned the same value in the second instance
     lines:
       - {event: value_learned, instance: rivals, value: $value, count: 5, each: node}
 notice: >-
-  Accepting at a number is a promise, too, so nobody needs to have promised
-  before. No message says what comes before or behind it: each brings its
-  number, and numbers are all the order that Paxos needs.
+  Accepting a ballot also promises it, so an acceptor does not need to see the
+  Prepare first. Every message carries its ballot, and the order of ballots is
+  the only order that Paxos needs.
 broken_by: [promise-omits-accepted]

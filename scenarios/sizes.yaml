@@ -2,27 +2,27 @@
 version: 1
 title: What a decision costs with 3, 5, 7 and 9 nodes
 predict: >-
-  A decision takes one round on one disk, then a promise and an acceptance on
-  every disk, and a message for each. How do messages and syncs grow with the
-  number of nodes, and what is bought for it?
+  For each decision, the proposer writes its round to disk, and every acceptor
+  writes a promise and an acceptance and replies to each. How do messages and
+  syncs grow with the number of nodes, and what do more nodes gain?
 nodes: [3, 5, 7, 9]
 instances: [spare]
-# A disk that is slow once must not make a decision cost two ballots.
+# A long phase timeout, so that one slow sync does not cost a second ballot.
 settings: {patience_ms: 5000, own_ballots: false}
 steps:
-  - say: Ten values are proposed at n1, one after another.
+  - say: n1 proposes ten values, one after another, each in its own instance.
     measure: {row: ten values, at: n1, proposals: 10, timeout_ms: 20000}
   - learned: {by: all, row: ten values}
 expectations:
   - measured: {row: ten values, figure: ok, least: 10}
     fact: every value is chosen
 must_happen:
-  - fact: every decision had a quorum's acceptances on disk before it was learned
+  - fact: acceptances were on disk before n1 learned the ten values
     lines:
       - {event: state_persisted, accepted: "*", count: 2, each: node}
       - {event: value_learned, node: n1, count: 10, each: instance}
 notice: >-
-  With N nodes a decision costs 2N + 1 syncs and about 6N messages, those of a
-  node to itself included; only a majority of them is waited for. Two nodes more
-  stand one failure more.
+  With N nodes, a decision costs 2N + 1 syncs and about 6N messages, including
+  those that a node sends to itself. The proposer waits for only a majority.
+  Every two more nodes tolerate one more failure.
 broken_by: [small-quorum]

@@ -1,67 +1,68 @@
 # yaml-language-server: $schema=schema.json
 version: 1
-title: Six steps over one run
+title: A chosen value survives rivals, a partition and a crash
 predict: >-
-  n1 wants apple, n5 wants pear, and each outbids the other. Then apple is on
-  three disks, and nobody has noticed. A wall goes up, a node is killed, a third
-  client comes late. How many values will be chosen?
+  n1 proposes apple, n5 proposes pear, and each preempts the other. Then three
+  acceptors accept apple, but no node has learned that. The network is
+  partitioned, a node is killed, and a third client arrives late. How many
+  values will be chosen in that instance?
 nodes: 5
 instances: [first, fruit]
 settings:
-  # Who is refused comes back at once; who waits, waits as long as it takes.
+  # A rejected proposer retries at once, and a waiting one does not time out.
   backoff: false
   patience_ms: 60000
   own_ballots: false
 steps:
-  - say: A client asks n2 to have lemon chosen. Nobody is in its way.
+  - say: A client asks n2 to propose lemon, with no competition.
     propose: {name: lemon, at: n2, value: lemon, instance: first}
   - learned: {by: all, instance: first, value: lemon}
-  - say: n1 wants apple. Its Accepts are slow.
+  - say: In a second instance, n1 proposes apple, but its Accepts are slow.
     hold: {name: accepts, kinds: accept}
   - propose: {name: apple, at: n1, value: apple, instance: fruit, background: true}
   - wait: {event: message_held, node: n1, instance: fruit, kind: accept, count: 5, each: to}
-  - say: n5 wants pear, and outbids n1.
+  - say: n5 proposes pear with a higher ballot, and preempts n1.
     propose: {name: pear, at: n5, value: pear, instance: fruit, background: true}
   - wait: {event: message_held, node: n5, instance: fruit, kind: accept, count: 5, each: to}
   - wait: {event: promise_sent, instance: fruit, to: n5, count: 5, each: node}
-  - say: n1's Accepts come too late. It is back at once, with a higher number.
+  - say: n1's Accepts are rejected, and it retries with a higher ballot.
     release: {name: accepts, first: 5, from: n1}
   - wait: {event: message_held, node: n1, instance: fruit, kind: accept, count: 5, each: to}
     new: true
-  - say: This time they reach n1, n2 and n3 in time. The answers are slow.
+  - say: This time n1, n2 and n3 accept apple, but their replies are slow.
     hold: {name: answers, to: n1, kinds: accepted}
   - release: {name: accepts, first: 1, from: n1, to: n1}
   - release: {name: accepts, first: 1, from: n1, to: n2}
   - release: {name: accepts, first: 1, from: n1, to: n3}
   - wait: {event: accepted_sent, instance: fruit, value: apple, to: n1, count: 3, each: node}
-  - say: n5's Accepts come too late, and n5 is back with a higher number. It hears n3, n4 and itself.
+  - say: n5's Accepts are rejected; it retries, and n3, n4 and n5 promise.
     hold: {name: prepares, from: n5, to: [n1, n2], kinds: prepare}
   - release: {name: accepts, first: 5, from: n5}
   - wait: {event: message_held, node: n5, instance: fruit, kind: accept, count: 5, each: to}
     new: true
-  - say: A wall goes up between n1, n2 and the others.
+  - say: A partition separates n1 and n2 from the other nodes.
     partition: [[n1, n2], [n3, n4, n5]]
-  - say: n3 is killed. On this side only n3 knew of apple.
+  - say: n3, the only acceptor on its side that accepted apple, is killed.
     kill: n3
-  - say: n5's Accepts reach n4 and n5. Two of five are no majority.
+  - say: n5's Accepts reach n4 and n5, but two of five are not a majority.
     release: {name: accepts, first: 1, from: n5, to: n4}
   - release: {name: accepts, first: 1, from: n5, to: n5}
   - wait: {event: accepted_received, node: n5, instance: fruit, source: [n4, n5], count: 2, each: source}
-  - say: n3 comes back, and reads its disk.
+  - say: n3 restarts and recovers its state from disk.
     start: n3
-  - say: n4 is kept from hearing what is chosen.
+  - say: Learn messages to n4 are held back.
     hold: {name: news, kinds: learn, to: n4, instance: fruit}
   - say: n5's Accept reaches n3.
     release: {name: accepts, first: 1, from: n5, to: n3}
   - await: pear
-  - say: The wall comes down, and what was held goes on.
+  - say: The partition heals, and the held Paxos messages are released.
     heal: partition
   - release: {name: prepares}
   - release: {name: answers}
   - release: {name: accepts}
   - await: apple
   - learned: {by: [n1, n2, n3, n5], instance: fruit, value: apple}
-  - say: n4, who has not heard that anything is chosen, wants cherry.
+  - say: n4 has not learned that apple is chosen, and proposes cherry.
     propose: {name: cherry, at: n4, value: cherry, instance: fruit}
   - release: {name: news}
   - learned: {by: all, instance: fruit, value: apple}
@@ -76,7 +77,7 @@ expectations:
     fact: n4's client is told that apple is chosen and its cherry is not
   - learned: {by: all, instance: fruit, value: apple}
 must_happen:
-  - fact: n1 and n5 outbid each other before anything was accepted
+  - fact: n1 and n5 preempted each other before any value was accepted
     lines:
       - {event: prepare_sent, instance: fruit, node: n1, ballot: $one}
       - {event: prepare_sent, instance: fruit, node: n5, ballot: $two}
@@ -84,12 +85,12 @@ must_happen:
       - {event: nack_sent, instance: fruit, to: n1, promised: $two, request: accept}
       - absent: {event: accepted_sent, instance: fruit}
       - {event: prepare_sent, instance: fruit, node: n1, ballot: {above: $two}}
-  - fact: apple was on three disks and nobody knew that it was chosen when n5 had to push it
+  - fact: three acceptors had accepted apple, and no node had learned it, when n5 had to propose it
     lines:
       - {event: accepted_sent, instance: fruit, value: apple, to: n1, count: 3, each: node}
       - absent: {event: value_learned, instance: fruit}
       - {event: accept_sent, instance: fruit, node: n5, value: apple, wanted: pear, reported_by: n3}
-  - fact: n3 was killed behind the wall, and its disk still had apple
+  - fact: n3 was killed during the partition, and recovered apple from disk
     lines:
       - {event: fault_applied, fault: partition}
       - {event: node_exited, of: n3, exit_code: 137}
@@ -97,13 +98,14 @@ must_happen:
       - {event: accepted_sent, node: n3, instance: fruit, value: apple, to: n5}
       - {event: value_learned, node: n5, instance: fruit, value: apple}
       - {event: fault_undone, fault: partition}
-  - fact: the late client's proposer asked for promises, and pushed apple
+  - fact: n4 ran phase 1 for the late client, and proposed apple instead of cherry
     lines:
       - {event: fault_undone, fault: partition}
       - {event: prepare_sent, instance: fruit, node: n4}
       - {event: accept_sent, instance: fruit, node: n4, value: apple, wanted: cherry, reported_by: "*"}
 notice: >-
-  apple was chosen when the third disk had it, before anybody knew. From then on
-  every majority that anyone could ask had met it, so whoever came later, with
-  whatever number and whatever wish, could only choose apple again.
+  apple was chosen when the third acceptor wrote it to disk, before any node
+  knew. From then on, every majority included an acceptor that had accepted
+  apple. So every later proposer had to propose apple, whatever its ballot and
+  whatever its client asked for.
 broken_by: [ignore-accepted, promise-omits-accepted]

@@ -1,16 +1,17 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
-title: A record that does not verify is left out
+title: Skipping a corrupt record loses an acceptance
 variant: corrupt-skipped
 breaks: R6
 manual: true
 predict: >-
-  apple is chosen by n1 and n2. A byte of n2's last record changes while it is
-  down. n2 skips what it cannot read. What does it know then?
+  n1 and n2 accept apple, so it is chosen. While n2 is down, a byte of its last
+  record is corrupted. n2 restarts and skips that record. What does it report
+  now?
 nodes: 3
 instances: [fruit]
 steps:
-  - say: n1 gets apple chosen by itself and n2.
+  - say: n1 proposes apple, and n1 and n2 accept it.
     propose: {name: apple, at: n1, value: apple}
   - deliver: {kind: prepare, from: n1, to: n1, ballot: 1.n1}
   - deliver: {kind: prepare, from: n1, to: n2, ballot: 1.n1}
@@ -21,11 +22,11 @@ steps:
   - deliver: {kind: accepted, from: n1, to: n1, ballot: 1.n1, value: apple}
   - deliver: {kind: accepted, from: n2, to: n1, ballot: 1.n1, value: apple}
   - await: apple
-  - say: n2 is killed, and a byte of its acceptance changes. It starts without that record.
+  - say: n2 is killed, its acceptance is corrupted, and it restarts without it.
     kill: n2
   - disk_fault: {node: n2, fault: corrupt}
   - start: n2
-  - say: n3 wants pear, and n2 has nothing to report.
+  - say: n3 proposes pear, and n2 reports no accepted value.
     propose: {name: pear, at: n3, value: pear}
   - deliver: {kind: prepare, from: n3, to: n2, ballot: 1.n3}
   - deliver: {kind: prepare, from: n3, to: n3, ballot: 1.n3}
@@ -40,13 +41,14 @@ expectations:
   - answer: {of: apple, outcome: ok, value: apple, yours: true}
     fact: one client is told that apple is chosen
   - answer: {of: pear, outcome: ok, value: pear, yours: true}
-    fact: another client is told that pear is
+    fact: another client is told that pear is chosen
 must_happen:
-  - fact: n2 came back with an older state than it had called durable
+  - fact: n2 restarted with an older state than the one it had synced
     lines:
       - {event: state_persisted, node: n2, accepted.value: apple}
       - {event: fault_applied, fault: disk_fault, targets: [[n2]]}
       - {event: state_recovered, node: n2, promised: 1.n1, accepted: null}
 notice: >-
-  Going on with what is readable sounds kind, and means going on with less than
-  was promised. A checksum helps only where its answer is to refuse.
+  Skipping an unreadable record looks harmless, but the acceptor then forgets
+  what it promised or accepted. A checksum helps only if the node refuses to
+  start when the checksum fails.

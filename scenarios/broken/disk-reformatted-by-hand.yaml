@@ -1,16 +1,16 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
-title: An empty disk is taken for a new one
+title: An acceptor must not restart with an empty disk
 variant: disk-reformatted
 breaks: R6
 manual: true
 predict: >-
-  apple is chosen by n1 and n2. n2's disk is lost, and n2 starts as if it had
-  never promised anything. Is two of three still a majority?
+  n1 and n2 accept apple, so it is chosen. n2 loses its disk and restarts as if
+  it had never promised anything. Are two of three nodes still a safe majority?
 nodes: 3
 instances: [fruit]
 steps:
-  - say: n1 gets apple chosen by itself and n2.
+  - say: n1 proposes apple, and n1 and n2 accept it.
     propose: {name: apple, at: n1, value: apple}
   - deliver: {kind: prepare, from: n1, to: n1, ballot: 1.n1}
   - deliver: {kind: prepare, from: n1, to: n2, ballot: 1.n1}
@@ -21,11 +21,11 @@ steps:
   - deliver: {kind: accepted, from: n1, to: n1, ballot: 1.n1, value: apple}
   - deliver: {kind: accepted, from: n2, to: n1, ballot: 1.n1, value: apple}
   - await: apple
-  - say: n2 is killed, its disk is lost, and it starts as new.
+  - say: n2 is killed, loses its disk, and restarts with an empty state.
     kill: n2
   - disk_fault: {node: n2, fault: lose}
   - start: n2
-  - say: n3 wants pear, and n2 has nothing to report.
+  - say: n3 proposes pear, and n2 reports no accepted value.
     propose: {name: pear, at: n3, value: pear}
   - deliver: {kind: prepare, from: n3, to: n2, ballot: 1.n3}
   - deliver: {kind: prepare, from: n3, to: n3, ballot: 1.n3}
@@ -40,15 +40,15 @@ expectations:
   - answer: {of: apple, outcome: ok, value: apple, yours: true}
     fact: one client is told that apple is chosen
   - answer: {of: pear, outcome: ok, value: pear, yours: true}
-    fact: another client is told that pear is
+    fact: another client is told that pear is chosen
 must_happen:
-  - fact: n2 came back without a word of what it had accepted
+  - fact: n2 restarted and did not report the value that it had accepted
     lines:
       - {event: accepted_sent, node: n2, value: apple}
       - {event: fault_applied, fault: disk_fault, targets: [[n2]]}
       - {event: node_started, node: n2}
       - {event: promise_sent, node: n2, to: n3, accepted: null}
 notice: >-
-  An acceptor is its disk. One that lost it is a new acceptor under an old name,
-  and the majorities of before and after need not meet in it. So a correct node
-  never makes a state of its own: it refuses to start.
+  An acceptor that has lost its disk is a new acceptor with an old name, so
+  majorities from before and after the loss need not overlap. A correct node
+  therefore never creates its own state: it refuses to start.

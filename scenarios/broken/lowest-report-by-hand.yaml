@@ -1,23 +1,24 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
-title: Of two reports, the lower one is taken
+title: Only the highest reported ballot is safe to adopt
 variant: lowest-report
 breaks: R4
 manual: true
 predict: >-
-  n1 has accepted apple at a low number; pear was chosen at a higher one. n3
-  hears of both. Which must it push, and which does this one push?
+  n1 accepted apple in a low ballot, and pear was chosen in a higher one. The
+  Promises to n3 report both. Which value must n3 propose, and which does this
+  variant propose?
 nodes: 3
 instances: [fruit]
 steps:
-  - say: n1's Accept of apple reaches n1 alone.
+  - say: n1 proposes apple, but its Accept reaches only n1.
     propose: {name: apple, at: n1, value: apple}
   - deliver: {kind: prepare, from: n1, to: n1, ballot: 1.n1}
   - deliver: {kind: prepare, from: n1, to: n3, ballot: 1.n1}
   - deliver: {kind: promise, from: n1, to: n1, ballot: 1.n1, accepted: none}
   - deliver: {kind: promise, from: n3, to: n1, ballot: 1.n1, accepted: none}
   - deliver: {kind: accept, from: n1, to: n1, ballot: 1.n1, value: apple}
-  - say: n2 gets pear chosen by itself and n3.
+  - say: n2 proposes pear, and n2 and n3 accept it.
     propose: {name: pear, at: n2, value: pear}
   - deliver: {kind: prepare, from: n2, to: n2, ballot: 1.n2}
   - deliver: {kind: prepare, from: n2, to: n3, ballot: 1.n2}
@@ -28,7 +29,7 @@ steps:
   - deliver: {kind: accepted, from: n2, to: n2, ballot: 1.n2, value: pear}
   - deliver: {kind: accepted, from: n3, to: n2, ballot: 1.n2, value: pear}
   - await: pear
-  - say: n3 wants kiwi, hears of apple from n1 and of pear from n2, and pushes apple.
+  - say: n3 is asked for kiwi, is told of apple and pear, and proposes apple.
     propose: {name: kiwi, at: n3, value: kiwi}
   - deliver: {kind: prepare, from: n3, to: n1, ballot: 1.n3}
   - deliver: {kind: prepare, from: n3, to: n2, ballot: 1.n3}
@@ -43,14 +44,14 @@ expectations:
   - answer: {of: pear, outcome: ok, value: pear, yours: true}
     fact: one client is told that pear is chosen
   - answer: {of: kiwi, outcome: ok, value: apple, yours: false}
-    fact: another client is told that apple is
+    fact: another client is told that apple is chosen
 must_happen:
-  - fact: both were reported to n3, and it pushed the lower one
+  - fact: both values were reported to n3, and it proposed the one with the lower ballot
     lines:
       - {event: promise_received, node: n3, accepted.value: apple, accepted.ballot: $low}
       - {event: promise_received, node: n3, accepted.value: pear, accepted.ballot: {above: $low}}
       - {event: accept_sent, node: n3, value: apple}
 notice: >-
-  Only the highest report can be of a chosen value: whoever pushed it had asked a
-  majority before, and knew of all that may have been chosen below. With two
-  ballots there is nothing to confuse, and this one looks right.
+  If any reported value is chosen, the highest ballot carries it, because that
+  ballot's proposer had already asked a majority about all lower ballots. The
+  bug needs three ballots: with two, the reports cannot differ.

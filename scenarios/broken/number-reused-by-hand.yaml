@@ -1,26 +1,26 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
-title: One number, used twice, message by message
+title: A reused ballot chooses two values, step by step
 variant: number-reused
 breaks: R3
 manual: true
 predict: >-
-  n1's Accepts of apple are under way when n1 is killed. It starts again, begins
-  with the number that it has used, and wants pear. Then the old Accepts arrive.
-  How many values can one number carry?
+  n1 is killed while its Accepts for apple are in flight. It restarts, reuses
+  the same ballot, and proposes pear. Then the old Accepts arrive. How many
+  values can one ballot carry?
 nodes: 3
 instances: [fruit]
 steps:
-  - say: n1 wants apple, and n2 and n3 promise.
+  - say: n1 proposes apple, and n2 and n3 promise.
     propose: {name: apple, at: n1, value: apple}
   - deliver: {kind: prepare, from: n1, to: n2, ballot: 1.n1}
   - deliver: {kind: prepare, from: n1, to: n3, ballot: 1.n1}
   - deliver: {kind: promise, from: n2, to: n1, ballot: 1.n1}
   - deliver: {kind: promise, from: n3, to: n1, ballot: 1.n1}
-  - say: n1 is killed with its Accepts under way, and starts again.
+  - say: n1 is killed while its Accepts are in flight, and restarts.
     kill: n1
   - start: n1
-  - say: n1 wants pear, and has forgotten its number. An equal number is no lower one.
+  - say: n1 proposes pear with the same ballot, and the acceptors promise again.
     propose: {name: pear, at: n1, value: pear}
   - deliver: {kind: prepare, from: n1, to: n2, ballot: 1.n1}
   - deliver: {kind: prepare, from: n1, to: n3, ballot: 1.n1}
@@ -29,7 +29,7 @@ steps:
   - say: The old Accepts arrive, and apple is chosen.
     deliver: {kind: accept, from: n1, to: n2, ballot: 1.n1, value: apple}
   - deliver: {kind: accept, from: n1, to: n3, ballot: 1.n1, value: apple}
-  - say: The new ones arrive, and pear is.
+  - say: The new Accepts arrive, and pear is chosen too.
     deliver: {kind: accept, from: n1, to: n2, ballot: 1.n1, value: pear}
   - deliver: {kind: accept, from: n1, to: n3, ballot: 1.n1, value: pear}
   - deliver: {kind: accepted, from: n2, to: n1, ballot: 1.n1, value: pear}
@@ -37,14 +37,14 @@ steps:
   - await: [apple, pear]
 expectations:
   - answer: {of: apple, outcome: unknown}
-    fact: the first client cannot know
+    fact: the first client cannot know the outcome
   - answer: {of: pear, outcome: ok, value: pear, yours: true}
-    fact: the second is told that pear is chosen
+    fact: the second client is told that pear is chosen
 must_happen:
-  - fact: two acceptors of three accepted apple and then pear at one number
+  - fact: two of three acceptors accepted apple and then pear in the same ballot
     lines:
       - {event: accepted_sent, ballot: $number, value: apple, count: 2, each: node}
       - {event: accepted_sent, ballot: $number, value: pear, count: 2, each: node}
 notice: >-
-  Both majorities were real, and the number was the same. No acceptor did
-  anything wrong: that numbers are unique is the proposer's part.
+  Both majorities were real, and the ballot was the same. No acceptor did
+  anything wrong: keeping ballots unique is the proposer's job.

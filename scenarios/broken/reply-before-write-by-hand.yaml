@@ -1,24 +1,24 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
-title: The reply is out, the power goes, and the record was never written
+title: Replying before writing loses a chosen value
 variant: reply-before-write
 breaks: R6
 manual: true
 predict: >-
-  n2 tells n1 that it has accepted apple, and loses power before the record is
-  on its disk. n1 counts two acceptances of three. What does n2 know when it is
-  back, and whom does it help then?
+  n2 sends Accepted for apple, and loses power before the record is on disk. n1
+  counts two of three acceptances. What does n2 report to the next proposer
+  after it restarts?
 nodes: 3
 instances: [fruit]
 steps:
-  - say: n1 wants apple, and has promises of itself and n2.
+  - say: n1 proposes apple, and n1 and n2 promise.
     propose: {name: apple, at: n1, value: apple}
   - deliver: {kind: prepare, from: n1, to: n1, ballot: 1.n1}
   - deliver: {kind: prepare, from: n1, to: n2, ballot: 1.n1}
   - deliver: {kind: promise, from: n1, to: n1, ballot: 1.n1}
   - deliver: {kind: promise, from: n2, to: n1, ballot: 1.n1}
   - deliver: {kind: accept, from: n1, to: n1, ballot: 1.n1, value: apple}
-  - say: n2 is to lose power once its reply is out.
+  - say: n2 loses power right after it sends Accepted.
     failpoint: {node: n2, point: after_reply, kind: accept, power: true}
   - deliver: {kind: accept, from: n1, to: n2, ballot: 1.n1, value: apple}
   - exits: n2
@@ -26,7 +26,7 @@ steps:
     deliver: {kind: accepted, from: n1, to: n1, ballot: 1.n1, value: apple}
   - deliver: {kind: accepted, from: n2, to: n1, ballot: 1.n1, value: apple}
   - await: apple
-  - say: n2 is back. n3 wants pear, and n2 has nothing to report.
+  - say: n2 restarts; n3 proposes pear, and n2 reports no accepted value.
     start: n2
   - propose: {name: pear, at: n3, value: pear}
   - deliver: {kind: prepare, from: n3, to: n2, ballot: 1.n3}
@@ -42,9 +42,9 @@ expectations:
   - answer: {of: apple, outcome: ok, value: apple, yours: true}
     fact: one client is told that apple is chosen
   - answer: {of: pear, outcome: ok, value: pear, yours: true}
-    fact: another client is told that pear is
+    fact: another client is told that pear is chosen
 must_happen:
-  - fact: n2's acceptance was out, and came back neither from its disk nor as a report
+  - fact: n2 sent Accepted, but after its restart it neither recovered nor reported apple
     lines:
       - {event: accepted_sent, node: n2, value: apple}
       - {event: failpoint_hit, node: n2, power: true}
@@ -52,6 +52,6 @@ must_happen:
       - {event: state_recovered, node: n2, accepted: null}
       - {event: promise_sent, node: n2, to: n3, accepted: null}
 notice: >-
-  A plain kill at the same moment would have done the same here, for the record
-  was not even written. What the disk has not got when the reply is out, no
-  restart brings back.
+  A kill at the same moment would have had the same effect, because the record
+  had not even been written. A restart can recover only what was on disk, so
+  the write must come before the reply.

@@ -115,7 +115,7 @@ class TestVerdict:
         page.locator("input[type=file]").set_input_files(sorted(tmp_path.iterdir()))
         expect(page.locator(".violations")).to_contain_text("R1")
         expect(page.locator(".run-title")).to_have_text(
-            "An acceptor accepts whatever it is asked to"
+            "An acceptor that breaks its promise lets two values win"
         )
         page.get_by_role("button", name="See the shortest run that breaks the same").click()
         expect(page).to_have_url(re.compile("#story=broken--accept-below-promise-shortest"))

@@ -372,7 +372,7 @@ def test_a_link_to_the_variants_has_a_run_behind_it(
     stage(page).get_by_role("button", name="Close").click()
     expect(stage(page)).to_have_count(0)
     expect(page.locator(".sentence")).to_be_visible()
-    expect(page.locator(".run-title")).to_contain_text("Six steps")
+    expect(page.locator(".run-title")).to_contain_text("survives rivals")
 
 
 def test_a_variant_is_chosen_where_an_unknown_one_was_asked_for(wide: Page) -> None:

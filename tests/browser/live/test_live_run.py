@@ -264,7 +264,7 @@ class TestTime:
         """Coming back finds it as it is by then."""
         before = events(tab)
         choose(tab, "Back to the recorded run")
-        expect(tab.locator(".run-title")).to_contain_text("Six steps")
+        expect(tab.locator(".run-title")).to_contain_text("survives rivals")
         choose(tab, "A live cluster")
         expect(tab.locator(".run-bar .now")).to_be_visible()
         assert events(tab) >= before

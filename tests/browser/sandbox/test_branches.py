@@ -97,7 +97,7 @@ class TestBranches:
         """The same run is played in the tab, and goes on from there."""
         page = sandbox
         page.evaluate("location.hash = '#story=partition'")
-        expect(page.locator(".run-title")).to_contain_text("Three nodes here, two there")
+        expect(page.locator(".run-title")).to_contain_text("only the majority side can choose")
         page.locator("h1").click()
         for _ in range(3):
             page.keyboard.press("Shift+ArrowRight")

@@ -245,7 +245,7 @@ class TestMeanwhile:
         """And finds what was commanded on coming back."""
         # No address leads to the replay's greeting, so it has a story to come back to.
         sandbox.evaluate("location.hash = '#story=basic'")
-        expect(sandbox.locator(".run-title")).to_contain_text("nobody in its way")
+        expect(sandbox.locator(".run-title")).to_contain_text("chosen in two phases")
         page = open_recipe(sandbox, recipe(seed=59, nodes=5, commands=[propose("apple")]))
         page.keyboard.press("Home")
         page.keyboard.press("Shift+ArrowRight")

@@ -144,7 +144,9 @@ def test_without_an_engine_the_newcomer_is_told(visit: Callable[..., Page]) -> N
     page.get_by_role("button", name="Break it yourself").click()
     expect(page.get_by_text("Pyodide is not there.").first).to_be_visible()
     choose(page, "Back to the recorded run")
-    expect(page.locator(".run-title")).to_have_text("Six steps over one run")
+    expect(page.locator(".run-title")).to_have_text(
+        "A chosen value survives rivals, a partition and a crash"
+    )
 
 
 # --- judging ----------------------------------------------------------------------------

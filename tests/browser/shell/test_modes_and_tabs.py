@@ -134,7 +134,9 @@ class TestShell:
     def test_without_a_link_a_story_is_shown_at_once(self, visit: Visit) -> None:
         """And the address leads to it, once a person has begun to go through it."""
         page = visit()
-        expect(page.locator(".run-title")).to_have_text("Six steps over one run")
+        expect(page.locator(".run-title")).to_have_text(
+            "A chosen value survives rivals, a partition and a crash"
+        )
         expect(page.locator("main.mode-story")).to_be_visible()
         assert page.evaluate("location.hash") == ""
         page.keyboard.press("End")

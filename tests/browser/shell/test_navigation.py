@@ -34,7 +34,7 @@ class TestLists:
     @pytest.mark.parametrize(
         ("entry", "hash_", "title"),
         [
-            ("partition", "#story=partition", "Three nodes here, two there"),
+            ("partition", "#story=partition", "only the majority side can choose"),
             ("broken/number-reused-shortest", "#story=broken--number-reused", "number-reused"),
         ],
     )
@@ -43,7 +43,7 @@ class TestLists:
     ) -> None:
         """A story, and a counterexample; the address names it."""
         page = reopened(shared, "#story=basic")
-        expect(page.locator(".run-title")).to_contain_text("nobody in its way")
+        expect(page.locator(".run-title")).to_contain_text("chosen in two phases")
         choose_story(page, entry)
         expect(page.locator(".run-title")).to_contain_text(title)
         expect(page).to_have_url(re.compile(re.escape(hash_)))
@@ -64,7 +64,7 @@ class TestLists:
         page = (followed if hash_ == "#variants" else reopened)(shared, hash_)
         expect(stage(page)).to_be_visible()
         choose_story(page, "partition")
-        expect(page.locator(".run-title")).to_contain_text("Three nodes here")
+        expect(page.locator(".run-title")).to_contain_text("only the majority side")
         expect(stage(page)).to_have_count(0)
         expect(page).to_have_url(re.compile("#story=partition"))
 
@@ -110,7 +110,7 @@ class TestGuessing:
         page.keyboard.press("h")
         expect(shown).to_have_attribute("aria-pressed", "true")
         expect(page.locator(".predict")).to_contain_text(
-            "Who is answered, and what does the smaller side lose?"
+            "Which client gets a reply, and what does the minority side lose?"
         )
         page.get_by_role("button", name="Hide what is to come, and guess").click()
         expect(shown).to_have_attribute("aria-pressed", "false")

@@ -21,7 +21,7 @@ from tests.support.web.static_site import made
 
 __all__ = ["made"]
 
-TOUR: Final = "Six steps over one run"
+TOUR: Final = "A chosen value survives rivals, a partition and a crash"
 
 
 @contextmanager

@@ -26,15 +26,15 @@ def test_one_sentence_at_a_time(visit: Visit) -> None:
     page = visit("#story=late-proposer", **CALM)
     expect(say(page)).to_contain_text("Five nodes must agree")
     page.keyboard.press("ArrowRight")
-    expect(say(page)).to_have_text("From now on n5 hears no news of what is chosen.")
+    expect(say(page)).to_have_text("Learn messages to n5 are held back.")
     page.keyboard.press("ArrowRight")
-    expect(say(page)).to_have_text("n1 wants apple, and nobody is in its way.")
+    expect(say(page)).to_have_text("n1 proposes apple, with no competition.")
     page.locator(".go").get_by_role("button", name="Next").click()
     expect(say(page)).to_contain_text("n1 has a Promise from three of five")
     page.keyboard.press("w")
     expect(page.locator(".more")).to_contain_text("may propose its own")
     page.keyboard.press("ArrowLeft")
-    expect(say(page)).to_have_text("n1 wants apple, and nobody is in its way.")
+    expect(say(page)).to_have_text("n1 proposes apple, with no competition.")
 
 
 def test_the_end_is_not_told_before_it_comes(visit: Visit) -> None:

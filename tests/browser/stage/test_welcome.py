@@ -124,7 +124,9 @@ class TestWelcome:
         settled(page)
         expect(page.locator("main.mode-live")).to_be_visible()
         choose(page, "Back to the recorded run")
-        expect(page.locator(".run-title")).to_have_text("Six steps over one run")
+        expect(page.locator(".run-title")).to_have_text(
+            "A chosen value survives rivals, a partition and a crash"
+        )
 
     def test_break_it_yourself_leads_to_a_cluster_that_waits_for_a_client(
         self, visit: Visit
