@@ -1,9 +1,8 @@
-# The daily verbs.  Behind each stands `paxos-lab`, the command line of
-# orchestrator/; `make help` lists them all.
+# Shortcuts for the `paxos-lab` command line and for development. `make help` lists them.
 #
-# All paths are relative, so the tree may lie in a folder with spaces. Scripts are
-# named to their interpreter, for a zip keeps no executable bits. macOS has make 3.81,
-# bash 3.2 and BSD's tools.
+# All paths are relative, so the checkout's path may contain spaces. Scripts are run
+# through their interpreter, because a zip archive drops executable bits. Everything must
+# work on macOS, which has make 3.81, bash 3.2 and BSD tools.
 
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
@@ -11,13 +10,13 @@ SHELL := /bin/sh
 
 PYTHON ?=
 export PYTHON
-# They are for one's own programs and shell: a paxos.py of one's own is not the lab's.
+# Ignore the user's own settings, so that a paxos.py on PYTHONPATH cannot shadow ours.
 unexport PYTHONPATH PYTHONHOME PYTHONOPTIMIZE CDPATH
 
 LAB := .venv/bin/paxos-lab
 PY := .venv/bin/python
 
-# Given on the command line of make, or left to paxos-lab's own defaults.
+# Each flag is passed only if its make variable is set; otherwise paxos-lab's default applies.
 nodes := $(if $(NODES),--nodes '$(NODES)')
 world := $(if $(WORLD),--world '$(WORLD)')
 real_world := $(if $(filter-out sim,$(WORLD)),$(world))
@@ -25,15 +24,15 @@ force := $(if $(filter-out 0,$(FORCE)),--force)
 port := $(if $(PORT),--port '$(PORT)')
 seed := $(if $(SEED),--seed '$(SEED)')
 variant := $(if $(VARIANT),--variant '$(VARIANT)')
-# On all cores, telling how far they are; the slowest are named at the end. Tests start
-# hundreds of Pythons, each of which would compile all anew where nothing compiled is kept.
+# Run on all cores, report progress and list the slowest tests. Bytecode caching must be on,
+# because the tests start hundreds of interpreters, and each would recompile everything.
 paced := env -u PYTHONDONTWRITEBYTECODE $(PY) -m pytest --numprocesses=auto --pace --durations=15
 disk_faults := $(if $(filter-out 0,$(DISK_FAULTS)),--disk-faults)
 
-##@ See it work
+##@ Get started
 
 .PHONY: demo
-demo: setup ## Run the headline scenarios on local processes, and judge them
+demo: setup ## Show Paxos at work in a few short scenarios
 	@$(LAB) demo $(nodes)
 
 scenario-%: setup ## Run one scenario (WORLD=docker|local|sim, SEED= for sim)
@@ -44,71 +43,71 @@ scenarios: setup ## Run all scenarios (WORLD=docker|local|sim, SEED= for sim)
 	@$(LAB) scenarios $(world) $(nodes) $(seed)
 
 .PHONY: web
-web: setup ## Serve the page on 127.0.0.1 (PORT= WORLD=docker|local NODES= DISK_FAULTS=1)
+web: setup ## Serve the web UI (PORT= WORLD= NODES= DISK_FAULTS=1)
 	@[ -d web/pyodide/node_modules ] || $(PY) -m orchestrator.web.assets.pyodide || true
 	@$(LAB) web $(port) $(world) $(nodes) $(disk_faults)
 
 .PHONY: pyodide
-pyodide: setup ## Fetch Python for the page's sandbox, and check it (needs npm)
+pyodide: setup ## Download Pyodide for the web sandbox (needs npm)
 	@$(PY) -m orchestrator.web.assets.pyodide
 
 .PHONY: site
-site: setup ## Make the page a folder that any web server can publish (OUT=site RUNS=)
+site: setup ## Export the web UI as a static site (OUT=site RUNS=)
 	@$(PY) -m orchestrator.web.assets.pyodide || true
 	@$(LAB) site $(if $(OUT),--out '$(OUT)') $(foreach run,$(RUNS),--run '$(run)')
 
 .PHONY: check
-check: setup ## Judge a log folder anew (RUN=logs/latest WHY=LINE)
+check: setup ## Check a recorded run (RUN=logs/latest WHY=EVENT)
 	@$(LAB) check '$(or $(RUN),logs/latest)' $(if $(WHY),--why '$(WHY)')
 
-##@ Break it
+##@ Find bugs
 
 .PHONY: fuzz
-fuzz: setup ## Fuzz in virtual time, seed by seed (SEEDS=A..B VARIANT= TIME=)
+fuzz: setup ## Fuzz Paxos in the simulator (SEEDS=A..B VARIANT= TIME=)
 	@$(LAB) fuzz $(if $(SEEDS),--seeds '$(SEEDS)') $(nodes) $(variant) $(if $(TIME),--time '$(TIME)')
 
 .PHONY: explore
-explore: setup ## Visit every schedule of a bounded model (MODEL=, EXPLORE_ARGS=)
+explore: setup ## Run the model checker (MODEL= EXPLORE_ARGS=)
 	@$(LAB) explore $(MODEL) $(EXPLORE_ARGS)
 
 .PHONY: variants
-variants: setup ## Catch every broken variant, or say which survived
+variants: setup ## Check that the bug in each broken variant is caught
 	@$(LAB) variants
 
-##@ A cluster that stays
+##@ Manage a live cluster
 
 .PHONY: up
-up: setup ## Start containers, or processes (WORLD=local), until down (NODES=5)
+up: setup ## Start a live cluster (WORLD=docker|local NODES=5)
 	@$(LAB) up $(real_world) $(nodes)
 
 .PHONY: down
-down: setup ## End the cluster, and judge what was done by hand; its disks stay
+down: setup ## Stop the cluster and check the live run; keeps the disks
 	@$(LAB) down $(real_world) $(nodes)
 
 .PHONY: recover
-recover: setup ## Bring back a node that lost its disk, voteless (NODE=n3)
+recover: setup ## Bring back a node that lost its disk, non-voting (NODE=n3)
 	@$(LAB) recover $(if $(NODE),'$(NODE)') $(world) $(nodes)
 
 .PHONY: clean
-clean: setup ## Remove containers, volumes and local state, after asking (FORCE=1)
+clean: setup ## Delete containers, volumes and local disks (FORCE=1)
 	@$(LAB) clean $(nodes) $(force)
 
 .PHONY: base-image
-base-image: setup ## Make the base image from Debian packages, without a registry
+base-image: setup ## Build the base image from Debian packages
 	@$(LAB) base-image
 
 .PHONY: compose
-compose: setup ## Write docker-compose.yml anew, or the file for NODES=3, 7 or 9
+compose: setup ## Regenerate the Docker Compose file (NODES=5)
 	@$(LAB) compose $(nodes)
 
-##@ Look inside
+##@ Inspect and measure
 
 .PHONY: state
-state: setup ## Show what each acceptor has on disk, beside its memory
+state: setup ## Show each acceptor's state, on disk and in memory
 	@$(LAB) state $(world) $(nodes)
 
 .PHONY: logs
-logs: setup ## Follow the nodes' lines, in plain words
+logs: setup ## Follow the merged log of all nodes
 	@$(LAB) logs $(world) $(nodes)
 
 .PHONY: status
@@ -116,14 +115,14 @@ status: setup ## Show nodes, links and faults
 	@$(LAB) status $(world) $(nodes)
 
 .PHONY: bench
-bench: setup ## Measure nodes beside etcd and their limit (WORLD=, NODES=)
+bench: setup ## Benchmark the nodes against etcd (WORLD= NODES=)
 	@$(LAB) bench $(world) $(or $(nodes),$(if $(filter-out local,$(WORLD)),,--all-sizes))
 
 .PHONY: bench-explorer
-bench-explorer: setup-dev ## Measure the explorer beside TLC (needs Java)
+bench-explorer: setup-dev ## Benchmark the model checker against TLC (needs Java)
 	@$(LAB) bench-explorer
 
-##@ Work on it
+##@ Develop
 
 # The tests that `make test` runs. `make test-slow` runs exactly the others.
 default_tier := not slow and (smoke or not (docker or browser))
@@ -166,47 +165,52 @@ types: setup-dev ## Check the types of the Python code
 	@$(PY) -m mypy
 
 .PHONY: page-types
-page-types: ## Check the page's code and its types (needs npm)
+page-types: ## Check the web UI's code and types (needs npm)
 	@cd web && npm ci --no-audit --no-fund --ignore-scripts --loglevel=error
 	@cd web && npm run --silent check
 
 .PHONY: examples
-examples: ## Fetch what the examples in JavaScript need (needs npm)
+examples: ## Install the JavaScript examples' dependencies (needs npm)
 	@cd examples && npm ci --no-audit --no-fund --ignore-scripts --loglevel=error
 
 .PHONY: imports
-imports: setup-dev ## Check which package imports which
+imports: setup-dev ## Check the import contracts between packages
 	@PYTHONPATH=.ci $(PY) -c 'from importlinter.cli import lint_imports_command as main; main()' --no-logo
 
 .PHONY: stubs
-stubs: setup-dev ## Write node/wire's stubs anew from proto/
+stubs: setup-dev ## Regenerate the gRPC stubs in node/wire from proto/
 	@$(PY) -m node.wire.generate
 	@cp proto/node/wire/paxos.proto examples/
 
 .PHONY: stubs-check
-stubs-check: setup-dev ## Compare node/wire's stubs with proto/
+stubs-check: setup-dev ## Check that the gRPC stubs match proto/
 	@$(PY) -m node.wire.generate --check
 	@cmp proto/node/wire/paxos.proto examples/paxos.proto
 
 .PHONY: schema
-schema: setup ## Write the schema and the docs of scenarios from the verbs
+schema: setup ## Regenerate the scenario schema and its reference page
 	@text=$$($(PY) -c 'from paxos.scenario.schema import schema_text; print(schema_text())') \
 		&& printf '%s\n' "$$text" > scenarios/schema.json
 	@text=$$($(PY) -X utf8 -c 'import sys; from paxos.scenario.field_tables import with_fields; print(with_fields(sys.stdin.read()))' < docs/reference/scenario-format.md) \
 		&& printf '%s\n' "$$text" > docs/reference/scenario-format.md
 
+.PHONY: cli-docs
+cli-docs: setup ## Regenerate docs/reference/cli.md from the help texts
+	@text=$$($(PY) -X utf8 -m orchestrator.cli._reference) \
+		&& printf '%s\n' "$$text" > docs/reference/cli.md
+
 .PHONY: lock
-lock: ## Solve the locked requirements anew (UPGRADE=1 for newer versions)
+lock: ## Regenerate the lock files (UPGRADE=1 for newer versions)
 	@UPGRADE='$(UPGRADE)' bash .ci/lock
 
-##@ Set-up, done by the others as they need it
+##@ Set up (other targets do this when needed)
 
 .PHONY: setup
-setup: ## Install what the lab needs into .venv
+setup: ## Install paxos-lab and its dependencies into .venv
 	@sh .ci/venv run
 
 .PHONY: setup-dev
-setup-dev: ## Install what the tests need into .venv, too
+setup-dev: ## Also install the test dependencies into .venv
 	@sh .ci/venv dev
 
 .PHONY: help

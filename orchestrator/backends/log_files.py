@@ -26,7 +26,7 @@ def read_lines(node: str, data: bytes) -> list[Line]:
         try:
             found.append(decode(raw))
         except LogFormatError as error:
-            print(f"{node} wrote a line that is none of the log's: {error}", file=sys.stderr)
+            print(f"{node} wrote a line that is not a log event: {error}", file=sys.stderr)
     return found
 
 

@@ -108,18 +108,18 @@ class Membership:
         """How many failures the cluster can still take."""
         count = len(self.voters)
         verb = "votes" if count == 1 else "vote"
-        votes = f"{count} of {len(self.members)} nodes {verb}, and it takes {self.quorum}"
+        votes = f"{count} of {len(self.members)} nodes {verb}, and a quorum is {self.quorum}"
         if not self.can_choose:
-            return f"{votes}: fewer voters than a quorum are left, so no new value can be chosen."
+            return f"{votes}, so no new value can be chosen."
         spare = count - self.quorum
-        return f"{votes}: the cluster can take {spare or 'no'} more failure{'s' * (spare > 1)}."
+        return f"{votes}: the cluster tolerates {spare or 'no'} more failure{'s' * (spare != 1)}."
 
     def way_to_whole(self) -> str:
         """How one comes by a cluster in which every member votes."""
         if len(self._still_to_vote) == len(self.members):
-            return f"`{self._start}` makes the cluster whole."
+            return f"`{self._start}` brings back all nodes."
         only = "Only" if self.voteless else "Unless each node gets its own disk back, only"
-        return f"{only} a new cluster has all its votes: `{self._clean}` gives up all disks."
+        return f"{only} a new cluster has all its voters: `{self._clean}` deletes all disks."
 
     def as_json(self) -> dict[str, Any]:
         """For a program."""
@@ -162,18 +162,19 @@ class Membership:
         cause = self.out[node].cause
         causes = {absence.cause for absence in self.out.values()}
         if cause == NO_CONTAINER:
-            return self._start, "{} makes it anew."
+            return self._start, "{} recreates it."
         if cause == "prepared" or (not self.present and causes <= {"prepared", "lost"}):
-            return self._start, "{} finishes the format."
+            return self._start, "{} finishes formatting it."
         if cause == "unsupported":
             return self._start, "Run {} with the version that wrote it."
         if cause == "unreadable":
-            # What it promised may all be there, and a vote that is given up never comes back.
+            # The disk may be intact, and a node that gives up its vote never gets it back.
             return self._start, "Make it readable, then run {}."
         if cause == "unwritable":
-            return self._start, "Make room on it, or make it writable, then run {}."
+            return self._start, "Free some space on it, or make it writable, then run {}."
         if len(self._still_to_vote) < self.quorum:
-            return self._clean, "Put its own disk back as it was last, or give up all with {}."
+            return self._clean, "Restore its disk exactly as it last was, or delete all with {}."
         return f"make recover NODE={node} {self._cluster}", (
-            "{} brings it back, without a vote. To keep the vote, put its own disk back as it was last."
+            "{} brings it back as a non-voting node. "
+            "To keep its vote, restore its disk exactly as it last was."
         )

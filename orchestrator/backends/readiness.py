@@ -29,18 +29,18 @@ def make_whole(cluster: Cluster, clients: Clients) -> list[str]:
     for node in roster.out:
         if cluster.condition(node) is not Condition.EXITED:
             cluster.kill(node)
-            done.append(f"{node} ran though its disk is not sound, and is ended")
+            done.append(f"{node} was running on an unusable disk and was killed")
     for node in roster.present:
         condition = cluster.condition(node)
         if condition is Condition.PAUSED:
             cluster.resume(node)
-            done.append(f"{node} was paused and runs again")
+            done.append(f"{node} was paused and was resumed")
         elif condition is Condition.EXITED:
             cluster.start([node])
-            done.append(f"{node} was down and is started")
+            done.append(f"{node} was down and was started")
     if cluster.cables is not None:
         done.extend(
-            f"the cable {low}-{high} is plugged in" for low, high in cluster.cables.replug()
+            f"the link {low}-{high} was reconnected" for low, high in cluster.cables.replug()
         )
     await_serving(cluster, clients, roster.present, SERVE_LIMIT_S)
 

@@ -29,15 +29,15 @@ class Choice:
 def choose_world(world: str | None, scenario: Scenario, counts: Sequence[int]) -> Choice:
     """The world that was asked for, else docker where a fitting cluster is up, else local."""
     if Unsafe.of(scenario) and world is None:
-        return Choice("local", counts, "World: local processes, as for all that is unsafe.")
+        return Choice("local", counts, "World: local processes, the default for unsafe nodes.")
     if world == "docker" and not counts and not Unsafe.of(scenario):
         return _docker(scenario)
     if world is not None:
-        return Choice(world, counts, f"World: {world}, as asked for.")
+        return Choice(world, counts, f"World: {world}, as requested.")
     up = [count for count in clusters_up() if count in (counts or scenario.node_counts)]
     if not up:
         return Choice(
-            "local", counts, "World: local processes (no cluster of containers is up; `make up`)."
+            "local", counts, "World: local processes (no containers are up; `make up` starts them)."
         )
     why = f"World: docker (a cluster of {', '.join(map(str, up))} is up)."
     return Choice("docker", up, why, "" if counts else _left_out(scenario, up))
@@ -49,14 +49,14 @@ def _docker(scenario: Scenario) -> Choice:
 
     there = clusters_there()
     fitting = [count for count in scenario.node_counts if count in there]
-    return Choice("docker", fitting, "World: docker, as asked for.", _left_out(scenario, fitting))
+    return Choice("docker", fitting, "World: docker, as requested.", _left_out(scenario, fitting))
 
 
 def _left_out(scenario: Scenario, there: Sequence[int]) -> str:
     missing = ", ".join(str(count) for count in scenario.node_counts if count not in there)
     if not there or not missing:
         return ""
-    return f"Left out: {scenario.name} with {missing} nodes, for no such cluster is up."
+    return f"Skipped: {scenario.name} with {missing} nodes, because no such cluster is up."
 
 
 def engine_answers() -> bool:

@@ -82,7 +82,7 @@ class ComposeSettings:
         """Refuse what Docker would refuse later, in the words of the setting."""
         if not _PROJECT.fullmatch(self.project):
             raise ComposeError(
-                f"{PROJECT_VARIABLE} is {self.project!r}: it must be 2 to 32 small letters, "
+                f"{PROJECT_VARIABLE} is {self.project!r}: it must be 2 to 32 lower-case letters, "
                 "digits and hyphens, such as paxos-lab"
             )
         try:
@@ -94,7 +94,7 @@ class ComposeSettings:
             ) from exc
         if not network.is_private:
             raise ComposeError(
-                f"{SUBNET_PREFIX_VARIABLE} is {self.subnet_prefix!r}: it must lie in a "
+                f"{SUBNET_PREFIX_VARIABLE} is {self.subnet_prefix!r}: it must be in a "
                 "private range, such as 10.213, so that no public address is hidden"
             )
         base = self.port_base

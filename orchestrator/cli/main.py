@@ -42,16 +42,17 @@ _WORLD = click.option(
     "--world",
     type=click.Choice(["docker", "local", "sim"]),
     envvar="WORLD",
-    help="Containers, local processes, or virtual time; without it, docker where a cluster is up.",
+    help="Run on containers, on local processes or in the simulator. Default: docker if a "
+    "cluster of containers is up, otherwise local.",
 )
-_SEED = click.option("--seed", type=int, help="Decides all chance in the world sim.")
+_SEED = click.option("--seed", type=int, help="Random seed for --world sim.")
 
 
 def _detail(command: Callable[..., None]) -> Callable[..., None]:
     """Let a command tell more, or less."""
 
     @functools.wraps(command)
-    def told(*, detail: int, quiet: bool, **others: Any) -> None:
+    def with_detail(*, detail: int, quiet: bool, **others: Any) -> None:
         command(detail=-1 if quiet else detail, **others)
 
     more = click.option(
@@ -59,9 +60,10 @@ def _detail(command: Callable[..., None]) -> Callable[..., None]:
         "--verbose",
         "detail",
         count=True,
-        help="Tell every line, with details; twice: everything.",
+        help="Print every log event as it arrives; -vv adds internal events.",
     )
-    return more(click.option("-q", "--quiet", is_flag=True, help="Tell the verdict alone.")(told))
+    less = click.option("-q", "--quiet", is_flag=True, help="Print only the verdict.")
+    return more(less(with_detail))
 
 
 def _complete_scenario(_context: Any, _parameter: Any, incomplete: str) -> list[str]:
@@ -71,15 +73,38 @@ def _complete_scenario(_context: Any, _parameter: Any, incomplete: str) -> list[
     return [name for name in names if name.startswith(incomplete)]
 
 
-_HELP: Final = """A real Paxos cluster that you can break, and a verdict you can trust.
+_HELP: Final = """Run Paxos consensus on a real cluster, inject faults, and check safety.
 
-\b
-Exit codes: 0 safety held and every expectation was met
-            1 a rule was violated, an expectation was not met, or the log
-              departs from the core
-            2 the call or the machine is not as it must be
-            3 whether safety held is unknown
+Use `paxos-lab COMMAND --help` for the arguments and options of a command.
 """
+
+_EPILOG: Final = """\b
+Exit codes: 0 safety held and every expectation was met
+            1 a rule was violated, an expectation was not met, or a node's
+              log does not match the protocol
+            2 usage or environment error
+            3 inconclusive: the log cannot show whether safety held
+
+All commands and exit codes: docs/reference/cli.md
+"""
+
+_GROUPS: Final = {
+    "Get started": "demo web up scenario",
+    "Run and write scenarios": "list scenarios broken new",
+    "Inspect recorded runs": "runs check whatif",
+    "Find bugs": "explore fuzz variants variant try",
+    "Manage a live cluster": "status state logs recover down clean",
+    "Live cluster: propose and wait": "propose await learned wait measure configure",
+    "Live cluster: node faults": "kill stop start restart pause resume power-loss failpoint exits",
+    "Live cluster: network faults": (
+        "partition isolate cut cut-one-way heal drop delay duplicate reorder hold release"
+    ),
+    "Live cluster: disk faults (needs up --disk-faults)": "disk-fault refuses",
+    "Live cluster: manual delivery (needs up --manual)": "deliver fire",
+    "Benchmarks": "bench bench-explorer",
+    "Set up and publish": "completion compose base-image pyodide site",
+}
+"""The command names under each heading of ``--help`` and of the CLI reference."""
 
 
 @functools.cache
@@ -128,23 +153,29 @@ class _Commands(click.Group):
                 ctx.fail(f"No such command {cmd_name!r}. Did you mean {close!r}?")
         return found
 
-    def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        """List them, each with its whole first sentence, which click would cut to a row."""
+    def sections(self, ctx: click.Context) -> dict[str, dict[str, click.Command]]:
+        """Return the commands by heading. Commands that are in no group come last."""
         del ctx
+        remaining = {**_verbs(), **self.commands}
         sections = {
-            "Commands": sorted(self.commands.items()),
-            "By hand, on a cluster that is up (docs/how-to/run-a-cluster.md)": list(
-                _verbs().items()
-            ),
+            title: {name: remaining.pop(name) for name in names.split()}
+            for title, names in _GROUPS.items()
         }
-        for title, commands in sections.items():
+        return {**sections, "Other commands": remaining} if remaining else sections
+
+    def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        """List the commands by task, each with its full summary, which click would truncate."""
+        for title, commands in self.sections(ctx).items():
             with formatter.section(title):
-                formatter.write_dl([(n, (one.help or "").split("\n\n")[0]) for n, one in commands])
+                formatter.write_dl(
+                    [(name, (one.help or "").split("\n\n")[0]) for name, one in commands.items()]
+                )
 
 
 @click.group(
     cls=_Commands,
     help=_HELP,
+    epilog=_EPILOG,
     context_settings={"help_option_names": ["-h", "--help"], "max_content_width": 80},
 )
 @click.version_option(package_name="paxos-lab", prog_name="paxos-lab")
@@ -156,7 +187,7 @@ def app() -> None:
 @NODES
 @_detail
 def demo(nodes: str | None, detail: int) -> None:
-    """Run the headline scenarios on local processes, and judge them."""
+    """Show Paxos at work in a few short scenarios, on local processes."""
     with Loading():
         from orchestrator.cli.commands.scenario import run_demo
 
@@ -168,7 +199,7 @@ def demo(nodes: str | None, detail: int) -> None:
 @_WORLD
 @NODES
 @_SEED
-@click.option("--variant", help="UNSAFE: run this broken protocol instead, on local or sim.")
+@click.option("--variant", help="UNSAFE: run this broken variant of Paxos (local or sim).")
 @_detail
 @JSON
 def scenario(
@@ -181,7 +212,10 @@ def scenario(
     *,
     as_json: bool,
 ) -> None:
-    """Run one scenario, by name or from a .yaml file."""
+    """Run one scenario and check its log.
+
+    NAME is a scenario that `paxos-lab list` shows, or the path of a .yaml file.
+    """
     with Loading():
         from orchestrator.cli.commands.scenario import run_scenarios
 
@@ -197,7 +231,7 @@ def scenario(
 def scenarios(
     world: str | None, nodes: str | None, seed: int | None, detail: int, *, as_json: bool
 ) -> None:
-    """Run all scenarios, one after another."""
+    """Run all built-in scenarios of correct Paxos, one after another."""
     with Loading():
         from orchestrator.cli.commands.scenario import run_scenarios
         from orchestrator.scenarios.catalog import scenario_names
@@ -209,7 +243,7 @@ def scenarios(
 @app.command("list")
 @JSON
 def list_scenarios(*, as_json: bool) -> None:
-    """List the scenarios, and those that break the protocol."""
+    """List the built-in scenarios."""
     with Loading():
         from orchestrator.scenarios.catalog import print_scenarios
 
@@ -220,9 +254,9 @@ def list_scenarios(*, as_json: bool) -> None:
 @_detail
 @JSON
 def broken(detail: int, *, as_json: bool) -> None:
-    """Run every scenario that breaks the protocol, and see each caught.
+    """Run the scenarios that break Paxos; the checker must catch each.
 
-    Ends with 0 when each broke the rule that it was to break, and that first.
+    Exits with 0 if, in every scenario, the first violated rule is the expected one.
     """
     with Loading():
         from orchestrator.cli.commands.scenario import run_broken
@@ -232,10 +266,16 @@ def broken(detail: int, *, as_json: bool) -> None:
 
 @app.command()
 @click.argument("path", nargs=-1, type=click.Path(path_type=Path))
-@click.option("--why", metavar="LINE", help="Say why of one line of the log (n1/1/20), or of all.")
+@click.option(
+    "--why", metavar="EVENT", help="Explain why an event happened: an ID (n1/1/20), or all."
+)
 @JSON
 def check(path: tuple[Path, ...], why: str | None, *, as_json: bool) -> None:
-    """Judge a run's folder or log files, whoever wrote them; - is what is piped in."""
+    """Check a run directory or log files against the safety rules.
+
+    PATH defaults to the latest run; - reads standard input. The log may come from any
+    implementation.
+    """
     with Loading():
         from orchestrator.console.spinner import waiting
         from orchestrator.utils.json_io import indented
@@ -250,7 +290,7 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool) -> None:
         print(f"Run: {given[0].resolve().name}")
     with kept(given) as paths:
         try:
-            with waiting("Reading the log, and judging it ..."):
+            with waiting("Checking the log ..."):
                 verdict = judge_path(*paths)
         except LogFormatError as error:
             raise LabError(str(error)) from error
@@ -273,24 +313,24 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool) -> None:
 
 
 @app.command()
-@click.option("--port", default=8642, show_default=True, help="Where to listen; 0: anywhere.")
+@click.option("--port", default=8642, show_default=True, help="Port to listen on; 0 picks one.")
 @click.option(
     "--world",
     type=click.Choice(["docker", "local"]),
     envvar="WORLD",
-    help="What is live: the containers that are up (the default), or local processes.",
+    help="Live cluster to use: the running containers (the default), or local processes.",
 )
 @click.option(
     "--disk-faults",
     is_flag=True,
-    help="Make containers for each live run, so that their disks may be hurt.",
+    help="Create throwaway containers for each live run, to allow disk faults.",
 )
 @click.option(
     "--host-name",
     "host_names",
     multiple=True,
     metavar="NAME",
-    help="Answer to this name, too, as behind a tunnel; may repeat.",
+    help="Also accept this host name, for example behind a tunnel. Repeatable.",
 )
 @NODES
 def web(
@@ -301,9 +341,10 @@ def web(
     *,
     disk_faults: bool,
 ) -> None:
-    """Serve the page on 127.0.0.1: runs, a live cluster, stories, a sandbox.
+    """Serve the web UI on 127.0.0.1.
 
-    The address that is printed holds a token: who has it may command the cluster.
+    It shows recorded runs, a live cluster, guided stories and a sandbox. The printed URL contains
+    a token: anyone who has it can control the cluster.
     """
     with Loading():
         from orchestrator.cli.commands.web import run_web
@@ -321,7 +362,7 @@ def web(
 @app.command()
 @click.argument("shell", type=click.Choice(["bash", "zsh", "fish"]))
 def completion(shell: str) -> None:
-    """Print what makes a shell complete this command line.
+    """Print the shell completion script.
 
     For bash: paxos-lab completion bash >> ~/.bashrc
     """
@@ -334,35 +375,25 @@ def completion(shell: str) -> None:
 
 _LATER: Final = {
     "cli.commands.cluster": {
-        "up": "Start a cluster that stays; returns when every node and link is ready.",
-        "down": "End the cluster, and judge what was done by hand; its disks stay.",
-        "clean": "Remove containers, networks, volumes, images and local state, after asking.",
-        "recover": "Bring back a node that lost or damaged its disk; it never votes again.",
-        "status": "Show nodes, links and the faults in force.",
-        "state": "Show what each acceptor has on disk, beside its memory.",
-        "logs": "Follow the nodes' lines, merged and in plain words.",
-        "base_image": "Make the base image from Debian packages, without a registry.",
-        "compose": "Write docker-compose.yml anew, or the file for another number of nodes.",
+        "up": "Start a live cluster, on containers or local processes.",
+        "down": "Stop the cluster and check the live run. Disks are kept.",
+        "clean": "Delete containers, networks, volumes, images and local disks.",
+        "recover": "Bring back a node that lost its disk, as a non-voting node.",
+        "status": "Show nodes, links and active faults.",
+        "state": "Show each acceptor's state, on disk and in memory.",
+        "logs": "Follow the merged log of all nodes, as readable sentences.",
+        "base_image": "Build the base image from Debian packages, without a registry.",
+        "compose": "Regenerate the Docker Compose file.",
     },
-    "cli.commands.runs": {
-        "runs_command": "List runs, the newest first, or remove those that nobody needs."
-    },
-    "cli.commands.trial": {
-        "try_command": "Judge an acceptor or a node of your own, in any language."
-    },
-    "cli.commands.new": {"new_command": "Write a scenario of your own to begin with."},
-    "web.assets.pyodide": {
-        "pyodide_command": "Fetch Python for the page's sandbox, and check it (needs npm)."
-    },
+    "cli.commands.runs": {"runs_command": "List recorded runs, newest first, or delete old ones."},
+    "cli.commands.trial": {"try_command": "Test your own acceptor or node, in any language."},
+    "cli.commands.new": {"new_command": "Create a scenario file from a template."},
+    "web.assets.pyodide": {"pyodide_command": "Download Pyodide for the web sandbox (needs npm)."},
     "cli.commands.whatif": {
-        "whatif_command": "Ask whether a run can still go wrong from some moment on."
+        "whatif_command": "Model-check the possible continuations of a recorded run."
     },
-    "cli.commands.bench": {
-        "bench": "Measure decisions beside etcd and their limit, and how fast faults act."
-    },
-    "cli.commands.bench_explorer": {
-        "bench_explorer": "Measure the explorer beside TLC on the twin, and on a large model."
-    },
+    "cli.commands.bench": {"bench": "Benchmark latency, throughput and fault injection."},
+    "cli.commands.bench_explorer": {"bench_explorer": "Benchmark the model checker against TLC."},
 }
 """By module and function, the first sentence of each command whose module takes time to load."""
 
@@ -398,7 +429,11 @@ def run(arguments: Sequence[str] | None = None) -> None:
     except OSError as error:
         where = "" if error.filename is None else f"{error.filename}: "
         is_missing = isinstance(error, FileNotFoundError)
-        advice = "check the path, or make its folder" if is_missing else "make it writable, or free"
+        advice = (
+            "check the path, or create its directory"
+            if is_missing
+            else "check the permissions and the free space"
+        )
         print_error(f"{where}{error.strerror or error}; {advice}")
         sys.exit(2)
     except Exception:  # The root of the process: without this it would end with 1, a verdict.
@@ -414,7 +449,7 @@ def _end_early(error: BaseException) -> NoReturn:
     reason = error.__cause__ or error.__context__ or error
     if isinstance(reason, EOFError):
         click.echo(err=True)
-        print_error("nobody answered, so nothing was done; --force does not ask")
+        print_error("cancelled: the confirmation prompt got no answer; use --force to skip it")
         sys.exit(2)
     click.echo("; ".join(["Interrupted", *map(str, reason.args)]) + ".", err=True)
     sys.exit(130)

@@ -9,21 +9,21 @@ import click
 Decorator = Callable[[Callable[..., None]], Callable[..., None]]
 
 NODES: Final = click.option(
-    "--nodes", type=click.Choice(["3", "5", "7", "9"]), help="How many nodes the cluster has."
+    "--nodes", type=click.Choice(["3", "5", "7", "9"]), help="Number of nodes."
 )
 REAL_WORLD: Final = click.option(
     "--world",
     type=click.Choice(["docker", "local"]),
     envvar="WORLD",
-    help="Containers or local processes; without it, the cluster that there is.",
+    help="Containers or local processes. Default: the cluster that exists.",
 )
-FORCE: Final = click.option("--force", is_flag=True, help="Don't ask.")
-JSON: Final = click.option("--json", "as_json", is_flag=True, help="Print JSON for a program.")
+FORCE: Final = click.option("--force", is_flag=True, help="Do not ask for confirmation.")
+JSON: Final = click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 
 
 def _address(_context: click.Context, _option: click.Parameter, given: str | None) -> str | None:
     if given is not None and not re.fullmatch(r"(\w+://)?[^/\s]+:\d+", given):
-        raise click.BadParameter(f"{given!r} is no address like tcp://HOST:8786.")
+        raise click.BadParameter(f"{given!r} is not an address like tcp://HOST:8786.")
     return given
 
 
@@ -32,7 +32,7 @@ SCHEDULER: Final = click.option(
     metavar="tcp://HOST:PORT",
     callback=_address,
     is_eager=True,  # So that --jobs sees it.
-    help="Let this Dask cluster do the work.",
+    help="Run on the Dask cluster that has this scheduler.",
 )
 
 
@@ -41,14 +41,14 @@ def jobs_option(default: str) -> Decorator:
 
     def alone(context: click.Context, _option: click.Parameter, jobs: int | None) -> int | None:
         if jobs is not None and isinstance(context.params.get("scheduler"), str):
-            raise click.UsageError("--jobs is for this machine: leave it out, or --scheduler.")
+            raise click.UsageError("--jobs cannot be combined with --scheduler.")
         return jobs
 
     return click.option(
         "--jobs",
         type=click.IntRange(1, 256),
         callback=alone,
-        help=f"How many processes; {default}.",
+        help=f"Number of worker processes. Default: {default}.",
     )
 
 

@@ -17,7 +17,7 @@ from orchestrator.utils.paths import HOME_VARIABLE, Places
 
 LAB_LOCK: Final = "lab.lock"
 """Its name in the folder of a cluster."""
-WAIT_FOR_IT: Final = "wait until it is done, or end it with Ctrl-C in its terminal"
+WAIT_FOR_IT: Final = "wait for it to finish, or stop it with Ctrl-C in its terminal"
 
 _NO_LOCKS: Final = frozenset({errno.ENOLCK, errno.ENOSYS, errno.ENOTSUP, errno.EOPNOTSUPP})
 _NO_RIGHT: Final = frozenset({errno.EACCES, errno.EPERM, errno.EROFS})
@@ -40,8 +40,8 @@ def lock(handle: IO[bytes] | int, how: int) -> None:
 @functools.cache
 def _say_without() -> None:
     print(
-        "The lab's files are on a file system without locks, so that runs are not kept apart: "
-        "let only one go on at a time.",
+        "The state directory is on a file system without locks, so concurrent runs are not "
+        "detected. Start only one run at a time.",
         file=sys.stderr,
     )
 
@@ -102,12 +102,12 @@ def refusal(home: Path, path: Path, error: OSError) -> str:
     me, owner = os.geteuid(), _owner(Path(error.filename or path))
     if isinstance(error, PermissionError) and _owner(home) == me != owner:
         return (
-            f"{path} belongs to {_name(owner)}, as after `sudo make`: "
-            f"`sudo chown -R {_name(me)} {shlex.quote(str(home))}` gives it back to you"
+            f"{path} belongs to {_name(owner)}, probably after `sudo make`; "
+            f"fix it with `sudo chown -R {_name(me)} {shlex.quote(str(home))}`"
         )
     return (
         f"{path} cannot be written: {error.strerror}. "
-        f"{HOME_VARIABLE}=FOLDER lets the lab keep its files elsewhere"
+        f"Set {HOME_VARIABLE}=FOLDER to store runs and disks elsewhere"
     )
 
 

@@ -61,7 +61,7 @@ def _copied(path: Path, copy: Path) -> Path:
                 file.write(chunk)
                 if file.tell() > LIMIT_BYTES:
                     raise LabError(
-                        f"{copy.name} holds more than {LIMIT_BYTES >> 30} GB: check a part of it"
+                        f"{copy.name} is larger than {LIMIT_BYTES >> 30} GB: check a part of it"
                     )
     except OSError as error:
         raise LabError(f"{copy.name} cannot be read: {error.strerror}") from error

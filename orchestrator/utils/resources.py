@@ -56,7 +56,7 @@ def _cache() -> Path:
     folder.mkdir(mode=0o700, exist_ok=True)
     # Anybody may make a folder there, and this one holds what will be run.
     if folder.is_symlink() or folder.stat().st_uid != me:
-        raise PermissionError(errno.EACCES, "it belongs to somebody else", str(folder))
+        raise PermissionError(errno.EACCES, "it belongs to another user", str(folder))
     return folder
 
 

@@ -26,6 +26,6 @@ def read_text(path: Path) -> str:
     except UnicodeDecodeError as error:
         rows = _LINE_END.split(error.object[: error.start].decode(encoding, "replace"))
         raise LabError(
-            f"{path}:{len(rows)}: this is no UTF-8 text (byte 0x{error.object[error.start]:02X} "
+            f"{path}:{len(rows)}: not valid UTF-8 (byte 0x{error.object[error.start]:02X} "
             f"in column {len(rows[-1]) + 1}); save the file as UTF-8"
         ) from error

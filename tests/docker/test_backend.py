@@ -368,9 +368,9 @@ def test_what_a_killed_lab_left_is_undone_before_the_next_run(lab: Lab) -> None:
     process.kill()
     process.communicate(timeout=LIMIT_S)
     said = lab.done("scenario", "basic", "--world", "docker")
-    assert "n2 was paused and runs again" in said
-    assert "n3 was down and is started" in said
-    assert "the cable n1-n4 is plugged in" in said
+    assert "n2 was paused and was resumed" in said
+    assert "n3 was down and was started" in said
+    assert "the link n1-n4 was reconnected" in said
     assert lab.addresses() == before
 
 

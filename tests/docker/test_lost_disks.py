@@ -95,7 +95,7 @@ def test_a_foreign_disk_never_serves_and_its_own_may_be_put_back(lab, tmp_path):
         assert "n3 stays out: its disk is of another cluster" in _said(lab, *words)
     assert lab.api.logs(lab.layout.container_name(3), stderr=False) == lines
     _hurt(lab, "n3", swap)
-    assert "n3 was down and is started" in _said(lab, "scenario", "sizes", *HERE)
+    assert "n3 was down and was started" in _said(lab, "scenario", "sizes", *HERE)
 
 
 def test_a_damaged_disk_is_kept_aside_and_its_node_comes_back_without_a_vote(lab, tmp_path):

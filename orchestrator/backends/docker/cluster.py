@@ -299,7 +299,7 @@ class DockerCluster:
         if len(missing) == len(self.members):
             raise LabError(
                 f"the cluster {self._layout.project} has no container for {', '.join(missing)}: "
-                f"`make up NODES={self._layout.node_count}` makes what is missing"
+                f"create the containers with `make up NODES={self._layout.node_count}`"
             )
         return missing
 
@@ -345,8 +345,8 @@ def need_answer(node: str, address: str) -> None:
     except OSError as error:
         raise LabError(
             f"{node} is healthy, but nothing answers at {address} ({error.strerror or error}): "
-            "the engine publishes ports on another machine, as it does for a lab that runs in a "
-            "container. Run the lab beside the engine, or play on local processes (WORLD=local)"
+            "the engine publishes its ports on another machine, which happens when paxos-lab runs "
+            "in a container. Run it on the engine's host, or use local processes (WORLD=local)"
         ) from error
 
 

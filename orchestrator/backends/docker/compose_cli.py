@@ -32,14 +32,14 @@ _PLUGIN: Final = "install Docker's plugin `docker compose`"
 OTHER_PORTS: Final = f"choose other ports: set {PORT_BASE_VARIABLE}=9000 for `make up`"
 # What Docker says, and what it takes to get on; the first that fits.
 _HINTS: Final = {
-    "forbidden by its access permissions": "Windows keeps a port for itself (`netsh interface ipv4 "
+    "forbidden by its access permissions": "Windows has reserved a port (`netsh interface ipv4 "
     f"show excludedportrange protocol=tcp` lists them); {OTHER_PORTS}",
     "ports are not available": OTHER_PORTS,
     "port is already allocated": OTHER_PORTS,
     "address already in use": OTHER_PORTS,
     "pool overlaps": f"choose other addresses: set {SUBNET_PREFIX_VARIABLE}=10.214 for `make up`",
     "minimum supported api version": f"this Compose is too old for the engine: {_PLUGIN}",
-    "needs to be recreated": "it was made under other settings: `make down` first",
+    "needs to be recreated": "the cluster was created with other settings: run `make down` first",
 }
 
 Compose = tuple[list[str], tuple[int, int]]
@@ -62,13 +62,13 @@ def find_compose() -> Compose:
         version = (int(said[1]), int(said[2])) if said else _REPLACES_SINCE
         if version < _COMPOSE_SINCE:
             raise LabError(
-                f"`{' '.join(words)}` is version {done.stdout.strip()}, and 1.29 is the first that "
-                f"can start the lab: {_PLUGIN}, or play on local processes (WORLD=local)"
+                f"`{' '.join(words)}` is version {done.stdout.strip()}, but 1.29 or newer is "
+                f"needed: {_PLUGIN}, or use local processes (WORLD=local)"
             )
         return words, version
     raise LabError(
         "neither `docker compose` nor `docker-compose` is installed: install one of them, "
-        "or play on local processes (WORLD=local)"
+        "or use local processes (WORLD=local)"
     )
 
 
@@ -98,7 +98,7 @@ def compose_up(
     said = (done.stderr + done.stdout).strip()
     hint = next((f"; {hint}" for words, hint in _HINTS.items() if words in said.lower()), "")
     last = "\n".join(said.splitlines()[-8:])
-    raise LabError(f"`{' '.join(program)} … up` ended with code {done.returncode}{hint}:\n{last}")
+    raise LabError(f"`{' '.join(program)} … up` exited with code {done.returncode}{hint}:\n{last}")
 
 
 def _remove_old(api: docker.APIClient, layout: Layout, wanted: Mapping[str, str]) -> None:
@@ -134,6 +134,6 @@ def _run(
         )
     except subprocess.TimeoutExpired:
         raise LabError(
-            f"`{' '.join(command[:2])}` was not done within {limit_s:g} s: "
-            "is the engine overloaded? `make down` tidies up"
+            f"`{' '.join(command[:2])}` did not finish within {limit_s:g} s: "
+            "is the engine overloaded? `make down` cleans up"
         ) from None

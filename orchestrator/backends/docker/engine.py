@@ -63,12 +63,12 @@ def connect(limit_s: float = _CALL_LIMIT_S) -> docker.APIClient:
     except (DockerException, requests.RequestException) as error:
         if "Permission denied" in str(error):
             raise LabError(
-                "the Docker engine does not let this user in: run as a user of the group docker, "
-                "or play on local processes (WORLD=local)"
+                "no permission to use the Docker engine: run as a user in the group docker, "
+                "or use local processes (WORLD=local)"
             ) from error
         raise LabError(
             f"no Docker engine answers at {engine_address()}: start it (`docker context ls` lists "
-            "others), or play on local processes (WORLD=local)"
+            "others), or use local processes (WORLD=local)"
         ) from error
     api.timeout = limit_s  # type: ignore[assignment]
     return api
@@ -83,9 +83,9 @@ def need_near_engine() -> None:
     machine = other_machine(engine_address())
     if machine is not None:
         raise LabError(
-            f"the Docker engine is on another machine, {machine}, and its nodes answer only there: "
-            "run the lab there, choose an engine of this machine (`docker context ls` lists them; "
-            "DOCKER_HOST comes first), or play on local processes (WORLD=local)"
+            f"the Docker engine is on another machine, {machine}, where the nodes would be "
+            "unreachable: run paxos-lab there, choose a local engine (`docker context ls` lists "
+            "them; DOCKER_HOST takes precedence), or use local processes (WORLD=local)"
         )
 
 
@@ -97,7 +97,7 @@ def _address() -> dict[str, Any]:
     context = Context.load_context(name)
     if context is None:
         raise LabError(
-            f"Docker's context {name!r} is not there: `docker context ls` lists those that are"
+            f"the Docker context {name!r} does not exist: `docker context ls` lists the contexts"
         )
     return {"base_url": context.Host, "tls": context.TLSConfig}
 
@@ -184,7 +184,7 @@ def condition_of(state: Mapping[str, Any]) -> Condition:
 
 def missing_limits(api: docker.APIClient) -> list[str]:
     """The limits of the compose file that the engine can't set, as some NAS and rootless ones."""
-    with doing("asking the engine what it can limit"):
+    with doing("querying the resource limits that the engine supports"):
         said = api.info()
     return [limit for limit, needs in _LIMITS.items() if any(said.get(it) is False for it in needs)]
 

@@ -105,8 +105,8 @@ READABLE_UMASK: Final = 0o022
 
 # What a pull's last line holds, and what it takes to get on.
 _PULL_HINTS: Final = {
-    "toomanyrequests": "`docker login` raises the registry's limit, and so does waiting",
-    "docker-credential-": "install that helper, or take its name out of ~/.docker/config.json",
+    "toomanyrequests": "run `docker login` to raise the registry's rate limit, or wait",
+    "docker-credential-": "install that helper, or remove its name from ~/.docker/config.json",
     "x509": "let the engine trust the certificate of your proxy or registry",
 }
 
@@ -139,15 +139,15 @@ def base_image(say: Say) -> str:
     for image in (OFFICIAL_IMAGE, BASE_IMAGE):
         if has_image(image):
             return image
-    say(f"asking the registry for {OFFICIAL_IMAGE}")
+    say(f"pulling {OFFICIAL_IMAGE}")
     refusal = pull(OFFICIAL_IMAGE)
     if refusal is None:
         return OFFICIAL_IMAGE
     if shutil.which("mmdebstrap") is None:
         hints = [hint for words, hint in _PULL_HINTS.items() if words in refusal]
         ways = "; or ".join([*hints, _other_ways()])
-        raise ImageError(f"{OFFICIAL_IMAGE} can't be pulled: {refusal}\nWhat helps: {ways}")
-    say(f"it can't be pulled ({refusal}), so the base image is made from Debian packages")
+        raise ImageError(f"{OFFICIAL_IMAGE} can't be pulled: {refusal}\nTo fix it: {ways}")
+    say(f"it can't be pulled ({refusal}), so the base image is built from Debian packages")
     make_base_image(say)
     return BASE_IMAGE
 
@@ -156,8 +156,8 @@ def _other_ways() -> str:
     """How to get a base image without the registry, as far as this system can."""
     named = f"set {BASE_IMAGE_VARIABLE} to an image with Python {PYTHON_VERSION}"
     if shutil.which("apt-get") is None:
-        return f"{named}, or play on local processes (WORLD=local)"
-    return f"run 'apt-get install mmdebstrap', with which the lab makes one, or {named}"
+        return f"{named}, or use local processes (WORLD=local)"
+    return f"run 'apt-get install mmdebstrap' so that a base image can be built, or {named}"
 
 
 def has_image(image: str) -> bool:
@@ -191,10 +191,10 @@ def pull(image: str) -> str | None:
                 assert process.stdout is not None, "the pull's output is piped"
                 selector.register(process.stdout, selectors.EVENT_READ)
                 if not selector.select(REGISTRY_ANSWER_LIMIT_S):
-                    return f"no registry answers within {REGISTRY_ANSWER_LIMIT_S:g} s"
+                    return f"no registry answered within {REGISTRY_ANSWER_LIMIT_S:g} s"
             process.communicate(timeout=PULL_LIMIT_S)
         except subprocess.TimeoutExpired:
-            return f"it was not done within {PULL_LIMIT_S:g} s"
+            return f"the pull did not finish within {PULL_LIMIT_S:g} s"
         finally:
             process.kill()
             process.communicate()
@@ -202,7 +202,7 @@ def pull(image: str) -> str | None:
             return None
         complaints.seek(0)
         said = complaints.read().decode("utf-8", errors="replace").strip()
-    return said.splitlines()[-1] if said else f"'docker pull' ended with code {process.returncode}"
+    return said.splitlines()[-1] if said else f"'docker pull' exited with code {process.returncode}"
 
 
 def make_base_image(say: Say) -> None:
@@ -218,7 +218,7 @@ def make_base_image(say: Say) -> None:
     """
     if shutil.which("mmdebstrap") is None:
         raise ImageError(
-            f"the base image is made by mmdebstrap, which is not installed: {_other_ways()}"
+            f"building the base image needs mmdebstrap, which is not installed: {_other_ways()}"
         )
     say("unpacking Debian packages, about 20 seconds")
     with tempfile.TemporaryDirectory(prefix="paxos-lab-base-") as folder:
@@ -346,9 +346,9 @@ def _pip() -> Iterator[list[str]]:
             _run([sys.executable, "-m", "venv", folder], limit_s=MAKE_LIMIT_S)
         except ImageError as error:
             raise ImageError(
-                f"{sys.executable} has no pip to fetch the image's packages with, and can't make "
+                f"{sys.executable} has no pip to fetch the image's packages, and can't create "
                 "one: install its modules venv and ensurepip (on Debian 'apt-get install "
-                "python3-venv'), or play on local processes (WORLD=local)"
+                "python3-venv'), or use local processes (WORLD=local)"
             ) from error
         yield [str(Path(folder, "bin", "python")), "-m", "pip"]
 
@@ -410,11 +410,11 @@ def _build(root: Path, command: Sequence[str], say: Say) -> None:
     except ImageError as error:
         if "pip install" not in str(error) or _is_filled(root, _engine_machine()):
             raise
-        say("the build could not fetch its packages, so the lab does")
+        say("the build could not fetch its packages; fetching them on the host")
         try:
             fill_wheelhouse(root, say)
         except ImageError as second:
-            raise ImageError(f"{error}\nNor can they be fetched here: {second}") from second
+            raise ImageError(f"{error}\nFetching them on the host failed too: {second}") from second
         _run(command, limit_s=BUILD_LIMIT_S)
 
 
@@ -483,14 +483,14 @@ def _run(
     except FileNotFoundError as exc:
         raise ImageError(
             f"'{command[0]}' is not installed, and '{shown}' is needed for the images: install "
-            "it, or play on local processes (WORLD=local)"
+            "it, or use local processes (WORLD=local)"
         ) from exc
     except subprocess.TimeoutExpired as exc:
         raise ImageError(
-            f"'{shown}' did not end within {limit_s:.0f} s: is the engine overloaded?"
+            f"'{shown}' did not finish within {limit_s:.0f} s: is the engine overloaded?"
         ) from exc
     if check and done.returncode != 0:
         said = [*done.stdout.splitlines(), *done.stderr.splitlines()]
         last_lines = "\n".join(said[-LAST_LINES_COUNT:])
-        raise ImageError(f"'{shown}' ended with code {done.returncode}:\n{last_lines}")
+        raise ImageError(f"'{shown}' exited with code {done.returncode}:\n{last_lines}")
     return done

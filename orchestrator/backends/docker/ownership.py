@@ -69,7 +69,7 @@ def claim(api: docker.APIClient, places: Places, layout: Layout) -> None:
     if _read(api, layout) != wanted:
         # The home may have moved.
         release(api, layout)
-    with doing(f"noting whose {layout.project} is"):
+    with doing(f"recording the owner of {layout.project}"):
         # Of two that come at once the engine keeps the first, and shows it to both.
         made = api.create_volume(note_of(layout), labels=wanted)
     sentence = _told(places, layout, made["Labels"] or {})
@@ -80,13 +80,13 @@ def claim(api: docker.APIClient, places: Places, layout: Layout) -> None:
 def release(api: docker.APIClient, layout: Layout) -> None:
     """Let a cluster be everybody's."""
     if has_note(api, layout):
-        with doing(f"removing the note whose {layout.project} is"):
+        with doing(f"removing the owner record of {layout.project}"):
             api.remove_volume(note_of(layout))
 
 
 def _read(api: docker.APIClient, layout: Layout) -> dict[str, Any]:
     """What the note of a cluster says; empty if there is none."""
-    with doing(f"asking whose {layout.project} is"):
+    with doing(f"reading the owner of {layout.project}"):
         try:
             labels: dict[str, Any] = api.inspect_volume(note_of(layout))["Labels"] or {}
         except NotFound:
@@ -101,11 +101,12 @@ def _told(places: Places, layout: Layout, labels: dict[str, Any]) -> str | None:
     if not labels or here or labels.get(HOME_LABEL) == _identity(places):
         return None
     return (
-        f"the cluster {layout.project} belongs to the lab in {folder} on {machine}, and is left "
-        "alone: play on local processes (WORLD=local), "
-        f"work there ({HOME_VARIABLE}={folder}), choose {names.PROJECT_VARIABLE}, "
-        f"{names.SUBNET_PREFIX_VARIABLE} and {names.PORT_BASE_VARIABLE} for one of your own, or take it over "
-        f"by setting {names.TAKE_OVER_VARIABLE}=1 for one `make up`, `make down` or `make clean`"
+        f"the cluster {layout.project} belongs to the lab in {folder} on {machine}, so it was not "
+        "changed. Use local processes (WORLD=local); "
+        f"or work from that directory ({HOME_VARIABLE}={folder}); or set {names.PROJECT_VARIABLE}, "
+        f"{names.SUBNET_PREFIX_VARIABLE} and {names.PORT_BASE_VARIABLE} to get your own cluster; "
+        f"or take it over by setting {names.TAKE_OVER_VARIABLE}=1 for one `make up`, `make down` "
+        "or `make clean`"
     )
 
 

@@ -56,7 +56,7 @@ def start_cluster(api: docker.APIClient, places: Places, layout: Layout, say: Sa
     # Compose can start what has ended, but not what is frozen.
     for name, container in engine.containers_of(api, layout).items():
         if container["State"] == "paused":
-            say(f"{name} was paused and goes on")
+            say(f"{name} was paused; resuming it")
             with engine.doing(f"resuming {name}"):
                 api.unpause(name)
     _start(api, places, layout, say)
@@ -74,10 +74,10 @@ def _start(api: docker.APIClient, places: Places, layout: Layout, say: Say) -> N
     is_new = not engine.containers_of(api, layout) and not engine.volumes_of(api, layout)
     claim(api, places, layout)
     try:
-        say("looking at the disks")
+        say("inspecting the disks")
         disks = make_disks_ready(api, layout, compose)
         sound, out = disks.having(Health.SOUND), [found.node_id for found in disks.out]
-        say(f"starting {len(sound)} nodes, {len(layout.cables)} cables and a control network")
+        say(f"starting {len(sound)} nodes, {len(layout.cables)} links and a control network")
         # All, for Compose 1 gives a container its networks only as it starts it. Told the
         # identity, a node refuses every disk that is not sound before it serves.
         compose_up(api, layout, compose, layout.members, disks.identity)
@@ -88,7 +88,7 @@ def _start(api: docker.APIClient, places: Places, layout: Layout, say: Say) -> N
                 teardown.remove_with_disks(api, layout)
                 release(api, layout)
         raise
-    say("waiting until Docker calls every node healthy")
+    say("waiting until Docker reports every node healthy")
     _await_healthy(api, [layout.container_name(number) for number in sound])
     # One may still run on what it had read before the damage.
     teardown.stop_nodes(api, layout, out)
@@ -115,8 +115,8 @@ def make_disks_ready(
     except LabError as error:
         if _LOST in str(error):
             clean = f"make clean NODES={layout.node_count}"
-            raise LabError(f"{error}. `{clean}` gives up all of them") from error
-        raise LabError(f"the disks of {layout.project} can't be made ready: {error}") from error
+            raise LabError(f"{error}. `{clean}` deletes all disks") from error
+        raise LabError(f"cannot prepare the disks of {layout.project}: {error}") from error
 
 
 def _need_ports(api: docker.APIClient, layout: Layout) -> None:
@@ -139,7 +139,7 @@ def _need_ports(api: docker.APIClient, layout: Layout) -> None:
                     probe.bind(("127.0.0.1", port))
                 except OSError as error:
                     raise LabError(
-                        f"port {port} of 127.0.0.1 is wanted for n{number} and can't be had "
+                        f"port {port} of 127.0.0.1 is needed for n{number} but is not available "
                         f"({error.strerror}): {OTHER_PORTS}"
                     ) from error
 
@@ -171,7 +171,7 @@ class UnsafeDockerCluster(DockerCluster):
             # Also after Ctrl-C: nothing of it may stay.
             self._let_go(layout)
             raise
-        self.state_place = "volumes of their own, which are gone"
+        self.state_place = "throwaway volumes, which have been removed"
 
     def close(self) -> None:
         """Remove containers, networks and volumes."""
@@ -192,7 +192,7 @@ def _await_healthy(api: docker.APIClient, names: Sequence[str]) -> None:
         state = engine.inspect(api, name)["State"]
         if state["Status"] == "exited":
             said = api.logs(name, stdout=False, stderr=True, tail=3).decode(errors="replace")
-            raise LabError(f"{name} ended, exit code {state['ExitCode']}: {said.strip()}")
+            raise LabError(f"{name} exited with code {state['ExitCode']}: {said.strip()}")
         return str(state.get("Health", {}).get("Status", state["Status"]))
 
     while True:

@@ -52,7 +52,7 @@ class Belongings:
             "containers": self.containers,
             "networks": self.networks,
             "volumes": self.volumes,
-            "notes": self.notes,
+            "owner records": self.notes,
             "images": self.images,
             "folders": [Places.shown(folder) for folder in self.folders],
         }
@@ -243,10 +243,10 @@ def remove(places: Places, node_counts: Sequence[int], found: Belongings, say: S
                 if note_of(layout) in found.notes:
                     release(api, layout)
     if found.images:
-        say("removing the images, and what their builds left")
+        say("removing the images and their build leftovers")
         remove_images()
     if found.folders:
-        say(f"removing {len(found.folders)} folders below {Places.shown(places.state)}")
+        say(f"removing {len(found.folders)} folders in {Places.shown(places.state)}")
     for path in found.folders:
         try:
             # A daemon that has just been stopped may have removed its own file.

@@ -64,7 +64,7 @@ class TrialResources:
 
     def control(self) -> Network:
         """The network that no fault touches. To make it is to claim a block of addresses."""
-        with self._lock, engine.doing("making a network for the trial"):
+        with self._lock, engine.doing("creating a network for the trial"):
             if made := self._networks.get(topology.CONTROL_NETWORK):
                 return made
             # Ports are published through it; without masquerading it leads nowhere else.
@@ -77,13 +77,13 @@ class TrialResources:
                     if "overlap" not in str(error).lower():
                         raise
         raise LabError(
-            "other networks have all the addresses that a trial may take: "
-            f"choose others, as with {topology.SUBNET_PREFIX_VARIABLE}=10.214"
+            "all address ranges for trials are used by other Docker networks: "
+            f"choose another range, for example with {topology.SUBNET_PREFIX_VARIABLE}=10.214"
         )
 
     def towards(self, peer: str) -> Network:
         """The network on which the others reach their relays to a member."""
-        with self._lock, engine.doing(f"making the network that leads to {peer}"):
+        with self._lock, engine.doing(f"creating the network that leads to {peer}"):
             self.control()
             name = f"to-{peer}"
             return self._networks.get(name) or self._make(name, node_key(peer), internal=True)
@@ -139,7 +139,7 @@ def _find(api: docker.APIClient, first_name: str, is_meant: Callable[[int], bool
         )
 
     ours = {"label": f"{engine.LABEL}=1"}
-    with engine.doing("listing what trials have made"):
+    with engine.doing("listing the Docker resources of trials"):
         return Remains(
             names(api.containers(all=True, filters=ours)),
             names(api.networks(filters=ours)),

@@ -64,7 +64,7 @@ def answer_of(api: docker.APIClient, container: str) -> Any:
     last = said.decode("utf-8", errors="replace").strip().rpartition("\n")[2]
     if code == 0:
         return json.loads(last)
-    refusal = last.removeprefix("error: ").rstrip(".") or f"{container} ended with code {code}"
+    refusal = last.removeprefix("error: ").rstrip(".") or f"{container} exited with code {code}"
     raise (_NoSuchCommand if code == EXIT_CONFIGURATION else LabError)(refusal)
 
 
@@ -79,7 +79,7 @@ def _run(api: docker.APIClient, layout: Layout, image: str, words: Sequence[str]
     ]
     # Several may look at once.
     name = f"{layout.project}_{words[0]}-{secrets.token_hex(4)}"
-    with doing(f"looking into the volumes of {layout.project}"):
+    with doing(f"inspecting the volumes of {layout.project}"):
         try:
             api.create_container(
                 image,

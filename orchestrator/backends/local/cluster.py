@@ -241,7 +241,7 @@ class LocalCluster:
         except NoLock as error:
             raise LabError(f"{error}, {_NAMED}") from error
         except DiskLost as error:
-            raise LabError(f"{error}. `make clean` removes all of them") from error
+            raise LabError(f"{error}. `make clean` deletes all disks") from error
         except StorageError as error:
             raise LabError(str(error)) from error
         self.roster, self._identity = Membership.of(self.world, found), found.identity
@@ -252,8 +252,8 @@ class LocalCluster:
                 for address in (own.paxos, own.control):
                     if not _claim(int(address.partition(":")[2]), self._ports, is_reused=True):
                         raise LabError(
-                            f"{address} is taken: `make down` if it is a cluster of yours, or set "
-                            f"{PORT_BASE_VARIABLE}=9000 for other ports"
+                            f"{address} is in use: run `make down` if it is your cluster, or set "
+                            f"{PORT_BASE_VARIABLE}=9000 to use other ports"
                         )
             return
         free = free_ports(self._ports)

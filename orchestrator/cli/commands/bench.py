@@ -20,19 +20,27 @@ _BURST_MS: Final = 500
 
 @click.command()
 @click.option(
-    "--world", type=click.Choice(["docker", "local", "sim"]), default="local", show_default=True
+    "--world",
+    type=click.Choice(["docker", "local", "sim"]),
+    default="local",
+    show_default=True,
+    help="Containers, local processes or the simulator.",
 )
-@click.option("--nodes", type=click.Choice(_SIZES), default="5", show_default=True)
-@click.option("--all-sizes", is_flag=True, help="3, 5, 7 and 9 local nodes; faults on --nodes.")
-@click.option("--decisions", default=300, show_default=True, help="Values, one after another.")
+@click.option(
+    "--nodes", type=click.Choice(_SIZES), default="5", show_default=True, help="Number of nodes."
+)
+@click.option(
+    "--all-sizes", is_flag=True, help="Measure 3, 5, 7 and 9 local nodes; faults use --nodes."
+)
+@click.option("--decisions", default=300, show_default=True, help="Number of sequential proposals.")
 @click.option(
     "--burst-ms",
     type=click.IntRange(0, 5_000),
     default=_BURST_MS,
     show_default=True,
-    help="How long 1, 8 and 64 clients ask in a turn; 0: not at all.",
+    help="Length of each burst of 1, 8 and 64 concurrent clients; 0 skips them.",
 )
-@click.option("--rounds", default=5, show_default=True, help="How often each fault; 0: none.")
+@click.option("--rounds", default=5, show_default=True, help="Repetitions of each fault; 0 skips.")
 @JSON
 def bench(
     world: str,
@@ -44,14 +52,15 @@ def bench(
     all_sizes: bool = False,
     burst_ms: int = _BURST_MS,
 ) -> None:
-    """Measure decisions beside etcd and their limit, and how fast faults act.
+    """Benchmark latency, throughput and fault injection.
 
-    In the world sim: how fast virtual time passes, for as many seeds as decisions.
+    Compares the nodes with etcd and with the limit that the machine sets. With --world sim it
+    measures the speed of the simulator, and --decisions is the number of seeds.
     """
     if decisions < 1 or rounds < 0:
-        raise click.UsageError("--decisions takes 1 or more, and --rounds 0 or more.")
+        raise click.UsageError("--decisions must be at least 1, and --rounds at least 0.")
     if all_sizes and world != "local":
-        raise click.UsageError("--all-sizes starts local nodes: leave it out, or --world.")
+        raise click.UsageError("--all-sizes works only with --world local.")
     if world == "sim":
         _bench_sim(decisions, as_json=as_json)
         return
@@ -86,7 +95,7 @@ def _bench_sim(seed_count: int, *, as_json: bool) -> None:
     if as_json:
         click.echo(json.dumps([rate.as_json() for rate in rates], indent=1))
         return
-    click.echo(f"\nsim, one core, {seed_count} seeds of each, time of the process")
+    click.echo(f"\nSimulator on one core, {seed_count} seeds per workload, in CPU time")
     for rate in rates:
         click.echo(
             f"  {rate.work:<24} {rate.events_per_s:>9,} events/s {rate.seeds_per_s:>7,} seeds/s"

@@ -42,11 +42,17 @@ class Row:
 
 
 @click.command("bench-explorer")
-@click.option("--states", default=LARGE_STATES, show_default=True, help="Of the large model.")
-@click.option("--no-tlc", is_flag=True, help="Leave TLC and its model out.")
+@click.option(
+    "--states", default=LARGE_STATES, show_default=True, help="State limit for the large model."
+)
+@click.option("--no-tlc", is_flag=True, help="Skip the comparison with TLC.")
 @JSON
 def bench_explorer(states: int, *, no_tlc: bool, as_json: bool) -> None:
-    """Measure the explorer beside TLC on the twin, and on a large model."""
+    """Benchmark the model checker against TLC.
+
+    Both search the same model, TLC from the TLA+ specification. The model checker then searches a
+    larger model.
+    """
     rows: list[Row] = []
 
     def add(row: Row) -> None:
@@ -57,7 +63,7 @@ def bench_explorer(states: int, *, no_tlc: bool, as_json: bool) -> None:
     if not no_tlc:
         reason = tlc.missing()
         if reason is not None:
-            raise LabError(f"{reason}; or leave it out: --no-tlc")
+            raise LabError(f"{reason}; or skip TLC with --no-tlc")
         add(_with_tlc(BESIDE_TLC))
         for engine in ("plain", "arrays"):
             add(_explored(BESIDE_TLC, engine, 10 * states))
@@ -69,7 +75,7 @@ def bench_explorer(states: int, *, no_tlc: bool, as_json: bool) -> None:
         large = rows[3].rate / rows[0].rate
         if not as_json:
             click.echo(
-                f"arrays beside TLC: {ratio:.0f} times its states a second on the same model, "
+                f"arrays engine: {ratio:.0f} times TLC's states/s on the same model, "
                 f"{large:.0f} times on the large one"
             )
     if as_json:
@@ -86,9 +92,9 @@ def _told(row: Row) -> str:
     if row.cpu_seconds is not None:
         text += f"\n        {row.cpu_seconds:.1f} s of CPU"
     if row.bytes_a_state is not None:
-        text += f", {row.bytes_a_state:.1f} bytes a state at peak"
+        text += f", {row.bytes_a_state:.1f} bytes per state at peak"
     if row.core_calls is not None:
-        text += f", {row.core_calls:,} calls of the core"
+        text += f", {row.core_calls:,} protocol calls"
     return text
 
 
@@ -112,7 +118,8 @@ def _explored(bounds: tlc.Bounds, engine: str, states: int) -> Row:
         words, env=interpreter.surroundings(), capture_output=True, text=True, check=False
     )
     if done.returncode not in {0, 3}:
-        raise LabError(f"the explorer ended with {done.returncode}: {done.stderr.strip()[-300:]}")
+        errors = done.stderr.strip()[-300:]
+        raise LabError(f"the model checker exited with code {done.returncode}: {errors}")
     told = json.loads(done.stdout.splitlines()[-1])
     return Row(
         engine,

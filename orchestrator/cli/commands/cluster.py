@@ -30,7 +30,7 @@ _TAKE_OVER: Final = click.option(
     "--take-over",
     is_flag=True,
     envvar=names.TAKE_OVER_VARIABLE,
-    help="Let a cluster be yours that another home of the lab has made.",
+    help="Take over a cluster that was created from another lab directory.",
 )
 
 
@@ -44,7 +44,7 @@ class _Progress:
         self._began = time.monotonic()
         # The first that is waited for, and it may not answer.
         self._status = self.console.status(
-            first or f"asking the Docker engine at {engine_address()}"
+            first or f"connecting to the Docker engine at {engine_address()}"
         )
 
     def __enter__(self) -> Self:
@@ -69,8 +69,8 @@ class _Progress:
 @NODES
 @_TAKE_OVER
 @click.option("--world", type=_WORLDS, help="Containers (the default), or local processes.")
-@click.option("--disk-faults", is_flag=True, help="On disks for this run alone, which may be hurt.")
-@click.option("--manual", is_flag=True, help="The same, and messages wait for `deliver`.")
+@click.option("--disk-faults", is_flag=True, help="Use throwaway disks, to allow disk faults.")
+@click.option("--manual", is_flag=True, help="Like --disk-faults, and messages wait for `deliver`.")
 def up(
     nodes: str | None,
     *,
@@ -79,7 +79,10 @@ def up(
     disk_faults: bool = False,
     manual: bool = False,
 ) -> None:
-    """Start a cluster that stays; returns when every node and link is ready."""
+    """Start a live cluster, on containers or local processes.
+
+    Returns when every node and link is ready. The cluster runs until `paxos-lab down`.
+    """
     from orchestrator.backends.docker import provision, teardown
     from orchestrator.backends.docker.engine import layout_of
 
@@ -110,11 +113,11 @@ def _up_local(places: Places, count: int, port_base: int | None) -> None:
     base, orders = keeper.port_base or PORT_BASE, keeper.look()["standing"]
     live_session.tell(
         f"The cluster is up{' already' if was_up else ''}. {keeper.state()['why']}",
-        *([f"Ordered by hand: {'; '.join(orders)}."] if orders else []),
-        f"Clients ask n1 to n{count} at 127.0.0.1:{base + 1} to {base + count}, the lab at "
+        *([f"Active faults: {'; '.join(orders)}."] if orders else []),
+        f"Client ports of n1 to n{count}: 127.0.0.1:{base + 1} to {base + count}. Control ports: "
         f"{base + CONTROL_ABOVE + 1} to {base + CONTROL_ABOVE + count}.",
     )
-    _tell_verbs({"paxos-lab kill n3": "or pause, cut, partition, heal, start"})
+    _tell_verbs({"paxos-lab kill n3": "inject a fault; see --help for more"})
 
 
 def _up_unsafe(places: Places, world: str, count: int, flag: str) -> None:
@@ -124,20 +127,20 @@ def _up_unsafe(places: Places, world: str, count: int, flag: str) -> None:
     base = (layout_of(count).settings.port_base or PORT_BASE) if world == "local" else None
     with waiting(f"Starting {count} nodes ..."):
         keeper = live_client.keep(places, live_client.KeeperPlan(world, count, base, unsafe=flag))
-    live_session.tell(f"{keeper.state()['why']} Their disks are made for this run alone.")
-    by_hand = {"paxos-lab deliver prepare n1 n2 --ballot 1.n1": "hand over a message"}
+    live_session.tell(f"{keeper.state()['why']} Their disks are used for this run only.")
+    deliver = {"paxos-lab deliver prepare n1 n2 --ballot 1.n1": "deliver a message"}
     _tell_verbs(
-        by_hand if flag == "manual" else {"paxos-lab disk-fault n3 fail_sync": "hurt a disk"}
+        deliver if flag == "manual" else {"paxos-lab disk-fault n3 fail_sync": "fail a sync"}
     )
 
 
 def _tell_verbs(verbs: dict[str, str]) -> None:
     print("\nTry next:")
     hints = {
-        "paxos-lab propose n1 apple": "have a value chosen",
+        "paxos-lab propose n1 apple": "propose a value",
         **verbs,
-        "make web": "see it live",
-        "make down": "end it, and judge it",
+        "make web": "open the web UI",
+        "make down": "stop and check",
     }
     width = max(len(command(words)) for words in hints)
     for words, meaning in hints.items():
@@ -157,17 +160,17 @@ def _tell_what_next(layout: Layout, roster: "Membership", elapsed_s: float) -> N
     )
     live_session.tell(*roster.sentences())
     print(
-        f"Clients ask n1 to n{count} at 127.0.0.1:{layout.paxos_port(1)} to "
-        f"{layout.paxos_port(count)}, the lab at {layout.control_port(1)} to "
+        f"Client ports of n1 to n{count}: 127.0.0.1:{layout.paxos_port(1)} to "
+        f"{layout.paxos_port(count)}. Control ports: {layout.control_port(1)} to "
         f"{layout.control_port(count)}.\n"
         "\nTry next:"
     )
     commands = {
         f"scenario-{scenario}": "",
-        "state": "what each acceptor has on disk, beside its memory",
-        "status": "nodes, links and faults",
-        "web": "a page on which it is live, and can be hurt",
-        "down": "stops it; what was promised stays in the volumes",
+        "state": "show each acceptor's state, on disk and in memory",
+        "status": "show nodes, links and faults",
+        "web": "watch it and inject faults in the web UI",
+        "down": "stop it; the volumes keep the acceptors' state",
     }
     if "n1" in roster.out or not roster.can_choose:
         del commands[f"scenario-{scenario}"]
@@ -180,9 +183,12 @@ def _tell_what_next(layout: Layout, roster: "Membership", elapsed_s: float) -> N
 @REAL_WORLD
 @NODES
 def recover(node: str, world: str | None, nodes: str | None) -> None:
-    """Bring back a node that lost or damaged its disk; it never votes again.
+    """Bring back a node that lost its disk, as a non-voting node.
 
-    NODE is its name: n3. What is left of the old disk is kept. See docs/how-to/recover-a-node.md.
+    NODE is the name of a node whose disk is lost or damaged, such as n3. The node never votes
+    again. Any remains of the old disk are kept.
+
+    See docs/how-to/recover-a-node.md.
     """
     from orchestrator.admin import recovery
     from orchestrator.admin.discovery import find
@@ -191,18 +197,21 @@ def recover(node: str, world: str | None, nodes: str | None) -> None:
     found = find(places, world, _count(nodes))
     print(typed(found.why))
     if found.unsafe:
-        raise LabError("the disks of this live run are for it alone: `make down` ends it")
+        raise LabError(
+            "cannot recover a node of this live run, because it uses throwaway disks; "
+            "end the run with `make down`"
+        )
     if found.keeper is not None:
         recovery.need_cause(places, found, node)
     free = live_session.borrowed(places, [(found.world, found.node_count)], but_for=node)
-    with free, _Progress("looking at the disks") as progress:
+    with free, _Progress("inspecting the disks") as progress:
         done = recovery.recover(places, found, node, progress.say)
     roster = done.roster
     back = "is back" if found.world == "docker" or found.keeper else "starts with the next run"
     print()
     live_session.tell(
         f"{node} {back}, as incarnation {done.incarnation}. It learns and answers clients, but "
-        "never votes again: nobody knows what it had promised.",
+        "never votes again, because its earlier promises are lost.",
         f"Its old disk is kept in {done.kept}."
         if done.kept
         else "Nothing was left of its old disk.",
@@ -213,9 +222,9 @@ def recover(node: str, world: str | None, nodes: str | None) -> None:
 @click.command()
 @NODES
 @_TAKE_OVER
-@click.option("--world", type=_WORLDS, help="Containers, or local processes; without it, both.")
+@click.option("--world", type=_WORLDS, help="Containers or local processes. Default: both.")
 def down(nodes: str | None, *, take_over: bool, world: str | None = None) -> None:
-    """End the cluster, and judge what was done by hand; its disks stay."""
+    """Stop the cluster and check the live run. Disks are kept."""
     from orchestrator.backends.selection import engine_answers
 
     places = Places.from_environment()
@@ -224,11 +233,11 @@ def down(nodes: str | None, *, take_over: bool, world: str | None = None) -> Non
     local = [one for one in found if one.world == "local"]
     for one in local:
         kept = (
-            "; `make up WORLD=local` goes on with their disks"
+            "; `make up WORLD=local` restarts them with their disks"
             if one.is_keeper and not one.unsafe
             else ""
         )
-        live_session.tell(f"The {one.cluster} have ended{kept}.")
+        live_session.tell(f"The {one.cluster} have stopped{kept}.")
     if world != "local" and (not local or engine_answers()):
         _down_docker(nodes, take_over=take_over, is_all=not found)
     elif not local:
@@ -250,7 +259,7 @@ def _down_docker(nodes: str | None, *, take_over: bool, is_all: bool) -> None:
     elif is_all:
         print("Nothing was up.")
     if removed.volumes:
-        print(typed(f"{len(removed.volumes)} volumes are kept: `make up` goes on with them."))
+        print(typed(f"{len(removed.volumes)} volumes are kept: `make up` reuses them."))
 
 
 @click.command()
@@ -258,9 +267,10 @@ def _down_docker(nodes: str | None, *, take_over: bool, is_all: bool) -> None:
 @_TAKE_OVER
 @FORCE
 def clean(nodes: str | None, *, take_over: bool, force: bool) -> None:
-    """Remove containers, networks, volumes, images and local state, after asking.
+    """Delete containers, networks, volumes, images and local disks.
 
-    With --nodes those of that size alone, and no images.
+    Asks for confirmation. Recorded runs are kept. With --nodes, it deletes only the clusters of
+    that size, and no images.
     """
     from orchestrator.backends.docker import teardown
     from orchestrator.backends.selection import engine_answers
@@ -268,7 +278,7 @@ def clean(nodes: str | None, *, take_over: bool, force: bool) -> None:
     places = Places.from_environment()
     engine = engine_answers()
     if not engine:
-        print("No Docker engine answers: only what is on this disk can be removed.")
+        print("No Docker engine answers, so only local files can be removed.")
     elif take_over:
         teardown.take_over(_counts(nodes))
     found = teardown.everything(places, _counts(nodes), engine=engine, images=nodes is None)
@@ -276,14 +286,14 @@ def clean(nodes: str | None, *, take_over: bool, force: bool) -> None:
     if not found:
         print("There is nothing to remove.")
         return
-    print("This removes for good:")
+    print("This permanently removes:")
     for row in found.rows():
         print(f"  {row}")
     if found.volumes:
-        print("With the volumes goes all that the acceptors ever promised and accepted.")
+        print("The volumes hold everything that the acceptors promised and accepted.")
     keepers = [one for one in live_client.holders(places, None, _count(nodes)) if one.is_keeper]
     for keeper in keepers:
-        print(f"The live run on {keeper.cluster} is ended first.")
+        print(f"The live run on {keeper.cluster} will be ended first.")
     if not force and not _agreed():
         print("Nothing was removed.")
         return
@@ -306,7 +316,9 @@ def _agreed() -> bool:
         if not isinstance(abort.__context__, EOFError):
             raise
         print()
-        raise LabError("nobody answered, so nothing was done; FORCE=1 does not ask") from abort
+        raise LabError(
+            "cancelled: the confirmation prompt got no answer; use FORCE=1 to skip it"
+        ) from abort
 
 
 @click.command()
@@ -314,7 +326,7 @@ def _agreed() -> bool:
 @NODES
 @JSON
 def status(world: str | None, nodes: str | None, *, as_json: bool) -> None:
-    """Show nodes, links and the faults in force."""
+    """Show nodes, links and active faults."""
     from orchestrator.admin.discovery import find
     from orchestrator.admin.status import read_status, show_status
     from orchestrator.console.narrator import make_console
@@ -332,13 +344,13 @@ def status(world: str | None, nodes: str | None, *, as_json: bool) -> None:
 @click.command()
 @REAL_WORLD
 @NODES
-@click.option("--instance", type=click.IntRange(min=1), help="Show this instance alone.")
-@last_option(3, "Show this many instances; 0 shows all.")
+@click.option("--instance", type=click.IntRange(min=1), help="Show only this instance.")
+@last_option(3, "Show this many of the latest instances; 0 shows all.")
 @JSON
 def state(
     world: str | None, nodes: str | None, instance: int | None, last: int, *, as_json: bool
 ) -> None:
-    """Show what each acceptor has on disk, beside its memory."""
+    """Show each acceptor's state, on disk and in memory."""
     from orchestrator.admin.discovery import find
     from orchestrator.admin.state import read_cluster, show_state
     from orchestrator.console.narrator import make_console
@@ -356,24 +368,26 @@ def state(
     print(typed(found.why))
     show_state(make_console(), read, shown)
     if instance is not None and not shown:
-        print(f"No node knows anything of instance {instance}.")
+        print(f"No node has any state for instance {instance}.")
     elif len(shown) < len(known) and instance is None:
-        print(f"{len(known)} instances are known; --last 0 shows all, --instance one.")
+        print(f"{len(known)} instances are known; --last 0 shows all, --instance N shows one.")
     elif not known:
-        print("No instance has begun: every disk is as it was made.")
+        print("No instance has started yet: every disk is still empty.")
 
 
 @click.command()
 @REAL_WORLD
 @NODES
-@last_option(20, "Begin with this much of what is there already.")
-@click.option("--follow/--no-follow", "on", default=True, help="Go on until Ctrl-C, the default.")
-@click.option("-v", "--verbose", "detail", count=True, help="Tell details, too; twice: everything.")
-@click.option("--json", "as_json", is_flag=True, help="Print the lines as they are.")
+@last_option(20, "Start with this many earlier events.")
+@click.option("--follow/--no-follow", "on", default=True, help="Run until Ctrl-C (the default).")
+@click.option(
+    "-v", "--verbose", "detail", count=True, help="Print more events; -vv prints all of them."
+)
+@click.option("--json", "as_json", is_flag=True, help="Print the events as JSON Lines.")
 def logs(
     world: str | None, nodes: str | None, last: int, detail: int, *, on: bool, as_json: bool
 ) -> None:
-    """Follow the nodes' lines, merged and in plain words."""
+    """Follow the merged log of all nodes, as readable sentences."""
     from orchestrator.admin.discovery import find
     from orchestrator.admin.logs import Printer, follow
     from orchestrator.console.narrator import make_console
@@ -387,7 +401,7 @@ def logs(
 
 @click.command("base-image")
 def base_image() -> None:
-    """Make the base image from Debian packages, without a registry."""
+    """Build the base image from Debian packages, without a registry."""
     from orchestrator.backends.docker.images import make_base_image
 
     with _Progress() as progress:
@@ -397,7 +411,10 @@ def base_image() -> None:
 @click.command()
 @NODES
 def compose(nodes: str | None) -> None:
-    """Write docker-compose.yml anew, or the file for another number of nodes."""
+    """Regenerate the Docker Compose file.
+
+    Writes docker-compose.yml for five nodes, and a file in state/compose/ for any other size.
+    """
     layout = Layout(int(nodes or DEFAULT_NODE_COUNT), names.ComposeSettings.from_environment())
     path = path_of(PROJECT, layout)
     text = document_of(layout, "." if path.parent == PROJECT else "../..")

@@ -19,36 +19,49 @@ def _complete_model(_context: Any, _parameter: Any, incomplete: str) -> list[str
 
 @click.command("explore")
 @click.argument("model", nargs=-1, shell_complete=_complete_model)
-@click.option("--nodes", type=int, help="How many nodes; each is acceptor and learner.")
-@click.option("--proposing", type=int, help="How many of them begin ballots.")
-@click.option("--values", type=int, help="How many values clients may wish for.")
-@click.option("--ballots", type=int, help="How many ballots may be begun in all.")
-@click.option("--crashes", type=int, help="How many kills and power losses in all.")
-@click.option("--disk-faults", type=int, help="How many faults of a disk in all.")
-@click.option("--recovered", type=int, help="How many nodes may come back without a vote.")
-@click.option("--acceptors", type=int, help="Of the model `messages`: up to 5.")
-@click.option("--variant", help="A broken protocol instead of the correct one.")
-@click.option("--whole-steps", is_flag=True, help="All effects of a step are one move.")
-@click.option("--reduce", "reduced", is_flag=True, help="Drop messages that can do nothing.")
-@click.option("--engine", type=click.Choice(["plain", "arrays"]), help="Default: arrays.")
+@click.option("--nodes", type=int, help="Number of nodes; each is an acceptor and a learner.")
+@click.option("--proposing", type=int, help="Number of nodes that also propose.")
+@click.option("--values", type=int, help="Number of values that clients may propose.")
+@click.option("--ballots", type=int, help="Maximum total number of ballots.")
+@click.option("--crashes", type=int, help="Maximum total number of kills and power losses.")
+@click.option("--disk-faults", type=int, help="Maximum total number of disk faults.")
+@click.option("--recovered", type=int, help="Maximum number of nodes that return as non-voting.")
+@click.option("--acceptors", type=int, help="Number of acceptors in the model `messages`, up to 5.")
+@click.option("--variant", help="Check this broken variant instead of correct Paxos.")
+@click.option("--whole-steps", is_flag=True, help="Treat all effects of a node's step as atomic.")
 @click.option(
-    "--limit", type=click.IntRange(min=1), help=f"States; then it stops. Default: {STATE_LIMIT:,}."
+    "--reduce",
+    "reduced",
+    is_flag=True,
+    help="Like --whole-steps, and drop messages that can no longer have an effect.",
+)
+@click.option(
+    "--engine",
+    type=click.Choice(["plain", "arrays"]),
+    help="Search in pure Python, or with numpy. Default: arrays.",
+)
+@click.option(
+    "--limit",
+    type=click.IntRange(min=1),
+    help=f"Stop after this many states. Default: {STATE_LIMIT:,}.",
 )
 @click.option(
     "--until",
     type=click.Choice(["nothing", "broken", "agreement"]),
-    help="Stop at the first level that shows it. Default: broken.",
+    help="Stop at the first depth with any violation (broken, the default), with two different "
+    "values chosen or learned (agreement), or never (nothing).",
 )
-@jobs_option("one without it")
+@jobs_option("1")
 @SCHEDULER
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object for each model.")
 def explore_command(**asked: Any) -> None:
-    """Visit every schedule of a bounded model; see docs/how-to/find-bugs.md.
+    """Model-check Paxos: try every interleaving within given bounds.
 
-    MODEL is tiny, crash (the default), pair, disk, again, duel, or messages.
-    Bounds that are given change it. With a variant and nothing else it is the
-    smallest one that shows its bug. Several models are searched at once with
-    --jobs or --scheduler, each by one process.
+    MODEL is tiny, crash (the default), pair, disk, again, duel or messages. The options override
+    its bounds. With --variant alone, the model is the smallest one that shows the variant's bug.
+    --jobs or --scheduler searches several models in parallel, one process per model.
+
+    See docs/how-to/find-bugs.md.
     """
     with Loading():
         from orchestrator.verification.explore import explore_asked  # noqa: PLC0415 - fast --help

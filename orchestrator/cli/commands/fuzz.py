@@ -10,13 +10,13 @@ from orchestrator.utils.errors import LabError
 
 
 @click.command("fuzz")
-@click.option("--seeds", metavar="A..B", help="Which seeds, or how many from a random one on.")
-@click.option("--nodes", type=click.Choice(["3", "4", "5", "7", "9"]), help="How many nodes.")
-@click.option("--variant", help="UNSAFE: fuzz this broken protocol instead.")
-@click.option("--time", "seconds", type=click.FloatRange(min=0), help="Stop after these seconds.")
-@jobs_option("one a core")
+@click.option("--seeds", metavar="A..B", help="A range of seeds, or a count from a random seed.")
+@click.option("--nodes", type=click.Choice(["3", "4", "5", "7", "9"]), help="Number of nodes.")
+@click.option("--variant", help="UNSAFE: fuzz this broken variant instead of correct Paxos.")
+@click.option("--time", "seconds", type=click.FloatRange(min=0), help="Time limit in seconds.")
+@jobs_option("one per core")
 @SCHEDULER
-@click.option("--recover", is_flag=True, help="Nodes lose disks, and come back without a vote.")
+@click.option("--recover", is_flag=True, help="Let nodes lose their disk and return as non-voting.")
 @JSON
 def fuzz_command(
     seeds: str | None,
@@ -29,10 +29,10 @@ def fuzz_command(
     recover: bool = False,
     scheduler: str | None = None,
 ) -> None:
-    """Run random clients and faults in virtual time, seed by seed, and judge each.
+    """Fuzz Paxos with random clients and faults in the simulator.
 
-    The first seed that breaks a rule, or does not decide in time, is reduced to
-    what its violation needs, and saved as a scenario that plays it again.
+    The first seed that violates a rule, or does not choose a value in time, is shrunk to the steps
+    that the failure needs and saved as a scenario that reproduces it.
     """
     from orchestrator.utils.paths import Places  # noqa: PLC0415
     from orchestrator.utils.system import core_count  # noqa: PLC0415
@@ -40,7 +40,7 @@ def fuzz_command(
     from orchestrator.verification.fuzz_batches import FuzzOrder  # noqa: PLC0415
 
     if seconds is not None and not math.isfinite(seconds):
-        raise LabError(f"--time is {seconds}, and must be a number of seconds")
+        raise LabError(f"--time must be a finite number of seconds, not {seconds}")
     first, count = seed_range(seeds, bounded=seconds is not None)
     node_counts = () if nodes is None else (int(nodes),)
     jobs = jobs or core_count()

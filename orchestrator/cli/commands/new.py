@@ -12,32 +12,35 @@ from orchestrator.utils.errors import LabError
 
 TEMPLATE: Final = Path(__file__).with_name("new_scenario.yml")
 _GUIDE: Final = (
-    "# Every field: docs/reference/scenario-format.md. Every event: docs/reference/log-format.md.\n"
+    "# Fields: docs/reference/scenario-format.md. Events: docs/reference/log-format.md.\n"
 )
 
 
 @click.command("new")
 @click.argument("name")
 def new_command(name: str) -> None:
-    """Write a scenario of your own to begin with.
+    """Create a scenario file from a template.
 
-    NAME.yaml has comments and runs as it is. NAME may be a path; no file is overwritten.
+    Writes NAME.yaml, which has comments and runs as it is. NAME may be a path. An existing file is
+    never overwritten.
     """
     path = Path(name if has_yaml_suffix(name) else f"{name}.yaml")
     if path.name.strip().startswith("."):
-        raise LabError(f"{name!r} is no name for a scenario; try `paxos-lab new my-story`")
+        raise LabError(f"{name!r} is not a valid scenario name; try `paxos-lab new my-story`")
     if not path.parent.is_dir():
-        raise LabError(f"there is no folder {path.parent}; make it, or give a name alone")
+        raise LabError(
+            f"the directory {path.parent} does not exist; create it, or give only a name"
+        )
     text = schema_comment(path) + _GUIDE + TEMPLATE.read_text(encoding="utf-8")
     try:
         path.touch(exist_ok=False)
     except FileExistsError as error:
-        raise LabError(f"{path} exists, and is left as it is; give another name") from error
+        raise LabError(f"{path} exists and was not changed; choose another name") from error
     try:
         path.write_text(text, encoding="utf-8")
     except OSError:
         path.unlink()
         raise
     run = f"{command('paxos-lab scenario')} {shlex.quote(str(path))}"
-    print(f"Wrote {path}. Run it in virtual time, or on real processes:")
+    print(f"Wrote {path}. Run it in the simulator, or on local processes:")
     print(f"  {run} --world sim\n  {run} --world local")

@@ -26,16 +26,16 @@ def _names(_context: Any, _parameter: Any, incomplete: str) -> list[str]:
 
 @click.command("runs")
 @click.argument("names", metavar="[RUN]...", nargs=-1, shell_complete=_names)
-@click.option("--remove", is_flag=True, help="Remove these runs, after asking.")
+@click.option("--remove", is_flag=True, help="Delete the named runs, after confirmation.")
 @click.option(
     "--keep",
     metavar="N",
     type=click.IntRange(min=0),
-    help="Remove all but the newest N, after asking.",
+    help="Delete all but the newest N runs, after confirmation.",
 )
 @FORCE
-@last_option(20, "List this many; 0 lists all.")
-@click.option("--json", "as_json", is_flag=True, help="Print JSON for a program: all of them.")
+@last_option(20, "List this many runs; 0 lists all.")
+@click.option("--json", "as_json", is_flag=True, help="Print JSON, ignoring --last.")
 def runs_command(
     names: tuple[str, ...],
     keep: int | None,
@@ -45,18 +45,18 @@ def runs_command(
     force: bool,
     as_json: bool,
 ) -> None:
-    """List runs, the newest first, or remove those that nobody needs.
+    """List recorded runs, newest first, or delete old ones.
 
-    Never touches what is no run, nor one that is being written.
+    It never deletes a run that is still being written, or anything that is not a run directory.
     """
     logs = Places.from_environment().logs
     found = kept_runs(logs)
     if remove and keep is not None:
-        raise LabError("--remove names runs and --keep counts them: give one of both")
+        raise LabError("--remove cannot be combined with --keep")
     if remove and not names:
         raise LabError("--remove needs the name of a run; `paxos-lab runs` lists them")
     if keep is not None and names:
-        raise LabError("--keep counts all runs, and takes no names")
+        raise LabError("--keep applies to all runs and takes no run names")
     chosen = _chosen(logs, found, names) if names else found
     if remove or keep is not None:
         _remove(logs, chosen if keep is None else chosen[keep:], force=force)
@@ -75,7 +75,9 @@ def _chosen(logs: Path, found: Sequence[KeptRun], names: Sequence[str]) -> list[
         if not path.exists():
             path = Path(name).resolve()
         if path.parent.resolve() != logs.resolve() or path.name not in by_name:
-            raise LabError(f"{name} is no run in {Places.shown(logs)}; `paxos-lab runs` lists them")
+            raise LabError(
+                f"{name} is not a run in {Places.shown(logs)}; `paxos-lab runs` lists them"
+            )
         chosen[path.name] = by_name[path.name]
     return list(chosen.values())
 
@@ -84,13 +86,11 @@ def _remove(logs: Path, old: Sequence[KeptRun], *, force: bool) -> None:
     finished = [one for one in old if one.verdict != UNFINISHED]
     for one in old:
         if one.verdict == UNFINISHED:
-            print(
-                f"{one.run} has no verdict: it is being written, or its lab was killed. It stays."
-            )
+            print(f"Kept {one.run}: it has no verdict, so it is still running or was killed.")
     if not finished:
         print("There is nothing to remove.")
         return
-    print(f"This removes for good {_counted(finished)}:")
+    print(f"This permanently removes {_counted(finished)}:")
     for one in finished[:_FEW]:
         print(f"  {one.run}")
     if len(finished) > _FEW:
@@ -105,7 +105,7 @@ def _remove(logs: Path, old: Sequence[KeptRun], *, force: bool) -> None:
 
 def _tell(logs: Path, found: Sequence[KeptRun], count: int) -> None:
     if not found:
-        print(typed(f"There are no runs in {Places.shown(logs)}; `make demo` makes six."))
+        print(typed(f"There are no runs in {Places.shown(logs)}; `make demo` records some."))
         return
     shown = found[:count]
     width = max(len(one.scenario) for one in shown)

@@ -13,11 +13,11 @@ from orchestrator.utils.startup import Loading
     type=click.Path(file_okay=False, path_type=Path),
     default=Path("site"),
     show_default=True,
-    help="The folder to be made.",
+    help="The directory to create.",
 )
-@click.option("--run", "runs", multiple=True, help="A run of logs/ that goes along; may repeat.")
+@click.option("--run", "runs", multiple=True, help="Include this run from logs/. Repeatable.")
 def site_command(out: Path, runs: tuple[str, ...]) -> None:
-    """Make the page a folder that any web server can publish."""
+    """Export the web UI as a static site."""
     with Loading():
         from orchestrator.utils.paths import Places  # noqa: PLC0415 - fast --help
         from orchestrator.web.static_site import make_site  # noqa: PLC0415
@@ -26,5 +26,5 @@ def site_command(out: Path, runs: tuple[str, ...]) -> None:
     click.echo(f"{made.folder}: {made.file_count} files, {made.byte_count / 1e6:.1f} MB.")
     click.echo(f"Sandbox: {made.sandbox['why']}")
     if made.core_byte_count:
-        click.echo(f"The core's archive has {made.core_byte_count / 1e3:.0f} kB.")
+        click.echo(f"The sandbox's Python archive is {made.core_byte_count / 1e3:.0f} kB.")
     click.echo(f"Try it: python3 -m http.server --directory {made.folder} 8000")

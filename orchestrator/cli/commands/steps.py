@@ -28,18 +28,18 @@ from paxos.scenario.verb import Role, Verb
 from paxos.scenario.verbs import VERBS
 
 _HOW: Final = {
-    "groups": "As n1,n2,n3 n4,n5.",
-    "lines": "As value_learned node=n2, or in YAML as in a file.",
+    "groups": "Example: n1,n2,n3 n4,n5.",
+    "lines": "Example: value_learned node=n2. YAML, as in a scenario file, also works.",
 }
 _HELP_HERE: Final = {
-    "instance": "In which instance; else the current one. To a wish, new begins the next.",
-    "background": "Go on without the answer; await tells it.",
+    "instance": "The instance; by default the current one. For a proposal, new starts the next.",
+    "background": "Do not wait for the reply; `await` prints it later.",
 }
 _FIELD: Final = re.compile(r"`\w+`|^'\w+'(?= is missing)")
 """How a reason names a field."""
 _EXIT_CODES: Final = (
-    "Exit codes: 0 done; 1 waited in vain, or a wish has failed; 2 not done; "
-    "3 what becomes of a wish is unknown. See docs/how-to/run-a-cluster.md."
+    "Exit codes: 0 done; 1 the wait timed out, or the proposal failed; 2 not done; "
+    "3 the outcome of the proposal is unknown.\n\nSee docs/how-to/run-a-cluster.md."
 )
 
 
@@ -85,7 +85,7 @@ def _choices(shape: Shape) -> list[str]:
 
 def _how(shape: Shape) -> str:
     among = _choices(shape)
-    return f"Of {', '.join(among)}." if among else _HOW.get(shape.kind, "")
+    return f"Choices: {', '.join(among)}." if among else _HOW.get(shape.kind, "")
 
 
 def _key(field: Field) -> str:
@@ -181,7 +181,9 @@ def _yaml(text: str) -> Any:
     try:
         return json.loads(json.dumps(YAML(typ="safe", pure=True).load(text), default=str))
     except (YAMLError, ValueError, TypeError) as error:
-        raise LabError(f"{text!r} is no YAML: write it as value_learned node=n2") from error
+        raise LabError(
+            f"{text!r} is not valid YAML; write an event pattern as value_learned node=n2"
+        ) from error
 
 
 def in_own_words(verb: Verb, refusal: str) -> str:
@@ -192,7 +194,7 @@ def in_own_words(verb: Verb, refusal: str) -> str:
     if path[0] not in {verb.name, *verb.stands_for, *words}:
         return refusal
     if reason.startswith("there is no field") and path[-1] in words:
-        reason = "it does not go with the other arguments; leave it out."
+        reason = "cannot be combined with the other arguments; leave it out."
     reason = _FIELD.sub(lambda named: words.get(named[0][1:-1], named[0]), reason)
     within = path[1:2] if path[0] == verb.name else path[:1]
     at = [words[name] for name in within if name in words]
@@ -212,7 +214,7 @@ def _order(
     except LabError as error:
         answer = {"sentence": str(error)}
     except KeyboardInterrupt:
-        raise KeyboardInterrupt("what was ordered is not taken back") from None
+        raise KeyboardInterrupt("the command is not undone") from None
     _finish(answer, as_json=as_json)
 
 
@@ -232,8 +234,10 @@ def _holder(places: Places, world: str | None, node_count: int | None) -> LiveCl
     """Of the live run that is meant; on containers that are up the first command begins one."""
     found = holders(places, world, node_count)
     if len(found) > 1:
-        told = " and on ".join(one.cluster for one in found)
-        raise LabError(f"live runs go on on {told}: say which with --world and --nodes, or end one")
+        clusters = " and on ".join(one.cluster for one in found)
+        raise LabError(
+            f"there are live runs on {clusters}; select one with --world and --nodes, or end one"
+        )
     if found:
         return found[0]
     from orchestrator.backends.selection import clusters_up  # noqa: PLC0415 - slow to load
@@ -242,7 +246,7 @@ def _holder(places: Places, world: str | None, node_count: int | None) -> LiveCl
     if not counts:
         raise LabError(
             f"no {'such ' if world or node_count else ''}cluster is up: "
-            "`make up WORLD=local` starts local processes, `make up` containers"
+            "start local processes with `make up WORLD=local`, or containers with `make up`"
         )
     count = DEFAULT_NODE_COUNT if DEFAULT_NODE_COUNT in counts else counts[0]
     return keep(places, KeeperPlan("docker", count))

@@ -18,7 +18,7 @@ def _complete(_context: Any, _parameter: Any, incomplete: str) -> list[str]:
 @click.command("variants")
 @click.argument("names", nargs=-1, shell_complete=_complete)
 @click.option("--docs", is_flag=True, help="Print docs/reference/variants.md instead.")
-@jobs_option("one without it")
+@jobs_option("1")
 @SCHEDULER
 @JSON
 def variants_command(
@@ -29,7 +29,12 @@ def variants_command(
     jobs: int | None = None,
     scheduler: str | None = None,
 ) -> None:
-    """Try every broken protocol (or NAMES): is it caught? See docs/reference/variants.md."""
+    """Check that the bug in each broken variant of Paxos is caught.
+
+    NAMES selects variants; the default is all of them.
+
+    See docs/reference/variants.md.
+    """
     with Loading():
         from orchestrator.verification.variant_docs import markdown  # noqa: PLC0415
         from orchestrator.verification.variants import run_variants  # noqa: PLC0415 - fast --help
@@ -43,7 +48,7 @@ def variants_command(
 @click.command("variant")
 @click.argument("name", shell_complete=_complete)
 def variant_command(name: str) -> None:
-    """Tell the story of one broken protocol, and play its shortest schedule."""
+    """Explain one broken variant and run its shortest counterexample."""
     with Loading():
         from orchestrator.verification.variants import run_variant  # noqa: PLC0415 - fast --help
 

@@ -52,16 +52,14 @@ def run_web(
 
     def tell(address: str, _desk: LiveController) -> None:
         # First of all, whole and on a row of its own: it is copied.
-        click.echo(f"The page is at {address}")
+        click.echo(f"The web UI is at {address}")
         keeper = relay.keeper()
-        leaves = (
-            "leaves the live run as it is" if keeper else "gives back whatever a live run has hurt"
-        )
+        leaves = "leaves the live run as it is" if keeper else "undoes the faults of any live run"
         for head, sentence in (
             ("Runs", _runs(places.logs)),
             ("Live", (keeper or desk).state()["why"]),
             ("Sandbox", str(sandbox_state()["why"])),
-            ("", f"Ctrl-C ends it, and {leaves}."),
+            ("", f"Ctrl-C stops the server and {leaves}."),
         ):
             click.echo(_row(head, sentence))
 
@@ -79,7 +77,7 @@ def _runs(logs: Path) -> str:
     count = len(list_runs(logs))
     shown = Places.shown(logs)
     if not count:
-        return typed(f"None in {shown} yet; `make demo` makes some.")
+        return typed(f"None in {shown} yet; `make demo` records some.")
     return f"{count} in {shown}." if count > 1 else f"One in {shown}."
 
 

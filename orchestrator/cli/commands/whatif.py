@@ -12,18 +12,21 @@ from orchestrator.utils.startup import Loading
 @click.command("whatif")
 @click.argument("run")
 @click.option(
-    "--at", required=True, metavar="EVENT", help="A line (n1/1/20), its number, chosen, or end."
+    "--at",
+    required=True,
+    metavar="EVENT",
+    help="Where to start: an event ID (n1/1/20), an event count, chosen, or end.",
 )
-@click.option("--instance", help="Its number or name, where it is not plain.")
-@click.option("--ballots", type=int, help="How many further ballots. Default: 2.")
-@click.option("--crashes", type=int, help="How many kills and power losses.")
-@click.option("--disk-faults", type=int, help="How many faults of a disk.")
-@click.option("--limit", type=click.IntRange(min=1), help="States; then it stops.")
-@click.option("--variant", help="The broken protocol that ran, where the log does not say so.")
+@click.option("--instance", help="Number or name of the instance, if there are several.")
+@click.option("--ballots", type=int, help="Maximum number of further ballots. Default: 2.")
+@click.option("--crashes", type=int, help="Maximum number of kills and power losses.")
+@click.option("--disk-faults", type=int, help="Maximum number of disk faults.")
+@click.option("--limit", type=click.IntRange(min=1), help="Stop after this many states.")
+@click.option("--variant", help="The broken variant that ran, if the log does not name it.")
 @click.option(
     "--save",
     type=click.Path(path_type=Path, dir_okay=False),
-    help="Write the run up to there and the way on as a scenario.",
+    help="Save the run up to EVENT, followed by the counterexample, as a scenario.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object.")
 def whatif_command(
@@ -35,11 +38,14 @@ def whatif_command(
     as_json: bool,
     **bounds: Any,
 ) -> None:
-    """Can a run still go wrong from one of its lines on? See docs/how-to/find-bugs.md.
+    """Model-check the possible continuations of a recorded run.
 
-    RUN is a run's name, its folder, or a .jsonl file.
+    RUN is the name of a run, its directory, or a .jsonl file.
 
-    Exit codes: 0 safe within the bounds, 1 it can go wrong or has, 3 unknown.
+    Exit codes: 0 safe within the bounds; 1 a violation is reachable or has already happened;
+    3 inconclusive.
+
+    See docs/how-to/find-bugs.md.
     """
     with Loading():
         from orchestrator.verification.whatif import run_whatif  # noqa: PLC0415 - fast --help

@@ -296,7 +296,7 @@ def test_help_says_what_every_command_does() -> None:
     text = context.get_help()
     assert "Exit codes: 0 safety held" in text
     assert max(len(row) for row in text.splitlines()) <= 80
-    assert "..." not in text.partition("Commands:")[2]
+    assert "..." not in text.split("Get started:")[1]
 
 
 def test_the_list_shows_scenarios_and_what_breaks_them(

@@ -100,7 +100,9 @@ def test_without_an_answer_nothing_is_done(
     with pytest.raises(SystemExit) as ended:
         main(["runs", "--keep", "0"])
     assert ended.value.code == 2
-    assert "nobody answered, so nothing was done; --force does not ask" in capsys.readouterr().err
+    assert (
+        "the confirmation prompt got no answer; use --force to skip it" in capsys.readouterr().err
+    )
     assert names(logs) == [LIVE, NEW, OLD]
 
 
@@ -117,11 +119,11 @@ def test_what_is_written_stays(logs: Path) -> None:
     ("words", "reason"),
     [
         (["--remove"], "needs the name of a run"),
-        (["--remove", "mine"], "mine is no run"),
-        (["--remove", "--force", ".."], ".. is no run"),
-        (["--remove", "--force", "20260101-120000-notes"], "is no run"),
-        (["--remove", "--keep", "1", OLD], "give one of both"),
-        (["--keep", "1", OLD], "takes no names"),
+        (["--remove", "mine"], "mine is not a run"),
+        (["--remove", "--force", ".."], ".. is not a run"),
+        (["--remove", "--force", "20260101-120000-notes"], "is not a run"),
+        (["--remove", "--keep", "1", OLD], "--remove cannot be combined with --keep"),
+        (["--keep", "1", OLD], "takes no run names"),
     ],
 )
 def test_a_wrong_call_removes_nothing(logs: Path, words: list[str], reason: str) -> None:

@@ -42,8 +42,9 @@ def up(tmp_path_factory):
 def test_every_verb_is_a_command_and_none_hides_another():
     """The help has them in a section of their own."""
     wanted = {*verbs.allowed(Place.FILE), *verbs.allowed(Place.LIVE)}
-    section = app.make_context("lab", [], resilient_parsing=True).get_help().split("By hand")[1]
-    listed = set(re.findall(r"^  (\S+)", section, flags=re.MULTILINE))
+    text = app.make_context("lab", [], resilient_parsing=True).get_help()
+    groups = "".join(part for part in text.split("\n\n") if part.startswith("Live cluster:"))
+    listed = set(re.findall(r"^  (\S+)", groups, flags=re.MULTILINE))
     assert listed == {name.replace("_", "-") for name in wanted}
     assert listed.isdisjoint(app.commands)
 
@@ -80,7 +81,10 @@ def test_words_become_the_step_of_a_file(words, content):
     ("words", "told"),
     [
         ("deliver prepare n1 n2", "deliver: --ballot is missing."),
-        ("deliver prepare n1 n2 --ballot 1.n1 --value a", "deliver --value: it does not go with"),
+        (
+            "deliver prepare n1 n2 --ballot 1.n1 --value a",
+            "deliver --value: cannot be combined with",
+        ),
         ("propose value a", "propose AT: 'value' is none of n1"),
         ("power_loss n1 n9", "power-loss: 'n9' is none of n1"),
         ("hold x --to n1,n9", "hold --to: 'n9' is none of n1"),
@@ -261,7 +265,7 @@ def test_a_killed_keeper_takes_its_nodes_and_its_note_is_not_believed(terminal):
 def test_a_taken_port_is_named_and_nothing_begins(terminal):
     """No disk is made either."""
     with socket.create_server(("127.0.0.1", terminal.port_base + 2)):
-        assert f"{terminal.port_base + 2} is taken" in terminal.done(UP, 2)
+        assert f"{terminal.port_base + 2} is in use" in terminal.done(UP, 2)
     assert [path.name for path in terminal.home.rglob("*") if path.is_file()] == ["lab.lock"]
 
 
@@ -275,14 +279,16 @@ def test_recover_brings_a_node_back_and_clean_ends_all(terminal):
     shutil.rmtree(disks / "n3")
     assert "n3 is back" in terminal.done("recover n3")
     assert "is chosen" in terminal.done("propose n3 apple")
-    assert "is ended first" in terminal.done("clean --force")
+    assert "will be ended first" in terminal.done("clean --force")
     assert (holders(Places(terminal.home)), disks.exists()) == ([], False)
 
 
 def test_a_wrong_path_is_told_as_what_it_is(terminal):
     """A skeleton's folder for its command, and a file in a folder that is not there."""
     assert "is a folder" in terminal.done(f"try '{terminal.home}'", 2)
-    assert "make its folder" in terminal.done(f"try a.py --junit '{terminal.home}/no/a.xml'", 2)
+    assert "create its directory" in terminal.done(
+        f"try a.py --junit '{terminal.home}/no/a.xml'", 2
+    )
 
 
 def test_clean_ignores_a_file_that_the_daemon_has_already_removed(tmp_path: Path) -> None:

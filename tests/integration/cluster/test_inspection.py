@@ -129,7 +129,7 @@ def test_clean_without_an_answer_names_the_setting_that_does_not_ask(
     monkeypatch.setenv(HOME_VARIABLE, str(tmp_path))
     monkeypatch.setenv("DOCKER_HOST", "unix:///nowhere/docker.sock")
     monkeypatch.setattr("sys.stdin", io.StringIO())
-    with pytest.raises(LabError, match="nobody answered, so nothing was done; FORCE=1"):
+    with pytest.raises(LabError, match="the confirmation prompt got no answer; use FORCE=1"):
         app.main(["clean"], standalone_mode=False)
     assert (tmp_path / "state" / "local" / "5").is_dir()
 

@@ -87,7 +87,7 @@ def test_a_majority_plays_and_the_other_is_named_and_recovered(lab, disks, tmp_p
     assert "n1" in lab("logs", "--no-follow")
     said = lab("recover", "n3")
     assert "never votes again" in said
-    assert "can take no more failure." in said
+    assert "tolerates no more failures." in said
     assert ("n3/aside-1" if old else "Nothing was left") in said
     assert _segments(disks / "n3" / "aside-1") == old
     assert "n3 never votes" in lab("scenario", "sizes", "-q")
@@ -101,7 +101,7 @@ def test_a_majority_plays_and_the_other_is_named_and_recovered(lab, disks, tmp_p
 def test_a_format_that_was_not_finished_is_finished(lab, disks):
     """No vote is given up for it."""
     (disks / "n3" / segment_name(1)).rename(disks / "n3" / PREPARED)
-    assert "finishes the format" in lab("status")
+    assert "finishes formatting it" in lab("status")
     assert "was never used" in lab("recover", "n3", code=2)
     assert "stays out" not in lab("scenario", "sizes", "-q")
 
@@ -112,7 +112,7 @@ def test_fewer_voters_than_a_quorum_is_said_and_nothing_is_waited_for(lab, disks
     lab("recover", "n3")
     _flip(disks / "n2")
     said = lab("status")
-    assert "fewer voters than a quorum" in said
+    assert "so no new value can be chosen" in said
     assert "make recover" not in said
     assert "needs n2, which stays out, and the vote of n3" in lab("scenario", "sizes", code=2)
     assert "cannot recover n2" in lab("recover", "n2", code=2)

@@ -238,7 +238,7 @@ class TestPlaces:
         """A read-only checkout, say."""
         error = OSError(errno.EROFS, os.strerror(errno.EROFS))
         told = locks.refusal(tmp_path, tmp_path / "state", error)
-        assert re.search(f"Read-only file system. {HOME_VARIABLE}=FOLDER lets", told)
+        assert re.search(f"Read-only file system. {HOME_VARIABLE}=FOLDER to store", told)
 
     def test_a_run_is_kept_where_no_open_folder_can_be_renamed(
         self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch

@@ -545,13 +545,13 @@ class TestCommand:
             assert site.live()["members"] == [f"n{number}" for number in range(1, 8)]
             assert process.stdout is not None
             # All is told before it is ended: an interrupt may come at any time.
-            rows = list(until("Ctrl-C ends it", process.stdout))
+            rows = list(until("Ctrl-C stops the server", process.stdout))
             process.send_signal(signal.SIGINT)
             _, complaint = process.communicate(timeout=240)
         printed = "\n".join(rows)
         assert (process.returncode, complaint) == (0, "")
         assert max(map(len, rows)) <= 80
-        assert len(f"The page is at http://127.0.0.1:65535/#token={site.token}") <= 80
+        assert len(f"The web UI is at http://127.0.0.1:65535/#token={site.token}") <= 80
         heads = [row.split()[0] for row in rows if not row.startswith(" ")]
         assert heads == ["Runs", "Live", "Sandbox"]
         assert "starts 7 local processes" in printed

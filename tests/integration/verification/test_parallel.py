@@ -189,8 +189,11 @@ def test_an_address_without_a_scheduler_is_told(lab, monkeypatch):
 
 def test_a_wrong_call_is_told(lab, address, monkeypatch):
     """No address, two places for the work, and no Dask."""
-    assert "is no address" in lab("fuzz --scheduler ''").output
-    assert "leave it out" in lab(f"variants --jobs 2 --scheduler {address}").output
+    assert "is not an address" in lab("fuzz --scheduler ''").output
+    assert (
+        "cannot be combined with --scheduler"
+        in lab(f"variants --jobs 2 --scheduler {address}").output
+    )
     monkeypatch.delitem(sys.modules, dask.__name__)
     monkeypatch.setitem(sys.modules, "distributed", None)
     assert "paxos-lab[dask]" in str(lab(f"fuzz --scheduler {address}").exception)

@@ -75,7 +75,7 @@ def test_a_context_that_is_not_there_is_named(monkeypatch: pytest.MonkeyPatch) -
     """With what lists those that are."""
     monkeypatch.setenv("DOCKER_CONTEXT", "gone")
     assert not engine_answers()
-    with pytest.raises(LabError, match="context 'gone' is not there: `docker context ls`"):
+    with pytest.raises(LabError, match="context 'gone' does not exist: `docker context ls`"):
         connect()
 
 

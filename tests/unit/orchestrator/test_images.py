@@ -42,7 +42,7 @@ def tree(tmp_path: Path) -> Path:
         ),
         ('exec: "docker-credential-desktop": not found in $PATH', r"config\.json"),
         ("tls: failed to verify certificate: x509: unknown authority", "trust the certificate"),
-        ("Error response from daemon: no such host", "What helps: "),
+        ("Error response from daemon: no such host", "To fix it: "),
     ],
 )
 def test_a_pull_that_fails_is_told_in_its_own_words(
@@ -121,7 +121,7 @@ def test_a_build_without_a_network_gets_its_wheels_from_here(
     monkeypatch.setattr(sys, "executable", "python")
     told: list[str] = []
     images.build_images(tree, told.append)
-    assert "the build could not fetch its packages, so the lab does" in told
+    assert "the build could not fetch its packages; fetching them on the host" in told
     kinds = [call.split()[1] for call in programs.calls]
     assert kinds.count("build") == 2
     images.build_images(tree, told.append)

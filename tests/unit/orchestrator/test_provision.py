@@ -183,7 +183,7 @@ def test_limits_that_the_engine_lacks_are_left_out(
         ),
         ("invalid pool request: Pool overlaps", "; choose other addresses: set PAXOS_LAB_SUBNET"),
         ("client version 1.38 is too old. Minimum supported API version is 1.44", "; this Compose"),
-        ("something that nobody has seen", "ended with code 1:"),
+        ("something that nobody has seen", "exited with code 1:"),
     ],
 )
 @pytest.mark.usefixtures("engine")
@@ -202,7 +202,7 @@ def test_a_compose_that_is_too_old_is_told_so(
 ) -> None:
     """Before it says that it can't read the file."""
     add_compose(programs, "exit 1", "1.25.0")
-    assert "version 1.25.0, and 1.29 is the first" in refusal(tmp_path)
+    assert "version 1.25.0, but 1.29 or newer is needed" in refusal(tmp_path)
     assert engine.changes == []
 
 
@@ -341,12 +341,12 @@ def test_a_scenario_for_several_sizes_is_played_on_those_that_are_there(
         engine.add("containers", f"{NAME}_{name}", labels(), "exited")
     chosen = choose_world("docker", sizes, [])
     assert chosen.counts == [3]
-    assert "Left out: sizes with 5, 7, 9 nodes" in chosen.left_out
+    assert "Skipped: sizes with 5, 7, 9 nodes" in chosen.left_out
     monkeypatch.setattr(Session, "play", lambda *_: None)
     for world in ("docker", None):
         engine.things["containers"][f"{NAME}_n1"]["State"] = "running"
         run_scenarios(["sizes"], world, [], None, 0, None, as_json=False)
-        assert "Left out: sizes with 5, 7, 9 nodes" in capsys.readouterr().out
+        assert "Skipped: sizes with 5, 7, 9 nodes" in capsys.readouterr().out
     # Where there is none at all, the cluster itself says what is missing.
     assert choose_world("docker", basic, []).counts == []
     assert choose_world("docker", sizes, [5]).counts == [5]

@@ -383,5 +383,5 @@ def test_a_file_that_is_missing_or_no_text_is_refused_in_a_sentence(tmp_path: Pa
     with pytest.raises(LabError, match="cannot be read"):
         read_scenario(tmp_path / "none.yaml")
     (tmp_path / "binary.yaml").write_bytes(b"\xff\xfe\x00")
-    with pytest.raises(LabError, match=r"binary\.yaml:1: this is no UTF-8 text"):
+    with pytest.raises(LabError, match=r"binary\.yaml:1: not valid UTF-8"):
         read_scenario(tmp_path / "binary.yaml")

@@ -1,0 +1,115 @@
+"""Generator of ``docs/reference/cli.md``, which ``make cli-docs`` runs."""
+
+import inspect
+import re
+from collections.abc import Collection, Iterator
+from typing import Final
+
+import click
+
+from orchestrator.cli.main import _Commands, _verbs, app
+
+_INTRODUCTION: Final = """\
+# Command line
+
+This page lists every `paxos-lab` command and all [exit codes](#exit-codes). `make cli-docs` \
+generates it from the help texts; do not edit it.
+
+In a clone, `. .venv/bin/activate` puts `paxos-lab` on your path, and `make help` lists \
+shortcuts. Every command takes `-h` or `--help`, and `paxos-lab --version` prints the version.
+
+The commands under "Live cluster" are the steps of a [scenario](scenario-format.md), applied to a \
+[running cluster](../how-to/run-a-cluster.md). All of them also take these options:
+"""
+
+_EXIT_CODES: Final = """\
+## Exit codes
+
+| Command | 0 | 1 | 3 |
+|---|---|---|---|
+| `demo`, `scenario`, `scenarios`, `check` | Safety held and every expectation was met | \
+A rule was violated, an expectation was not met, or a node's log does not match the protocol | \
+The log cannot show whether safety held |
+| `broken` | Each scenario violated the expected rule first | At least one did not | |
+| `explore` | Every property holds, and everything that must be reachable was reached | \
+A property is violated, or something that must be reachable is not | \
+The search stopped early and found no violation |
+| `whatif` | Safe within the bounds | A violation is reachable or has already happened | \
+Inconclusive |
+| `fuzz` | No seed failed | A seed failed | No seed chose a value, so nothing was shown |
+| `variants`, `variant` | Each bug was caught, and correct Paxos was not flagged | Otherwise | |
+| `try` | Every part that could be checked passed | A part failed | \
+Time ran out, or a required part was not checked |
+| `down` | The cluster has stopped, also if the verdict is unknown | \
+A rule was violated, or a fault could not be undone | |
+| Live cluster commands | Done. For a proposal: a value was chosen, possibly another client's | \
+The wait timed out, or the proposal failed for good | \
+The proposal got no answer, and its value may still be chosen |
+
+When `explore` searches several models, it returns the worst code: 1 before 3 before 0.
+
+| Code | Meaning for every command |
+|---|---|
+| 2 | Usage or environment error, explained on standard error. Also: a live cluster command was \
+refused, the program under `try` did not start or exited, or paxos-lab itself crashed |
+| 130 | Interrupted with Ctrl-C |
+| 141 | Standard output was closed, as by `head` |
+
+`make` turns every non-zero code into 2, and prints the original code in its error message. The \
+node process has [its own exit codes](settings.md).
+"""
+
+_STEP_OPTIONS: Final = ("world", "nodes", "as_json")
+
+
+def markdown() -> str:
+    """Return the text of the page."""
+    assert isinstance(app, _Commands), "the root command knows the groups"
+    root = click.Context(app, info_name="paxos-lab")
+    step = _load(root, "propose", _verbs()["propose"])
+    own = {option.name for option in step.command.params}.difference(_STEP_OPTIONS)
+    blocks = [_INTRODUCTION, _option_table(step, own)]
+    for title, commands in app.sections(root).items():
+        blocks.append(f"## {title}")
+        for name, command in commands.items():
+            context = _load(root, name, command)
+            arguments = context.command.collect_usage_pieces(context)[1:]
+            blocks.append(f"### `{' '.join([name, *arguments])}`")
+            blocks.extend(_paragraphs(context.command.help or ""))
+            blocks.append(_option_table(context, _STEP_OPTIONS if name in _verbs() else ()))
+    blocks.append(_EXIT_CODES)
+    return "\n\n".join(block.strip() for block in blocks if block) + "\n"
+
+
+def _load(root: click.Context, name: str, command: click.Command) -> click.Context:
+    """Return a context for the command. A lazy command exposes its parameters only there."""
+    return command.make_context(name, [], parent=root, resilient_parsing=True)
+
+
+def _paragraphs(help_text: str) -> Iterator[str]:
+    """Convert a help text to Markdown, without its exit codes, which have their own section."""
+    for paragraph in inspect.cleandoc(help_text).split("\n\n"):
+        text = paragraph.removeprefix("\b\n")
+        if text.startswith("Exit codes"):
+            continue
+        yield _inline(text) if text == paragraph else f"```text\n{text}\n```"
+
+
+def _option_table(context: click.Context, omitted: Collection[str | None]) -> str:
+    rows = []
+    for option in context.command.params:
+        record = option.get_help_record(context)
+        if isinstance(option, click.Option) and record and option.name not in omitted:
+            variable = f" Environment variable: `{option.envvar}`." if option.envvar else ""
+            cells = f"`{record[0]}`", _inline(record[1]) + variable
+            rows.append("| " + " | ".join(cell.replace("|", "\\|") for cell in cells) + " |")
+    return "\n".join(["| Option | Meaning |", "|---|---|", *rows]) if rows else ""
+
+
+def _inline(text: str) -> str:
+    """Join the lines of a paragraph, and turn the paths of docs pages into links."""
+    return re.sub(r"docs/([\w/-]+\.md)", r"[\1](../\1)", " ".join(text.split()))
+
+
+if __name__ == "__main__":
+    print(markdown(), end="")

@@ -1,0 +1,69 @@
+"""The command groups of ``paxos-lab --help``, and the generated CLI reference."""
+
+import re
+
+import click
+import pytest
+from click.testing import CliRunner
+
+from orchestrator.cli._reference import markdown
+from orchestrator.cli.main import app
+from tests.support.paths import ROOT
+
+
+def help_text():
+    """Return the output of ``paxos-lab --help``."""
+    return CliRunner().invoke(app, ["--help"], prog_name="paxos-lab").output
+
+
+def listed_commands():
+    """Return the command names of ``--help``, in order."""
+    groups = help_text().partition("Get started:")[2].partition("Exit codes:")[0]
+    return re.findall(r"^  (\S+)", groups, re.MULTILINE)
+
+
+def test_every_command_is_in_exactly_one_group():
+    """A new command must be added to ``_GROUPS`` in orchestrator/cli/main.py."""
+    assert "Other commands" not in help_text()
+    assert sorted(listed_commands()) == sorted(app.list_commands(click.Context(app)))
+
+
+def test_command_without_a_group_is_listed_last(monkeypatch):
+    """A program that adds a command to ``app`` still sees it in the help."""
+    monkeypatch.setitem(app.commands, "mine", click.Command("mine", help="Do my thing."))
+    assert "Other commands:\n  mine  Do my thing." in help_text()
+    assert listed_commands()[-1] == "mine"
+
+
+def test_help_starts_with_the_purpose_and_the_first_four_commands():
+    """A newcomer finds both on the first screen."""
+    assert "Paxos consensus" in help_text().splitlines()[2]
+    assert listed_commands()[:4] == ["demo", "web", "up", "scenario"]
+
+
+@pytest.mark.parametrize("columns", [80, 200])
+def test_every_help_text_fits_80_columns(columns, monkeypatch):
+    """A wide terminal does not make it wider."""
+    monkeypatch.setenv("COLUMNS", str(columns))
+    root = app.make_context("paxos-lab", [], resilient_parsing=True)
+    contexts = [
+        app.get_command(root, name).make_context(name, [], parent=root, resilient_parsing=True)
+        for name in app.list_commands(root)
+    ]
+    rows = [row for context in (root, *contexts) for row in context.get_help().splitlines()]
+    assert [row for row in rows if len(row) > 80] == []
+
+
+def test_cli_reference_is_up_to_date():
+    """Run ``make cli-docs`` if this fails."""
+    assert (ROOT / "docs/reference/cli.md").read_text(encoding="utf-8") == markdown()
+
+
+def test_cli_reference_has_every_command_with_its_arguments_and_options():
+    """This includes the commands that are loaded lazily."""
+    text = markdown()
+    assert re.findall(r"^### `([a-z-]+)", text, re.MULTILINE) == listed_commands()
+    propose = text.partition("### `propose AT VALUE`")[2].partition("###")[0]
+    assert "| `--timeout-ms N` |" in propose
+    assert "--json" not in propose
+    assert "| `--world [docker\\|local\\|sim]` |" in text
