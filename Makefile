@@ -35,11 +35,11 @@ disk_faults := $(if $(filter-out 0,$(DISK_FAULTS)),--disk-faults)
 demo: setup ## Show Paxos at work in a few short scenarios
 	@$(LAB) demo $(nodes)
 
-scenario-%: setup ## Run one scenario (WORLD=docker|local|sim, SEED= for sim)
+scenario-%: setup ## Run one scenario (WORLD=docker|local|sim SEED=)
 	@$(LAB) scenario '$*' $(world) $(nodes) $(variant) $(seed)
 
 .PHONY: scenarios
-scenarios: setup ## Run all scenarios (WORLD=docker|local|sim, SEED= for sim)
+scenarios: setup ## Run all scenarios (WORLD=docker|local|sim SEED=)
 	@$(LAB) scenarios $(world) $(nodes) $(seed)
 
 .PHONY: web
@@ -85,7 +85,7 @@ down: setup ## Stop the cluster and check the live run; keeps the disks
 	@$(LAB) down $(real_world) $(nodes)
 
 .PHONY: recover
-recover: setup ## Bring back a node that lost its disk, non-voting (NODE=n3)
+recover: setup ## Bring back a node that lost its disk (NODE=n3)
 	@$(LAB) recover $(if $(NODE),'$(NODE)') $(world) $(nodes)
 
 .PHONY: clean
@@ -170,7 +170,7 @@ page-types: ## Check the web UI's code and types (needs npm)
 	@cd web && npm run --silent check
 
 .PHONY: examples
-examples: ## Install the JavaScript examples' dependencies (needs npm)
+examples: ## Install the examples' npm dependencies
 	@cd examples && npm ci --no-audit --no-fund --ignore-scripts --loglevel=error
 
 .PHONY: imports
