@@ -1,4 +1,4 @@
-"""A Paxos node: one process that is proposer, acceptor and learner, with gRPC and a disk."""
+"""A Paxos node: one process that acts as proposer, acceptor and learner over gRPC."""
 
 from paxos import _compat
 

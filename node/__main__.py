@@ -1,6 +1,6 @@
 """The node's command line: ``python -m node serve | format | format-all | read | …``."""
 
-# ruff: noqa: T201 - a command line speaks by print.
+# ruff: noqa: T201 - a command-line tool prints its output.
 import asyncio
 import gc
 import json
@@ -48,13 +48,13 @@ docs/reference/settings.md lists the settings and the exit codes.
 """
 
 SWITCH_INTERVAL_S: Final = 0.0005
-"""How long the loop's thread keeps the interpreter's lock while another waits for it."""
+"""How long a thread keeps the GIL while another thread waits for it."""
 COLLECTION_THRESHOLD_COUNT: Final = 20_000
-"""After how many new objects cycles are looked for. Steps make many objects, and no cycles."""
+"""Allocations between garbage collections. Protocol steps create many objects but no cycles."""
 
 
 def main(arguments: list[str]) -> int:
-    """Carry out one command; returns the exit code."""
+    """Run one command and return its exit code."""
     try:
         return _command(arguments)
     except BadConfiguration as error:
@@ -63,7 +63,7 @@ def main(arguments: list[str]) -> int:
     except StorageError as error:
         print(f"error: {advised(error)}", file=sys.stderr)
         return EXIT_STATE_REFUSED
-    except Exception as error:  # The root of the process.
+    except Exception as error:  # Top-level handler of the process.
         traceback.print_exception(error)
         return EXIT_BUG
 
@@ -92,15 +92,15 @@ def _command(arguments: list[str]) -> int:
 
 
 def _serve(arguments: list[str]) -> int:
-    from node.serve import serve  # noqa: PLC0415 - gRPC is slow to load, and a survey waited for
+    from node.serve import serve  # noqa: PLC0415 - slow gRPC import; only serve needs it
 
     config = read_config(arguments, os.environ)
     played = unsafe.played_by(config)
     config = config.with_core(played.settings)
-    # What libraries have to say goes to standard error; standard output is the log.
+    # Libraries log to standard error, because standard output carries the event log.
     logging.basicConfig(level=logging.WARNING, stream=sys.stderr)
-    # gRPC wakes the loop from a thread of its own, which must get the
-    # interpreter's lock first: 5 ms, the default, is as long as a decision.
+    # gRPC wakes the event loop from its own thread, which must first acquire the GIL.
+    # The default switch interval, 5 ms, is as long as a whole decision.
     sys.setswitchinterval(SWITCH_INTERVAL_S)
     gc.freeze()
     gc.set_threshold(COLLECTION_THRESHOLD_COUNT)

@@ -1,9 +1,8 @@
-"""The border between the wire and the core.
+"""Conversion and validation between protobuf messages and the protocol core's types.
 
-What comes in is either a message that a correct peer could have sent, in the
-core's own types, or a :class:`WireError` whose text says what is wrong with
-it; the core never meets anything else. What goes out is never checked: it
-comes from the core.
+An incoming message either becomes a core message that a correct peer could have
+sent, or raises :class:`WireError`, so the core never sees invalid input. Outgoing
+messages come from the core and are not validated.
 """
 
 from bisect import bisect_right
@@ -18,16 +17,16 @@ from node.wire import paxos_pb2 as wire
 from paxos import protocol
 
 VALUE_LIMIT_BYTES: Final = 64 * 1024
-"""The longest value. Part of the wire contract: all nodes must agree on it."""
+"""Maximum size of a value. It is part of the gRPC contract, so all nodes must share it."""
 
 IDENTITY_KEY: Final = "paxos-identity"
-"""The metadata in which a node names its cluster to a peer."""
+"""The gRPC metadata key under which a node sends its cluster identity to a peer."""
 
 NUMBER_LIMIT: Final = 2**53 - 1
-"""The highest instance, round or line: those who read the log may count in doubles."""
+"""Maximum instance, round or event number. Log readers may parse numbers as doubles."""
 
 SKIP_LIMIT_COUNT: Final = 1000
-"""How many ranges a ``Status`` may ask to leave out."""
+"""Maximum number of ranges in the ``skip`` field of a ``Status`` request."""
 
 _OUTCOMES: Final = {
     protocol.Outcome.CHOSEN: wire.ProposeReply.CHOSEN,
@@ -37,16 +36,16 @@ _OUTCOMES: Final = {
 
 
 def may_be_one_cluster(identity: str, other: str) -> bool:
-    """Whether two identities agree. A program from before identities names none, and is let in."""
+    """Return whether two identities match. An empty one, from an older program, matches any."""
     return identity == other or not identity or not other
 
 
 class WireError(Exception):
-    """A message that no correct peer sends; the text says why.
+    """A message that no correct peer would send. The error text gives the reason.
 
     Attributes:
-        rule: a short name of the rule that is broken. There are few of them,
-            whatever a stranger sends: refusals are counted by it.
+        rule: short name of the failed validation. Rejections are counted under this
+            name, so it comes from a small fixed set and never from the request.
     """
 
     def __init__(self, rule: str, sentence: str) -> None:
@@ -56,7 +55,7 @@ class WireError(Exception):
 
 @dataclass(frozen=True, slots=True)
 class Asked:
-    """A request of the protocol, with its sender and the line that sent it."""
+    """A Prepare, Accept or Learn request, with its sender and the ID of its send event."""
 
     source: protocol.NodeId
     message: protocol.Message
@@ -65,7 +64,7 @@ class Asked:
 
 @dataclass(frozen=True, slots=True)
 class ProposeCall:
-    """A client's ``Propose``."""
+    """A client's ``Propose`` request."""
 
     instance: int
     value: str
@@ -78,11 +77,11 @@ class Question:
     """A ``Status`` request.
 
     Attributes:
-        source: who asks; 0 is a client.
-        instance: what about; 0 is every instance.
-        after: only instances above this one.
-        skip: ranges that need not be answered, in order and apart.
-        cause: the line that sent it.
+        source: the requesting node, or 0 for a client.
+        instance: the requested instance, or 0 for all instances.
+        after: report only instances above this one.
+        skip: sorted, disjoint ranges of instances to omit from the reply.
+        cause: ID of the request's send event.
     """
 
     source: protocol.NodeId
@@ -92,7 +91,7 @@ class Question:
     cause: LineName | None
 
     def wants(self, instance: int) -> bool:
-        """Whether an instance should be in the answer."""
+        """Return whether an instance belongs in the reply."""
         if instance <= self.after or self.instance not in (0, instance):
             return False
         # The last range that begins at or before the instance.
@@ -102,26 +101,26 @@ class Question:
 
 @dataclass(frozen=True, slots=True)
 class Answered:
-    """A message that came in a reply, and the line that sent it."""
+    """A message received in a reply, with the ID of its send event."""
 
     message: protocol.Message
     cause: LineName | None
 
 
 class Codec:
-    """Reads and writes messages as one node of one cluster sees them."""
+    """Message encoder and decoder for one node of a cluster."""
 
     def __init__(self, node_id: protocol.NodeId, members: tuple[protocol.NodeId, ...]) -> None:
         self._node_id = node_id
         self._members = members
 
-    # --- requests that come in ------------------------------------------------
+    # --- incoming requests ----------------------------------------------------
 
     def asked(self, request: wire.PrepareRequest | wire.AcceptRequest | wire.LearnRequest) -> Asked:
-        """Read a request of the protocol.
+        """Decode a Prepare, Accept or Learn request.
 
         Raises:
-            WireError: it is none that a correct peer sends.
+            WireError: the request is invalid.
         """
         instance = _instance(request.instance)
         source = self._source(request.source)
@@ -140,18 +139,18 @@ class Codec:
     def wish(
         self, request: wire.ProposeRequest, default_timeout_ms: int, most_ms: int
     ) -> ProposeCall:
-        """Read a client's wish.
+        """Decode a ``Propose`` request.
 
         Args:
-            default_timeout_ms: for a client that names no timeout.
-            most_ms: the longest timeout that is allowed.
+            default_timeout_ms: used if the request sets no timeout.
+            most_ms: maximum allowed timeout.
 
         Raises:
-            WireError: it can't be carried out.
+            WireError: the request is invalid.
         """
         timeout_ms, cause = request.timeout_ms or default_timeout_ms, _line(request, 0)
         if request.HasField("passed_by"):
-            # A peer does not know this node's limit, and will pass the wish again.
+            # Clamp, because a peer does not know this limit and would resend a rejected proposal.
             timeout_ms = min(timeout_ms, most_ms)
             cause = _line(request.passed_by, self._source(request.passed_by.source))
         elif request.timeout_ms > most_ms:
@@ -162,10 +161,10 @@ class Codec:
         return ProposeCall(_instance(request.instance), _value(request.value), timeout_ms, cause)
 
     def question(self, request: wire.StatusRequest) -> Question:
-        """Read a ``Status`` request.
+        """Decode a ``Status`` request.
 
         Raises:
-            WireError: it is malformed.
+            WireError: the request is invalid.
         """
         source = request.source
         if source and (source not in self._members or source == self._node_id):
@@ -194,11 +193,11 @@ class Codec:
         cause = _line(request, source) if source else None
         return Question(source, request.instance, request.after, skip, cause)
 
-    # --- replies that go out --------------------------------------------------
+    # --- outgoing replies -----------------------------------------------------
 
     @staticmethod
     def prepare_reply(message: protocol.Message, line: LineName) -> wire.PrepareReply:
-        """What answers a ``Prepare``."""
+        """Encode a Promise or Nack as the reply to ``Prepare``."""
         match message:
             case protocol.Promise():
                 promise = wire.Promise(
@@ -213,7 +212,7 @@ class Codec:
 
     @staticmethod
     def accept_reply(message: protocol.Message, line: LineName) -> wire.AcceptReply:
-        """What answers an ``Accept``."""
+        """Encode an Accepted or Nack as the reply to ``Accept``."""
         match message:
             case protocol.Accepted(_, ballot, value):
                 accepted = wire.Accepted(ballot=_ballot_out(ballot), value=value.encode())
@@ -225,13 +224,13 @@ class Codec:
 
     @staticmethod
     def learn_reply(message: protocol.Message, line: LineName) -> wire.LearnReply:
-        """What answers a ``Learn``."""
+        """Encode the acknowledgement of a ``Learn``."""
         assert isinstance(message, protocol.Learned), f"{message} answers no Learn"
         return wire.LearnReply(line=_line_out(line))
 
     @staticmethod
     def learned_status(message: protocol.Message, line: LineName) -> wire.InstanceStatus:
-        """What answers a node's ``Status`` about one instance."""
+        """Encode one instance's learned value for a ``Status`` reply to a peer."""
         assert isinstance(message, protocol.Learn), f"{message} answers no Status"
         return wire.InstanceStatus(
             instance=message.instance,
@@ -241,7 +240,7 @@ class Codec:
 
     @staticmethod
     def memory_status(instance: protocol.Instance) -> wire.InstanceStatus:
-        """What answers a client's ``Status`` about one instance: all that memory holds."""
+        """Encode one instance's in-memory state for a ``Status`` reply to a client."""
         known = instance.learner.learned
         return wire.InstanceStatus(
             instance=instance.config.instance,
@@ -252,7 +251,7 @@ class Codec:
 
     @staticmethod
     def propose_reply(answer: protocol.Answer) -> wire.ProposeReply:
-        """What answers a client's ``Propose``."""
+        """Encode the outcome of a client's ``Propose``."""
         chosen = answer.learned
         if chosen is None:
             return wire.ProposeReply(outcome=_OUTCOMES[answer.outcome], reason=answer.reason)
@@ -264,12 +263,12 @@ class Codec:
             reason=answer.reason,
         )
 
-    # --- requests that go out -------------------------------------------------
+    # --- outgoing requests ----------------------------------------------------
 
     def request(
         self, message: protocol.Message, line: LineName
     ) -> wire.PrepareRequest | wire.AcceptRequest | wire.LearnRequest | wire.StatusRequest:
-        """What carries a request of the core to a peer."""
+        """Encode a request from the core to a peer."""
         match message:
             case protocol.Prepare(instance, ballot):
                 return wire.PrepareRequest(
@@ -301,7 +300,7 @@ class Codec:
                 raise AssertionError(f"{message} is a reply and belongs to a request")
 
     def passed_wish(self, wish: protocol.Pass, line: LineName) -> wire.ProposeRequest:
-        """What carries a client's wish to a voter."""
+        """Encode a client's proposal for forwarding to a voting node."""
         return wire.ProposeRequest(
             instance=wish.instance,
             value=wish.value.encode(),
@@ -317,7 +316,7 @@ class Codec:
         after: int = 0,
         skip: Iterable[tuple[int, int]] = (),
     ) -> wire.StatusRequest:
-        """A node's question what its peer has learned."""
+        """Build a ``Status`` request that asks a peer for its learned values."""
         return wire.StatusRequest(
             instance=instance,
             after=after,
@@ -326,15 +325,15 @@ class Codec:
             line=_line_out(line),
         )
 
-    # --- replies that come in -------------------------------------------------
+    # --- incoming replies -----------------------------------------------------
 
     def answers(
         self, asked: protocol.Message, source: protocol.NodeId, reply: Protobuf
     ) -> list[Answered]:
-        """Read a peer's reply.
+        """Decode a peer's reply to the request ``asked``.
 
         Raises:
-            WireError: it is none that a correct peer sends.
+            WireError: the reply is invalid.
         """
         instance = asked.instance
         match reply:
@@ -365,10 +364,10 @@ class Codec:
                 raise AssertionError(f"no reply of the protocol: {type(reply)}")
 
     def learned_answers(self, source: protocol.NodeId, reply: wire.StatusReply) -> list[Answered]:
-        """Read the learned values out of a peer's answer to a ``Status``.
+        """Decode the learned values in a peer's ``Status`` reply.
 
         Raises:
-            WireError: it is none that a correct peer sends.
+            WireError: the reply is invalid.
         """
         return [
             Answered(
@@ -379,7 +378,7 @@ class Codec:
             if status.HasField("learned")
         ]
 
-    # --- pieces ---------------------------------------------------------------
+    # --- helpers --------------------------------------------------------------
 
     def _peers(self) -> str:
         return ", ".join(str(node) for node in self._members if node != self._node_id)
@@ -511,8 +510,8 @@ def _line(
     | wire.InstanceStatus,
     source: protocol.NodeId,
 ) -> LineName | None:
-    """The line that sent a message; ``source`` 0 is the orchestrator as a client."""
-    # A guest keeps no log: a line that it names is nowhere to be found.
+    """Return the ID of a message's send event. ``source`` 0 is the orchestrator as a client."""
+    # A guest has no log in the run, so an event ID from a guest cannot be resolved.
     if not holder.HasField("line") or source in protocol.GUESTS:
         return None
     incarnation, seq = holder.line.incarnation, holder.line.seq

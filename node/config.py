@@ -1,9 +1,9 @@
-"""Every setting of a node: its flag, its environment variable, its unit and its default.
+"""Node settings, each with its flag, environment variable, unit and default.
 
-A setting ``call_timeout_ms`` is given as ``--call-timeout-ms 1000`` or as
-``PAXOS_CALL_TIMEOUT_MS=1000``; a flag wins. ``docs/reference/settings.md`` is made of
-this file. What all nodes must agree on is part of the wire contract and no
-setting (see ``node/codec.py``).
+The setting ``call_timeout_ms`` is given as ``--call-timeout-ms 1000`` or as
+``PAXOS_CALL_TIMEOUT_MS=1000``; the flag takes precedence. The table in
+``docs/reference/settings.md`` is generated from this file. Limits that all nodes
+must share are not settings but constants in ``node/codec.py``.
 """
 
 import argparse
@@ -24,7 +24,7 @@ _CORE: Final = Settings()
 
 
 class BadConfiguration(Exception):
-    """A setting that will not do; the text names it and says what it should be."""
+    """An invalid setting. The message names the setting and the values it accepts."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,10 +72,10 @@ def _text(pattern: str, form: str) -> Callable[[str], str]:
 
 
 def parse_node(text: str) -> NodeId:
-    """Read a member's name: ``n5`` is 5.
+    """Parse a node name: ``n5`` becomes 5.
 
     Raises:
-        BadConfiguration: it is none.
+        BadConfiguration: the text is not a node name.
     """
     if not re.fullmatch("n[1-9][0-9]?", text):
         raise BadConfiguration("must be a node name from n1 to n99")
@@ -83,10 +83,10 @@ def parse_node(text: str) -> NodeId:
 
 
 def parse_members(text: str) -> tuple[NodeId, ...]:
-    """Read a list of members: ``n1,n2,n3``.
+    """Parse a list of members such as ``n1,n2,n3``.
 
     Raises:
-        BadConfiguration: it is none.
+        BadConfiguration: the text is not a list of distinct node names.
     """
     try:
         members = [parse_node(name.strip()) for name in text.split(",")]
@@ -339,15 +339,15 @@ class Config:
     )
 
     def with_core(self, changed: Mapping[str, Any]) -> "Config":
-        """The same with some of the core's settings changed, by the core's names."""
+        """Return a copy with some protocol settings changed, keyed by ``Settings`` field name."""
         return dataclasses.replace(self, **{PUBLIC_NAMES.get(k, k): v for k, v in changed.items()})
 
     def core(self) -> Settings:
-        """The settings that the core knows."""
+        """Return the settings that the protocol core uses."""
         return Settings(**{name: getattr(self, public) for name, public in PUBLIC_NAMES.items()})
 
     def shown(self) -> dict[str, Any]:
-        """What ``node_started`` tells of the settings: all but identity and places."""
+        """Return the settings logged in ``node_started``: no names, addresses or paths."""
         return {
             field.name: getattr(self, field.name)
             for field in dataclasses.fields(self)
@@ -357,7 +357,7 @@ class Config:
 
 
 BOUNDS: Final = {field.name: field.metadata["bounds"] for field in dataclasses.fields(Config)}
-"""The least and the most of each setting; ``None`` for one that is no number."""
+"""Minimum and maximum of each setting, or ``None`` if it has no such range."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -371,17 +371,17 @@ class SettingDoc:
 
     @property
     def flag(self) -> str:
-        """As on the command line."""
+        """The command-line flag."""
         return "--" + self.name.replace("_", "-")
 
     @property
     def variable(self) -> str:
-        """As in the environment."""
+        """The environment variable."""
         return PREFIX + self.name.upper()
 
 
 def setting_docs() -> list[SettingDoc]:
-    """Every setting, in the order of :class:`Config`."""
+    """Return the documentation of every setting, in the order of :class:`Config`."""
     docs = []
     for field in dataclasses.fields(Config):
         if field.default is dataclasses.MISSING:
@@ -398,11 +398,10 @@ def setting_docs() -> list[SettingDoc]:
 
 
 def read_config(arguments: Sequence[str], environment: Mapping[str, str]) -> Config:
-    """Read all settings from flags and environment.
+    """Read all settings from the flags and the environment.
 
     Raises:
-        BadConfiguration: one sentence that names the setting and says what it
-            should be.
+        BadConfiguration: a setting is missing or invalid, or conflicts with another.
     """
     parser = SentenceParser(prog="node serve", add_help=True)
     for doc in setting_docs():
@@ -429,7 +428,7 @@ def read_config(arguments: Sequence[str], environment: Mapping[str, str]) -> Con
 
 
 def _checked_text(text: str) -> str:
-    # Bytes that are no text come out of the environment as surrogates.
+    # Python decodes invalid UTF-8 in the environment to surrogates.
     if any("\ud800" <= character <= "\udfff" for character in text):
         raise BadConfiguration("must be UTF-8 text")
     return text
@@ -470,8 +469,8 @@ def _check_together(config: Config) -> None:
 
 
 class SentenceParser(argparse.ArgumentParser):
-    """Reports a wrong command line as every other wrong setting: in one sentence."""
+    """Argument parser that reports a usage error as a one-line :class:`BadConfiguration`."""
 
     def error(self, message: str) -> NoReturn:
-        """Raise instead of printing the usage and ending the process."""
+        """Raise instead of printing the usage and exiting."""
         raise BadConfiguration(message)

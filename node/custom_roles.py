@@ -1,7 +1,7 @@
-"""Roles from somebody's Python file, found by their types.
+"""Loader for role classes that a user defines in a Python file.
 
-To load a file is to run it. So its path comes from a command line or a node's settings, and
-never from a scenario, a log, a recipe or a link: those know names only.
+Loading a file executes it. Its path must therefore come from the command line or a
+node's settings, never from a scenario, log, recipe or link, which contain only names.
 """
 
 import difflib
@@ -25,23 +25,23 @@ _BASES: Final = {
     "config": protocol.Config,
 }
 _MODULE: Final = "_paxos_own_classes"
-"""Not the file's name, which may be ``node.py``."""
+"""Module name for the loaded file. Its own name could clash, for example ``node.py``."""
 _SAID_LIMIT_COUNT: Final = 300
 _SERVER: Final = re.compile(rb"PAXOS_LISTEN|(import|from) grpc")
 _SUBCLASS: Final = re.compile(rb"class .*\(.*\b(Acceptor|Proposer|Learner)\b")
 
 
 class BadClass(Exception):
-    """A file or a class that cannot be played; the text names file and line."""
+    """A file or class that cannot be used. The message gives the file and line."""
 
 
 def load(path: Path) -> dict[str, Any]:
-    """The classes that a file defines or imports, by the fields of ``Roles``.
+    """Return the role classes that a file defines or imports, keyed by ``Roles`` field.
 
-    One that only serves another as its base does not count.
+    A class that is a base of another class in the file is ignored.
 
     Raises:
-        BadClass: the file does not run, or has no such class, or several for a role.
+        BadClass: the file fails to run, has no role class, or has several for one role.
     """
     things = [one for one in vars(_run(path)).values() if isinstance(one, type)]
     own = [one for one in dict.fromkeys(things) if not one.__module__.startswith("paxos.protocol")]
@@ -63,7 +63,7 @@ def load(path: Path) -> dict[str, Any]:
 
 
 def _need_own_code(path: Path, own: type, base: type) -> None:
-    """Refuse a class in whose place the lab's code would run, and earn its marks."""
+    """Reject a misspelt or missing override, which would test the built-in code instead."""
     parents = [one for one in own.__mro__ if one not in base.__mro__]
     names = {name: thing for one in parents for name, thing in vars(one).items()}
     known = [name for name in dir(base) if not name.startswith("__")]
@@ -84,13 +84,13 @@ def _need_own_code(path: Path, own: type, base: type) -> None:
 
 
 def place(path: Path, frames: Iterable[tuple[str, int | None]]) -> str:
-    """File and line of the last frame that is in a file or beside it; empty if none is."""
+    """Return "file, line N" for the last frame in the directory of ``path``, or "" if none."""
     own = [(Path(file).name, line) for file, line in frames if Path(file).parent == path.parent]
     return "{}, line {}".format(*own[-1]) if own else ""
 
 
 def place_of(path: Path, thing: Any) -> str:
-    """Where a class or a function begins; the file alone if it does so elsewhere."""
+    """Return where a class or function is defined, or only the file name if that is unknown."""
     try:
         return (
             place(path, [(inspect.getfile(thing), inspect.getsourcelines(thing)[1])]) or path.name
@@ -100,7 +100,7 @@ def place_of(path: Path, thing: Any) -> str:
 
 
 def raised(path: Path, error: BaseException, who: str, otherwise: str) -> BadClass:
-    """An exception as a sentence; ``otherwise`` is its place if no line of the user's has it."""
+    """Convert an exception to ``BadClass``, located at ``otherwise`` if not in user code."""
     stack = traceback.extract_tb(error.__traceback__)
     frames = [(frame.filename, frame.lineno) for frame in stack]
     did = f"raised {type(error).__name__}: {str(error)[:_SAID_LIMIT_COUNT]}".rstrip(": .")
@@ -124,17 +124,17 @@ def _run(path: Path) -> ModuleType:
         source = path.read_bytes()
     except OSError as error:
         raise BadClass(f"{path} cannot be read: {error.strerror}.") from error
-    # To run a server would be to wait for it.
+    # Do not execute a server script: it would never return.
     if _SERVER.search(source) and not _SUBCLASS.search(source):
         raise _no_class(path)
     module = sys.modules[_MODULE] = ModuleType(_MODULE)
     module.__file__, module.__package__ = str(path), ""
-    # Last, so that no file beside it takes the place of a module of the lab.
+    # Append, so that the user's files cannot shadow Paxos Lab's modules.
     sys.path.append(str(path.parent))
     sys.dont_write_bytecode = True
     try:
-        exec(compile(source, path, "exec"), vars(module))  # noqa: S102 - what was asked for
-    except BaseException as error:  # The root of somebody else's code.
+        exec(compile(source, path, "exec"), vars(module))  # noqa: S102 - running it is the purpose
+    except BaseException as error:  # User code may raise anything, even SystemExit.
         raise raised(path, error, "the file", path.name) from error
     return module
 

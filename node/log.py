@@ -1,13 +1,13 @@
-"""The node's log: lines of JSON on standard output, numbered without a gap.
+"""The node's event log: JSON Lines on standard output, with consecutive sequence numbers.
 
-Lines are written ahead of what they announce: a SIGKILL loses none that another
-node could know of. There are two ways, and both give the bytes of every other
-world (docs/reference/log-format.md):
+Each event is written before the action that it describes, so SIGKILL cannot lose an
+event whose effect another node has seen. There are two write paths. Both produce the
+same bytes as the reference encoder (docs/reference/log-format.md):
 
-- :meth:`Log.write` tells of the node's life (starts, links, faults, refusals),
-  at once. structlog carries the line; its last processor is the schema's encoder.
-- :meth:`Log.gather` takes the lines of steps, dozens for each decision. orjson
-  encodes them, and :meth:`Log.flush` writes them all in one go.
+- :meth:`Log.write` writes lifecycle events (start, links, faults, rejections) at once.
+  It uses structlog, with the reference encoder as the last processor.
+- :meth:`Log.gather` buffers protocol events, dozens per decision. It encodes them with
+  orjson, and :meth:`Log.flush` writes them together.
 """
 
 import os
@@ -26,17 +26,17 @@ from paxos.protocol.ballot import NodeId, node_name
 STANDARD_OUTPUT: Final = 1
 
 _FREE_KINDS: Final = frozenset({"object", "fault", "rules"})
-"""Fields of these kinds may hold a float, which orjson spells in its own way."""
+"""Field kinds that may hold a float, which orjson formats differently from the reference."""
 _OPTIONS: Final = orjson.OPT_APPEND_NEWLINE | orjson.OPT_PASSTHROUGH_DATACLASS
 
 
 class LogBroken(Exception):
-    """A line could not be written: nothing may happen any more, for it would go untold."""
+    """An event could not be written. The node must stop, or it would act without a record."""
 
 
 @dataclass(frozen=True, slots=True)
 class LineName:
-    """How a line is quoted as a cause: ``n1/2/417``."""
+    """An event ID, such as ``n1/2/417``: node, incarnation and sequence number."""
 
     node: str
     incarnation: int
@@ -47,20 +47,20 @@ class LineName:
 
 
 class Output:
-    """Where the encoded lines go: a file descriptor, with nothing held back in memory."""
+    """Unbuffered writer to a file descriptor."""
 
     def __init__(self, descriptor: int) -> None:
         self._descriptor = descriptor
 
     def write(self, data: bytes) -> None:
-        """Write whole lines.
+        """Write complete lines.
 
         Raises:
-            LogBroken: the reader of the log is gone, or its disk is full.
+            LogBroken: the log's reader has exited, or its disk is full.
         """
         rest = memoryview(data)
         try:
-            # One write takes them all unless a pipe is nearly full.
+            # One write is enough unless a pipe is nearly full.
             while rest:
                 rest = rest[os.write(self._descriptor, rest) :]
         except OSError as error:
@@ -74,11 +74,11 @@ class _Lines(structlog.BoundLoggerBase):
 
 
 class Log:
-    """The lines of one incarnation.
+    """The event log of one incarnation.
 
     Args:
-        output: takes the bytes of each line.
-        now_ns: wall time; for people, no rule uses it.
+        output: receives the encoded events.
+        now_ns: wall clock. Timestamps are for people; no checker rule uses them.
     """
 
     def __init__(
@@ -98,12 +98,12 @@ class Log:
         self._gathered: list[bytes] = []
 
     def write(self, line: Line) -> LineName:
-        """Write a line that lacks its header, behind those gathered; return its name.
+        """Flush the buffer, then add a header to an event, write it and return its ID.
 
         Raises:
-            LogBroken: it could not be written. The process must end.
+            LogBroken: the write failed. The process must exit.
         """
-        # Whatever happens behind node_stopped or failpoint_hit does not happen.
+        # node_stopped and failpoint_hit are final: the node must not act after them.
         assert not self._ended, f"a line behind the last one: {line}"
         self.flush()
         self._lines.line(line)
@@ -111,14 +111,14 @@ class Log:
 
     @property
     def last(self) -> LineName:
-        """The name of the last line, written or gathered."""
+        """The ID of the latest event, whether written or buffered."""
         return LineName(self.node, self.incarnation, self.seq)
 
     def gather(self, line: Line) -> None:
-        """Number a line and keep it for the next write.
+        """Number an event and buffer it for the next write.
 
-        You must call :meth:`flush` before the disk, a peer or a client can
-        learn of what the line tells, or of its name.
+        Call :meth:`flush` before the event's effect or ID can reach the disk, a peer
+        or a client.
         """
         assert not self._ended, f"a line behind the last one: {line}"
         form = _form(line["event"], *line)
@@ -126,15 +126,15 @@ class Log:
         try:
             data = orjson.dumps(whole, option=_OPTIONS) if form else encode(whole)
         except orjson.JSONEncodeError:
-            # The reference writes it (an integer beyond 64 bits), or says what is wrong.
+            # The reference encoder handles integers over 64 bits, or raises a clear error.
             data = encode(whole)
         self._gathered.append(data)
 
     def flush(self) -> None:
-        """Write the lines that are gathered, if any.
+        """Write any buffered events.
 
         Raises:
-            LogBroken: they could not be written. The process must end.
+            LogBroken: the write failed. The process must exit.
         """
         if self._gathered:
             data = b"".join(self._gathered)
@@ -142,7 +142,7 @@ class Log:
             self._output.write(data)
 
     def write_last(self, line: Line) -> None:
-        """Write the line that ends the incarnation; a second one is dropped."""
+        """Write the final event of the incarnation. Later calls do nothing."""
         if not self._ended:
             self.write(line)
             self._ended = True
@@ -159,7 +159,7 @@ class Log:
 
 @lru_cache(maxsize=1024)
 def _form(event: str, *names: str) -> Line:
-    """A blank line with a header and these fields, in their order; empty if not for orjson."""
+    """Return a template with the fields in canonical order, or {} if orjson cannot be used."""
     blank = dict.fromkeys((*CATALOGUE["header"], *names)) | {"event": event}
     form: Line = orjson.loads(encode(blank))
     kinds = {kind.removesuffix("?") for kind in CATALOGUE["events"][event]["fields"].values()}

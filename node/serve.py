@@ -1,8 +1,9 @@
-"""One node from its start to its end: how the parts are put together.
+"""Assembly, start-up and shutdown of a node.
 
-In the order in which a message travels: ``services`` or ``exchange`` (or
-``peers``, for a reply) → ``codec`` → ``gate`` → ``driver`` → the core →
-``disk`` → ``log`` → ``gate`` → ``peers`` → ``stream``.
+A request passes through ``paxos_service`` or ``peers_service``, ``codec`` and
+``driver`` to the protocol core. ``effects`` then writes the disk and the log, and
+replies. The core's own requests leave through ``message_filter``, ``peer_client`` and
+``stream``, and their replies return through ``codec`` and ``message_filter``.
 """
 
 import asyncio
@@ -54,37 +55,37 @@ from paxos.storage import (
 
 
 def server_options(config: Config) -> list[tuple[str, int]]:
-    """How the servers of a node treat connections."""
+    """Return the gRPC options of the node's servers."""
     return [
-        # Peers ping a silent link to find out that it is gone; let them.
+        # Allow the keepalive pings with which peers detect a dead link.
         ("grpc.http2.min_recv_ping_interval_without_data_ms", 500),
         ("grpc.http2.max_ping_strikes", 0),
         ("grpc.keepalive_permit_without_calls", 1),
         ("grpc.max_receive_message_length", config.message_limit_bytes),
-        # A port in use must be an error, not two nodes that share calls.
+        # Make a port in use an error. Otherwise two nodes would share its calls.
         ("grpc.so_reuseport", 0),
     ]
 
 
 async def serve(config: Config, played: NodeParts = CORRECT) -> int:
-    """Run a node until it is told to stop.
+    """Run a node until it is asked to stop.
 
     Args:
-        played: the roles and the storage; a broken variant's, maybe.
+        played: the roles and storage to run, possibly those of a broken variant.
 
     Returns:
         The exit code.
 
     Raises:
-        BadConfiguration: an address can't be listened on, or the health file has no
-            directory. Nothing was touched.
-        StorageError: the state directory is refused.
+        BadConfiguration: an address cannot be bound, or the health file's directory
+            does not exist. The disk was not touched.
+        StorageError: the state directory cannot be used.
     """
     if config.health_file and not Path(config.health_file).parent.is_dir():
         raise BadConfiguration(
             f"PAXOS_HEALTH_FILE must be in a directory that exists (got {config.health_file!r})"
         )
-    # Bound before the disk is touched: an address in use costs no incarnation.
+    # Bind first, so that an address in use does not use up an incarnation number.
     public = _server(config, config.listen, "PAXOS_LISTEN", stream_count=len(config.peers))
     control = _server(config, (config.control_listen,), "PAXOS_CONTROL_LISTEN")
     files = RealFiles(Path(config.state_dir))
@@ -94,7 +95,7 @@ async def serve(config: Config, played: NodeParts = CORRECT) -> int:
         await node.start(public, control)
         reason = await node.stop_reason
         await node.stop(reason, (public, control))
-    except Exception as error:  # A task root; the log must say how this ended.
+    except Exception as error:  # Top-level handler: log why the node stopped.
         node.end_for(error)
     files.close()
     if node.refusal is not None:
@@ -103,10 +104,10 @@ async def serve(config: Config, played: NodeParts = CORRECT) -> int:
 
 
 class Node:
-    """The parts of a running node.
+    """A running node and its components.
 
     Args:
-        files: the directory under the storage, which may lose power.
+        files: the state directory under ``storage``, for injecting disk faults.
     """
 
     def __init__(
@@ -177,7 +178,7 @@ class Node:
             self._tasks,
             config.learn_interval_ms,
         )
-        # The hand reaches everybody at any time: a link that comes up says nothing.
+        # With manual delivery every peer is always reachable, so link changes are ignored.
         if self._hand is None:
             self._links.on_up = self._on_link_up
         self._links.on_foreign = self._on_foreign
@@ -201,7 +202,7 @@ class Node:
         self._driving: asyncio.Task[None] | None = None
 
     async def start(self, public: grpc.aio.Server, control: grpc.aio.Server) -> None:
-        """Tell what was recovered, then serve."""
+        """Log the recovered state, then start serving."""
         config, log = self._config, self._log
         started: Line = {
             "event": "node_started",
@@ -215,7 +216,7 @@ class Node:
         log.write(started)
         if self._recovered.torn is not None:
             log.write(self._recovered.torn.line())
-        # What a broken variant makes of the disk is what it goes on with.
+        # A broken variant may alter the stored state on recovery. Log and use its version.
         instances = {
             number: self._roles.recover(stored)
             for number, stored in self._recovered.instances.items()
@@ -224,7 +225,7 @@ class Node:
             log.write(recovered_line(number, stored))
         log.write({"event": "node_ready", "instance_count": len(instances)})
         self._driver.recover(instances)
-        # The driver has them now; a value that it lets go of must not live on here.
+        # The driver owns these now. Drop the references so that their values can be freed.
         self._recovered.instances.clear()
 
         for name in (signal.SIGTERM, signal.SIGINT):
@@ -245,7 +246,7 @@ class Node:
             self._tasks.spawn(self._touch(Path(config.health_file)))
 
     async def stop(self, reason: str, servers: Iterable[grpc.aio.Server]) -> None:
-        """Finish the batch in hand, answer who waits, and write the last line."""
+        """Finish the current batch, answer waiting callers and log ``node_stopped``."""
         await self._health.enter_graceful_shutdown()
         self._driver.stop()
         assert self._driving is not None, "what stops has started"
@@ -265,7 +266,7 @@ class Node:
         self._log.write_last({"event": "node_stopped", "reason": reason})
 
     def end_for(self, error: Exception) -> NoReturn:
-        """End the process at once, for an error that nobody expected."""
+        """Exit the process immediately because of an unexpected error."""
         self._tasks.end_for(error)
 
     def _ask_to_stop(self, reason: str) -> None:
@@ -277,7 +278,7 @@ class Node:
         self._catchup.on_link_up(peer)
 
     def _on_foreign(self, peer: Peer) -> None:
-        """Where a majority is of one other cluster, the foreign disk is this node's own."""
+        """Stop if a majority shares another identity: this node's disk is the foreign one."""
         theirs = peer.other_identity
         others = [number for number, one in self._peers.items() if one.other_identity == theirs]
         if len(others) >= majority(len(self._config.members)):
@@ -313,7 +314,7 @@ class Node:
         reflection.enable_server_reflection(names, server)
 
     async def _touch(self, file: Path) -> None:
-        # On the loop on purpose: a loop that hangs lets the file grow stale.
+        # Deliberately on the event loop, so that the file goes stale if the loop hangs.
         while True:
             file.touch()  # noqa: ASYNC240 - on tmpfs
             await asyncio.sleep(self._config.health_interval_ms / 1000)
@@ -351,6 +352,6 @@ def _open(files: RealFiles, config: Config, keeping: Keeping) -> tuple[Storage, 
     if keeping is KEEPING:
         return open_storage(files, *whose, identity=config.identity, marks=True)
     storage, recovered = keeping.open(files, *whose)
-    # A broken storage makes disks of its own. It names no identity, so that its
-    # peers take it in and what comes of that can be seen.
+    # A broken storage variant creates its own disks. Report no identity, so that peers
+    # accept the node and the consequences of the bug can be observed.
     return storage, replace(recovered, identity="")

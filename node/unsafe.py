@@ -1,8 +1,8 @@
-"""The only door to what makes a node unfit for data; nothing comes through it by accident.
+"""The single entry point for features that make a node unsafe for real data.
 
-Broken variants, classes from a file, manual mode and disks that fail need a setting that
-says unsafe and an installation that holds the variants: the image that
-`make up` starts is none.
+Broken variants, role classes from a file, manual delivery and disk faults cannot be
+enabled by accident. Each needs a ``PAXOS_UNSAFE_*`` setting and an installation that
+includes ``paxos.variants``, which the image started by ``make up`` does not.
 """
 
 import importlib
@@ -21,10 +21,10 @@ from paxos.storage import KEEPING, Keeping
 
 @dataclass(frozen=True, slots=True)
 class NodeParts:
-    """What a node is made of beside its own code.
+    """The replaceable parts of a node: roles, storage and protocol settings.
 
     Attributes:
-        settings: fields of the core's settings that differ.
+        settings: overrides for fields of the core's ``Settings``.
     """
 
     roles: Roles = ROLES
@@ -37,11 +37,11 @@ _VARIANTS: Final = "paxos.variants"
 
 
 def played_by(config: Config) -> NodeParts:
-    """What a node plays under these settings: the correct protocol, unless they say unsafe.
+    """Return the parts that the settings select: the correct protocol by default.
 
     Raises:
-        BadConfiguration: they do, and this installation is not for that; or
-            there is no such variant, or class.
+        BadConfiguration: an unsafe setting is used in an installation without the
+            variants, or the variant or classes cannot be loaded.
     """
     asked = {
         "PAXOS_UNSAFE_VARIANT": config.unsafe_variant,
@@ -65,7 +65,7 @@ def _load_classes(config: Config) -> NodeParts:
         raise BadConfiguration(
             "PAXOS_UNSAFE_CLASSES requires PAXOS_UNSAFE_VARIANT, which names the classes in the log"
         )
-    # What they print must not get into the log, which is written to the descriptor itself.
+    # Keep the classes' print() output out of the log, which is written directly to descriptor 1.
     sys.stdout = sys.stderr
     try:
         return NodeParts(Roles(**custom_roles.load(Path(config.unsafe_classes).resolve())))

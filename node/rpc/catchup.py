@@ -1,8 +1,8 @@
-"""How a node learns what it missed: it asks a peer for everything, page by page.
+"""Catch-up: fetching missed decisions from a peer, page by page.
 
-It asks when a link comes up, after a start too, for only then a peer may know
-what this node never heard of. What it asks about single instances is the
-core's own affair (its learner's timers).
+A node asks whenever a link comes up, including after a start, because only then can
+the peer know instances that this node has never heard of. Queries about single
+instances come from the core's learner instead, driven by its timers.
 """
 
 import asyncio
@@ -17,15 +17,15 @@ from node.runtime.shutdown import Tasks
 from paxos.protocol import NodeId, node_name
 
 PAUSE_MOST_MS: Final = 60_000
-"""Where the doubling of the pauses between unanswered questions ends."""
+"""Maximum backoff between unanswered ``Status`` requests."""
 
 
 class Catchup:
-    """Asks each peer when its link comes up, until it has answered or the link is down again.
+    """Queries each peer whose link comes up, until it replies or the link goes down.
 
     Args:
-        log: takes ``status_sent``.
-        pause_ms: the first pause after a question without an answer; doubles.
+        log: receives ``status_sent``.
+        pause_ms: initial backoff after an unanswered request. It doubles each time.
     """
 
     def __init__(
@@ -39,7 +39,7 @@ class Catchup:
         self._asking: dict[NodeId, asyncio.Event] = {}
 
     def on_link_up(self, peer: NodeId) -> None:
-        """Begin to ask a peer, or wake the one that pauses between two questions."""
+        """Start querying a peer, or cut short the backoff of a query in progress."""
         if peer in self._asking:
             self._asking[peer].set()
         else:
@@ -59,7 +59,7 @@ class Catchup:
                 peer, line, after=after, skip=skip[:SKIP_LIMIT_COUNT]
             )
             if reply is None:
-                # ``wait_for`` would not end when it is cancelled just as the link comes up.
+                # ``wait_for`` would swallow a cancellation that coincides with the link coming up.
                 with contextlib.suppress(TimeoutError):
                     async with asyncio.timeout(pause_ms / 1000):
                         await up_again.wait()
@@ -72,7 +72,7 @@ class Catchup:
 
 
 def ranges(numbers: list[int]) -> list[tuple[int, int]]:
-    """Sorted numbers as inclusive ranges: 1, 2, 3, 7 is 1 to 3 and 7 to 7."""
+    """Collapse sorted numbers into inclusive ranges: 1, 2, 3, 7 becomes (1, 3), (7, 7)."""
     found: list[tuple[int, int]] = []
     for number in numbers:
         if found and found[-1][1] == number - 1:

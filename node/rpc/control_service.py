@@ -1,6 +1,6 @@
-"""The Control service: how the orchestrator steers this node.
+"""The Control service, through which the orchestrator inspects a node and injects faults.
 
-It is served on the control address only. Whoever it answers can kill the node.
+It is served only on the control address, because any caller can kill the node.
 """
 
 import asyncio
@@ -36,16 +36,16 @@ from paxos.protocol.kinds import OTHER_INPUTS
 CONTROL: Final = wire.DESCRIPTOR.services_by_name["Control"]
 
 INPUT_KINDS: Final = KINDS - {PROBE} | {*OTHER_INPUTS.values()}
-"""The inputs whose records a failpoint may mean."""
+"""Input kinds that a failpoint can name."""
 
 DURATION_LIMIT_MS: Final = 600_000
-"""The longest delay or probe that can be asked for."""
+"""Maximum injected delay or probe timeout."""
 
 COPIES_LIMIT_COUNT: Final = 9
-"""How many times more a rule may let a message pass."""
+"""Maximum number of extra copies that a duplicate rule can make of a message."""
 
 IDENTITY_LIMIT_COUNT: Final = 64
-"""How many characters a run's identity may have."""
+"""Maximum length of a run identity, in characters."""
 
 ATTEMPT_LIMIT_COUNT: Final = BOUNDS["attempt_limit_count"][1]  # Released under this name.
 
@@ -54,13 +54,13 @@ _ACTIONS: Final = {getattr(wire.GateRule, action.name): action for action in Act
 
 
 class ControlService:
-    """The behaviours of the Control service.
+    """Handlers of the Control service.
 
     Args:
-        log: takes ``settings_changed``; knows the last line.
-        peers: called by ``Probe``.
-        files: may be made to fail.
-        hand: in manual mode, what messages and timers wait in.
+        log: receives ``settings_changed`` and supplies the latest sequence number.
+        peers: the targets of ``Probe``.
+        files: the target of disk faults.
+        hand: the manual delivery transport, or ``None`` in normal operation.
     """
 
     def __init__(
@@ -88,14 +88,14 @@ class ControlService:
         self._stop = stop
 
     def behaviours(self) -> dict[str, Behaviour]:
-        """What each method does."""
+        """Return the handler of each method, guarded by the deny list."""
         return {
             name: closed_to(self._config.control_refuses, behaviour)
             for name, behaviour in behaviours_of(self, CONTROL).items()
         }
 
     async def info(self, request: wire.InfoRequest, _context: Context) -> wire.InfoReply:
-        """Who this is, and what is in force."""
+        """Report the node's identity, links, active faults and settings."""
         below = request.below_instance or NUMBER_LIMIT + 1
         return wire.InfoReply(
             node_id=self._config.node,
@@ -113,7 +113,7 @@ class ControlService:
         )
 
     async def set_gate(self, request: wire.SetGateRequest, _context: Context) -> wire.SetGateReply:
-        """Replace all rules."""
+        """Replace all rules of the message filter."""
         limit_count = self._config.rule_limit_count
         if len(request.rules) > limit_count:
             raise WireError(
@@ -133,7 +133,7 @@ class ControlService:
         return wire.SetGateReply(seq=seq)
 
     async def held(self, _request: wire.HeldRequest, _context: Context) -> wire.HeldReply:
-        """What waits at the gate."""
+        """List the messages that the message filter holds."""
         return wire.HeldReply(
             messages=[
                 wire.HeldMessage(
@@ -150,7 +150,7 @@ class ControlService:
         )
 
     async def release(self, request: wire.ReleaseRequest, _context: Context) -> wire.ReleaseReply:
-        """Let held messages go on."""
+        """Release held messages."""
         if bool(request.numbers) == bool(request.rule):
             raise WireError("bad release", "name either the numbers of held messages or one rule")
         held = {message.number: message for message in self._gate.held()}
@@ -172,7 +172,7 @@ class ControlService:
     async def arm_failpoint(
         self, request: wire.ArmFailpointRequest, _context: Context
     ) -> wire.ArmFailpointReply:
-        """Arm a failpoint, for once."""
+        """Arm a failpoint, which fires once."""
         failpoint = _FAILPOINTS.get(request.failpoint)
         if failpoint is None:
             raise WireError("bad failpoint", f"no failpoint is {request.failpoint}")
@@ -190,20 +190,20 @@ class ControlService:
     async def disarm_failpoints(
         self, _request: wire.DisarmFailpointsRequest, _context: Context
     ) -> wire.DisarmFailpointsReply:
-        """Disarm all."""
+        """Disarm all failpoints."""
         self._failpoints.disarm()
         return wire.DisarmFailpointsReply()
 
     async def lose_power(
         self, _request: wire.LosePowerRequest, _context: Context
     ) -> wire.LosePowerReply:
-        """Undo what was not synced, and end."""
+        """Simulate a power loss: undo unsynced writes and kill the process."""
         self._failpoints.lose_power()
 
     async def configure(
         self, request: wire.ConfigureRequest, _context: Context
     ) -> wire.ConfigureReply:
-        """Settings for a range of instances."""
+        """Change or restore the protocol settings of a range of instances."""
         first, last = request.first_instance, request.last_instance
         _check_range(first, last, "first_instance", "last_instance")
         if request.restore:
@@ -243,7 +243,7 @@ class ControlService:
         )
 
     async def probe(self, request: wire.ProbeRequest, _context: Context) -> wire.ProbeReply:
-        """One call to a peer, through the gate both ways."""
+        """Call a peer once, applying the message filter to the request and the reply."""
         peer = self._peers.get(request.to)
         if peer is None:
             raise WireError("unknown node", f"to is {request.to}, which is no peer")
@@ -263,16 +263,16 @@ class ControlService:
     async def shutdown(
         self, _request: wire.ShutdownRequest, _context: Context
     ) -> wire.ShutdownReply:
-        """End the process once the batch in hand is finished."""
+        """Stop the process after the current batch."""
         self._stop("asked to by the control service")
         return wire.ShutdownReply()
 
-    # --- on nodes that are marked unsafe --------------------------------------
+    # --- methods that need an unsafe setting ----------------------------------
 
     async def fail_disk(
         self, request: wire.FailDiskRequest, _context: Context
     ) -> wire.FailDiskReply:
-        """Let the disk fail once."""
+        """Inject one disk fault."""
         if not self._config.unsafe_faults:
             raise Refused(
                 grpc.StatusCode.FAILED_PRECONDITION,
@@ -290,7 +290,7 @@ class ControlService:
         return wire.FailDiskReply()
 
     async def settle(self, request: wire.SettleRequest, _context: Context) -> wire.SettleReply:
-        """Hand over what was sent."""
+        """Return the messages that the core has sent and the timers that it has set."""
         messages, at_rest = await self._hand.settle(request.taken)
         return wire.SettleReply(
             incarnation=self._log.incarnation,
@@ -300,12 +300,12 @@ class ControlService:
         )
 
     async def deliver(self, request: wire.DeliverRequest, _context: Context) -> wire.DeliverReply:
-        """Give a message to the core."""
+        """Deliver a message to the core."""
         self._hand.deliver(request.message)
         return wire.DeliverReply()
 
     async def fire(self, request: wire.FireRequest, _context: Context) -> wire.FireReply:
-        """Let a timer run out."""
+        """Fire a timer."""
         self._hand.fire(request.timer.instance, request.timer.timer, request.timer.token)
         return wire.FireReply()
 
@@ -320,14 +320,14 @@ class ControlService:
             )
         return self._by_hand
 
-    # --- the parts ------------------------------------------------------------
+    # --- helpers --------------------------------------------------------------
 
     async def _probe(self, peer: Peer, timeout_ms: int) -> str:
-        """How the call ended; a probe that the gate holds doesn't wait to be released."""
+        """Return the probe's status. A probe that matches a hold rule returns at once."""
         me = self._config.node
         rule = await self._lost(me, peer.node_id, timeout_ms)
         if rule is None:
-            # Any client's question will do: it is answered from memory.
+            # Any client ``Status`` request works, because it is answered from memory.
             question = paxos_pb2.StatusRequest(instance=NUMBER_LIMIT)
             try:
                 await peer.call(question, timeout_ms)
@@ -378,7 +378,7 @@ class ControlService:
 
 
 def _check_measures(rule: wire.GateRule, action: Action) -> None:
-    """Whether the numbers of a rule are such that its action can be done."""
+    """Raise ``WireError`` if a rule's numbers are out of range for its action."""
     name = rule.name
     if action in SHARED and not 1 <= rule.percent <= 100:
         raise WireError(
@@ -413,7 +413,7 @@ def _check_range(first: int, last: int, first_name: str, last_name: str) -> None
 
 
 def _changes(settings: wire.Settings) -> dict[str, Any]:
-    """The settings that are given, under the core's names."""
+    """Validate the fields that are set and return them keyed by ``Settings`` field name."""
     changes: dict[str, Any] = {}
     for field, value in settings.ListFields():
         name = CORE_NAMES[field.name]

@@ -1,4 +1,4 @@
-"""Whom a service does not answer, by the address that a call comes from."""
+"""Deny list of RPC source addresses."""
 
 from collections.abc import Sequence
 from ipaddress import IPv4Network, IPv6Address, IPv6Network, ip_address
@@ -13,7 +13,7 @@ from node.rpc.rejections import Refused
 
 
 def closed_to(networks: Sequence[IPv4Network | IPv6Network], behaviour: Behaviour) -> Behaviour:
-    """The same behaviour for all but those who call from these networks."""
+    """Wrap a handler so that it rejects calls from these networks."""
 
     async def guarded(request: Any, context: Context) -> Protobuf:
         if is_within(context.peer(), networks):
@@ -28,7 +28,10 @@ def closed_to(networks: Sequence[IPv4Network | IPv6Network], behaviour: Behaviou
 
 
 def is_within(caller: str, networks: Sequence[IPv4Network | IPv6Network]) -> bool:
-    """Whether a caller, as gRPC names it (``ipv4:10.213.59.2:41000``), may be in one of these."""
+    """Return whether a gRPC caller (``ipv4:10.213.59.2:41000``) is in one of the networks.
+
+    An address that cannot be parsed counts as inside, so the call is rejected.
+    """
     host = unquote(caller).partition(":")[2].rpartition(":")[0].strip("[]")
     try:
         address = ip_address(host)

@@ -1,6 +1,6 @@
-"""A message of the core as the hand has it, and back.
+"""Conversion between core messages and ``HandedMessage``, for manual delivery.
 
-``HandedMessage`` has a field of the same name for every field of every kind.
+Each field of each message kind has a field of the same name in ``HandedMessage``.
 """
 
 from collections.abc import Callable
@@ -13,7 +13,7 @@ from paxos.protocol import Ballot, Message, Proposal, kinds
 
 
 def message_out(message: Message) -> wire.HandedMessage:
-    """A message of the core as the hand has it, without its way."""
+    """Encode a core message, leaving its source and destination unset."""
     kind = kinds.message_kind(message)
     fields = {
         name: _TO_WIRE[type_](field)
@@ -24,14 +24,15 @@ def message_out(message: Message) -> wire.HandedMessage:
 
 
 def message_in(handed: wire.HandedMessage) -> Message:
-    """A message of the core from what the hand has.
+    """Decode a core message.
 
-    Whether a correct node would have sent it is not asked: a broken one did.
+    This does not check that a correct node could have sent the message, because it may
+    come from a broken variant.
 
     Raises:
-        WireError: it is no message at all.
+        WireError: the message is malformed.
     """
-    # Nonsense in these two is refused even where the kind has no use for them.
+    # Validate these two fields even for message kinds that do not use them.
     _ballot_in(handed.ballot)
     _text(handed.value)
     if not 1 <= handed.instance <= NUMBER_LIMIT:

@@ -1,15 +1,14 @@
-"""Manual mode: nothing moves by itself, the orchestrator is the network and the clock.
+"""Manual delivery: a transport in which the orchestrator acts as network and clock.
 
-Every message that the core sends, one to this very node included, is kept
-until the orchestrator has taken it (``Settle``), and comes to its addressee
-when the orchestrator says so (``Deliver``). Every timer that the core sets
-waits for ``Fire``. No call is open while a message waits, and one that was
-taken outlives this process. So a schedule can be played on real nodes, line
-by line as the explorer found it; and who can inject can forge, which is why a
-node does this only when it is marked unsafe.
+Every message that the core sends, even to its own node, is stored until the
+orchestrator collects it with ``Settle``, and arrives when the orchestrator calls
+``Deliver``. Every timer waits for ``Fire``. No call stays open while a message waits,
+and a collected message outlives this process. Real nodes can therefore replay a
+counterexample from the model checker event by event. A caller of ``Deliver`` can also
+forge messages, so this mode needs an unsafe setting.
 
-The driver sees a transport like any other: it writes the same lines, and a
-reply reaches the core whenever the hand delivers it, once, twice or never.
+The driver treats it like any other transport and logs the same events. A reply
+reaches the core as often as it is delivered: once, twice or never.
 """
 
 import asyncio
@@ -29,7 +28,7 @@ _LINE: Final = re.compile(r"(n[1-9][0-9]*)/([1-9][0-9]*)/([1-9][0-9]*)")
 
 
 class Hand:
-    """What the core has sent and the orchestrator has not taken yet; the way in for both.
+    """Transport that stores outgoing messages and accepts deliveries and timer firings.
 
     Implements :class:`node.runtime.effects.Transport`.
     """
@@ -43,45 +42,45 @@ class Hand:
         self._news = asyncio.Event()
 
     def serve(self, driver: Driver) -> None:
-        """Say who takes what is delivered."""
+        """Set the driver that receives delivered messages."""
         self._driver = driver
 
     def reachable(self) -> tuple[NodeId, ...]:
-        """All other members: the hand reaches everybody."""
+        """Return all other members, because manual delivery can reach any node."""
         return tuple(member for member in self._members if member != self._node_id)
 
     def send(self, to: NodeId, message: Message, line: LineName) -> asyncio.Future[None]:
-        """Keep a message for the orchestrator.
+        """Store a message for the orchestrator.
 
         Returns:
-            Done when it has taken it.
+            A future that completes when the orchestrator has collected the message.
         """
         taken: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         self._keep(to, message, line, taken, answer=False)
         return taken
 
     async def settled(self) -> None:
-        """Return once the orchestrator has taken all that was sent."""
-        # An answer is kept in the turn of the loop after the one that made it.
+        """Wait until the orchestrator has collected all sent messages."""
+        # A reply is stored one event loop iteration after it is produced.
         await asyncio.sleep(0)
         while self._sent:
             await asyncio.wait([taken for _, taken in self._sent.values()])
 
     async def settle(self, taken: int) -> tuple[list[wire.HandedMessage], bool]:
-        """Hand over what was not taken; wait until there is some, or nothing is left to do.
+        """Wait until there are uncollected messages or the core is idle, and return them.
 
         Args:
-            taken: the number of the last message that the orchestrator has.
+            taken: number of the last message that the orchestrator has received.
 
         Returns:
-            The messages, in the order in which they were sent, and whether
-            the core is at rest and has sent nothing that was not taken.
+            The messages in the order sent, and whether the core is idle with no
+            messages left to collect.
         """
         driver = self._the_driver
         for number in [number for number in self._sent if number <= taken]:
             _, future = self._sent.pop(number)
             future.set_result(None)
-        # Whoever waited for that has its turn first: a failpoint, say.
+        # Let tasks that waited for the collection, such as a failpoint, run first.
         await asyncio.sleep(0)
         self._news.clear()
         if not self._sent and not driver.at_rest:
@@ -89,16 +88,16 @@ class Hand:
             await asyncio.wait(ends, return_when=asyncio.FIRST_COMPLETED)
             for end in ends:
                 end.cancel()
-        # An answer is kept in the turn of the loop after the one that made it.
+        # A reply is stored one event loop iteration after it is produced.
         await asyncio.sleep(0)
         messages = [message for message, _ in self._sent.values()]
         return messages, driver.at_rest and not messages
 
     def deliver(self, handed: wire.HandedMessage) -> None:
-        """Give a message to the core; returns before its effects are carried out.
+        """Queue a message for the core, and return before its effects are carried out.
 
         Raises:
-            WireError: it is no message to this node.
+            WireError: the message is malformed or addressed to another node.
         """
         if handed.to != self._node_id:
             raise WireError("not ours", f"the message is for {handed.to}, not for this node")
@@ -115,10 +114,10 @@ class Hand:
         self._the_driver.put(arrival)
 
     def fire(self, instance: int, timer: str, token: int) -> None:
-        """Let a timer run out.
+        """Fire a timer.
 
         Raises:
-            WireError: it is not set.
+            WireError: the timer is not set.
         """
         with contextlib.suppress(ValueError):
             if self._the_driver.fire(instance, Timer(timer), token):
@@ -127,7 +126,7 @@ class Hand:
 
     @property
     def timers(self) -> list[wire.HandedTimer]:
-        """The timers that are set, in the order in which they were set."""
+        """The pending timers, in the order in which they were set."""
         return [
             wire.HandedTimer(instance=instance, timer=timer, token=token)
             for instance, timer, token in self._the_driver.waiting_timers
@@ -165,7 +164,7 @@ class Hand:
 
 
 def _line_in(text: str) -> LineName | None:
-    """The line that sent a message, which no handed message lacks."""
+    """Parse the ID of the send event, which every manually delivered message must have."""
     match = _LINE.fullmatch(text)
     if match is None:
         raise WireError("impossible line", f"line is {text!r}: it must be as n1/2/417")

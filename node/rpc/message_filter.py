@@ -1,12 +1,12 @@
-"""The gate: what stands between the core and the wire.
+"""The message filter (the "gate"), which injects message faults between core and network.
 
-It carries out in real time what ``paxos/faults/gate.py`` decides.
+``paxos/faults/gate.py`` decides what happens to a message; this module does it in
+real time.
 
-A request is gated at its sender, before its call starts; a reply is gated at
-its addressee, after its call has returned. So no call is open while a message
-waits here, and a deadline covers the wire only. Packets can't show any of
-this: a one-way cut of a TCP connection kills both ways, and a lost packet is
-only a delay.
+A request is filtered at its sender before the call starts, and a reply at its
+recipient after the call returns. No call is open while a message waits here, so a
+deadline covers only the network. Packet-level faults could not do this: cutting one
+direction of a TCP connection breaks both, and a lost packet only causes a delay.
 """
 
 import asyncio
@@ -22,13 +22,13 @@ from paxos.protocol.ballot import NodeId
 
 
 def wire_rule(rule: Rule) -> control_pb2.GateRule:
-    """A rule as the control service takes and tells it: fields and actions have the same names."""
+    """Convert a rule to its protobuf form, in which fields and actions have the same names."""
     return control_pb2.GateRule(**{**asdict(rule), "action": rule.action.name})
 
 
 @dataclass(frozen=True, slots=True)
 class Held:
-    """A message that waits, and the rule that holds it."""
+    """A held message and the rule that holds it."""
 
     number: int
     passage: Passage
@@ -37,12 +37,12 @@ class Held:
 
 
 class Gate:
-    """The rules in force, and the messages that they hold.
+    """The message filter: its active rules and the messages that they hold.
 
     Args:
-        write: takes a line without its header.
-        chance: decides whom a share befalls, and how long a delay is.
-        held_limit_count: how many messages may wait; one more is dropped.
+        write: logs an event.
+        chance: random source for percentages and delay lengths.
+        held_limit_count: maximum number of held messages. Further ones are dropped.
     """
 
     def __init__(
@@ -58,28 +58,28 @@ class Gate:
 
     @property
     def rules(self) -> tuple[Rule, ...]:
-        """The rules in force, in the order in which they are asked."""
+        """The active rules, in evaluation order."""
         return self._rules
 
     def set_rules(self, rules: Sequence[Rule], identity: str = "") -> None:
-        """Replace all rules. What a removed rule held stays held.
+        """Replace all rules. Messages held by a removed rule stay held.
 
         Args:
-            identity: of a run that begins with this line.
+            identity: identity of the run that begins with this change, if any.
         """
         self._rules = tuple(rules)
         told = {"identity": identity} if identity else {}
         self._write({"event": "gate_changed", "rules": [rule.fields() for rule in rules], **told})
 
     def unplugged(self, one: NodeId, other: NodeId) -> str | None:
-        """The rule that loses all that ``one`` sends to ``other``, if there is one."""
+        """Return the name of a rule that drops everything from ``one`` to ``other``, if any."""
         for rule in self._rules:
             if rule.unplugs(one, other):
                 return rule.name
         return None
 
     async def admits(self, passage: Passage) -> int:
-        """Wait as long as the rules say; how many times the message goes on after that."""
+        """Wait as the rules require, then return how many copies to deliver (0 if dropped)."""
         fate = gate.fate_of(passage, self._rules, self._chance)
         for line in fate.lines:
             self._write(line)
@@ -92,19 +92,19 @@ class Gate:
         return fate.count
 
     def held(self) -> tuple[Held, ...]:
-        """The messages that wait now, oldest first."""
+        """Return the held messages, oldest first."""
         return tuple(self._held.values())
 
     def release(self, numbers: Sequence[int]) -> None:
-        """Let held messages go on, in this order.
+        """Release held messages in the given order.
 
         Args:
-            numbers: of messages that are held, each once.
+            numbers: distinct numbers of currently held messages.
         """
         for number in numbers:
             held = self._held.pop(number)
             self._write(held.passage.line("message_released", held.rule))
-            # Whoever waited may be gone: a node that stops.
+            # The waiting task may have been cancelled by a shutdown.
             if not held.let_go.done():
                 held.let_go.set_result(None)
 
@@ -121,10 +121,10 @@ class Gate:
         return True
 
     async def _mix(self, passage: Passage, rule: Rule) -> None:
-        """Overtake the message that waits for one, or wait for one to overtake this."""
+        """Swap two messages: overtake a waiting one, or else wait to be overtaken."""
         waiting = self._overtaking.overtaken_by(passage, rule)
         if waiting is not None:
-            # It wakes in a later turn of the loop: this one is on its way by then.
+            # The waiting message resumes in a later loop iteration, after this one has left.
             waiting.set_result(passage.message)
             return
         loop = asyncio.get_running_loop()

@@ -1,4 +1,4 @@
-"""Parcels on their way into a stream: what gets ready during one write leaves with the next."""
+"""Send queue of a stream. Messages queued during one write are batched into the next."""
 
 import asyncio
 import contextlib
@@ -12,20 +12,20 @@ import grpc
 from node.wire.peers_pb2 import Batch, Parcel
 
 BATCH_LIMIT_BYTES: Final = 512 * 1024
-"""A batch ends once it is so long: with its last parcel it fits the least message limit."""
+"""Size at which a batch ends. With its last message it still fits the lowest message limit."""
 OUTBOX_LIMIT_BYTES: Final = 32 * 1024 * 1024
-"""How much waits for a slow reader before the outbox is full."""
+"""Maximum bytes queued for a slow reader."""
 COMPANY_S: Final = 0.005
-"""How long a parcel that is in no hurry waits for one that is."""
+"""How long a non-urgent message waits to share a batch with an urgent one."""
 BUSY_S: Final = 0.025
-"""It waits only if it follows the last such parcel so closely: else no company is likely."""
+"""It waits only if the previous non-urgent one was this recent: otherwise the stream is idle."""
 
 STREAM_ENDED: Final = (grpc.RpcError, grpc.aio.BaseError, asyncio.InvalidStateError)
-"""What gRPC raises for a read or a write when the stream is over."""
+"""Exceptions that gRPC raises for a read or write on a finished stream."""
 
 
 class Outbox:
-    """One direction of one stream."""
+    """Send queue for one direction of one stream."""
 
     def __init__(self) -> None:
         self._loop = asyncio.get_running_loop()
@@ -39,17 +39,17 @@ class Outbox:
 
     @property
     def full(self) -> bool:
-        """Whether no further request should be made or read."""
+        """Whether the queue is full, so that no further request should be sent or read."""
         return self._size_bytes >= OUTBOX_LIMIT_BYTES
 
     async def room(self) -> None:
-        """Wait until it is not full."""
+        """Wait until the queue is not full."""
         while self.full:
             self._shrunk.clear()
             await self._shrunk.wait()
 
     def put(self, parcel: Parcel, *, may_wait: bool = False) -> None:
-        """Take a parcel. It leaves in a later turn of the loop, behind all earlier ones."""
+        """Queue a message. It is sent in order, in a later event loop iteration."""
         size_bytes = parcel.ByteSize()
         self._parcels.append((parcel, size_bytes))
         self._size_bytes += size_bytes
@@ -59,21 +59,21 @@ class Outbox:
             self._alarm = self._loop.call_later(COMPANY_S, self._due.set)
 
     def hurry(self) -> None:
-        """Let go what waits for company."""
+        """Send non-urgent messages without further delay."""
         self._due.set()
 
     def withdraw(self, numbers: Container[int]) -> None:
-        """Take back those of these parcels that have not left."""
+        """Remove the messages with these numbers that have not been sent yet."""
         self._parcels = deque(one for one in self._parcels if one[0].number not in numbers)
         self._size_bytes = sum(size_bytes for _, size_bytes in self._parcels)
 
     def close(self) -> None:
-        """Let :meth:`write_all` return once all has left."""
+        """Make :meth:`write_all` return once the queue is empty."""
         self._closed = True
         self._due.set()
 
     async def write_all(self, write: Callable[[Batch], Awaitable[None]]) -> None:
-        """Write one batch at a time, until the outbox is closed or the stream is over."""
+        """Write one batch at a time until the outbox is closed or the stream ends."""
         with contextlib.suppress(*STREAM_ENDED):
             while self._parcels or not self._closed:
                 await self._due.wait()

@@ -1,7 +1,7 @@
-"""The Paxos service, and what every service of the node shares.
+"""The Paxos gRPC service, and the handler plumbing that all of a node's services share.
 
-A handler reads its request, asks the driver, and writes its reply. It never
-drives: see ``node/runtime/driver.py``.
+A handler decodes its request, submits it to the driver and encodes the reply. It never
+steps the core itself; ``node/runtime/driver.py`` explains why.
 """
 
 import asyncio
@@ -34,7 +34,7 @@ PAXOS: Final = wire.DESCRIPTOR.services_by_name["Paxos"]
 
 
 def behaviours_of(servicer: object, service: ServiceDescriptor) -> dict[str, Behaviour]:
-    """For each method that ``proto/`` names, the servicer's: ``SetGate`` is ``set_gate``."""
+    """Map each method of a service to the servicer's handler: ``SetGate`` to ``set_gate``."""
     return {
         name: getattr(servicer, re.sub(r"\B([A-Z])", r"_\1", name).lower())
         for name in service.methods_by_name
@@ -47,15 +47,14 @@ def handlers(
     refusals: Refusals,
     tasks: Tasks,
 ) -> grpc.GenericRpcHandler:
-    """Serve every method of a service.
+    """Build the gRPC handler for all methods of a service.
 
-    Requests are parsed here and not by gRPC, which would answer bytes that
-    are no message of ours with a traceback.
+    Requests are parsed here, because gRPC would answer unparsable bytes with a traceback.
 
     Args:
-        service: what ``proto/`` says of it.
-        behaviours: what each method does; raises ``Refused`` or ``WireError``.
-        tasks: ends the process for what no behaviour should raise.
+        service: the service's protobuf descriptor.
+        behaviours: the handler of each method. It may raise ``Refused`` or ``WireError``.
+        tasks: ends the process if a handler raises anything else.
     """
     assert set(behaviours) == set(service.methods_by_name), "a method is missing"
     return grpc.method_handlers_generic_handler(
@@ -77,7 +76,7 @@ def handlers(
 
 
 def refusal_of(error: Refused | WireError) -> Refused:
-    """How a request is refused that has raised this."""
+    """Convert a handler's error to a rejection with a gRPC status."""
     if isinstance(error, WireError):
         return Refused(grpc.StatusCode.INVALID_ARGUMENT, error.rule, str(error))
     return error
@@ -99,7 +98,7 @@ def _handler(
             return await behaviour(parsed(request_class, data), context)
         except (Refused, WireError) as error:
             refused = refusal_of(error)
-        except Exception as error:  # A task root: gRPC would only log it and go on.
+        except Exception as error:  # gRPC would only log the error and keep serving.
             tasks.end_for(error)
         refusals.note(method, refused)
         await context.abort(refused.status, str(refused))
@@ -109,7 +108,7 @@ def _handler(
 
 
 def parsed(request_class: type[Parsed], data: bytes) -> Parsed:
-    """Read the bytes of a request, or raise ``WireError``."""
+    """Parse the bytes of a request, or raise ``WireError``."""
     try:
         return request_class.FromString(data)
     except DecodeError as error:
@@ -120,11 +119,12 @@ def parsed(request_class: type[Parsed], data: bytes) -> Parsed:
 
 
 class PaxosService:
-    """``Prepare``, ``Accept``, ``Learn``, ``Propose`` and ``Status``.
+    """Handlers of ``Prepare``, ``Accept``, ``Learn``, ``Propose`` and ``Status``.
 
     Args:
-        log: takes the line of a question about all instances.
-        identity, votes: as the node's disk says.
+        log: receives ``status_received`` when a peer asks for all instances.
+        identity: the cluster identity stored on the node's disk.
+        votes: false for a non-voting node.
     """
 
     def __init__(
@@ -146,23 +146,23 @@ class PaxosService:
         self._log = log
 
     def behaviours(self) -> dict[str, Behaviour]:
-        """What each method does."""
+        """Return the handler of each method."""
         return behaviours_of(self, PAXOS)
 
     async def prepare(self, request: wire.PrepareRequest, context: Context) -> wire.PrepareReply:
-        """Phase 1."""
+        """Handle a Prepare (phase 1)."""
         return self._codec.prepare_reply(*await self._ask(request, context))
 
     async def accept(self, request: wire.AcceptRequest, context: Context) -> wire.AcceptReply:
-        """Phase 2."""
+        """Handle an Accept (phase 2)."""
         return self._codec.accept_reply(*await self._ask(request, context))
 
     async def learn(self, request: wire.LearnRequest, context: Context) -> wire.LearnReply:
-        """A chosen value."""
+        """Handle the announcement of a chosen value."""
         return self._codec.learn_reply(*await self._ask(request, context))
 
     async def propose(self, request: wire.ProposeRequest, context: Context) -> wire.ProposeReply:
-        """A client's wish."""
+        """Handle a client's proposal and wait for its outcome."""
         self.check_cluster(context)
         wish = self._codec.wish(
             request,
@@ -189,7 +189,7 @@ class PaxosService:
         return self._codec.propose_reply(answer)
 
     async def status(self, request: wire.StatusRequest, context: Context) -> wire.StatusReply:
-        """What this node knows."""
+        """Report the state of one instance, or of one page of instances."""
         self.check_cluster(context)
         question = self._codec.question(request)
         reply = wire.StatusReply(
@@ -205,7 +205,7 @@ class PaxosService:
             self._answer_client(question, reply)
         return reply
 
-    # --- the parts ------------------------------------------------------------
+    # --- helpers --------------------------------------------------------------
 
     async def _ask(
         self,
@@ -216,7 +216,7 @@ class PaxosService:
         asked = self.admitted(request)
         left: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         context.add_done_callback(
-            lambda _context: mark_done(left)  # type: ignore[arg-type] # The stub names a class that no function is.
+            lambda _context: mark_done(left)  # type: ignore[arg-type] # The stub rejects plain functions.
         )
         reply = await self._driver.ask(asked.source, asked.message, asked.cause, left)
         if reply.message is None or reply.line is None:
@@ -226,14 +226,14 @@ class PaxosService:
     def admitted(
         self, request: wire.PrepareRequest | wire.AcceptRequest | wire.LearnRequest
     ) -> Asked:
-        """Read a request that the core may be given, or raise ``Refused`` or ``WireError``."""
+        """Decode a request and apply the node's limits, or raise ``Refused`` or ``WireError``."""
         asked = self._codec.asked(request)
         self._check_not_manual()
         self._check_room(asked.message.instance)
         return asked
 
     def check_cluster(self, context: Context) -> None:
-        """Raise ``Refused`` for a caller that names another cluster."""
+        """Raise ``Refused`` if the caller sends the identity of another cluster."""
         for key, theirs in context.invocation_metadata() or ():
             if key == IDENTITY_KEY and not may_be_one_cluster(str(theirs), self._identity):
                 raise Refused(
@@ -268,7 +268,7 @@ class PaxosService:
             )
 
     async def _answer_node(self, question: Question, reply: wire.StatusReply) -> None:
-        """Answer with learned values, one step of the core for each."""
+        """Answer a peer with learned values, stepping the core once for each instance."""
         self._check_not_manual()
         self._check_queue()
         numbers = [question.instance]
@@ -294,7 +294,7 @@ class PaxosService:
                 reply.instances.append(self._codec.learned_status(answer.message, answer.line))
 
     def _answer_client(self, question: Question, reply: wire.StatusReply) -> None:
-        """Answer from memory, which may be ahead of the disk by the batch in hand."""
+        """Answer a client from memory, which may be one batch ahead of the disk."""
         known = self._driver.instances
         if question.instance:
             numbers = [question.instance] if question.instance in known else []
@@ -304,7 +304,7 @@ class PaxosService:
             reply.instances.append(self._codec.memory_status(self._driver.instances[number]))
 
     def _page(self, question: Question, known: list[int]) -> tuple[list[int], bool]:
-        """The instances of one page, and whether more lie above."""
+        """Return the instances of one page, and whether more follow."""
         page: list[int] = []
         size_bytes = 0
         for number in known:
@@ -322,7 +322,7 @@ class PaxosService:
         return page, False
 
     def unanswered(self, reply: Reply) -> Refused:
-        """How a request is refused that the core did not answer."""
+        """Build the rejection for a request that the core did not answer."""
         if reply.stopping:
             return self._stops("ask again when it is back")
         if reply.no_room:

@@ -1,10 +1,10 @@
-"""The way to the other nodes: one channel each, watched, and the calls over it.
+"""Client side of the connections to peers: channels, link state and outgoing messages.
 
-A message of the core becomes a parcel of the stream (``node/rpc/stream.py``) or,
-where none is open, a call; what comes back becomes inputs of the core. Both
-ends of that pass the gate (``node/rpc/message_filter.py``), which takes a task only while it
-has rules. A message to the node itself takes the same way without the wire.
-Nothing is sent twice here: the core is what tries again.
+A message from the core is sent on the peer's stream (``node/rpc/stream.py``), or as a
+unary call if no stream is open. The reply becomes an input of the core. Both pass the
+message filter (``node/rpc/message_filter.py``), which costs an extra task only while
+it has rules. A message to the node itself takes the same path without the network.
+This layer never resends a message; the core does the retrying.
 """
 
 import asyncio
@@ -33,19 +33,19 @@ from paxos.protocol.kinds import message_kind
 UNREACHABLE: Final = "UNAVAILABLE"
 READY: Final = grpc.ChannelConnectivity.READY
 NEVER_MS: Final = 2**31 - 1
-"""What gRPC takes for no limit."""
+"""The value that gRPC treats as "no limit"."""
 
 
 def channel_options(config: Config) -> list[tuple[str, int]]:
-    """How a channel finds out soon that a link is gone, and soon that it is back.
+    """Return channel options that detect a lost or restored link quickly.
 
-    Back-off alone does not help after a silent drop of packets: keepalive does.
+    Reconnect backoff alone does not detect silently dropped packets; keepalive does.
     """
     return [
         ("grpc.initial_reconnect_backoff_ms", config.reconnect_least_ms),
-        # Whatever its name says, this is how long one attempt may take.
+        # Despite its name, this option is the timeout of one connection attempt.
         ("grpc.min_reconnect_backoff_ms", config.connect_timeout_ms),
-        # Else a channel without calls is closed after half an hour.
+        # By default, gRPC closes a channel after half an hour without calls.
         ("grpc.client_idle_timeout_ms", NEVER_MS),
         ("grpc.max_reconnect_backoff_ms", config.reconnect_most_ms),
         ("grpc.keepalive_time_ms", config.keepalive_time_ms),
@@ -54,25 +54,25 @@ def channel_options(config: Config) -> list[tuple[str, int]]:
         ("grpc.http2.max_pings_without_data", 0),
         ("grpc.max_receive_message_length", config.message_limit_bytes),
         ("grpc.enable_http_proxy", 0),
-        # One message is one call: gRPC must not send it again in silence.
+        # One message is one call, so gRPC must not retry it silently.
         ("grpc.enable_retries", 0),
-        # A channel of its own to each peer shares no fate with another's.
+        # Do not share connections, so that each peer's channel fails independently.
         ("grpc.use_local_subchannel_pool", 1),
     ]
 
 
 class Peer:
-    """One other member, and the channel to it.
+    """Another member of the cluster, and the channel to it.
 
     Args:
-        identity: that of this node's cluster. Every call names it, for another
-            process may be at the address since the greeting.
+        identity: this node's cluster identity. Every call sends it, because another
+            process may have taken over the address since the handshake.
 
     Attributes:
-        is_ours: whether it was greeted over this connection, and is of this cluster.
-        other_identity: its identity, where that is another one.
-        votes: whether it did when it was greeted last.
-        incarnation: the highest that it has named.
+        is_ours: whether the handshake on this connection found a node of this cluster.
+        other_identity: the peer's cluster identity, if it differs from this node's.
+        votes: whether the peer was a voting node at the last handshake.
+        incarnation: the highest incarnation that the peer has reported.
     """
 
     def __init__(
@@ -91,16 +91,16 @@ class Peer:
 
     @property
     def state(self) -> grpc.ChannelConnectivity:
-        """The state of the channel. Asking makes an idle one connect."""
+        """The channel's state. Reading it makes an idle channel connect."""
         return self._channel.get_state(try_to_connect=True)
 
     async def changed(self, seen: grpc.ChannelConnectivity) -> None:
-        """Wait until the channel's state is another than the one seen."""
+        """Wait until the channel's state differs from ``seen``."""
         await self._channel.wait_for_state_change(seen)
 
     async def greet(self) -> None:
-        """Ask who is at the other end, until it answers or the connection is gone."""
-        # As a client, and about nothing: no line is written of it, here or there.
+        """Perform the handshake: ask for the peer's identity until it replies or disconnects."""
+        # A client request for an unused instance, which neither node logs.
         question = wire.StatusRequest(instance=NUMBER_LIMIT)
         timeout_s = max(self._config.connect_timeout_ms, self._config.call_timeout_ms) / 1000
         while self.state is READY:
@@ -120,17 +120,17 @@ class Peer:
             return
 
     async def call(self, request: Protobuf, timeout_ms: int | None = None) -> Protobuf:
-        """Make one call.
+        """Make one unary call.
 
         Args:
-            request: decides the method.
-            timeout_ms: its deadline; that of the settings if ``None``.
+            request: its type selects the method.
+            timeout_ms: the call's timeout, by default ``call_timeout_ms``.
 
         Raises:
-            CallFailed: no reply came back.
+            CallFailed: no reply arrived.
         """
-        # A call on a channel that is not connected would wait for it, and
-        # arrive when nobody expects it any more.
+        # A call on a disconnected channel would wait for the connection and arrive
+        # unexpectedly late.
         if self.state is not READY:
             raise CallFailed(UNREACHABLE)
         how: dict[str, Any] = {
@@ -149,7 +149,7 @@ class Peer:
                 case wire.StatusRequest():
                     reply = await self._stub.Status(request, **how)
                 case wire.ProposeRequest():
-                    # The voter may take all the time that the wish gives it.
+                    # The voting node may use the proposal's whole timeout.
                     how["timeout"] += request.timeout_ms / 1000
                     reply = await self._stub.Propose(request, **how)
                 case _:
@@ -159,20 +159,20 @@ class Peer:
         return reply
 
     async def close(self) -> None:
-        """Close the channel; calls under way end without a reply."""
+        """Close the channel. Calls in progress end without a reply."""
         await self._channel.close()
 
 
 class Links:
-    """Which peers can be reached.
+    """Tracker of which peers are reachable.
 
-    A link is up while its channel is connected to a node of this cluster and
-    the gate doesn't cut it whole, in either direction. Nothing is kept from
-    being sent over a link that is down by the gate; but nobody is told again,
-    and nobody asked, until it is up.
+    A link is up while its channel is connected to a node of this cluster and the
+    message filter does not cut it completely in either direction. A link that the filter
+    has cut does not block sending, but the node does not resend Learn or request
+    ``Status`` over it until it is up again.
 
     Args:
-        write: takes a line without its header.
+        write: logs an event.
     """
 
     def __init__(
@@ -191,14 +191,13 @@ class Links:
         self.on_foreign: Callable[[Peer], None] = lambda _peer: None
 
     def up(self) -> tuple[NodeId, ...]:
-        """The peers whose link is up, in order."""
+        """Return the peers whose link is up, sorted."""
         return tuple(sorted(self._up))
 
     async def watch(self, peer: Peer) -> None:
-        """Follow one channel for ever."""
+        """Track one channel's state until cancelled."""
         while True:
-            # What is waited for is a change from this very state: one between
-            # a look and a second reading of the state would go unseen.
+            # Read the state once and wait for it to change. A second read could miss a change.
             state = peer.state
             peer.is_ours, peer.other_identity = False, ""
             if state is READY:
@@ -213,7 +212,7 @@ class Links:
             await peer.changed(state)
 
     def look_again(self) -> None:
-        """The gate's rules have changed."""
+        """Re-evaluate all links after the message filter's rules have changed."""
         for peer in self._peers.values():
             self._look_at(peer, peer.state)
 
@@ -238,12 +237,12 @@ class Links:
 
 
 class Carrier:
-    """Carries the core's messages, and brings back what they bring.
+    """Transport that sends the core's messages over gRPC and queues the replies.
 
     Implements :class:`node.runtime.effects.Transport` and :class:`node.runtime.effects.Voters`.
 
     Args:
-        log: takes ``call_failed``.
+        log: receives ``call_failed``.
     """
 
     def __init__(
@@ -266,21 +265,21 @@ class Carrier:
         self._driver: Driver | None = None
 
     def serve(self, driver: Driver) -> None:
-        """Say who takes what comes back."""
+        """Set the driver that receives the replies."""
         self._driver = driver
 
     def reachable(self) -> tuple[NodeId, ...]:
-        """The peers whose link is up, in order."""
+        """Return the peers whose link is up, sorted."""
         return self._links.up()
 
     async def settled(self) -> None:
-        """Return at once: who waits for a message to have left waits for its end."""
+        """Return at once. To wait for a message, use the future that :meth:`send` returns."""
 
     def send(self, to: NodeId, message: Message, line: LineName) -> asyncio.Future[None]:
-        """Take a message for its addressee; nothing is promised.
+        """Send a message, with no guarantee of delivery.
 
         Returns:
-            Done when its call has ended, or the message was lost.
+            A future that completes when the call has ended or the message was dropped.
         """
         ended: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         if self._gate.rules:
@@ -290,11 +289,11 @@ class Carrier:
         return ended
 
     def voters(self) -> tuple[NodeId, ...]:
-        """The peers that vote and whose link is up, in order."""
+        """Return the voting peers whose link is up, sorted."""
         return tuple(peer for peer in self.reachable() if self._peers[peer].votes)
 
     def pass_on(self, wish: Pass, line: LineName) -> None:
-        """Take a wish for a voter; nothing is promised."""
+        """Forward a client's proposal to a voting node, with no guarantee of delivery."""
         self._tasks.spawn(self._carry_wish(wish, line))
 
     async def _carry_wish(self, wish: Pass, line: LineName) -> None:
@@ -317,10 +316,10 @@ class Carrier:
         after: int,
         skip: Iterable[tuple[int, int]],
     ) -> wire.StatusReply | None:
-        """Ask a peer for all that it has learned, and give what it says to the core.
+        """Request a page of a peer's learned values and queue them for the core.
 
         Returns:
-            The peer's reply; ``None`` when none came.
+            The peer's reply, or ``None`` if no valid reply arrived.
         """
         passage = Passage(self._node_id, to, "status", 0, str(line))
         if not await self._gate.admits(passage):

@@ -1,7 +1,7 @@
-"""The service ``Peers``: the streams that other members open to this node.
+"""The ``Peers`` service: server side of the streams that other members open to this node.
 
-A parcel is admitted, answered and refused as its call is (``node/rpc/paxos_service.py``).
-The other end is ``node/rpc/stream.py``.
+A request on a stream is validated, answered and rejected like the equivalent unary call
+(``node/rpc/paxos_service.py``). The client side is ``node/rpc/stream.py``.
 """
 
 import asyncio
@@ -30,12 +30,12 @@ PEERS: Final = DESCRIPTOR.services_by_name["Peers"]
 
 @dataclass(eq=False)
 class _Caller:
-    """One stream.
+    """The state of one incoming stream.
 
     Attributes:
-        owed_count: how many of its requests are not answered yet.
-        receipts: that it was asked for, by the number of the request.
-        refused: what it ends with, if that is an error.
+        owed_count: number of requests not yet answered.
+        receipts: outstanding receipts, keyed by request number.
+        refused: the error with which the stream will end, if any.
     """
 
     source: NodeId
@@ -52,7 +52,7 @@ class _Caller:
             self.end()
 
     def end(self) -> None:
-        """End it once all that was asked is answered."""
+        """Close the stream once all its requests are answered."""
         self.is_ending = True
         if not self.owed_count:
             self.outbox.close()
@@ -60,11 +60,11 @@ class _Caller:
 
 @dataclass(eq=False)
 class PeersService:
-    """``Exchange``.
+    """Handler of ``Exchange``.
 
     Attributes:
-        needs_receipts: whether a failpoint or a broken variant may wait for a reply to be
-            out. That a write has returned does not say so; only the peer can.
+        needs_receipts: whether a failpoint or broken variant may need to know that a reply
+            has arrived. A completed write does not prove that; only the peer's receipt does.
     """
 
     config: Config
@@ -77,14 +77,14 @@ class PeersService:
     _closed: bool = field(default=False, init=False)
 
     def handler(self) -> grpc.GenericRpcHandler:
-        """What a server needs to serve it."""
+        """Return the gRPC handler to register with a server."""
         method: Any = grpc.stream_stream_rpc_method_handler(
             self._exchange, response_serializer=Batch.SerializeToString
         )
         return grpc.method_handlers_generic_handler(PEERS.full_name, {"Exchange": method})
 
     def close(self) -> None:
-        """End all streams: a server that stops would wait for them."""
+        """End all streams, which would otherwise delay the server's shutdown."""
         self._closed = True
         for caller in self._callers.values():
             caller.end()
@@ -97,7 +97,7 @@ class PeersService:
             refused = paxos_service.refusal_of(error)
             self.refusals.note("Exchange", refused)
             await context.abort(refused.status, str(refused))
-        except Exception as error:  # A task root: gRPC would only log it and go on.
+        except Exception as error:  # gRPC would only log the error and keep serving.
             self.tasks.end_for(error)
 
     async def _serve(self, context: paxos_service.Context) -> None:
@@ -111,7 +111,7 @@ class PeersService:
                 f"source is {first.source}: only a peer of this node opens a stream; "
                 f"all others call {paxos_service.PAXOS.full_name}",
             )
-        # Behind a cable that was pulled, nothing else tells that the older one is dead.
+        # After a network cut, a new stream is the only sign that the previous one is dead.
         if older := self._callers.get(first.source):
             older.end()
         caller = self._callers[first.source] = _Caller(first.source)
@@ -133,7 +133,7 @@ class PeersService:
             while batch is not None and not caller.is_ending:
                 for parcel in batch.parcels:
                     self._take(caller, parcel)
-                # What is not read holds back the peer's writes.
+                # Back-pressure: not reading blocks the peer's writes.
                 await caller.outbox.room()
                 await self.driver.room_in_queue()
                 batch = await _read(context)
@@ -149,7 +149,7 @@ class PeersService:
             return
         caller.owed_count += 1
         if caller.receipts:
-            # A node that is to die after its reply must not take the request that follows it.
+            # A failpoint may kill the node after the last reply, so delay this request.
             last = next(reversed(caller.receipts.values()))
             last.add_done_callback(lambda _: self._ask(caller, kind, parcel))
         else:
@@ -178,7 +178,7 @@ class PeersService:
         if reply.message is None:
             self._refuse(caller, kind, number, self.paxos.unanswered(reply))
             return
-        name = REPLY_FIELDS[kind]  # Also that of the codec's method.
+        name = REPLY_FIELDS[kind]  # The Codec method has the same name.
         parcel = Parcel(number=number, **{name: getattr(Codec, name)(reply.message, reply.line)})
         if self.needs_receipts():
             parcel.wants_receipt = True
@@ -196,7 +196,7 @@ class PeersService:
 
 
 async def _read(context: paxos_service.Context) -> Batch | None:
-    """The next batch; ``None`` at the end."""
+    """Read the next batch, or return ``None`` at the end of the stream."""
     try:
         data = await context.read()
     except STREAM_ENDED:

@@ -1,4 +1,4 @@
-"""Requests that are refused, and the lines that tell of them without flooding the log."""
+"""Rejected requests, and rate-limited logging of them."""
 
 import asyncio
 from dataclasses import dataclass
@@ -9,11 +9,11 @@ from node.log import Log
 
 
 class Refused(Exception):
-    """A request that is not carried out; the text tells its sender why.
+    """A rejected request. The error text is returned to the caller.
 
     Attributes:
-        rule: a short name of the rule; there are few, whatever is sent.
-        told: whether the log has told of it already, or need not.
+        rule: short name of the reason, from a small fixed set and never from the request.
+        told: whether to skip logging, because it is already logged or need not be.
     """
 
     def __init__(
@@ -32,13 +32,13 @@ class _Kind:
 
 
 class Refusals:
-    """Writes ``request_refused``: the first of each kind at once, then counts.
+    """Rate-limited logger of ``request_refused`` events.
 
-    A kind is a method and a rule. After a line about a kind, the next one
-    comes ``interval_ms`` later at the earliest and says how many there were.
+    Rejections are grouped by method and reason. The first of a group is logged at once.
+    Further ones are counted and logged at most once per interval.
 
     Args:
-        interval_ms: how far apart lines of one kind are at least.
+        interval_ms: minimum time between events of one group.
     """
 
     def __init__(self, log: Log, interval_ms: int) -> None:
@@ -47,7 +47,7 @@ class Refusals:
         self._kinds: dict[tuple[str, str], _Kind] = {}
 
     def note(self, method: str, refused: Refused) -> None:
-        """One more request was refused."""
+        """Log or count a rejected request."""
         if refused.told:
             return
         key = (method, refused.rule)
@@ -61,7 +61,7 @@ class Refusals:
             kind.last = refused
 
     def flush(self) -> None:
-        """Write what was only counted so far: the node stops."""
+        """Log the outstanding counts, at shutdown."""
         for (method, _), kind in self._kinds.items():
             if kind.count:
                 self._write(method, kind.last, kind.count)

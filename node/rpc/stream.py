@@ -1,9 +1,9 @@
-"""The stream to one peer: this node's requests, and their replies.
+"""Client side of the stream that carries this node's requests to one peer.
 
-A request ends exactly once, as its call would: with a reply, a refusal, its
-deadline or the stream. Nothing is sent twice. While no stream is open the peer
-is called, so one that serves none needs no case of its own.
-The other end is ``node/rpc/peers_service.py``.
+Like a unary call, a request ends exactly once: with a reply, a rejection, its deadline
+or the end of the stream. Nothing is resent. While no stream is open the node makes
+unary calls, so a peer that does not support streams needs no special case.
+The server side is ``node/rpc/peers_service.py``.
 """
 
 import asyncio
@@ -23,18 +23,18 @@ from node.wire import peers_pb2_grpc
 from node.wire.peers_pb2 import Batch, Parcel, Receipt
 
 REPLY_FIELDS: Final = {"prepare": "prepare_reply", "accept": "accept_reply", "learn": "learn_reply"}
-"""The kinds of request that a stream carries, and where a parcel has the reply to each."""
+"""The request kinds that a stream carries, each with the ``Parcel`` field of its reply."""
 
 _STATUS_NAMES: Final = {status.value[0]: status.name for status in grpc.StatusCode}
 _FINAL: Final = (grpc.StatusCode.UNIMPLEMENTED, grpc.StatusCode.FAILED_PRECONDITION)
 
 
 class CallFailed(Exception):
-    """A call without a reply. The text is its gRPC status, or what was wrong with the reply."""
+    """A call that got no reply. The error text is the name of its gRPC status."""
 
 
 End = Protobuf | CallFailed | WireError
-"""How a request ends: with its reply, or with why there is none."""
+"""The result of a request: its reply, or the reason why there is none."""
 
 
 class _Request(NamedTuple):
@@ -44,7 +44,7 @@ class _Request(NamedTuple):
 
 
 class Stream:
-    """Keeps a stream open over a channel, as far as the peer lets it."""
+    """A stream to one peer, reopened as needed if the peer supports it."""
 
     def __init__(self, channel: grpc.aio.Channel, config: Config, identity: str) -> None:
         self._loop = asyncio.get_running_loop()
@@ -58,11 +58,11 @@ class Stream:
         self._sweep_is_planned = False
 
     def carries(self, kind: str) -> bool:
-        """Whether a request of this kind can be asked now."""
+        """Return whether the stream is open and supports this kind of request."""
         return self._outbox is not None and kind in REPLY_FIELDS
 
     def ask(self, kind: str, request: Any, on_end: Callable[[End], None]) -> None:
-        """Send a request that it :meth:`carries`."""
+        """Send a request. :meth:`carries` must be true for its kind."""
         assert self._outbox is not None, "the stream is open"
         if self._outbox.full:
             self._loop.call_soon(on_end, CallFailed("RESOURCE_EXHAUSTED"))
@@ -75,16 +75,16 @@ class Stream:
         self._plan_sweep()
 
     def hurry(self) -> None:
-        """Let go what waits for company."""
+        """Send non-urgent messages without further delay."""
         if self._outbox is not None:
             self._outbox.hurry()
 
     def on_greeted(self) -> None:
-        """The channel has connected anew, to a node of this cluster."""
+        """Signal that the channel has made a new connection to a node of this cluster."""
         self._greeted.set()
 
     async def keep(self, tasks: Tasks) -> None:
-        """Open one stream after another; who wants none is asked again on its next connection."""
+        """Keep a stream open. If the peer declines, try again only on the next connection."""
         while True:
             await self._greeted.wait()
             self._greeted.clear()
@@ -94,7 +94,7 @@ class Stream:
                 await asyncio.sleep(self._config.reconnect_most_ms / 1000)
 
     async def _exchange(self, tasks: Tasks) -> grpc.StatusCode:
-        """One stream, from its first batch to its status."""
+        """Run one stream to its end and return its gRPC status."""
         stub: Any = peers_pb2_grpc.PeersStub(self._channel)
         call = stub.Exchange(metadata=((IDENTITY_KEY, self._identity),))
         outbox = Outbox()
@@ -102,7 +102,7 @@ class Stream:
         try:
             with contextlib.suppress(*STREAM_ENDED):
                 await call.write(Batch(source=self._config.node))
-                # The end is no batch, and neither are bytes that can't be parsed.
+                # read() returns no Batch at the end of the stream or for unparsable bytes.
                 while isinstance(batch := await call.read(), Batch):
                     self._outbox = outbox
                     for parcel in batch.parcels:
@@ -132,7 +132,7 @@ class Stream:
             request.on_end(WireError("no reply", f"it holds {what or 'nothing'}, not {wanted}"))
 
     def _plan_sweep(self) -> None:
-        """All requests have the same time, so one timer does: that of the oldest."""
+        """Set a timer for the oldest request. One is enough, because all timeouts are equal."""
         if self._requests and not self._sweep_is_planned:
             self._sweep_is_planned = True
             self._loop.call_at(next(iter(self._requests.values())).deadline_s, self._sweep)

@@ -1,26 +1,26 @@
-"""The driver: one task that takes inputs, steps the core, and carries out its effects.
+"""The driver: the single task that feeds inputs to the core and carries out its effects.
 
-One turn takes a batch, at most one input of each instance, and then:
+Each iteration takes a batch with at most one input per instance, and then:
 
-1. Each input is given to the core, its line is written, its state adopted,
-   and its records are collected.
-2. All records go to disk with one sync.
-3. The ``state_persisted`` lines are written, and then the other effects of
-   each input are carried out in their order, each line before its effect.
+1. Passes each input to the core, logs it, adopts the new state and collects the records.
+2. Writes all records to disk with one sync.
+3. Logs ``state_persisted``, then carries out each input's other effects in order,
+   logging each one first.
 
-The first is done here, the others in ``node/runtime/effects.py``.
+This module steps the core; ``node/runtime/effects.py`` does the rest.
 
-Two rules lie in that order. *A Persist is never overlapped with the next
-input of its instance*: a repeated Prepare yields a bare ``Send``, which would
-publish a promise whose sync is still running, and a Promise made before an
-Accept of the same batch would leave after that pair is on disk (R2). *No
-reply of a batch leaves before its sync*, re-answers and refusals included,
-for they speak of states that an earlier input of the batch may have made.
+The order enforces two invariants:
 
-Whoever has a message for the core puts it in with :meth:`Driver.put` and
-waits for the answer behind a shield; grpc.aio cancels the handler of a call
-whose client has gone, and a step that died with it would lose a ``Persist``
-and keep the state.
+- *A Persist never overlaps the next input of its instance.* Otherwise a repeated Prepare,
+  which yields only a ``Send``, would publish a promise whose sync is still running.
+  Also, a Promise computed before an Accept in the same batch would leave after the
+  accepted proposal is on disk without reporting it, which violates R2 (honest promise).
+- *No reply leaves before the sync of its batch.* This includes repeated replies and
+  Nacks, because they may reveal state that an earlier input of the batch created.
+
+RPC handlers queue inputs with :meth:`Driver.put` and await the reply behind
+``asyncio.shield``. grpc.aio cancels a handler whose client has disconnected, and a step
+cancelled with it would keep its new state but lose its ``Persist``.
 """
 
 import asyncio
@@ -43,29 +43,29 @@ from paxos.chance import Chance
 from paxos.recorder import record
 
 BATCH_LIMIT_CHARACTERS: Final = 1024 * 1024
-"""A batch ends once its values are so long: it makes one segment, which a start holds whole."""
+"""Total value length at which a batch ends. A batch is one segment, which a start reads whole."""
 CALM_COUNT: Final = 3
-"""So many instances one client keeps unsettled: peers confirm a decision during the next ones."""
+"""Unsettled instances that a single client causes, since peers acknowledge Learn a little late."""
 CROWD_COUNT: Final = 4
-"""Where so many clients wait, more are likely to be at the door."""
+"""Number of waiting clients from which more are probably queued inside gRPC."""
 DOOR_S: Final = 0.001
 DOOR_LIMIT_COUNT: Final = 16
-"""For them a batch waits ``DOOR_S``, and again if one came, so many times at most."""
+"""A batch waits ``DOOR_S`` for such clients, and again after each arrival, at most this often."""
 
 
 class Driver:
-    """Drives all instances of one node.
+    """Driver of all Paxos instances on one node.
 
     Args:
-        settings: of instances that have none of their own.
-        failpoints: for ``node/runtime/faulty_effects.py``, which alone asks them.
-        chance: draws the length of timers.
-        batch_limit_count: how many instances share one sync at most.
-        queue_limit_count: how many inputs wait before :attr:`full`.
-        roles: what plays the roles; a broken variant's, maybe.
-        timers_run: whether timers run out by themselves; else :meth:`fire` does it.
-        room: how much memory instances may take; any, if ``None``.
-        voters: takes wishes that are passed on; none can be reached, if ``None``.
+        settings: the default protocol settings.
+        failpoints: passed to ``node/runtime/faulty_effects.py``, their only user.
+        chance: random source for timer durations.
+        batch_limit_count: maximum number of instances that share one sync.
+        queue_limit_count: number of queued inputs at which :attr:`full` becomes true.
+        roles: the role classes, possibly those of a broken variant.
+        timers_run: whether timers expire on their own, or only through :meth:`fire`.
+        room: memory budget of the instances, or ``None`` for no limit.
+        voters: receives forwarded proposals. If ``None``, no voting node is reachable.
     """
 
     def __init__(
@@ -116,10 +116,10 @@ class Driver:
         self._request_count = self._let_in_count = 0
         self._requests: dict[int, asyncio.Future[protocol.Answer | Reply | None]] = {}
 
-    # --- what goes in ---------------------------------------------------------
+    # --- inputs ---------------------------------------------------------------
 
     def recover(self, stored: Mapping[int, protocol.Stored]) -> None:
-        """Take over what the disk holds, before :meth:`run`."""
+        """Load the state recovered from disk. Call this before :meth:`run`."""
         for number, what in stored.items():
             instance = protocol.Instance.recovered(
                 number,
@@ -135,7 +135,7 @@ class Driver:
                 self.put(Arrival(protocol.Started(number)))
 
     def put(self, arrival: Arrival) -> None:
-        """Queue an input. Inputs of one instance are taken in the order they came."""
+        """Queue an input. Inputs of one instance are processed in arrival order."""
         if self._stopping:
             self._refuse(arrival)
             return
@@ -155,11 +155,11 @@ class Driver:
         cause: LineName | None,
         left: asyncio.Future[None] | None = None,
     ) -> Reply:
-        """Give a request to the core and wait for its answer.
+        """Submit a request to the core and wait for its reply.
 
         Args:
-            cause: the line that sent it.
-            left: the caller says here that the answer has left.
+            cause: ID of the request's send event.
+            left: a future that the caller completes once it has sent the reply.
         """
         reply: asyncio.Future[Reply] = asyncio.get_running_loop().create_future()
         self.put(Arrival(protocol.Received(source, message), cause, reply, left))
@@ -168,11 +168,11 @@ class Driver:
     async def propose(
         self, instance: int, value: str, timeout_ms: int, cause: LineName | None
     ) -> protocol.Answer | Reply | None:
-        """Give a client's wish to the core and wait for its outcome.
+        """Submit a client's proposal to the core and wait for its outcome.
 
         Returns:
-            ``None`` when the node stops first: then nobody knows. A ``Reply``
-            when the wish was not taken.
+            The outcome; a ``Reply`` if the proposal was rejected; or ``None`` if the node
+            stops first, in which case the outcome is unknown.
         """
         self._request_count += 1
         request = self._request_count
@@ -186,23 +186,23 @@ class Driver:
         return await asyncio.shield(answer)
 
     def fire(self, instance: int, timer: protocol.Timer, token: int) -> bool:
-        """Let a timer run out that is set and doesn't run; whether there is such a one."""
+        """Fire a manual timer, and return whether it was set."""
         return self._timers.fire((instance, timer, token))
 
     def link_up(self, peer: protocol.NodeId) -> None:
-        """Tell every instance that may care that a peer can be reached again."""
+        """Notify every unsettled instance that a peer is reachable again."""
         for number in sorted(self._unsettled):
             self.put(Arrival(protocol.LinkUp(number, peer)))
 
     def configure(
         self, first: int, last: int, change: Callable[[protocol.Settings], protocol.Settings]
     ) -> None:
-        """Change the settings of a range of instances, those to come included."""
+        """Change the settings of a range of instances, including future ones."""
         self._own_settings.append((first, last, change))
         self._settle(first, last)
 
     def restore(self, first: int, last: int) -> bool:
-        """Give a range of instances the node's own settings again; whether any had others."""
+        """Restore the default settings for a range of instances; return whether any changed."""
         kept = []
         for begin, end, change in self._own_settings:
             rest = (begin, min(end, first - 1)), (max(begin, last + 1), end)
@@ -219,47 +219,47 @@ class Driver:
                 settings = self.settings_of(number)
                 self.instances[number] = instance.with_settings(settings)
 
-    # --- what can be asked ----------------------------------------------------
+    # --- queries --------------------------------------------------------------
 
     @property
     def full(self) -> bool:
-        """Whether so many inputs wait that no request should be taken."""
+        """Whether the input queue is full, so that new requests should be rejected."""
         return self._queued_count >= self._queue_limit_count
 
     async def room_in_queue(self) -> None:
-        """Wait until it is not :attr:`full`."""
+        """Wait until the input queue is not :attr:`full`."""
         while self.full:
             self._shrunk.clear()
             await self._shrunk.wait()
 
     @property
     def is_calm(self) -> bool:
-        """Whether as few instances are unsettled as with one client in a whole cluster."""
+        """Whether the load is no higher than that of a single client in a healthy cluster."""
         return len(self._unsettled) <= CALM_COUNT
 
     @property
     def waiting_client_count(self) -> int:
-        """How many clients have no answer yet."""
+        """The number of clients waiting for an outcome."""
         return len(self._requests)
 
     @property
     def own_settings_count(self) -> int:
-        """How many ranges of instances have settings of their own."""
+        """The number of instance ranges with their own settings."""
         return len(self._own_settings)
 
     @property
     def highest_instance(self) -> int:
-        """The highest instance that the node has heard of; 0 for none."""
+        """The highest instance that the node knows, or 0 if it knows none."""
         return self._highest_instance
 
     def highest_below(self, limit: int) -> int:
-        """The highest instance below one that the node has heard of; 0 for none."""
+        """Return the highest known instance below ``limit``, or 0 if there is none."""
         if self._highest_instance < limit:
             return self._highest_instance
         return max((number for number in self.instances if number < limit), default=0)
 
     def learned(self) -> list[int]:
-        """The instances whose chosen value is known here, in order."""
+        """Return the instances whose chosen value this node has learned, sorted."""
         return sorted(
             number
             for number, instance in self.instances.items()
@@ -268,25 +268,25 @@ class Driver:
 
     @property
     def settings(self) -> protocol.Settings:
-        """The settings of instances that have none of their own."""
+        """The default protocol settings."""
         return self._settings
 
     @property
     def waiting_timers(self) -> list[TimerKey]:
-        """The timers that are set and don't run, in the order in which they were set."""
+        """The manual timers waiting for :meth:`fire`, in the order in which they were set."""
         return self._timers.waiting
 
     @property
     def at_rest(self) -> bool:
-        """Whether every input was taken and all its effects are carried out."""
+        """Whether all inputs are processed and all their effects carried out."""
         return self._resting.is_set()
 
     async def rest(self) -> None:
-        """Wait until that is so."""
+        """Wait until the driver is :attr:`at_rest`."""
         await self._resting.wait()
 
     def settings_of(self, number: int) -> protocol.Settings:
-        """The settings of an instance."""
+        """Return the settings of an instance."""
         settings = self._settings
         for first, last, change in self._own_settings:
             if first <= number <= last:
@@ -296,11 +296,11 @@ class Driver:
     # --- the loop -------------------------------------------------------------
 
     async def run(self) -> None:
-        """Drive until :meth:`stop`; the batch in hand is finished.
+        """Process batches until :meth:`stop` is called, finishing the current batch.
 
         Raises:
-            StorageFailed: the disk failed. The process must end.
-            LogBroken: the log failed. The process must end.
+            StorageFailed: a disk operation failed. The process must exit.
+            LogBroken: the log cannot be written. The process must exit.
         """
         while not self._stopping:
             batch = self._take_batch()
@@ -317,15 +317,15 @@ class Driver:
         self._refuse_all()
 
     def stop(self) -> None:
-        """Take no further batch."""
+        """Stop after the current batch."""
         self._stopping = True
         self._wake.set()
 
     async def _let_clients_in(self) -> None:
-        """Leave the loop to new calls while they keep coming.
+        """Yield the event loop to new calls while they keep arriving.
 
-        grpc.aio admits one in a turn of the loop. Were a batch made in each turn,
-        a crowd would wait outside, and every decision have syncs of its own.
+        grpc.aio admits one call per loop iteration. If every iteration ran a batch, most
+        clients would wait inside gRPC and each decision would need its own syncs.
         """
         for _ in range(DOOR_LIMIT_COUNT):
             if self._let_in_count == self._request_count:
@@ -348,19 +348,19 @@ class Driver:
                     characters += self._written_at_most(arrival)
                     break
             if queue:
-                # An instance that has more goes to the end of the line.
+                # An instance with more inputs moves to the back of the queue.
                 self._queues[number] = queue
         self._shrunk.set()
         return batch
 
     def _written_at_most(self, arrival: Arrival) -> int:
-        """How long the value of an input's record may be: a promise repeats the accepted one."""
+        """Estimate the value length in an input's record. A promise repeats the accepted value."""
         known = self.instances.get(arrival.instance)
         accepted = None if known is None else known.acceptor.accepted
         return max(len(value_of(arrival.given)), 0 if accepted is None else len(accepted.value))
 
     def _step(self, arrival: Arrival) -> OpenStep | None:
-        """Give an input to the core; ``None`` where there is no room for what would come of it."""
+        """Step the core with one input. Return ``None`` if the result exceeds the memory limit."""
         number = arrival.instance
         known = self.instances.get(number)
         before = known or protocol.Instance.new(
@@ -372,7 +372,7 @@ class Driver:
         )
         given = sharing(arrival.given, before)
         after, effects = before.step(given)
-        # An instance of which nothing but a question was heard takes no memory.
+        # Do not store an instance that the input left unchanged, such as one only queried.
         if after != before:
             if lack := self._room.take(given, known, after):
                 self._turn_away(arrival, Reply(None, None, lack, no_room=True))
@@ -384,7 +384,7 @@ class Driver:
         return OpenStep(arrival, effects, recorded.effects)
 
     def _turn_away(self, arrival: Arrival, refusal: Reply) -> None:
-        """The core is pure, so a step that is not adopted never was: its message counts as lost."""
+        """Reject an input. The core is pure, so discarding a step equals losing its message."""
         if isinstance(arrival.given, protocol.ProposeRequested):
             self._requests.pop(arrival.given.request).set_result(refusal)
         elif arrival.reply is not None:
@@ -402,12 +402,12 @@ class Driver:
         self._requests.pop(answer.request).set_result(answer)
 
     def _reachable(self, timer: protocol.Timer) -> tuple[protocol.NodeId, ...]:
-        """Whom the core may turn to when this timer has run out."""
+        """Return the peers that the core may contact when this timer fires."""
         if timer is protocol.Timer.PASS:
             return () if self._voters is None else self._voters.voters()
         return self._transport.reachable()
 
-    # --- the end --------------------------------------------------------------
+    # --- shutdown -------------------------------------------------------------
 
     def _refuse_all(self) -> None:
         for queue in self._queues.values():

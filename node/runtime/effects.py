@@ -1,11 +1,11 @@
-"""The effects of a batch, carried out in their order: records, one sync, then messages.
+"""Execution of a batch's effects in order: write the records, sync once, send the messages.
 
-This is all that a correct node does. What failpoints and broken variants
-change of it stands in ``node/runtime/faulty_effects.py``.
+This is everything that a correct node does. The deviations for failpoints and broken
+variants are in ``node/runtime/faulty_effects.py``.
 
-Lines are gathered, and *flushed before anything is waited for*. That puts each
-ahead of its effect: a message, a reply or an answer is only handed over here,
-and leaves in a later turn of the loop.
+Log events are buffered and *flushed before every await*. Each event is therefore written
+before its effect, because messages and replies are only queued here and leave in a
+later event loop iteration.
 """
 
 import asyncio
@@ -26,47 +26,48 @@ _SAYINGS: Final = (protocol.Send, protocol.Answer)
 
 
 class Transport(Protocol):
-    """What carries messages away."""
+    """Interface for sending messages to peers."""
 
     def send(
         self, to: protocol.NodeId, message: protocol.Message, line: LineName
     ) -> asyncio.Future[None]:
-        """Take a message for its addressee; nothing is promised.
+        """Send a message, with no guarantee of delivery.
 
-        It must not leave in this turn of the loop: its line is not written yet.
+        The message must not leave in this event loop iteration, because its log event is
+        not written yet.
 
         Returns:
-            Done when its call has ended, or the message was lost.
+            A future that completes when the call has ended or the message was dropped.
         """
         ...
 
     def reachable(self) -> tuple[protocol.NodeId, ...]:
-        """The peers whose link is up, in order."""
+        """Return the peers whose link is up, sorted."""
         ...
 
     async def settled(self) -> None:
-        """Return once nothing that was sent would be lost with this process before it left."""
+        """Wait until killing this process would not lose a message that the transport stores."""
         ...
 
 
 class Voters(Protocol):
-    """Where a node without a vote turns with its clients' wishes."""
+    """Interface through which a non-voting node forwards its clients' proposals."""
 
     def voters(self) -> tuple[protocol.NodeId, ...]:
-        """The peers that vote and whose link is up, in order."""
+        """Return the voting peers whose link is up, sorted."""
         ...
 
     def pass_on(self, wish: protocol.Pass, line: LineName) -> None:
-        """Take a wish for a voter; nothing is promised."""
+        """Forward a proposal to a voting node, with no guarantee of delivery."""
         ...
 
 
 @dataclass(slots=True, eq=False)
 class OpenStep:
-    """What the core made of one input; the first ``done`` effects are carried out.
+    """The effects of one input, of which the first ``done`` have been carried out.
 
-    ``leaving`` are addressee and end of the messages among them, where there is an end to
-    wait for: a reply has left, the call of a request is over.
+    ``leaving`` holds the recipient of each sent message that can be awaited, and a future
+    that completes when the reply has left or the request's call has ended.
     """
 
     arrival: Arrival
@@ -77,13 +78,13 @@ class OpenStep:
 
     @property
     def next(self) -> protocol.Effect:
-        """The first effect that is not carried out."""
+        """The next effect to carry out."""
         return self.effects[self.done]
 
 
 @dataclass(frozen=True, slots=True)
 class Write:
-    """A record on its way to the disk."""
+    """A record waiting to be written to disk."""
 
     step: OpenStep
     persist: protocol.Persist
@@ -92,12 +93,12 @@ class Write:
 
 @dataclass(eq=False)
 class Effects:
-    """Carries out what the core wants done.
+    """Executor of the effects that the core returns.
 
     Attributes:
-        chance: draws the length of timers.
-        voters: takes wishes that are passed on.
-        answer: takes the outcome of a client's wish.
+        chance: random source for timer durations.
+        voters: receives forwarded proposals.
+        answer: receives the outcome of a client's proposal.
     """
 
     log: Log
@@ -109,21 +110,20 @@ class Effects:
     answer: Callable[[protocol.Answer], None]
 
     async def carry_out(self, steps: list[OpenStep]) -> None:
-        """Carry out all effects of a batch; its records share one sync."""
-        # The correct core's lists hold their records ahead of every Send, and
-        # one turn of this loop does it all.
+        """Carry out all effects of a batch. Its records share one sync."""
+        # The correct core lists each record before any Send, so this loop runs only once for it.
         while steps:
             written = await self._up_to_sync(steps)
             if written:
                 await self._to_disk(written)
             else:
-                # Others must have their turn, whatever comes in.
+                # Yield, so that a flood of inputs cannot starve other tasks.
                 await asyncio.sleep(0)
             steps = [step for step in steps if not self._up_to_record(step)]
             self.log.flush()
 
     async def _up_to_sync(self, steps: list[OpenStep]) -> list[Write]:
-        """Carry out what comes before the sync; collect the records."""
+        """Carry out the effects that precede the sync, and collect the records."""
         written: list[Write] = []
         for step in steps:
             for effect in step.effects[step.done :]:
@@ -139,7 +139,7 @@ class Effects:
         return written
 
     def _waits_for_sync(self, _step: OpenStep) -> bool:
-        """Nothing is said before the batch is durable, even by a step that writes nothing."""
+        """Return true: no message leaves before the sync, even if its step writes nothing."""
         return True
 
     def _collect(self, step: OpenStep, persist: protocol.Persist) -> Write:
@@ -161,7 +161,7 @@ class Effects:
                 self.log.gather({**one.line, "number": number})
 
     def _up_to_record(self, step: OpenStep) -> bool:
-        """Carry out what comes after the sync, up to a further record; whether that was all."""
+        """Carry out the effects up to the next record, and return whether the step is done."""
         for effect in step.effects[step.done :]:
             if isinstance(effect, protocol.Persist):
                 return False
@@ -170,14 +170,14 @@ class Effects:
         return True
 
     def _conclude(self, step: OpenStep) -> None:
-        """Whoever asked and got no answer is told why."""
+        """Give a caller that received no reply the reason why the core ignored its request."""
         reply = step.arrival.reply
         if reply is not None and not reply.done():
             reasons = [e.reason for e in step.effects if isinstance(e, protocol.Ignore)]
             reply.set_result(Reply(None, None, "; ".join(reasons)))
 
     def _perform(self, step: OpenStep) -> None:
-        """Carry out the next effect, its line first."""
+        """Log the next effect, then carry it out."""
         effect, line = step.effects[step.done], step.lines[step.done]
         step.done += 1
         if line is None:
@@ -204,7 +204,7 @@ class Effects:
     def _send(
         self, arrival: Arrival, to: protocol.NodeId, message: protocol.Message, line: LineName
     ) -> asyncio.Future[None] | None:
-        """A reply goes to the call that waits for it, all else to the transport."""
+        """Pass a reply to the call that awaits it, and any other message to the transport."""
         given, reply = arrival.given, arrival.reply
         if (
             isinstance(given, protocol.Received)

@@ -1,7 +1,7 @@
-"""Failpoints: the process kills itself, or loses power, at an exact point of the protocol, once.
+"""Failpoints, which kill the process or simulate a power loss at an exact protocol step.
 
-They are armed through the control service only. Given by the environment, a
-failpoint would strike again at every start.
+They are armed only through the Control service. A failpoint set in the environment
+would fire again after every restart.
 """
 
 import os
@@ -15,16 +15,16 @@ from paxos.events.failpoints import Failpoint
 from paxos.faults.failpoints import Armed, due
 
 EXIT_KILLED: Final = 137
-"""What a shell or a container says of a process that SIGKILL ended."""
+"""The exit code that a shell or container reports for a process killed by SIGKILL."""
 
 
 class Failpoints:
-    """The armed ones.
+    """The armed failpoints of a node.
 
     Args:
-        write: takes a line without its header.
-        write_last: takes the line that ends the incarnation.
-        files: what a power loss takes from.
+        write: logs an event.
+        write_last: logs the final event of the incarnation.
+        files: the state directory that a power loss affects.
     """
 
     def __init__(
@@ -40,24 +40,24 @@ class Failpoints:
 
     @property
     def armed(self) -> tuple[Armed, ...]:
-        """In the order in which they were armed."""
+        """The armed failpoints, in the order in which they were armed."""
         return tuple(self._armed)
 
     def arm(self, armed: Armed) -> None:
-        """Arm one, for once: the process ends there."""
+        """Arm a failpoint. It fires once, because it ends the process."""
         self._armed.append(armed)
         self._write(armed.armed_line())
 
     def disarm(self) -> None:
-        """Disarm all."""
+        """Disarm all failpoints."""
         self._armed.clear()
 
     def due(self, failpoint: Failpoint, instance: int, kind: str) -> Armed | None:
-        """The one that must end the process at this point, if there is one."""
+        """Return the armed failpoint that must fire at this point, if any."""
         return due(self._armed, failpoint, instance, kind)
 
     def strike(self, armed: Armed, instance: int) -> NoReturn:
-        """Write ``failpoint_hit`` and end as SIGKILL ends a process: nothing is cleaned up."""
+        """Log ``failpoint_hit`` and kill the process with SIGKILL, without any clean-up."""
         line = armed.hit_line(instance)
         if armed.power:
             self._files.lose_power(lambda _: self._write_last(line))
@@ -66,7 +66,7 @@ class Failpoints:
         _end()
 
     def lose_power(self) -> NoReturn:
-        """Write ``power_lost``, undo what was not synced, and end at once."""
+        """Log ``power_lost``, undo unsynced writes and kill the process."""
         self._files.lose_power(
             lambda loss: self._write_last(
                 {"event": "power_lost", "bytes": loss.byte_count, "names": loss.name_count}
@@ -77,5 +77,5 @@ class Failpoints:
 
 def _end() -> NoReturn:
     os.kill(os.getpid(), signal.SIGKILL)
-    # The kernel spares the first process of a container.
+    # The kernel ignores that signal for PID 1 of a container.
     os._exit(EXIT_KILLED)

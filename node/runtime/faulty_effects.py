@@ -1,8 +1,8 @@
-"""What failpoints and broken variants change in the order of ``node/runtime/effects.py``.
+"""Deviations from ``node/runtime/effects.py`` for failpoints and broken variants.
 
-A failpoint ends the process between two effects. A broken variant may send
-ahead of its record. With the correct core and nothing armed, every method here
-does just what the one that it overrides does.
+A failpoint kills the process between two effects. A broken variant may send a message
+before writing its record. With the correct core and no failpoint armed, every method
+here behaves exactly like the one that it overrides.
 """
 
 import asyncio
@@ -18,15 +18,15 @@ from paxos.protocol import Answer, NodeId, Persist, Send
 from paxos.protocol.kinds import message_kind
 
 EARLY_LIMIT_S: Final = 1.0
-"""How long a broken variant's early messages may take to leave before its write begins."""
+"""How long a broken variant's write waits for its early messages to leave."""
 
 
 @dataclass(eq=False)
 class FailingEffects(Effects):
-    """Carries out effects, and fails where it is told to.
+    """Effect executor that also fires failpoints and allows a broken variant's early sends.
 
     Attributes:
-        dying: whether a failpoint is due and only waits for messages to have left.
+        dying: whether a failpoint is due and is only waiting for messages to leave.
     """
 
     node_id: NodeId
@@ -41,7 +41,7 @@ class FailingEffects(Effects):
     async def _up_to_sync(self, steps: list[OpenStep]) -> list[Write]:
         sent_counts = [len(step.leaving) for step in steps]
         written = await super()._up_to_sync(steps)
-        # What was sent ahead of its record must really be out before the write: that is the bug.
+        # Messages sent before their record must leave before the write, or the bug is hidden.
         early = [
             end
             for step, count in zip(steps, sent_counts, strict=True)
@@ -103,7 +103,7 @@ class FailingEffects(Effects):
             self.failpoints.strike(*due)
 
     def _sends_before_dying(self, step: OpenStep) -> tuple[str, Armed] | None:
-        """The kind of message between two of which the process must end, if it must."""
+        """Return the message kind and the ``BETWEEN_SENDS`` failpoint due in this step, if any."""
         if not self.failpoints.armed:
             return None
         kinds = [
@@ -118,18 +118,18 @@ class FailingEffects(Effects):
         return None
 
     def _die_after(self, armed: Armed, step: OpenStep, ends: list[asyncio.Future[None]]) -> None:
-        # The loop goes on meanwhile: a message may be to this very node.
+        # Keep the event loop running meanwhile, because a message may be to this node.
         self.dying = True
         number = step.arrival.instance
         asyncio.gather(*ends).add_done_callback(lambda _: self.failpoints.strike(armed, number))
 
 
 def _record_follows(step: OpenStep) -> bool:
-    """Whether a record that must be synced is still to be written."""
+    """Return whether the step still has to write a record that needs a sync."""
     return any(isinstance(effect, Persist) and effect.sync for effect in step.effects[step.done :])
 
 
 def _has_replied(step: OpenStep) -> bool:
-    """Whether it sends or answers something, and all of that is on its way."""
+    """Return whether the step has messages or client replies and has sent them all."""
     told = [isinstance(effect, Send | Answer) for effect in step.effects]
     return any(told) and not any(told[step.done :])

@@ -1,4 +1,4 @@
-"""What goes into the driver, and what comes back to whoever asked."""
+"""The inputs that are queued for the driver, and the replies that it returns."""
 
 import asyncio
 from dataclasses import dataclass, field
@@ -9,20 +9,20 @@ from paxos.protocol.kinds import input_kind, instance_of
 
 
 def mark_done(end: asyncio.Future[None]) -> None:
-    """Say that a message has left or its call is over, unless that was said."""
+    """Complete the future of a sent message, unless it is already done."""
     if not end.done():
         end.set_result(None)
 
 
 @dataclass(frozen=True, slots=True)
 class Reply:
-    """How the core answered a request.
+    """The core's reply to a request.
 
     Attributes:
-        message: the answer; ``None`` when there is none.
-        line: the line that sent it.
-        stopping: whether that is because the node stops.
-        no_room: whether that is because the node holds all that it may.
+        message: the reply, or ``None`` if there is none.
+        line: ID of the reply's send event.
+        stopping: whether there is no reply because the node is stopping.
+        no_room: whether there is no reply because the memory limit is reached.
     """
 
     message: protocol.Message | None
@@ -34,12 +34,12 @@ class Reply:
 
 @dataclass(slots=True, eq=False)
 class Arrival:
-    """An input on its way to the core.
+    """An input queued for the core.
 
     Attributes:
-        cause: the line that sent it, if it is a message and that is known.
-        reply: for a request: where the answer goes.
-        left: for a request: done once the answer has been given to the wire.
+        cause: for a message, the ID of its send event, if known.
+        reply: for a request, the future that receives the reply.
+        left: for a request, a future that completes once the reply has been sent.
     """
 
     given: protocol.Input
@@ -53,5 +53,5 @@ class Arrival:
 
     @property
     def kind(self) -> str:
-        """The input's name, as failpoints know it."""
+        """The kind of input, as failpoints name it."""
         return input_kind(self.given)

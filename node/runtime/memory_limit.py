@@ -1,7 +1,7 @@
-"""How much memory a node's instances take, and whether there is room for more.
+"""Memory accounting and the memory limit for a node's instances.
 
-All that is on the disk is in memory, and a start holds each value once. So a
-node that keeps within a limit while it runs keeps within it at its next start.
+Everything on disk is also in memory, and a start loads each value only once. A node
+that stays within the limit while running therefore also fits it at its next start.
 """
 
 import sys
@@ -11,20 +11,20 @@ from typing import Final
 from paxos import protocol
 
 LEARNED_BYTES: Final = 2_048
-"""What an instance takes beside its values, at most, once its value is known."""
+"""Upper bound on the memory of a learned instance, excluding its values."""
 OPEN_BYTES: Final = 12_288
-"""And until then: after a start it has timers, a queue, and the calls of a ballot of its own."""
+"""The same for an undecided instance, which after a start has timers, a queue and open calls."""
 
 _SHARED_FROM_CHARACTERS: Final = 32
-"""Copies of a shorter value are not worth the search."""
+"""Minimum length from which equal values are deduplicated. Shorter ones are not worth it."""
 
 
 class Room:
-    """Counts what instances take.
+    """Memory budget for instances.
 
     Args:
-        limit_bytes: beyond it no client or guest begins a new instance. Open
-            ones may take a quarter more, and beyond that nothing grows.
+        limit_bytes: above this, clients and guests cannot start new instances. Instances
+            in progress may use 25% more, and above that no instance may grow.
     """
 
     def __init__(self, limit_bytes: int) -> None:
@@ -32,15 +32,15 @@ class Room:
         self._taken_bytes = 0
 
     def count(self, recovered: protocol.Instance) -> None:
-        """Count what a disk held, whatever the limit: that was promised."""
+        """Count a recovered instance, even above the limit, because its promises must be kept."""
         self._taken_bytes += _weight(recovered)
 
     def take(
         self, given: protocol.Input, before: protocol.Instance | None, after: protocol.Instance
     ) -> str:
-        """Count what a step adds, and return nothing; or say why it must not be made."""
+        """Count a step's extra memory and return "", or return the reason to reject the step."""
         growth = _weight(after) - (0 if before is None else _weight(before))
-        # What a member speaks of is open in the cluster, though it is news here.
+        # An instance that a member mentions is already in progress, even if it is new here.
         is_open = before is not None or (
             isinstance(given, protocol.Received) and given.source in after.config.members
         )
@@ -56,7 +56,7 @@ class Room:
 
 
 def value_of(given: protocol.Input) -> str:
-    """The value that an input brings; empty for none."""
+    """Return the value that an input carries, or "" if it has none."""
     holder: object = getattr(given, "message", given)
     if isinstance(holder, protocol.Promise):
         holder = holder.accepted
@@ -64,7 +64,7 @@ def value_of(given: protocol.Input) -> str:
 
 
 def sharing(given: protocol.Input, instance: protocol.Instance) -> protocol.Input:
-    """The same input, with the very text that the instance holds where its value is equal."""
+    """Deduplicate an input's value by reusing an equal string that the instance holds."""
     value = value_of(given)
     if len(value) < _SHARED_FROM_CHARACTERS:
         return given
@@ -84,7 +84,7 @@ def sharing(given: protocol.Input, instance: protocol.Instance) -> protocol.Inpu
 
 def _weight(instance: protocol.Instance) -> int:
     own = OPEN_BYTES if instance.learner.learned is None else LEARNED_BYTES
-    # Not the length in UTF-8: one emoji makes every character of a text four bytes wide.
+    # Not the UTF-8 length: one emoji makes Python use four bytes for every character.
     return own + sum(map(sys.getsizeof, _values(instance)))
 
 

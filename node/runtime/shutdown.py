@@ -1,4 +1,4 @@
-"""How a node's process ends: by a signal, by request, or because it must not go on."""
+"""Exit codes of a node, and supervision of its background tasks."""
 
 import asyncio
 import contextlib
@@ -12,22 +12,22 @@ from node.log import Log, LogBroken
 from paxos.storage import StorageError
 
 EXIT_STOPPED: Final = 0
-"""Asked to stop: SIGTERM, SIGINT or Shutdown."""
+"""Stopped by SIGTERM, SIGINT or Shutdown."""
 EXIT_CONFIGURATION: Final = 2
-"""A setting or a command line that will not do; nothing was touched."""
+"""Invalid setting or command line. Nothing was changed."""
 EXIT_STATE_REFUSED: Final = 3
-"""The state directory is damaged, foreign, missing, in use or without locks; nothing was changed."""
+"""The state directory is damaged, foreign, missing, in use or unlockable. Nothing was changed."""
 EXIT_DISK_FAILED: Final = 4
-"""A write or a sync failed, of the state or of the log. Never tried again."""
+"""A write or sync of the state or the log failed. It is never retried."""
 EXIT_BUG: Final = 5
-"""An assertion failed. What the node promised is on disk; report the traceback."""
+"""A bug, such as a failed assertion. The node's promises are on disk; report the traceback."""
 
 
 class Tasks:
-    """The tasks of a node: kept until they are done, and none fails unseen.
+    """Supervisor that holds references to a node's tasks and exits if one of them fails.
 
     Args:
-        log: takes ``node_stopped`` when the process must end.
+        log: receives ``node_stopped`` when the process must exit.
     """
 
     def __init__(self, log: Log) -> None:
@@ -35,18 +35,18 @@ class Tasks:
         self._tasks: set[asyncio.Task[Any]] = set()
 
     def spawn(self, work: Coroutine[Any, Any, None]) -> None:
-        """Begin a task that nobody waits for. If it raises, the process ends."""
+        """Start a background task. If it raises, the process exits."""
         self.begin(work)  # type: ignore[unused-awaitable] # Nobody waits for it.
 
     def begin(self, work: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
-        """Begin a task that can be waited for. If it raises, the process ends."""
+        """Start a task and return it. If it raises, the process exits."""
         task = asyncio.get_running_loop().create_task(work)
         self._tasks.add(task)
         task.add_done_callback(self._done)
         return task
 
     async def cancel_all(self) -> None:
-        """End all tasks but the one that asks."""
+        """Cancel all tasks except the current one, and wait for them."""
         rest = [task for task in self._tasks if task is not asyncio.current_task()]
         for task in rest:
             task.cancel()
@@ -58,11 +58,10 @@ class Tasks:
             self.end_for(error)
 
     def end_for(self, error: BaseException) -> NoReturn:
-        """End the process at once: what failed must not be followed by anything.
+        """Exit the process immediately, so that nothing runs after the failure.
 
-        A failed sync is not repeated, for the kernel may have dropped the
-        bytes and call them clean. A broken invariant is not survived, for
-        nobody knows what state it left.
+        A failed sync is not retried, because the kernel may have dropped the data and
+        marked its pages clean. A failed assertion leaves the node in an unknown state.
         """
         match error:
             case StorageError() | LogBroken():
@@ -72,12 +71,12 @@ class Tasks:
             case _:
                 code, reason = EXIT_BUG, f"a bug of this program: {error!r}"
         try:
-            # Both may be on the disk that failed, or have lost their reader.
+            # Standard error and the log may be on the failed disk, or have no reader.
             with contextlib.suppress(OSError, ValueError):
                 if code == EXIT_BUG:
                     traceback.print_exception(error, file=sys.stderr)
                 else:
-                    print(f"error: {reason}", file=sys.stderr)  # noqa: T201 - the last word
+                    print(f"error: {reason}", file=sys.stderr)  # noqa: T201 - a fatal error
                 sys.stderr.flush()
             with contextlib.suppress(LogBroken):
                 self._log.write_last({"event": "node_stopped", "reason": reason})
@@ -85,6 +84,6 @@ class Tasks:
             os._exit(code)
 
     def on_loop_error(self, _loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
-        """End the process for an error in a callback, which no task would report."""
+        """Exit the process on an error in an event loop callback, which no task would report."""
         error = context.get("exception")
         self.end_for(error or AssertionError(context["message"]))

@@ -1,4 +1,4 @@
-"""The timers that the core has set, from then until their input is taken."""
+"""The core's timers, tracked from when they are set until their timeout is processed."""
 
 import asyncio
 from collections.abc import Callable
@@ -11,12 +11,12 @@ TimerKey = tuple[int, Timer, int]
 
 
 class Timers:
-    """The timers of all instances of one node.
+    """The timers of all instances on one node.
 
     Args:
-        put: queues the input of a timer that has run out.
-        reachable: the peers that such an input names.
-        run: whether they run out by themselves; else :meth:`fire` does it.
+        put: queues the input for an expired timer.
+        reachable: returns the reachable peers to include in that input.
+        run: whether timers expire on their own, or only through :meth:`fire`.
     """
 
     def __init__(
@@ -29,18 +29,17 @@ class Timers:
         self._put = put
         self._reachable = reachable
         self._run = run
-        # A timer is its handle while it runs, and its input once it has fired
-        # and waits in the queue: there it can still be cancelled. One that a
-        # hand is to let run out has no handle.
+        # A running timer maps to its handle. An expired timer maps to its queued input, so
+        # that it can still be cancelled. A manual timer that has not fired maps to None.
         self._timers: dict[TimerKey, asyncio.TimerHandle | Arrival | None] = {}
 
     @property
     def waiting(self) -> list[TimerKey]:
-        """Those that are set and don't run, in the order in which they were set."""
+        """The manual timers waiting for :meth:`fire`, in the order in which they were set."""
         return [key for key, running in self._timers.items() if running is None]
 
     def set(self, key: TimerKey, after_ms: int) -> None:
-        """Set one, or set it anew."""
+        """Set or restart a timer."""
         self.cancel(key)
         self._timers[key] = None
         if self._run:
@@ -48,25 +47,25 @@ class Timers:
             self._timers[key] = loop.call_later(after_ms / 1000, self._fire, *key)
 
     def cancel(self, key: TimerKey) -> None:
-        """Cancel one, if it is set."""
+        """Cancel a timer if it is set."""
         running = self._timers.pop(key, None)
         if isinstance(running, asyncio.TimerHandle):
             running.cancel()
 
     def cancel_all(self) -> None:
-        """Leave none."""
+        """Cancel all timers."""
         for key in list(self._timers):
             self.cancel(key)
 
     def fire(self, key: TimerKey) -> bool:
-        """Let one of :attr:`waiting` run out; whether it is one."""
+        """Fire a timer if it is :attr:`waiting`, and return whether it was."""
         if key not in self._timers or self._timers[key] is not None:
             return False
         self._fire(*key)
         return True
 
     def still_wanted(self, arrival: Arrival) -> bool:
-        """Whether a timer that fired was neither cancelled nor set anew meanwhile."""
+        """Return false for a timeout whose timer was cancelled or restarted after it expired."""
         if not isinstance(arrival.given, TimeoutFired):
             return True
         key = (arrival.given.instance, arrival.given.timer, arrival.given.token)

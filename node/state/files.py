@@ -1,12 +1,11 @@
-"""The state directory on a real disk: what :mod:`paxos.storage` runs over.
+"""File access for :mod:`paxos.storage` on a real disk, with simulated power loss.
 
-Nothing here knows what a record is. What a call promises about durability is
-the kernel's word (:mod:`node.state.fsync`).
+This module knows nothing about records. Its durability guarantees are the kernel's
+(see :mod:`node.state.fsync`).
 
-A killed process loses no write, for the page cache outlives it. What a power
-loss takes can only be shown by undoing it: whatever is written is remembered
-with what was there before, until a sync has made it durable
-(:class:`Unsynced`), and :meth:`RealFiles.lose_power` puts that back.
+Killing a process loses no writes, because the page cache survives. A power loss is
+therefore simulated with an undo log: :class:`Unsynced` keeps what each write replaced
+until a sync makes the write durable, and :meth:`RealFiles.lose_power` restores it.
 """
 
 import errno
@@ -23,13 +22,13 @@ from node.state.fsync import sync_content, sync_names
 from paxos.storage import StorageError
 
 LOCK: Final = "lock"
-"""Held by the process that owns the directory; no state is in it."""
+"""Name of the file that the directory's owner locks. It contains no state."""
 
 OTHER_DISK: Final = "take a folder on a disk of this machine"
-"""What helps where a file system has no locks."""
+"""Advice for a file system that does not support locks."""
 
 OPEN_LIMIT_COUNT: Final = 8
-"""How many files are kept open: a sync should meet the descriptor that wrote."""
+"""Maximum number of files kept open, so that a sync uses the descriptor that wrote."""
 
 
 class InUse(StorageError):
@@ -37,22 +36,22 @@ class InUse(StorageError):
 
 
 class NoLock(StorageError):
-    """The directory cannot be kept from other processes."""
+    """The directory's file system does not support locks."""
 
 
 class _File:
-    """A file, whatever its name is."""
+    """The identity of a file, which survives renames."""
 
 
 @dataclass(frozen=True, slots=True)
 class _Written:
-    """A write that no sync has made durable.
+    """An unsynced write.
 
     Attributes:
-        offset: where, in bytes.
-        old: what was there before; less than was written where the file ended.
-        old_byte_count: how long the file was.
-        lost: a sync of it failed. It counts as clean, and is on no disk.
+        offset: position of the write, in bytes.
+        old: the overwritten bytes. Shorter than the write if that extended the file.
+        old_byte_count: the file's length before the write.
+        lost: whether its sync failed, so that its pages are marked clean but not on disk.
     """
 
     file: _File
@@ -63,7 +62,7 @@ class _Written:
     lost: bool = False
 
     def below(self, offset: int, content: bytes) -> "_Written":
-        """The same, once what was written later at ``offset`` is durable."""
+        """Return this undo entry, adjusted to preserve a later durable write at ``offset``."""
         before = bytearray(self.old.ljust(self.old_byte_count - self.offset, b"\0"))
         start, skipped = max(0, offset - self.offset), max(0, self.offset - offset)
         seen = content[skipped : skipped + max(0, self.byte_count - start)]
@@ -75,11 +74,11 @@ class _Written:
 
 @dataclass(frozen=True, slots=True)
 class _Named:
-    """A new name, or a file's second one, that no sync of the directory has made durable.
+    """A file creation or rename that no directory sync has made durable yet.
 
     Attributes:
-        old: the name that the file had; ``None`` for a new file.
-        replaced: the file that had this name, and its content.
+        old: the file's previous name, or ``None`` for a new file.
+        replaced: the file that the rename overwrote, and its content.
     """
 
     old: str | None
@@ -89,14 +88,14 @@ class _Named:
 
 @dataclass(frozen=True, slots=True)
 class Loss:
-    """What a power loss takes: bytes written, and changes of the directory."""
+    """The number of written bytes and directory changes that a power loss undoes."""
 
     byte_count: int
     name_count: int
 
 
 class Unsynced:
-    """What a process has done to its directory and not synced, in order, so that it can be undone."""
+    """Undo log of the unsynced changes that this process has made to its directory."""
 
     def __init__(self, folder: Path) -> None:
         self._folder = folder
@@ -104,17 +103,17 @@ class Unsynced:
         self._changes: list[_Written | _Named] = []
 
     def written(self, name: str, offset: int, byte_count: int, descriptor: int) -> None:
-        """Remember what a write is about to replace."""
+        """Record the bytes that a write is about to replace."""
         old = os.pread(descriptor, byte_count, offset)
         old_byte_count = os.fstat(descriptor).st_size
         self._changes.append(_Written(self._file(name), offset, old, old_byte_count, byte_count))
 
     def created(self, name: str) -> None:
-        """Remember that a file was made."""
+        """Record that a file was created."""
         self._changes.append(_Named(None, name))
 
     def renamed(self, old: str, new: str) -> None:
-        """Remember what a rename is about to replace."""
+        """Record a rename that is about to happen, and any file that it replaces."""
         place = self._folder / new
         replaced = (self._file(new), place.read_bytes()) if place.exists() else None
         self._changes.append(_Named(old, new, replaced))
@@ -122,7 +121,7 @@ class Unsynced:
         del self._files[old]
 
     def synced(self, name: str) -> None:
-        """The content of a file is durable, but for what a failed sync has lost."""
+        """Mark a file's writes as durable, except those that a failed sync has lost."""
         file = self._files.get(name)
         kept: list[_Written | _Named] = []
         for change in self._changes:
@@ -133,7 +132,7 @@ class Unsynced:
         self._changes = kept
 
     def _below(self, one: _Written | _Named, durable: _Written, name: str) -> _Written | _Named:
-        """What was lost before does not take with it what was written over it later."""
+        """Adjust a lost write so that undoing it preserves a later durable write."""
         if not isinstance(one, _Written) or one.file is not durable.file:
             return one
         with (self._folder / name).open("rb") as file:
@@ -141,7 +140,7 @@ class Unsynced:
             return one.below(durable.offset, file.read(durable.byte_count))
 
     def sync_failed(self, name: str) -> None:
-        """The kernel may call the pages clean now: no later sync brings them to the disk."""
+        """Mark a file's writes as lost. The kernel may mark the pages clean and never retry."""
         file = self._files.get(name)
         self._changes = [
             replace(one, lost=True) if isinstance(one, _Written) and one.file is file else one
@@ -149,22 +148,22 @@ class Unsynced:
         ]
 
     def synced_directory(self) -> None:
-        """All names are durable; a file that has none any more is of no interest."""
+        """Mark all names as durable, and forget writes to files that no longer have a name."""
         named = set(self._files.values())
         self._changes = [
             one for one in self._changes if isinstance(one, _Written) and one.file in named
         ]
 
     def loss(self) -> Loss:
-        """What there is to undo."""
+        """Return how much :meth:`undo` would undo."""
         written = [one for one in self._changes if isinstance(one, _Written)]
         return Loss(sum(one.byte_count for one in written), len(self._changes) - len(written))
 
     def undo(self, *, tear: bool = False) -> None:
-        """Undo all of it, the last first.
+        """Undo all unsynced changes, newest first.
 
         Args:
-            tear: all but the first byte that was written, if the file is still there.
+            tear: keep the first byte of the first write, if its file still exists.
         """
         torn = next((one for one in self._changes if isinstance(one, _Written)), None)
         byte = self._byte_of(torn) if tear and torn is not None else b""
@@ -214,7 +213,7 @@ class Unsynced:
 
 
 class RealFiles:
-    """One flat directory; implements :class:`paxos.storage.Files`."""
+    """A flat directory on a real disk. Implements :class:`paxos.storage.Files`."""
 
     def __init__(self, folder: Path) -> None:
         self._folder = folder
@@ -223,15 +222,15 @@ class RealFiles:
         self._unsynced = Unsynced(folder)
         self._sync_fails = False
         self._tears = False
-        # A power loss may come from another thread than that of the disk, and
-        # meets no write or sync half-way. It is never let go again.
+        # A power loss may be triggered from another thread than the disk's, and must not
+        # interrupt a write or sync. It takes this lock and never releases it.
         self._busy = threading.Lock()
 
     def __str__(self) -> str:
         return str(self._folder)
 
     def make(self) -> None:
-        """Make the directory, with those above it, and their names durable."""
+        """Create the directory and its parents, and make their names durable."""
         missing = [
             folder for folder in (self._folder, *self._folder.parents) if not folder.exists()
         ]
@@ -240,16 +239,16 @@ class RealFiles:
             sync_folder(folder.parent)
 
     def lock(self) -> None:
-        """Own the directory until this process ends, however it ends.
+        """Lock the directory until :meth:`close` is called or the process exits.
 
         Raises:
-            InUse: another process owns it.
-            NoLock: its file system has no locks.
+            InUse: another process holds the lock.
+            NoLock: the file system does not support locks.
             OSError: the directory is missing or not writable.
         """
         try:
-            # The directory, for a file can be deleted by who takes it for stale;
-            # and the file, for that is all that release 0.1.0 looks at.
+            # Lock the directory, because a user may delete a lock file that looks stale.
+            # Lock the file too, because release 0.1.0 checks only that.
             self._hold(os.open(self._folder, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC))
             self._hold(os.open(self._folder / LOCK, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o644))
         except (OSError, StorageError):
@@ -272,7 +271,7 @@ class RealFiles:
             ) from error
 
     def close(self) -> None:
-        """Give the directory back."""
+        """Close all files and unlock the directory."""
         for descriptor in self._open.values():
             os.close(descriptor)
         self._open.clear()
@@ -280,15 +279,15 @@ class RealFiles:
             os.close(self._locks.pop())
 
     def names(self) -> list[str]:
-        """The names of all that is in the directory but the lock."""
-        return [name for name in os.listdir(self._folder) if name != LOCK]  # noqa: PTH208 - thousands, for each new segment
+        """Return the names of all directory entries except the lock file."""
+        return [name for name in os.listdir(self._folder) if name != LOCK]  # noqa: PTH208 - faster; lists thousands for each new segment
 
     def read(self, name: str) -> bytes:
-        """The whole content of a file."""
+        """Return the content of a file."""
         return (self._folder / name).read_bytes()
 
     def write(self, name: str, offset: int, data: bytes) -> None:
-        """Write all of ``data`` at a byte offset; the file is made if it is missing."""
+        """Write all of ``data`` at a byte offset, creating the file if necessary."""
         with self._busy:
             descriptor = self._descriptor(name)
             rest = memoryview(data)
@@ -299,7 +298,7 @@ class RealFiles:
                 rest = rest[written:]
 
     def sync(self, name: str) -> None:
-        """Return once content and length of the file are durable."""
+        """Make the file's content and length durable."""
         with self._busy:
             try:
                 self._sync_once(name)
@@ -315,7 +314,7 @@ class RealFiles:
         sync_content(self._descriptor(name))
 
     def rename(self, old: str, new: str) -> None:
-        """Give a file another name, in one step; a file that had it is gone."""
+        """Rename a file atomically, replacing any file with the new name."""
         with self._busy:
             self._unsynced.renamed(old, new)
             (self._folder / old).rename(self._folder / new)
@@ -326,26 +325,26 @@ class RealFiles:
                 self._open[new] = moved
 
     def sync_directory(self) -> None:
-        """Return once all names are durable."""
+        """Make all file names durable."""
         with self._busy:
             sync_folder(self._folder)
             self._unsynced.synced_directory()
 
     def fail_sync(self) -> None:
-        """Let the next sync of a file fail, as a disk may: what it was to bring there is lost."""
+        """Make the next file sync fail and lose its data, as a real disk can."""
         self._sync_fails = True
 
     def tear(self) -> None:
-        """Let the next power loss fall into a write: its first byte reaches the disk."""
+        """Make the next power loss tear a write, so that only its first byte survives."""
         self._tears = True
 
     def lose_power(self, tell: Callable[[Loss], object]) -> None:
-        """Undo what was not synced; no verb begins or goes on any more. The process must end.
+        """Undo unsynced changes and block all further writes. The process must then exit.
 
         Args:
-            tell: told what will be undone, before it is.
+            tell: called with the size of the loss before anything is undone.
         """
-        # Not let go: the thread of the disk must not write over what is put back.
+        # Never released, so that the disk thread cannot overwrite the restored data.
         self._busy.acquire()
         tell(self._unsynced.loss())
         self._unsynced.undo(tear=self._tears)
@@ -367,7 +366,7 @@ class RealFiles:
 
 
 def sync_folder(folder: Path) -> None:
-    """Return once the names in a folder are durable."""
+    """Make the file names in a directory durable."""
     descriptor = os.open(folder, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
     try:
         sync_names(descriptor)

@@ -1,4 +1,4 @@
-"""State directories while no node runs: made once, for all nodes together, and looked at."""
+"""Formatting and reading of state directories. A cluster is formatted once, as a whole."""
 
 import secrets
 from collections.abc import Iterable, Iterator
@@ -27,10 +27,10 @@ class DiskLost(StorageError):
 
 @contextmanager
 def owned(folder: Path) -> Iterator[RealFiles]:
-    """A directory, made if it is missing, and locked.
+    """Create a directory if it is missing, and lock it for the duration of the context.
 
     Raises:
-        StorageError: it is in use, or can't be written.
+        StorageError: the directory is in use or not writable.
     """
     with closing(RealFiles(folder)) as files:
         try:
@@ -46,24 +46,24 @@ def owned(folder: Path) -> Iterator[RealFiles]:
 def format_one(
     folder: Path, cluster: str, node_id: NodeId, members: tuple[NodeId, ...], identity: str = ""
 ) -> None:
-    """Make one state directory; without an identity it has that of its name and members.
+    """Format one state directory. The default identity derives from ``cluster`` and ``members``.
 
     Raises:
-        StorageError: it holds something already, or can't be written.
+        StorageError: the directory is not empty or not writable.
     """
     with owned(folder) as files:
         format_directory(files, cluster, node_id, members, identity)
 
 
 def make_ready(root: Path, cluster: str, members: tuple[NodeId, ...]) -> Survey:
-    """Format a new cluster, or finish its format; say who can start.
+    """Format a new cluster or finish an interrupted format, and return the survey.
 
     Args:
-        root: holds a directory for each node, n1, n2, …
+        root: parent of the state directories n1, n2, …
 
     Raises:
-        DiskLost: no majority of the disks is sound.
-        StorageError: a directory can't be formatted, or too many can't be used.
+        DiskLost: fewer than a majority of the disks are healthy.
+        StorageError: a directory cannot be formatted, or too many are inaccessible.
     """
     found, _ = _format(root, cluster, members)
     sound = found.having(Health.SOUND)
@@ -80,15 +80,15 @@ def make_ready(root: Path, cluster: str, members: tuple[NodeId, ...]) -> Survey:
 
 
 def format_all(root: Path, cluster: str, members: tuple[NodeId, ...]) -> bool:
-    """As :func:`make_ready`, for who needs every node.
+    """Format like :func:`make_ready`, but require every disk to be healthy.
 
     Returns:
-        Whether any directory was made now.
+        Whether this call formatted any directory.
 
     Raises:
-        DiskLost: some have a state and some have none. A node that lost what
-            it promised must not come back empty: two values could be chosen.
-        StorageError: a directory is another cluster's, or can't be used.
+        DiskLost: only some nodes have a state. A node that lost its promises must not
+            restart empty, because two values could then be chosen.
+        StorageError: a directory belongs to another cluster or cannot be used.
     """
     found, is_new = _format(root, cluster, members)
     for one in found.out:
@@ -97,7 +97,7 @@ def format_all(root: Path, cluster: str, members: tuple[NodeId, ...]) -> bool:
             whose = one.reason.removeprefix("its disk ")
             raise ForeignDirectory(f"{folder} {whose}: use another directory for this cluster")
         if one.health is not Health.LOST:
-            # It is refused in the words of storage, as its node would be.
+            # Raise the same storage error that the node would report at start-up.
             read_steadily(RealFiles(folder))
     if lost := found.having(Health.LOST):
         kept = found.having(Health.SOUND)
@@ -111,10 +111,10 @@ def format_all(root: Path, cluster: str, members: tuple[NodeId, ...]) -> bool:
 
 
 def _format(root: Path, cluster: str, members: tuple[NodeId, ...]) -> tuple[Survey, bool]:
-    """Prepare all, then commit each; how they are then, and whether there was anything to do.
+    """Format in two phases. Return the resulting survey, and whether anything was done.
 
-    None is committed before all are prepared. So an empty directory beside a
-    committed one is lost, and never a format that was cut off.
+    No directory is committed until all are prepared. An empty directory next to a
+    committed one is therefore a lost disk, never an interrupted format.
     """
     found = survey(root, cluster, members)
     is_new = len(found.having(Health.LOST, Health.PREPARED)) == len(members)
@@ -124,7 +124,7 @@ def _format(root: Path, cluster: str, members: tuple[NodeId, ...]) -> tuple[Surv
     with ExitStack() as locks:
         disks = {node: locks.enter_context(owned(root / node_name(node))) for node in due}
         if is_new:
-            # A try that was killed may have made the folders, and not their names durable.
+            # An interrupted attempt may have created the directories without syncing them.
             sync_folder(root)
             identity = secrets.token_hex(IDENTITY_DIGIT_COUNT // 2)
             for node, files in disks.items():
@@ -135,10 +135,10 @@ def _format(root: Path, cluster: str, members: tuple[NodeId, ...]) -> tuple[Surv
 
 
 def read_directory(folder: Path) -> dict[str, Any]:
-    """What a state directory holds, ready for JSON; nothing is changed.
+    """Return the contents of a state directory as JSON data, without changing it.
 
     Raises:
-        StorageError: it can't be read as a state.
+        StorageError: the directory is missing or does not hold a readable state.
     """
     if not folder.is_dir():
         raise NotFormatted(f"{folder}: there is no such directory")
@@ -163,6 +163,6 @@ def read_directory(folder: Path) -> dict[str, Any]:
 
 
 def names_of(nodes: Iterable[NodeId]) -> str:
-    """Nodes as they stand in a sentence."""
+    """Format nodes for use in a sentence: "n1, n2 and n3"."""
     *others, last = [node_name(node) for node in nodes] or ["nobody"]
     return f"{', '.join(others)} and {last}" if others else last

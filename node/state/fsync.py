@@ -1,7 +1,7 @@
-"""The one way to the disk: every sync of nodes and lab goes through here.
+"""Portable fsync, used for every sync by the nodes and the orchestrator.
 
-Linux and BSD promise durability by fsync. Apple's fsync leaves data in the
-drive's cache, its Python has no fdatasync, and ``F_FULLFSYNC`` is the promise.
+On Linux and BSD, fsync guarantees durability. On macOS it leaves data in the drive's
+cache and Python has no fdatasync, so ``F_FULLFSYNC`` is used instead.
 """
 
 import errno
@@ -12,23 +12,23 @@ import sys
 from typing import Final
 
 _NO_SUCH_SERVICE: Final = frozenset({errno.ENOTSUP, errno.EOPNOTSUPP, errno.ENOTTY, errno.EINVAL})
-"""What a file system says that has no ``F_FULLFSYNC``; any other error is a failed sync."""
+"""Errors that mean ``F_FULLFSYNC`` is unsupported. Any other error is a failed sync."""
 
 
 def sync_content(descriptor: int) -> None:
-    """Return once content and length of a file are durable."""
+    """Make a file's content and length durable."""
     if not _flushed(descriptor):
         getattr(os, "fdatasync", os.fsync)(descriptor)
 
 
 def sync_names(descriptor: int) -> None:
-    """Return once the names in a directory are durable."""
+    """Make the file names in a directory durable."""
     if not _flushed(descriptor):
         os.fsync(descriptor)
 
 
 def _flushed(descriptor: int) -> bool:
-    """Whether Apple's own service did it, which only Apple's Python names."""
+    """Sync with ``F_FULLFSYNC``, which only macOS has. Return false if it is unavailable."""
     command = getattr(fcntl, "F_FULLFSYNC", None)
     if command is None:
         return False
@@ -44,7 +44,7 @@ def _flushed(descriptor: int) -> bool:
 
 @functools.cache
 def _say_weaker() -> None:
-    print(  # noqa: T201 - standard output is the log, and this is no line of it.
+    print(  # noqa: T201 - a warning, so it goes to standard error and not to the log.
         "warning: this file system does not support F_FULLFSYNC. Falling back to\n"
         "fsync, so a power loss may lose data that is still in the drive's cache.",
         file=sys.stderr,

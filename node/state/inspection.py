@@ -1,7 +1,7 @@
-"""The disks of a cluster, seen together: which are sound, and why the others stay out.
+"""Health survey of all the state directories of a cluster.
 
-Only together do they tell: an empty directory is a new one or a lost one, and a
-sound one this cluster's or another's, by what the others hold.
+The directories must be examined together. Only the others show whether an empty
+directory is new or lost, and whether a valid one belongs to this cluster.
 """
 
 import os
@@ -26,7 +26,7 @@ READ_PAUSE_S: Final = 0.05
 
 
 class Health(StrEnum):
-    """How a state directory is. A node starts from a sound one only."""
+    """The condition of a state directory. A node starts only from a ``SOUND`` (healthy) one."""
 
     SOUND = "sound"
     PREPARED = "prepared"
@@ -40,12 +40,13 @@ class Health(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Finding:
-    """What was found in the place of one node's disk.
+    """The survey's result for one node's disk.
 
     Attributes:
-        reason: completes "n3 stays out: ..."; empty for a sound disk.
-        identity: of the cluster that it belongs to, where that can be read.
-        votes: whether it is sound, and no replacement of a lost one.
+        reason: why the node cannot start, or "" for a healthy disk. It is also logged
+            in ``node_exited``, so its wording must not change.
+        identity: the cluster identity on the disk, if it is readable.
+        votes: whether the disk is healthy and is not the replacement of a lost one.
     """
 
     node_id: NodeId
@@ -57,39 +58,39 @@ class Finding:
 
 @dataclass(frozen=True, slots=True)
 class Survey:
-    """A finding for each member, and the identity that most of them have; empty if none has any."""
+    """One finding per member, and the most common cluster identity ("" if there is none)."""
 
     identity: str
     findings: tuple[Finding, ...]
 
     @classmethod
     def from_json(cls, printed: dict[str, Any]) -> Self:
-        """Read what ``python -m node survey`` prints."""
+        """Parse the output of ``python -m node survey``."""
         found = (Finding(**one | {"health": Health(one["health"])}) for one in printed["findings"])
         return cls(printed["identity"], tuple(found))
 
     def having(self, *healths: Health) -> list[NodeId]:
-        """The nodes whose disks are so."""
+        """Return the nodes whose disks are in one of these conditions."""
         return [found.node_id for found in self.findings if found.health in healths]
 
     @property
     def out(self) -> list[Finding]:
-        """Those of nodes that must not start."""
+        """The findings of the nodes that must not start."""
         return [found for found in self.findings if found.health is not Health.SOUND]
 
     @property
     def voters(self) -> list[NodeId]:
-        """The nodes that can start, and vote."""
+        """The nodes that can start and vote."""
         return [found.node_id for found in self.findings if found.votes]
 
     @property
     def quorum(self) -> int:
-        """A majority of all members, however many of them still vote."""
+        """The size of a majority of all members, including non-voting ones."""
         return majority(len(self.findings))
 
 
 def survey(root: Path, cluster: str, members: tuple[NodeId, ...]) -> Survey:
-    """Read ``root/n1``, ``root/n2``, … one at a time, and change nothing."""
+    """Read ``root/n1``, ``root/n2``, … one at a time, without changing them."""
     findings = [_look(root / node_name(member), cluster, member, members) for member in members]
     counts = Counter(found.identity for found in findings if found.identity)
     identity = max(counts, key=counts.__getitem__, default="")
@@ -104,13 +105,13 @@ def survey(root: Path, cluster: str, members: tuple[NodeId, ...]) -> Survey:
 
 
 def read_steadily(files: RealFiles) -> storage.Recovered:
-    """Read, again if need be: a node that runs may be writing."""
+    """Read a state directory, retrying on apparent damage that a running node may cause."""
     complaint = ""
     for _ in range(READ_ATTEMPT_COUNT - 1):
         try:
             return storage.read_storage(files)
         except storage.Damaged as error:
-            # What a writer causes moves on with it.
+            # An error caused by a concurrent write changes between reads; real damage repeats.
             if str(error) == complaint:
                 raise
             complaint = str(error)
@@ -149,12 +150,12 @@ def _look(folder: Path, cluster: str, node_id: NodeId, members: tuple[NodeId, ..
 
 
 def _hindrance(folder: Path) -> str:
-    """Why a start could not write the last segment anew; empty if it could."""
+    """Return why a start could not rewrite the last segment, or "" if it could."""
     if any(path.exists() and not os.access(path, os.W_OK) for path in (folder, folder / LOCK)):
         return "not writable"
     total, _, free = shutil.disk_usage(folder)
     needed = max(folder.glob("segment-*")).stat().st_size + SEGMENT_BYTES
-    # Some file systems tell no size at all.
+    # Some file systems report a total size of 0.
     return "full" if total and free < needed else ""
 
 

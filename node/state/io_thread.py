@@ -1,4 +1,4 @@
-"""How a node that serves waits for its disk: on a thread, unless that would take longer."""
+"""Disk writes of a running node: on a worker thread, or on the event loop if that is faster."""
 
 import asyncio
 import time
@@ -11,18 +11,18 @@ from paxos.protocol import Record
 from paxos.storage import Storage
 
 SEGMENT_ROOM_BYTES: Final = 250 * 1024
-"""Enough for some 500 decisions."""
+"""Enough for about 500 decisions."""
 QUICK_S: Final = 0.003
 QUICK_COUNT: Final = 16
-"""A disk is quick once so many syncs in a row took less than ``QUICK_S``."""
+"""A disk counts as fast after this many consecutive syncs that each took under ``QUICK_S``."""
 
 
 class DiskThread:
-    """Writes and syncs on a thread of its own, so that the loop goes on meanwhile.
+    """Writer that syncs on its own thread, so that the event loop keeps running.
 
-    The way to the thread and back takes as long as the sync of a quick disk. So
-    such a disk is written on the loop while the node ``is_calm``, which is when
-    the loop would only wait. Only the driver calls it, one call at a time.
+    The round trip to the thread takes as long as a sync on a fast disk. A fast disk is
+    therefore written on the event loop while the node ``is_calm``, when the loop would
+    be idle anyway. Only the driver calls this class, one call at a time.
     """
 
     def __init__(self, storage: Storage, is_calm: Callable[[], bool] = lambda: False) -> None:
@@ -33,24 +33,24 @@ class DiskThread:
         self._writer = ThreadPoolExecutor(max_workers=1, thread_name_prefix="disk")
 
     async def append(self, records: Sequence[Record]) -> list[int]:
-        """Write records without a sync; return their numbers.
+        """Write records without a sync, and return their numbers.
 
         Raises:
-            StorageFailed: final, never tried again. The process must end.
+            StorageFailed: the write failed. It is never retried; the process must exit.
         """
         return await self._run(records, sync=False)
 
     async def append_durably(self, records: Sequence[Record]) -> list[int]:
-        """Write records and return their numbers once all that was ever written is durable.
+        """Write records, sync them and all earlier ones, and return their numbers.
 
         Raises:
-            StorageFailed: final, never tried again. The process must end.
+            StorageFailed: the write or sync failed. It is never retried; the process must exit.
         """
         return await self._run(records, sync=True)
 
     async def _run(self, records: Sequence[Record], *, sync: bool) -> list[int]:
         if self._quick_count >= QUICK_COUNT and self._is_calm():
-            # First the last batch's messages leave, so that peers work meanwhile.
+            # Let the previous batch's messages leave first, so that peers work in parallel.
             await asyncio.sleep(0)
             return self._write(records, sync=sync)
         loop = asyncio.get_running_loop()
@@ -66,5 +66,5 @@ class DiskThread:
         return numbers
 
     def close(self) -> None:
-        """End the thread; what it does now is finished first."""
+        """Stop the thread after its current write."""
         self._writer.shutdown()

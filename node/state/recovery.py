@@ -1,15 +1,15 @@
-"""A new disk for a node that lost or damaged its own: it learns, and never votes again.
+"""Replacement of a lost or damaged disk. The node then learns values but never votes again.
 
-The old disk held promises, accepted pairs and the rounds that were used, and
-nobody can say which. Whatever is left of it is kept, in a folder within the
-state directory: on a volume there is no other place.
+The old disk held promises, accepted proposals and used rounds, which cannot be
+reconstructed. Its remains are kept in a subdirectory of the state directory, because a
+Docker volume offers no other place.
 
-1. The new record 1 is written as :data:`RECOVERING`. No node starts beside that
-   file, so a disk that is half moved never passes for an older sound one.
-2. All else is moved aside.
-3. That file becomes the first segment.
+1. Write the new first record to the file :data:`RECOVERING`. No node starts while that
+   file exists, so a half-moved disk is never mistaken for an older healthy one.
+2. Move everything else aside.
+3. Rename that file to the first segment.
 
-A crash anywhere leaves a directory that is refused, and the same call goes on.
+After a crash in between, the node refuses to start, and repeating the call finishes the job.
 """
 
 from dataclasses import dataclass
@@ -28,23 +28,23 @@ from paxos.storage.records import FormatRecord
 from paxos.storage.segments import RECOVERING, make_segment, segment_name
 
 ASIDE: Final = "aside"
-"""Begins the name of a folder with an old disk: ``aside-1``."""
+"""Name prefix of a directory that holds an old disk, such as ``aside-1``."""
 
 INCARNATION_LIMIT: Final = 2**31
-"""Half of what the wire can carry, so that a node can go on counting."""
+"""Half the range of the protobuf field, which leaves room for further restarts."""
 
 
 class NotReplaced(StorageError):
-    """A disk that needs no replacement, or must not get one. Nothing was changed."""
+    """The disk does not need replacing, or must not be replaced. Nothing was changed."""
 
 
 @dataclass(frozen=True, slots=True)
 class Replacement:
-    """What was done.
+    """The result of replacing a disk.
 
     Attributes:
-        incarnation: that of the node's next start.
-        aside: the folder within its directory that holds the old disk; empty if nothing was left.
+        incarnation: the incarnation of the node's next start.
+        aside: the subdirectory that holds the old disk, or "" if nothing was left of it.
     """
 
     incarnation: int
@@ -55,20 +55,20 @@ class Replacement:
 def replace_disk(
     root: Path, cluster: str, members: tuple[NodeId, ...], node_id: NodeId, above: int
 ) -> Replacement:
-    """Give a node that is down a disk without a vote.
+    """Give a stopped node a new disk that marks it as non-voting.
 
     Args:
-        root: holds a directory for each node; the others may be in use.
-        above: the highest incarnation of the node that any log or peer knows.
+        root: parent of the state directories. The other nodes may be running.
+        above: the node's highest incarnation known to any log or peer.
 
     Raises:
-        NotReplaced: its disk is sound, or fewer voters than a quorum would remain.
-        StorageError: the node runs, or its directory can't be written.
+        NotReplaced: the disk is healthy, or too few voting nodes remain for a majority.
+        StorageError: the node is running, or its directory is not writable.
     """
     folder = root / node_name(node_id)
     need_replacement(survey(root, cluster, members), node_id)
     with owned(folder) as files:
-        # Only what is seen under the lock counts; the first look made no directory in vain.
+        # Check again under the lock. The first check only avoids creating a needless directory.
         found = survey(root, cluster, members)
         need_replacement(found, node_id)
         starts = max(above, starts_of(files))
@@ -81,10 +81,10 @@ def replace_disk(
 
 
 def need_replacement(found: Survey, node_id: NodeId) -> None:
-    """See that a disk may be replaced.
+    """Check that a node's disk may be replaced.
 
     Raises:
-        NotReplaced: it may not.
+        NotReplaced: it needs no replacement, or too few voting nodes remain for a majority.
     """
     name = node_name(node_id)
     refusals = {
@@ -107,7 +107,7 @@ def need_replacement(found: Survey, node_id: NodeId) -> None:
 def _move_aside(folder: Path, files: RealFiles) -> str:
     filling = folder / f"{ASIDE}.new"
     for name in files.names():
-        # Folders are no part of a state: older disks, or a file system's own.
+        # Subdirectories are not state: they hold older disks or belong to the file system.
         if name != RECOVERING and (name.startswith("segment") or not (folder / name).is_dir()):
             if not filling.is_dir():
                 filling.mkdir()
@@ -122,7 +122,7 @@ def _move_aside(folder: Path, files: RealFiles) -> str:
 
 
 def _free(path: Path) -> Path:
-    """A rename must replace nothing: somebody may have put files back between two tries."""
+    """Return an unused path, because files may have been restored between two attempts."""
     return _numbered(path) if path.exists() else path
 
 

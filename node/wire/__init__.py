@@ -1,1 +1,1 @@
-"""The wire contract as Python modules, generated from ``proto/`` by ``generate.py``."""
+"""Protobuf and gRPC stubs, generated from ``proto/`` by ``generate.py``."""

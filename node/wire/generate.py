@@ -1,11 +1,11 @@
-"""Generates the stubs beside this file from ``proto/``, or checks them against it.
+"""Generator and checker for the stubs that are compiled from ``proto/``.
 
-    python -m node.wire.generate           writes them
-    python -m node.wire.generate --check   exit 1 and the names of those that differ
+    python -m node.wire.generate           write the stubs
+    python -m node.wire.generate --check   list outdated stubs and exit 1 if there are any
 
-Needs grpcio-tools and mypy-protobuf, which only developers install. The path
-of a ``.proto`` file, not its package, names the Python module, so that what
-protoc writes lands in this package as it is.
+Requires grpcio-tools and mypy-protobuf, which are development dependencies. protoc
+names a Python module after the path of its ``.proto`` file, not its package, so the
+output lands in this package without post-processing.
 """
 
 import os
@@ -19,10 +19,10 @@ PATTERN = "*_pb2*"
 
 
 def generate(target: Path) -> None:
-    """Write every stub below ``target``, at ``node/wire/``."""
-    from grpc_tools import protoc  # noqa: PLC0415 - only developers have it
+    """Write all stubs to ``node/wire/`` under ``target``."""
+    from grpc_tools import protoc  # noqa: PLC0415 - a development dependency
 
-    # protoc finds its plugins on PATH: those of this interpreter come first.
+    # protoc finds its plugins on PATH. Put those of this interpreter first.
     os.environ["PATH"] = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
     sources = sorted((ROOT / "proto").rglob("*.proto"))
     status = protoc.main(
@@ -41,7 +41,7 @@ def generate(target: Path) -> None:
 
 
 def differing() -> list[str]:
-    """The names of stubs that are missing, left over or not what ``proto/`` gives."""
+    """Return the names of stubs that are missing, obsolete or out of date."""
     with tempfile.TemporaryDirectory() as folder:
         generate(Path(folder))
         fresh = {
@@ -54,14 +54,14 @@ def differing() -> list[str]:
 
 
 def main(arguments: list[str]) -> int:
-    """Do what the command line says; returns the exit code."""
+    """Run the command and return its exit code."""
     if arguments == ["--check"]:
         names = differing()
         for name in names:
             print(f"node/wire/{name} is out of date: run make stubs")  # noqa: T201 - CLI output
         return 1 if names else 0
     if arguments:
-        print("usage: python -m node.wire.generate [--check]", file=sys.stderr)  # noqa: T201 - the answer
+        print("usage: python -m node.wire.generate [--check]", file=sys.stderr)  # noqa: T201 - CLI output
         return 2
     for path in HERE.glob(PATTERN):
         path.unlink()
