@@ -447,11 +447,11 @@ class Codec:
         acceptors = tuple(sorted(set(learned.acceptors)))
         if len(acceptors) != len(learned.acceptors):
             raise WireError("no quorum", "acceptors names one acceptor twice")
-        strangers = [node for node in acceptors if node not in self._members]
-        if strangers:
+        non_members = [node for node in acceptors if node not in self._members]
+        if non_members:
             raise WireError(
                 "no quorum",
-                f"acceptors names {strangers[0]}, which is no acceptor of this cluster",
+                f"acceptors names {non_members[0]}, which is no acceptor of this cluster",
             )
         quorum = protocol.majority(len(self._members))
         if len(acceptors) < quorum:

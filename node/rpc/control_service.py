@@ -84,7 +84,7 @@ class ControlService:
         self._peers = peers
         self._failpoints = failpoints
         self._files = files
-        self._by_hand = hand
+        self._manual_transport = hand
         self._stop = stop
 
     def behaviours(self) -> dict[str, Behaviour]:
@@ -222,7 +222,7 @@ class ControlService:
         self._driver.configure(
             first, last, lambda settings: dataclasses.replace(settings, **changes)
         )
-        self._tell_settings(first, last, changes)
+        self._log_settings(first, last, changes)
         return wire.ConfigureReply()
 
     def _restore(self, request: wire.ConfigureRequest) -> None:
@@ -230,9 +230,9 @@ class ControlService:
             raise WireError("bad settings", "restore takes settings back, and these give some")
         first, last = request.first_instance, request.last_instance
         if self._driver.restore(first, last):
-            self._tell_settings(first, last, dataclasses.asdict(self._driver.settings))
+            self._log_settings(first, last, dataclasses.asdict(self._driver.settings))
 
-    def _tell_settings(self, first: int, last: int, settings: Mapping[str, Any]) -> None:
+    def _log_settings(self, first: int, last: int, settings: Mapping[str, Any]) -> None:
         self._log.write(
             {
                 "event": "settings_changed",
@@ -311,21 +311,21 @@ class ControlService:
 
     @property
     def _hand(self) -> Hand:
-        if self._by_hand is None:
+        if self._manual_transport is None:
             raise Refused(
                 grpc.StatusCode.FAILED_PRECONDITION,
                 "not unsafe",
                 "this node was not started with PAXOS_UNSAFE_MANUAL: it sends and receives "
                 "by itself",
             )
-        return self._by_hand
+        return self._manual_transport
 
     # --- helpers --------------------------------------------------------------
 
     async def _probe(self, peer: Peer, timeout_ms: int) -> str:
         """Return the probe's status. A probe that matches a hold rule returns at once."""
         me = self._config.node
-        rule = await self._lost(me, peer.node_id, timeout_ms)
+        rule = await self._filter_probe(me, peer.node_id, timeout_ms)
         if rule is None:
             # Any client ``Status`` request works, because it is answered from memory.
             question = paxos_pb2.StatusRequest(instance=NUMBER_LIMIT)
@@ -333,10 +333,10 @@ class ControlService:
                 await peer.call(question, timeout_ms)
             except CallFailed as error:
                 return str(error)
-            rule = await self._lost(peer.node_id, me, timeout_ms)
+            rule = await self._filter_probe(peer.node_id, me, timeout_ms)
         return "OK" if rule is None else rule
 
-    async def _lost(self, source: NodeId, to: NodeId, timeout_ms: int) -> str | None:
+    async def _filter_probe(self, source: NodeId, to: NodeId, timeout_ms: int) -> str | None:
         passage = Passage(source, to, PROBE, 0, None)
         for rule in self._gate.rules:
             if rule.action is Action.HOLD and rule.fits(passage):
@@ -358,11 +358,11 @@ class ControlService:
         for node in (rule.source, rule.to):
             if node and node not in self._config.members and node not in GUESTS:
                 raise WireError("bad rule", f"rule {name!r} names {node}, no node")
-        strange = sorted(set(rule.kinds) - KINDS)
-        if strange:
+        unknown = sorted(set(rule.kinds) - KINDS)
+        if unknown:
             raise WireError(
                 "bad rule",
-                f"rule {name!r} names the kind {strange[0]!r}; known are "
+                f"rule {name!r} names the kind {unknown[0]!r}; known are "
                 f"{', '.join(sorted(KINDS))}",
             )
         if rule.first_instance or rule.last_instance:
@@ -372,12 +372,12 @@ class ControlService:
                 f"first_instance of rule {name!r}",
                 f"last_instance of rule {name!r}",
             )
-        _check_measures(rule, action)
+        _check_rule_numbers(rule, action)
         given = {field.name: getattr(rule, field.name) for field in dataclasses.fields(Rule)}
         return Rule(**given | {"action": action, "kinds": tuple(rule.kinds)})
 
 
-def _check_measures(rule: wire.GateRule, action: Action) -> None:
+def _check_rule_numbers(rule: wire.GateRule, action: Action) -> None:
     """Raise ``WireError`` if a rule's numbers are out of range for its action."""
     name = rule.name
     if action in SHARED and not 1 <= rule.percent <= 100:

@@ -68,8 +68,8 @@ class Gate:
             identity: identity of the run that begins with this change, if any.
         """
         self._rules = tuple(rules)
-        told = {"identity": identity} if identity else {}
-        self._write({"event": "gate_changed", "rules": [rule.fields() for rule in rules], **told})
+        run = {"identity": identity} if identity else {}
+        self._write({"event": "gate_changed", "rules": [rule.fields() for rule in rules], **run})
 
     def unplugged(self, one: NodeId, other: NodeId) -> str | None:
         """Return the name of a rule that drops everything from ``one`` to ``other``, if any."""
@@ -88,7 +88,7 @@ class Gate:
         if fate.delay_ms is not None:
             await asyncio.sleep(fate.delay_ms / 1000)
         if fate.mixer is not None:
-            await self._mix(passage, fate.mixer)
+            await self._reorder(passage, fate.mixer)
         return fate.count
 
     def held(self) -> tuple[Held, ...]:
@@ -120,7 +120,7 @@ class Gate:
         await let_go
         return True
 
-    async def _mix(self, passage: Passage, rule: Rule) -> None:
+    async def _reorder(self, passage: Passage, rule: Rule) -> None:
         """Swap two messages: overtake a waiting one, or else wait to be overtaken."""
         waiting = self._overtaking.overtaken_by(passage, rule)
         if waiting is not None:
@@ -136,7 +136,7 @@ class Gate:
             if self._overtaking.give_up(passage, rule, overtaken):
                 overtaken.set_result(None)
 
-        alarm = loop.call_later(rule.delay_most_ms / 1000, give_up)
+        timer = loop.call_later(rule.delay_most_ms / 1000, give_up)
         behind = await overtaken
-        alarm.cancel()
+        timer.cancel()
         self._write(passage.line("message_reordered", rule.name, behind=behind))

@@ -34,7 +34,7 @@ class Outbox:
         self._closed = False
         self._due = asyncio.Event()
         self._shrunk = asyncio.Event()
-        self._alarm: asyncio.TimerHandle | None = None
+        self._timer: asyncio.TimerHandle | None = None
         self._busy_until_s = -math.inf
 
     @property
@@ -53,10 +53,10 @@ class Outbox:
         size_bytes = parcel.ByteSize()
         self._parcels.append((parcel, size_bytes))
         self._size_bytes += size_bytes
-        if not (may_wait and self._expects_company()):
+        if not (may_wait and self._is_busy()):
             self._due.set()
-        elif self._alarm is None:
-            self._alarm = self._loop.call_later(COMPANY_S, self._due.set)
+        elif self._timer is None:
+            self._timer = self._loop.call_later(COMPANY_S, self._due.set)
 
     def hurry(self) -> None:
         """Send non-urgent messages without further delay."""
@@ -81,7 +81,7 @@ class Outbox:
                 if batch.parcels:
                     await write(batch)
 
-    def _expects_company(self) -> bool:
+    def _is_busy(self) -> bool:
         now_s = self._loop.time()
         is_busy = now_s < self._busy_until_s
         self._busy_until_s = now_s + BUSY_S
@@ -97,7 +97,7 @@ class Outbox:
         self._shrunk.set()
         if not self._parcels and not self._closed:
             self._due.clear()
-        if self._alarm is not None:
-            self._alarm.cancel()
-            self._alarm = None
+        if self._timer is not None:
+            self._timer.cancel()
+            self._timer = None
         return Batch(parcels=parcels)

@@ -164,7 +164,7 @@ class PaxosService:
     async def propose(self, request: wire.ProposeRequest, context: Context) -> wire.ProposeReply:
         """Handle a client's proposal and wait for its outcome."""
         self.check_cluster(context)
-        wish = self._codec.wish(
+        call = self._codec.wish(
             request,
             self._config.propose_timeout_ms,
             self._config.propose_timeout_most_ms,
@@ -175,13 +175,13 @@ class PaxosService:
                 "no vote",
                 f"{self._name} has no vote either, and a wish is passed on only once",
             )
-        self._check_room(wish.instance)
+        self._check_limits(call.instance)
         if self._driver.waiting_client_count >= self._config.propose_limit_count:
             raise self._exhausted(
                 "too many clients",
                 f"{self._config.propose_limit_count} clients wait already: try again later",
             )
-        answer = await self._driver.propose(wish.instance, wish.value, wish.timeout_ms, wish.cause)
+        answer = await self._driver.propose(call.instance, call.value, call.timeout_ms, call.cause)
         if answer is None:
             raise self._stops("whether the value will be chosen is unknown")
         if isinstance(answer, Reply):
@@ -229,7 +229,7 @@ class PaxosService:
         """Decode a request and apply the node's limits, or raise ``Refused`` or ``WireError``."""
         asked = self._codec.asked(request)
         self._check_not_manual()
-        self._check_room(asked.message.instance)
+        self._check_limits(asked.message.instance)
         return asked
 
     def check_cluster(self, context: Context) -> None:
@@ -258,7 +258,7 @@ class PaxosService:
                 f"{self._config.queue_limit_count} requests wait already: try again later",
             )
 
-    def _check_room(self, instance: int) -> None:
+    def _check_limits(self, instance: int) -> None:
         self._check_queue()
         known = self._driver.instances
         if instance not in known and len(known) >= self._config.instance_limit_count:

@@ -280,7 +280,7 @@ class RealFiles:
 
     def names(self) -> list[str]:
         """Return the names of all directory entries except the lock file."""
-        return [name for name in os.listdir(self._folder) if name != LOCK]  # noqa: PTH208 - faster; lists thousands for each new segment
+        return [name for name in os.listdir(self._folder) if name != LOCK]  # noqa: PTH208 - faster
 
     def read(self, name: str) -> bytes:
         """Return the content of a file."""
