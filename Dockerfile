@@ -1,26 +1,26 @@
 # The image of one node.
 #
-# It builds on the official Python image, or, where no registry can be reached,
-# on the one that `make base-image` makes from Debian packages:
+# The base is the official Python image. Without access to a registry, use the
+# one that `make base-image` builds from Debian packages:
 #
 #   docker build --build-arg BASE_IMAGE=paxos-lab/base:bookworm -t paxos-lab/node:latest .
 #
-# The default target, `node`, holds no broken variant.  The target `unsafe` adds
-# them and is never what `make up` starts.
+# The default target, `node`, contains no broken variants. The target `unsafe`
+# adds them; `make up` never starts it.
 #
-# Neither `# syntax=` nor `RUN --mount` stands here: both need a registry or
-# buildx, and this file must build on the legacy builder, too.
+# This file avoids `# syntax=` and `RUN --mount`, which need a registry or
+# buildx, so that it also works with the legacy builder.
 ARG BASE_IMAGE=python:3.11-slim-bookworm
 
-# Each stage is labelled, because the legacy builder leaves the earlier ones
-# behind and `make clean` removes what carries the label.
+# Every stage is labelled so that `make clean` can remove the intermediate
+# images that the legacy builder leaves behind.
 FROM ${BASE_IMAGE} AS packages
 LABEL lab.paxos=1
 ENV PIP_DISABLE_PIP_VERSION_CHECK=1 PIP_NO_CACHE_DIR=1 PIP_ROOT_USER_ACTION=ignore
 COPY wheelhouse/ /wheelhouse/
 COPY node/requirements.txt /wheelhouse/requirements.txt
-# With wheels in the wheelhouse the network is not asked at all.  The hashes of
-# the lock are checked either way.
+# If the wheelhouse contains wheels, install offline. The hashes in the lock
+# file are checked either way.
 RUN set -eu; \
     offline=; \
     if ls /wheelhouse/*.whl >/dev/null 2>&1; then \
@@ -29,9 +29,9 @@ RUN set -eu; \
     python -m pip install $offline --require-hashes --prefix /packages \
         --requirement /wheelhouse/requirements.txt
 
-# The code, with its variants taken out of the library, and compiled here
-# because a node's own root is read-only.  Files come with the modes that they
-# have in the clone, where the umask may have kept others from reading them.
+# Separate the variants from the code, and compile it now because a node's root
+# file system is read-only. The chmod is needed because COPY keeps the modes of
+# the clone, where a strict umask may have made files unreadable to other users.
 FROM ${BASE_IMAGE} AS code
 LABEL lab.paxos=1
 COPY paxos/ /code/paxos/
@@ -45,11 +45,11 @@ RUN set -eu; \
 FROM ${BASE_IMAGE} AS base
 LABEL lab.paxos=1
 ENV PYTHONUNBUFFERED=1 PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=/app
-# The mount points belong to the node's user, because a volume takes its owner
-# from the place where it is first mounted: /state for a node, /states/nX for
-# the service that makes all state directories together.  /run/paxos is there
-# because runc gives a tmpfs the mode of the folder under it, which would be
-# 0755 and root's from the second start on.
+# The node's user owns the mount points, because a volume inherits its owner
+# from the directory where it is first mounted: /state for a node, /states/nX
+# for the service that formats all state directories. /run/paxos is created
+# here because runc gives a tmpfs the mode of the directory under it, which
+# would otherwise be root's with mode 0755 from the second start on.
 RUN set -eu; \
     mkdir -p /run/paxos; chmod 1777 /run/paxos; \
     echo 'paxos:x:10001:' >> /etc/group; \
@@ -61,9 +61,9 @@ RUN set -eu; \
 COPY --from=packages /packages/ /usr/local/
 COPY --from=code /code/ /app/
 WORKDIR /app
-# The standard library comes without compiled modules, in either base image, and
-# the root is read-only when a node runs: it would compile a hundred of them at
-# each start.  This keeps those that a node needs.
+# Neither base image includes a compiled standard library, and a running node
+# cannot write one, so it would compile about a hundred modules at every start.
+# Importing them here caches the ones that a node needs.
 RUN PYTHONDONTWRITEBYTECODE= python -c 'import node.serve, node.__main__'
 USER 10001:10001
 ENTRYPOINT ["python", "-m", "node"]
@@ -73,5 +73,5 @@ FROM base AS unsafe
 LABEL lab.paxos.unsafe=1
 COPY --from=code /variants/ /app/paxos/
 
-# Last, and so the default.
+# The last stage is the default target.
 FROM base AS node

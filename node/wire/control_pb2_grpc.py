@@ -110,35 +110,35 @@ class ControlServicer:
     """Missing associated documentation comment in .proto file."""
 
     def Info(self, request, context):
-        """Who this is, how far its log has come, and what is in force.
+        """Reports the node's identity, log position, active faults and settings.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def SetGate(self, request, context):
-        """Replaces all rules of the gate. What a removed rule held stays held.
+        """Replaces all filter rules. Messages held by a removed rule stay held.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Held(self, request, context):
-        """The messages that the gate holds now, oldest first.
+        """Lists the held messages, oldest first.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Release(self, request, context):
-        """Lets held messages go on, in the order given.
+        """Releases held messages in the given order.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ArmFailpoint(self, request, context):
-        """Arms a failpoint for once: the process kills itself when it gets there.
+        """Arms a failpoint: the process kills itself when it next reaches that point.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -152,62 +152,62 @@ class ControlServicer:
         raise NotImplementedError('Method not implemented!')
 
     def LosePower(self, request, context):
-        """Undoes what this process wrote to its state and did not sync, and ends it as
-        SIGKILL would: no reply comes.
+        """Undoes this process's unsynced writes to its state, then kills it with
+        SIGKILL. The call gets no reply.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Configure(self, request, context):
-        """Settings for a range of instances; they are kept in memory only.
+        """Changes the settings of a range of instances, in memory only.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Probe(self, request, context):
-        """Makes one call to a peer over its link and says how it ended.
+        """Calls a peer once over its link and reports the result.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Shutdown(self, request, context):
-        """Finishes the batch in hand, writes node_stopped and ends the process.
+        """Finishes the current batch, logs node_stopped and exits.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def FailDisk(self, request, context):
-        """Only on a node with PAXOS_UNSAFE_FAULTS: its disk fails once.
+        """Injects one disk fault. Requires PAXOS_UNSAFE_FAULTS.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Settle(self, request, context):
-        """Only on a node with PAXOS_UNSAFE_MANUAL, on which no message and no timer
-        moves by itself: who can inject can forge.
+        """Settle, Deliver and Fire implement manual delivery. They require
+        PAXOS_UNSAFE_MANUAL, because their caller can forge messages.
 
-        Hands over what the core has sent, its own messages to itself included,
-        and says which timers are set. Answers when there is a message that was
-        not taken before, or when the core has carried out all effects.
+        Returns the messages that the node has sent, including those to itself,
+        and its pending timers. Waits until there is an uncollected message or
+        the node has carried out all effects.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Deliver(self, request, context):
-        """Gives one message to the core, which carries out its effects afterwards.
+        """Delivers one message. May return before its effects are carried out.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Fire(self, request, context):
-        """Lets one timer run out.
+        """Fires one timer.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

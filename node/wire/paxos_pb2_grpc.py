@@ -26,11 +26,11 @@ if _version_not_supported:
 
 
 class PaxosStub:
-    """One process of the cluster: proposer, acceptor and learner in one.
+    """One node of the cluster, which acts as proposer, acceptor and learner.
 
-    Anyone may be a proposer: choose a guest id (101 to 109, shown as g1 to g9)
-    that nobody else uses for the instance, and call Prepare and Accept on a
-    majority of the nodes.
+    Any client can act as a proposer: choose a guest ID (101 to 109, shown as g1
+    to g9) that no other client uses for the instance, and call Prepare and Accept
+    on a majority of the nodes.
     """
 
     def __init__(self, channel):
@@ -67,11 +67,11 @@ class PaxosStub:
 
 
 class PaxosServicer:
-    """One process of the cluster: proposer, acceptor and learner in one.
+    """One node of the cluster, which acts as proposer, acceptor and learner.
 
-    Anyone may be a proposer: choose a guest id (101 to 109, shown as g1 to g9)
-    that nobody else uses for the instance, and call Prepare and Accept on a
-    majority of the nodes.
+    Any client can act as a proposer: choose a guest ID (101 to 109, shown as g1
+    to g9) that no other client uses for the instance, and call Prepare and Accept
+    on a majority of the nodes.
     """
 
     def Prepare(self, request, context):
@@ -96,15 +96,15 @@ class PaxosServicer:
         raise NotImplementedError('Method not implemented!')
 
     def Propose(self, request, context):
-        """A client's wish that its value be chosen. Answers when the outcome is
-        known or the time is up.
+        """A client request to get a value chosen. Replies when the outcome is known
+        or the timeout expires.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Status(self, request, context):
-        """What the node knows. Changes nothing.
+        """Reports the node's state without changing it.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -147,11 +147,11 @@ def add_PaxosServicer_to_server(servicer, server):
 
  # This class is part of an EXPERIMENTAL API.
 class Paxos:
-    """One process of the cluster: proposer, acceptor and learner in one.
+    """One node of the cluster, which acts as proposer, acceptor and learner.
 
-    Anyone may be a proposer: choose a guest id (101 to 109, shown as g1 to g9)
-    that nobody else uses for the instance, and call Prepare and Accept on a
-    majority of the nodes.
+    Any client can act as a proposer: choose a guest ID (101 to 109, shown as g1
+    to g9) that no other client uses for the instance, and call Prepare and Accept
+    on a majority of the nodes.
     """
 
     @staticmethod

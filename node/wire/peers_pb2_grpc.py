@@ -45,8 +45,8 @@ class PeersServicer:
     """Missing associated documentation comment in .proto file."""
 
     def Exchange(self, request_iterator, context):
-        """The requests of the member that opened it, and their replies back.
-        Its first batch says who it is, and is answered by an empty one.
+        """Carries the requests of the member that opens the stream, and their replies.
+        The first batch identifies that member and is answered with an empty batch.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
