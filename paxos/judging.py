@@ -22,7 +22,7 @@ from paxos.conformance import (
 )
 from paxos.events import Line
 
-_MIXED: Final = "lines of several runs have the same names"
+_MIXED: Final = "the log mixes several runs that use the same event IDs"
 
 
 def judge_lines(

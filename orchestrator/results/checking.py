@@ -133,7 +133,10 @@ class Judge:
                 has_more = self._judge()
             except (OSError, ValueError) as error:
                 if not self._closed.is_set():
-                    print(f"The verdict comes when the run ends: {error}", file=sys.stderr)
+                    print(
+                        f"Live checking stopped; the run is checked when it ends: {error}",
+                        file=sys.stderr,
+                    )
                 return
             except Exception:  # The root of a thread: the run goes on without.
                 traceback.print_exc(file=sys.stderr)
@@ -145,18 +148,18 @@ class Judge:
     def _judge(self) -> bool:
         """Have judged what fits together; whether there is more, which does not yet."""
         requests, answers = self._process.stdin, self._process.stdout
-        assert requests is not None, "its input is a pipe"
-        assert answers is not None, "and so is its output"
+        assert requests is not None, "the worker's stdin is a pipe"
+        assert answers is not None, "the worker's stdout is a pipe"
         asked = {"size": self._size(), "now_ns": time.monotonic_ns(), "table": self._table()}
         requests.write(json.dumps(asked).encode() + b"\n")
         requests.flush()
         head = answers.readline()
         if not head:
-            raise ValueError(f"the judge has ended with exit code {self._process.wait()}")
+            raise ValueError(f"the checker process exited with code {self._process.wait()}")
         told = json.loads(head)
         found = {name: answers.read(told[name]) for name in ("verdict", "why") if told[name]}
         if any(len(content) < told[name] for name, content in found.items()):
-            raise ValueError("the judge has ended in the midst of an answer")
+            raise ValueError("the checker process exited in the middle of a reply")
         if found and not self._closed.is_set():
             self._publish(found)
         return bool(told["has_more"])

@@ -123,11 +123,11 @@ def collect(
             met=finding.met,
             evidence=finding.evidence,
         )
-    told = f"{len(lines):,} lines are"
-    tell(f"{told} put in one order and written.")
+    events = f"{len(lines):,} events"
+    tell(f"Merging and writing {events}.")
     with _new_folder(places, played.run) as part:
         _write_lines(part, {node: [] for node in played.pieces} | played.world.logs())
-        tell(f"{told} judged by the rules, and replayed through the core.")
+        tell(f"Checking {events} against the rules and the protocol core.")
         is_long = len(lines) >= _LONG_COUNT
         verdict = _write_folder(part, place, played, findings, rows, is_long=is_long)
     return Result(

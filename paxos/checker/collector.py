@@ -68,11 +68,11 @@ class Collector:
                 if number > 1 and not raw.endswith(b"\n"):
                     self._take_torn(path, owner[1] if owner else "")
                     continue
-                raise LogFormatError(f"{path}:{number} is no line of a log: {error}") from error
+                raise LogFormatError(f"{path}:{number} is not a log event: {error}") from error
             if owner and line["node"] != owner[1]:
                 self._log.strays.setdefault(
                     owner[1],
-                    f"{path.name}:{number} is a line of {line['node']}, not of {owner[1]}",
+                    f"{path.name}:{number} is an event of {line['node']}, not of {owner[1]}",
                 )
             if line["node"] not in homes:
                 homes[line["node"]] = path
@@ -84,7 +84,7 @@ class Collector:
             yield line
 
     def _take_torn(self, path: Path, owner: str) -> None:
-        self._log.torn[owner] = f"the last line of {path.name} is torn"
+        self._log.torn[owner] = f"the last line of {path.name} is truncated"
 
     def take(self, lines: Iterable[Line]) -> None:
         """Take lines that are of this format."""
@@ -206,6 +206,6 @@ class Collector:
             elif kept[-1] != line:
                 key = key_of(line)
                 self._log.clashes.append(
-                    (node, key, f"two different lines are named {name_at(node, key)}")
+                    (node, key, f"two different events have the ID {name_at(node, key)}")
                 )
         return kept

@@ -115,12 +115,12 @@ class Gaps:
             if line["event"] == "node_started":
                 clusters.setdefault(line["cluster"], name)
         if not said:
-            self._doubt(_QUORUM_RULES, "no line says who the members are")
+            self._doubt(_QUORUM_RULES, "no event lists the cluster's members")
             return ()
         for what, places in (("members", said), ("clusters", clusters)):
             if len(places) > 1:
                 first, second, *_ = places.values()
-                self._doubt(ALL_RULES, f"{first} and {second} are of different {what}")
+                self._doubt(ALL_RULES, f"{first} and {second} name different {what}")
         return next(iter(said))
 
     def _node_logs(self) -> dict[str, NodeLog]:
@@ -167,7 +167,7 @@ class Gaps:
         if not manifest.is_final:
             self._measure_starts(node, own, sorted(spans))
         elif node not in manifest.pieces:
-            own.gaps.append((START, f"the run's table names no piece of {node}'s log"))
+            own.gaps.append((START, f"run.json lists no part of {node}'s log"))
         pieces = manifest.due(node, spans)
         for incarnation, piece in pieces.items():
             self._measure_piece(node, own, piece, spans.get(incarnation))
@@ -188,10 +188,10 @@ class Gaps:
         started, closed = self._manifest.started, self._manifest.closed
         if self._log.unnamed is not None:
             name = line_id(self._log.unnamed)
-            self._doubt(ALL_RULES, f"{name} is of an instance that {closed} does not name")
+            self._doubt(ALL_RULES, f"{name} belongs to an instance that {closed} does not list")
         for node, name in self._log.early.items():
             if node in self.nodes:
-                reason = f"{name} is of this run, but {started} says that it began later"
+                reason = f"{name} belongs to this run, but {started} says that the run began later"
                 self.nodes[node].gaps.append((START, reason))
         begins = self._manifest.first_lines()
         quoted: set[str] = set()
@@ -199,7 +199,7 @@ class Gaps:
             if node in self.nodes and node not in quoted and key < begins.get(node, START):
                 quoted.add(node)
                 reason = (
-                    f"{line_id(line)} quotes {line['cause']}, but {started} says that "
+                    f"{line_id(line)} refers to {line['cause']}, but {started} says that "
                     f"the log of {node} begins with {name_at(node, begins[node])}"
                 )
                 self.nodes[node].gaps.append((START, reason))
@@ -211,9 +211,9 @@ class Gaps:
         span = self._log.spans.get(ORCHESTRATOR, {}).get(incarnation)
         first = key - key_at(incarnation, 0)
         for begin, end in span.holes(first) if span is not None else ():
-            which = f"lines {begin} to {end} of the runner are"
+            which = f"events {begin} to {end} of the orchestrator are"
             if begin == end:
-                which = f"line {name_at(ORCHESTRATOR, key_at(incarnation, begin))} is"
+                which = f"event {name_at(ORCHESTRATOR, key_at(incarnation, begin))} is"
             self._doubt(ALL_RULES, f"{which} missing")
 
     def _measure_starts(self, node: str, own: NodeLog, found: list[int]) -> None:
@@ -226,7 +226,7 @@ class Gaps:
                 lost = f"its incarnation {expected}"
                 if incarnation - 1 > expected:
                     lost = f"its incarnations {expected} to {incarnation - 1}"
-                reason = f"the log of {node} holds no line of {lost}"
+                reason = f"the log of {node} has no event of {lost}"
                 # A recovery counts on from a number that is safe, not from the last one.
                 since = self.voteless.get(node)
                 may_skip = incarnation != found[0] or (
@@ -253,7 +253,7 @@ class Gaps:
             own.gaps.append(
                 (
                     key_at(incarnation, 0),
-                    f"the log of {node} holds no line of its incarnation {incarnation}",
+                    f"the log of {node} has no event of its incarnation {incarnation}",
                 )
             )
             return
@@ -261,9 +261,9 @@ class Gaps:
             own.gaps.append(
                 (
                     key_at(incarnation, first),
-                    f"lines {first} to {last} of {node}'s incarnation {incarnation} are missing"
+                    f"events {first} to {last} of {node}'s incarnation {incarnation} are missing"
                     if first < last
-                    else f"line {node}/{incarnation}/{first} is missing",
+                    else f"event {node}/{incarnation}/{first} is missing",
                 )
             )
         if piece.last is not None and span.last < piece.last:
@@ -272,7 +272,7 @@ class Gaps:
                 (
                     key_at(incarnation, span.last + 1),
                     f"the log of {node} ends at {node}/{incarnation}/{span.last}, "
-                    f"and the run saw it until {node}/{incarnation}/{piece.last}"
+                    f"but the run recorded events up to {node}/{incarnation}/{piece.last}"
                     + (f" ({torn})" if torn else ""),
                 )
             )
@@ -291,7 +291,7 @@ class Gaps:
         end = name_at(node, own.ends_at)
         torn = self._torn(node)
         if torn is not None:
-            own.gaps.append((own.ends_at + 1, f"{torn}, so nobody knows what followed {end}"))
+            own.gaps.append((own.ends_at + 1, f"{torn}, so the events after {end} are unknown"))
             return
         # Its lines were written by the lab, which outlived it, and knows no disk anyway.
         if node in self.witnessed and own.last_named is not None:
@@ -307,8 +307,8 @@ class Gaps:
             )
         ):
             own.open_end = (
-                f"{node} ended at {end} and did not come back; without a disk_read line "
-                "nobody knows what its last batch left on disk"
+                f"{node} went down at {end} and did not restart; without a disk_read event, "
+                "it is unknown whether its last writes reached the disk"
             )
 
     def _torn(self, node: str) -> str | None:
@@ -354,8 +354,8 @@ class Gaps:
 def quote_behind_end(line: Line, node: str, end: Key) -> str:
     """The sentence for a line whose cause would stand behind the end of a node's log."""
     return (
-        f"{line_id(line)} quotes {line['cause']}, but the log of {node} "
-        f"holds nothing behind {name_at(node, end)}"
+        f"{line_id(line)} refers to {line['cause']}, but the log of {node} "
+        f"has no event after {name_at(node, end)}"
     )
 
 
@@ -365,7 +365,7 @@ def doubts_of_other_runs(log: Log, doubts: Sequence[Doubt]) -> list[Doubt]:
     if len(log.runs) > 1 and (doubts or log.is_mixed):
         names = " and ".join(f"{name!r:.80}" for name in log.runs[:2])
         more = ", …" if len(log.runs) > 2 else ""
-        reason = f"these are lines of {len(log.runs)} runs ({names}{more}): check each by itself"
+        reason = f"this log mixes {len(log.runs)} runs ({names}{more}): check each run separately"
         found.append(Doubt(ALL_RULES, reason))
     if log.other_table:
         found.append(Doubt(ALL_RULES, log.other_table))

@@ -16,7 +16,7 @@ from paxos.checker.table import TOO_LARGE, Piece, Run
 _FIRST_EVER: Final = Piece(1, 1, None)
 _NEVER: Final = key_at(TOO_LARGE, 0)
 _NOT_CLOSED: Final = (
-    "no line closes this log, so its end may be missing: what it shows is so far in order"
+    "the log has no log_closed event, so its end may be missing; the result holds only so far"
 )
 
 

@@ -70,10 +70,10 @@ def _has_header(line: events.Line) -> bool:
 def _more_problems(line: events.Line) -> list[str]:
     """What the catalogue leaves open: sizes, and the items of a ``disk_read``."""
     if max(line["incarnation"], line["seq"]) >= TOO_LARGE:
-        return ["incarnation or seq is too large to be a count"]
+        return ["incarnation or seq is too large"]
     for name in _NAMES:
         if len(line.get(name) or "") > _NAME_CHARACTERS:
-            return [f"{line['event']}.{name} is too long to be a name or a ballot"]
+            return [f"{line['event']}.{name} is too long to be an event ID or a ballot"]
     for name in _PAIRS:
         if len((line.get(name) or _NO_PAIR)["ballot"]) > _NAME_CHARACTERS:
             return [f"{line['event']}.{name}.ballot is too long to be a ballot"]
@@ -85,7 +85,7 @@ def _disk_problems(line: events.Line) -> list[str]:
     header = {name: line[name] for name in events.HEADER}
     for item in line["instances"]:
         if not isinstance(item, dict):
-            return ["disk_read.instances is no list of objects"]
+            return ["disk_read.instances is not a list of objects"]
         recovered = {**item, **header, "event": "state_recovered"}
         found = events.problems(recovered) or _more_problems(recovered)
         if found:

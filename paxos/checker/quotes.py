@@ -143,15 +143,15 @@ def _compare(
             its.wrong += wrong
             its.early += early
             if wrong or early:
-                what = "where something else stands" if wrong else "which was written later"
+                what = "which is a different event" if wrong else "which was written later"
             elif said is None:
                 its.lost += 1
-                its.missed = its.missed or f"{line_id(line)} quotes {cause}, which is not there"
+                its.missed = its.missed or f"{line_id(line)} refers to {cause}, which is missing"
                 continue
             else:
                 its.sound += 1
                 continue
-            its.shown = its.shown or f"{line_id(line)} quotes {cause}, {what}"
+            its.shown = its.shown or f"{line_id(line)} refers to {cause}, {what}"
     return quotes
 
 

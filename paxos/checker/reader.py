@@ -133,7 +133,7 @@ def _checked(lines: Iterable[Line]) -> Iterator[Line]:
         try:
             yield checked_line(line)
         except ValueError as error:
-            raise LogFormatError(f"line {number} of those given: {error}") from error
+            raise LogFormatError(f"line {number} of the input: {error}") from error
 
 
 def decoded(given: Iterable[Line | str | bytes] | bytes) -> Iterator[Line]:
@@ -159,8 +159,8 @@ def _decoded(given: Iterable[Line | str | bytes] | bytes) -> Iterator[Line]:
             if raw := raw.removeprefix(codecs.BOM_UTF8).strip():
                 yield decode(raw)
         except LogFormatError as error:
-            hint = "" if raw.startswith(b"{") else "; a file or folder is judged by check_path"
-            raise LogFormatError(f"line {number} of those given: {error}{hint}") from error
+            hint = "" if raw.startswith(b"{") else "; use check_path for a file or directory"
+            raise LogFormatError(f"line {number} of the input: {error}{hint}") from error
 
 
 def whole_lines(files: Iterable[Path]) -> Iterator[Line]:
@@ -176,7 +176,7 @@ def whole_lines(files: Iterable[Path]) -> Iterator[Line]:
             except LogFormatError as error:
                 if number > 1 and not raw.endswith(b"\n"):
                     continue
-                raise LogFormatError(f"{path}:{number} is no line of a log: {error}") from error
+                raise LogFormatError(f"{path}:{number} is not a log event: {error}") from error
 
 
 def torn_ends(files: Iterable[Path]) -> dict[str, str]:
@@ -218,10 +218,10 @@ def _log_files(path: Path) -> list[Path]:
         if chosen:
             return chosen
         inner = sorted({found.parent.name for found in path.glob("*/*.jsonl*")})
-        hint = f"; choose one of the folders in it: {', '.join(inner[:5])}" if inner else ""
-        raise LogFormatError(f"{path} holds no log (no .jsonl file){hint}")
+        hint = f"; choose one of its subdirectories: {', '.join(inner[:5])}" if inner else ""
+        raise LogFormatError(f"{path} contains no log (no .jsonl file){hint}")
     if not path.exists():
-        raise LogFormatError(f"{path}: there is no such file or folder")
+        raise LogFormatError(f"{path}: no such file or directory")
     return [path]
 
 
@@ -237,7 +237,8 @@ def load_run(files: Sequence[Path]) -> Run | None:
     found = sorted(table for table in tables if table.is_file())
     if len(found) > 1:
         raise LogFormatError(
-            f"these are logs of several runs ({found[0]} and {found[1]}): check them one by one"
+            f"these logs are from several runs ({found[0]} and {found[1]}): "
+            "check each run separately"
         )
     for table in found:
         try:
@@ -245,7 +246,8 @@ def load_run(files: Sequence[Path]) -> Run | None:
         except (ValueError, RecursionError) as error:
             if isinstance(error, LogFormatError):
                 raise
-            raise LogFormatError(f"{table} is no runner's table: {_why_no_json(error)}") from error
+            reason = _why_no_json(error)
+            raise LogFormatError(f"{table} is not a valid run description: {reason}") from error
     return _run_told_in(files)
 
 

@@ -17,9 +17,9 @@ _WITHOUT_OWN_REPLY: Final = ("R1", "R3")
 def why_not_applied(history: History, rule: str) -> str | None:
     """Why a rule would only judge what the lab made up; ``None`` if it is to be applied."""
     if history.witnessed and rule == "R6":
-        return "the wire shows no disk"
+        return "network traffic does not show disk writes"
     if ACCEPTOR in history.witnessed.values() and rule not in _OF_ACCEPTORS:
-        return "an acceptor was asked alone"
+        return "only an acceptor was tested"
     return None
 
 
@@ -31,10 +31,10 @@ def why_not_judged(history: History, rule: str, judged_count: int) -> str | None
         return reason
     roles = history.witnessed.values()
     if PLAYED in roles and ACCEPTOR not in roles and rule in _OF_ACCEPTORS:
-        return "the lab played acceptors"
+        return "the acceptors were simulated"
     if not judged_count:
-        return "no Learn was seen" if rule == "R5" else "nothing of it was seen"
+        return "no Learn was seen" if rule == "R5" else "no relevant message was seen"
     inside = sorted({node for node, _ in history.asks_inside})
     if inside and rule not in _WITHOUT_OWN_REPLY:
-        return f"{show('nodes', inside)} may accept inside, where the wire does not show it"
+        return f"{show('nodes', inside)} may accept internally, which the traffic does not show"
     return None

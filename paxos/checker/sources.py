@@ -45,13 +45,13 @@ _PREFIX: Final = re.compile(
 # A container's complaints, and what compose itself says, are no lines of the log.
 _SAID_BESIDE: Final = re.compile(_CONTAINER + rb"|[\w.-]+ exited with code |Attaching to ")
 
-_UNPACK: Final = "unpack it, and check the folder or the .jsonl files in it"
+_UNPACK: Final = "unpack it, then check the directory or the .jsonl files in it"
 _PACKED: Final = {
     b"PK\x03\x04": "a zip archive",
     b"7z\xbc\xaf\x27\x1c": "a 7z archive",
-    b"\xfd7zXZ\0": "packed with xz",
-    b"BZh": "packed with bzip2",
-    b"\x28\xb5\x2f\xfd": "packed with zstd",
+    b"\xfd7zXZ\0": "compressed with xz",
+    b"BZh": "compressed with bzip2",
+    b"\x28\xb5\x2f\xfd": "compressed with zstd",
 }
 _TAR_MARK_AT: Final = 257
 
@@ -75,11 +75,11 @@ def raw_lines(path: Path) -> Iterator[tuple[int, bytes]]:
             yield from _lines_of(path, opened)
     except EOFError as error:
         raise LogFormatError(
-            f"{path} is packed with gzip and was cut off: fetch it again, or save what is "
-            f"there with `zcat` and check that"
+            f"{path} is a truncated gzip file: fetch it again, or extract the readable "
+            "part with `zcat` and check that"
         ) from error
     except (gzip.BadGzipFile, zlib.error) as error:
-        raise LogFormatError(f"{path} is packed with gzip and damaged: {error}") from error
+        raise LogFormatError(f"{path} is a damaged gzip file: {error}") from error
 
 
 def _lines_of(path: Path, opened: contextlib.ExitStack) -> Iterator[tuple[int, bytes]]:
@@ -90,7 +90,7 @@ def _lines_of(path: Path, opened: contextlib.ExitStack) -> Iterator[tuple[int, b
         file = io.BufferedReader(cast("io.RawIOBase", gzip.GzipFile(fileobj=file)))
         begin = file.peek(512)[:512]
     if begin.startswith(_GZIP):
-        raise LogFormatError(f"{path} is packed with gzip twice: unpack it once")
+        raise LogFormatError(f"{path} is compressed with gzip twice: unpack it once")
     read = _reader_of(file, begin, opened)
     has_lines = False
     byte_count = 0
@@ -100,7 +100,7 @@ def _lines_of(path: Path, opened: contextlib.ExitStack) -> Iterator[tuple[int, b
             continue
         if len(raw) > LINE_LIMIT_BYTES:
             raise LogFormatError(
-                f"{path}:{number} is no line of a log: it has more than {LINE_LIMIT_BYTES >> 20} MB"
+                f"{path}:{number} is not a log event: it is longer than {LINE_LIMIT_BYTES >> 20} MB"
             )
         byte_count += len(raw)
         if is_packed and byte_count > UNPACKED_LIMIT_BYTES:
@@ -148,7 +148,7 @@ def _look_for_other_form(path: Path, begin: bytes, line: bytes) -> None:
     if text != b"{" and text.startswith(b"{"):
         if _is_other_object(text):
             raise LogFormatError(
-                f"{path} is no log: its JSON is of no event; of a run check the folder"
+                f"{path} is not a log: its JSON is not an event; to check a run, pass its directory"
             )
         return
     for mark, what in _PACKED.items():
@@ -156,7 +156,7 @@ def _look_for_other_form(path: Path, begin: bytes, line: bytes) -> None:
             raise LogFormatError(f"{path} is {what}: {_UNPACK}")
     if begin[_TAR_MARK_AT:].startswith(b"ustar"):
         raise LogFormatError(f"{path} is a tar archive: {_UNPACK}")
-    raise LogFormatError(f"{path} is no log: {_other_text(text)}")
+    raise LogFormatError(f"{path} is not a log: {_other_text(text)}")
 
 
 def _is_other_object(text: bytes) -> bool:
@@ -170,18 +170,18 @@ def _is_other_object(text: bytes) -> bool:
 def _other_text(text: bytes) -> str:
     """What a file is by its first line that is not blank, and what to do."""
     if text.startswith(b"["):
-        return "it is a JSON array, and a log has a line for each event; `jq -c '.[]'` makes them"
+        return "it is a JSON array, but a log has one event per line; convert it with `jq -c '.[]'`"
     if text == b"{":
         return (
-            "it is JSON over several lines, and a log has one for each event; if these are "
-            "events, `jq -c .` makes them, and of a run check the folder"
+            "it is multi-line JSON, but a log has one event per line; convert events with "
+            "`jq -c .`, or pass the run directory"
         )
     if text.startswith(b"<"):
         return "it is a page (HTML or XML); save the log itself, not the page that shows it"
     shown = text.decode("utf-8", "replace").expandtabs(1)
     if "\N{REPLACEMENT CHARACTER}" in shown or not shown.isprintable():
-        return "it is no text; give a run's folder, or the .jsonl files in it"
+        return "it is not text; pass a run directory, or the .jsonl files in it"
     shown = shown[:40]
     if text.count(b",") + text.count(b";") + text.count(b"\t") >= 2:
-        return f"it is a table ({shown!r}), and a log has a line of JSON for each event"
-    return f"it is plain text ({shown!r}), and a log has a line of JSON for each event"
+        return f"it is a table ({shown!r}), but a log has one JSON event per line"
+    return f"it is plain text ({shown!r}), but a log has one JSON event per line"

@@ -74,12 +74,12 @@ class _Comparison:
             return found
         shown, misfits = compare_quotes(log.lines, self._is_there, _world_of(log), self._odd_ends)
         log.misfits = {
-            node: f"{self._name_log(node)} fits no log beside it, and may be of another run: "
+            node: f"{self._name_log(node)} matches no other log and may be from another run: "
             f"{quote}"
             for node, quote in misfits.items()
         }
         return {
-            node: f"{self._name_log(node)} is of another run than the logs beside it: {quote}"
+            node: f"{self._name_log(node)} is from a different run than the other logs: {quote}"
             for node, quote in shown.items()
         }
 
@@ -91,8 +91,8 @@ class _Comparison:
         lab = self._identities.get(ORCHESTRATOR)
         ours = max(counts, key=lambda identity: (counts[identity], identity == lab))
         return {
-            node: f"{self._name_log(node)} is of another run than the logs beside it: it says so "
-            f"where it begins ({identity}, and not {ours})"
+            node: f"{self._name_log(node)} is from a different run than the other logs: "
+            f"its run identity is {identity}, not {ours}"
             for node, identity in self._identities.items()
             if identity != ours
         }
@@ -117,8 +117,8 @@ class _Comparison:
         if differ is None:
             return None
         return {
-            plain_name(path).removesuffix(".jsonl"): f"{path.name} is of another run than the "
-            f"files beside it: {beside[0].name} has another {name}"
+            plain_name(path).removesuffix(".jsonl"): f"{path.name} is from a different run than "
+            f"the other files: {beside[0].name} has a different event {name}"
             for path, name in differ.items()
         }
 
@@ -132,7 +132,7 @@ class _Comparison:
         if reason is None:
             return {}
         name = self._name_log(ORCHESTRATOR)
-        return {ORCHESTRATOR: f"{name} is of another run than {TABLE}: {reason}"}
+        return {ORCHESTRATOR: f"{name} is from a different run than {TABLE}: {reason}"}
 
     def _compare_with_pieces(self) -> dict[str, str]:
         """Each node's log must be of the lines that the runner says to be the run's."""
@@ -151,25 +151,26 @@ class _Comparison:
             spans = log.spans.get(node, {})
             if not any(_has_line_of(spans.get(piece.incarnation), piece) for piece in pieces[node]):
                 begin = name_at(node, pieces[node][0].begin)
-                found[node] = f"the run has {begin} and what follows, and this log no such line"
+                found[node] = f"the run starts at {begin}, but this log has none of its events"
                 continue
             ends = {piece.incarnation: piece.last for piece in closed.get(node, ())}
             own = {number: span.last for number, span in spans.items()}
             if is_exact and (beyond := self._keys_beyond(node, ends)):
                 found[node] = f"the run ended before {name_at(node, min(beyond))}"
             elif any(own.get(number, 0) < (last or 0) for number, last in ends.items()):
-                short[node] = f"the run has more lines of {node}"
+                short[node] = f"the run has more events of {node}"
         odd |= short
         is_read = ORCHESTRATOR in self._clues.homes and ORCHESTRATOR not in log.strangers
         if is_read and len(found | odd) * 2 > len(known) > 1:
             # Where a run goes on, whoever cut the logs may have left the runner's whole.
             if not found and not is_exact and not log.early:
-                odd[ORCHESTRATOR] = "it names other ends"
+                odd[ORCHESTRATOR] = "it lists different last events"
                 return {}
             name, reason = self._name_log(ORCHESTRATOR), next(iter((found | odd).values()))
-            return {ORCHESTRATOR: f"{name} is of another run than the logs beside it: {reason}"}
+            return {ORCHESTRATOR: f"{name} is from a different run than the other logs: {reason}"}
         return {
-            node: f"{self._name_log(node)} is of another run than the runner's log: {reason}"
+            node: f"{self._name_log(node)} is from a different run than the orchestrator's log: "
+            f"{reason}"
             for node, reason in found.items()
         }
 
@@ -188,7 +189,7 @@ class _Comparison:
         """How a writer's log is called: by its file, if that is its own."""
         home = self._clues.homes[node]
         is_own = sum(path == home for path in self._clues.homes.values()) == 1
-        return home.name if is_own else f"what {home.name} holds of {node}"
+        return home.name if is_own else f"{node}'s part of {home.name}"
 
     def _is_there(self, node: str, key: Key) -> bool:
         """Whether a line was read, used or not."""

@@ -23,7 +23,7 @@ _REPLY_NAMES: Final = {"preparing": "Promise", "accepting": "Accepted"}
 _REQUEST_NAMES: Final = {"preparing": "Prepare", "accepting": "Accept"}
 _ENDS: Final = {
     "kill": "killed",
-    "power_loss": "without power",
+    "power_loss": "power loss",
     "stop": "stopped",
     "failpoint": "killed by a failpoint",
 }
@@ -167,7 +167,7 @@ class _Judge:
         world = self._trail.worlds[-1]
         view = world["nodes"].get(node, {})
         if view.get("status") == "down" or view.get("incarnation", 1) > wish["incarnation"]:
-            sentence = f"{node} ended before it answered its client, who wished for {value}"
+            sentence = f"{node} went down before it answered its client, who proposed {value}"
             return Stuck(wish, instance, self._end, sentence, ())
         if not self._history.votes_at(node, wish):
             return self._passed_on(wish)
@@ -177,14 +177,14 @@ class _Judge:
             if line["incarnation"] == wish["incarnation"]
         ]
         if not requests:
-            reason = f"{AT_THE_END} {node} has begun no ballot for {value}"
+            reason = f"{AT_THE_END} {node} has started no ballot for {value}"
             if view.get("status") == "paused":
                 reason += ", and it is paused"
             return Stuck(wish, instance, self._end, reason, ())
         last = requests[-1]
         phase = "preparing" if last["event"] == "prepare_sent" else "accepting"
         found = self._lacking(wish, self._end, node, last["ballot"], phase)
-        client = f"{node}'s client, who wished for {value}, has no answer"
+        client = f"{node}'s client, who proposed {value}, has no answer"
         sentence = f"{AT_THE_END} {client}: {found.sentence}"
         return Stuck(wish, instance, self._end, sentence, found.events)
 
@@ -197,7 +197,7 @@ class _Judge:
         )
         voters = sorted({line["to"] for line in passed}, key=node_key)
         sentence = (
-            f"{AT_THE_END} {wish['node']}, which has no vote, has passed the wish for "
+            f"{AT_THE_END} the non-voting node {wish['node']} has forwarded the request for "
             f"{show('value', wish['value'])} to {show('have', voters)}"
             f"{self._state(self._end, wish['node'])}"
         )
@@ -238,7 +238,7 @@ class _Judge:
         """What keeps one acceptor's answer away, with the lines that show it."""
         for nack in self._up_to(place, instance, "nack_sent", member, ballot):
             if nack["to"] == node and order_of(nack["promised"]) >= order_of(ballot):
-                return f"{member} refused it for {nack['promised']}", [nack]
+                return f"{member} rejected it, having promised {nack['promised']}", [nack]
         reply = f"{_REPLIES[phase]}_sent"
         for line in self._up_to(place, instance, reply, member, ballot):
             if line["to"] == node:
@@ -247,19 +247,19 @@ class _Judge:
         if member in self._history.voteless:
             since = self._history.voteless[member]
             if since is None or self._place(since) <= place:
-                return f"{member} has no vote since it lost its disk", [since] if since else []
+                clause = f"{member} is non-voting because it lost its disk"
+                return clause, [since] if since else []
         asked = [
             line
             for line in self._up_to(place, instance, _REQUESTS[phase], node, ballot)
             if line["to"] == member
         ]
         if not asked:
-            return f"{member} was not asked", []
+            return f"no {_REQUEST_NAMES[phase]} was sent to {member}", []
         received = self._trail.received.get(line_id(asked[0]))
         if received is not None and self._place(received) <= place:
-            return f"{member} was asked and has not answered{self._state(place, member)}", [
-                received
-            ]
+            clause = f"{member} received the {_REQUEST_NAMES[phase]} and has not replied"
+            return clause + self._state(place, member), [received]
         what = f"the {_REQUEST_NAMES[phase]} to {member} ({line_id(asked[0])})"
         return self._travel(place, asked[0], what)
 
@@ -275,7 +275,7 @@ class _Judge:
             how = _ENDS.get(view.get("ended_by"), "down")
             return f"{to} is down ({how})" if how != "down" else f"{to} is down", [message]
         if gated and gated[-1]["event"] == "message_held":
-            return f"{what} is held at a gate", [message, gated[-1]]
+            return f"{what} is held by a message filter", [message, gated[-1]]
         if f"{source}>{to}" in world["cuts"]:
             return f"{to} is cut off from {source}", [message]
         if view.get("status") == "paused":

@@ -103,9 +103,9 @@ class Run:
         where = line_id(started)
         # Lines of virtual time hold no date, as the name of the run's folder does.
         if self.world != started["world"] or (self.world != VIRTUAL and self.run != started["run"]):
-            return f"{where} begins {started['run']!r:.80}, and {TABLE} is of {self.run!r:.80}"
+            return f"{where} starts {started['run']!r:.80}, but {TABLE} describes {self.run!r:.80}"
         if self.scenario != started["scenario"]:
-            return f"{where} begins {started['scenario']!r:.80}, not {self.scenario!r:.80}"
+            return f"{where} starts {started['scenario']!r:.80}, not {self.scenario!r:.80}"
         for node, pieces in self.pieces.items():
             begin = started.get("begins", {}).get(node)
             if begin is not None and pieces and begin != name_at(node, pieces[0].begin):
@@ -131,16 +131,16 @@ class Run:
             return cls._parse(table)
         except (AttributeError, KeyError, TypeError, ValueError) as error:
             what = f"it lacks {error}" if isinstance(error, KeyError) else str(error)
-            raise LogFormatError(f"{where} is no runner's table: {what}") from error
+            raise LogFormatError(f"{where} is not a valid run description: {what}") from error
 
     @classmethod
     def _parse(cls, table: Any) -> "Run":
         members = table["members"]
         if not isinstance(members, list | tuple):
-            raise TypeError("its members are no list")
+            raise TypeError("'members' is not a list")
         for node in members:
             if not isinstance(node, str) or not node_key(node):
-                raise ValueError(f"{node!r:.80} is no member")
+                raise ValueError(f"{node!r:.80} is not a node name")
         variant = table.get("variant")
         return cls(
             run=str(table.get("run", "")),
@@ -185,7 +185,7 @@ def _run_of(started: Line, closings: list[Line]) -> Run:
     try:
         pieces = {node: [_begin(node, name)] for node, name in begins.items()}
     except (AttributeError, TypeError, ValueError) as error:
-        raise LogFormatError(f"{where} names no lines by which logs begin") from error
+        raise LogFormatError(f"{where} does not say where the nodes' logs begin") from error
     run = Run.parse({**started, "pieces": pieces}, where)
     if not closings:
         return replace(run, told=Bookends(where, None, {}, ()))
@@ -197,7 +197,7 @@ def _run_of(started: Line, closings: list[Line]) -> Run:
         instances = _instances(closings[0]["instances"])
         ended = {node: _with_ends(node, its) for node, its in closings[0]["pieces"].items()}
     except (AttributeError, KeyError, TypeError, ValueError) as error:
-        raise LogFormatError(f"{closed} names no lines by which logs end: {error}") from error
+        raise LogFormatError(f"{closed} does not say where the nodes' logs end: {error}") from error
     complaints = tuple(_complaints(run, where, closed, instances, ended))
     # A run may begin further instances, which the first line cannot know.
     known = {**run.instances, **instances}
@@ -232,7 +232,7 @@ def _complaints(
         if begin is not None and begin.begin != first.begin:
             yield (
                 f"{where} says that the log of {node} begins with "
-                f"{name_at(node, begin.begin)}, and {closed} that it begins with "
+                f"{name_at(node, begin.begin)}, but {closed} says that it begins with "
                 f"{name_at(node, first.begin)}"
             )
 
@@ -240,7 +240,7 @@ def _complaints(
 def _instances(listed: Any) -> dict[str, int]:
     for name, number in listed.items():
         if not _is_count(number):
-            raise ValueError(f"instance {name} is no number from 1: {number!r}")
+            raise ValueError(f"instance {name} is not a positive integer: {number!r}")
     return dict(listed)
 
 
@@ -252,7 +252,7 @@ def _pieces(node: str, listed: Any) -> tuple[Piece, ...]:
         if piece["last"] is not None:
             numbers.append(piece["last"])
         if not all(_is_count(number) for number in numbers):
-            raise ValueError(f"no piece of {node}'s log: {piece!r}")
+            raise ValueError(f"invalid piece of {node}'s log: {piece!r}")
         found.append(Piece(piece["incarnation"], piece["first"], piece["last"]))
     return tuple(sorted(found, key=lambda piece: piece.incarnation))
 
@@ -271,7 +271,7 @@ def _begin(node: str, name: str) -> dict[str, int | None]:
     writer, incarnation, first = name.split("/")
     numbers = int(incarnation), int(first)
     if writer != node or max(numbers) >= TOO_LARGE:
-        raise ValueError(f"no line of {node}: {name}")
+        raise ValueError(f"not an event ID of {node}: {name}")
     return {"incarnation": numbers[0], "first": numbers[1], "last": None}
 
 

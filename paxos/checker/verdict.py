@@ -22,6 +22,7 @@ from paxos.checker.rules import RULES, Violation
 from paxos.checker.sight import why_not_judged
 from paxos.checker.table import Run
 from paxos.events import Line, line_id, node_key, show
+from paxos.events.rules import rule_label
 from paxos.events.witnessed import NOT_JUDGED
 
 OK: Final = "ok"
@@ -33,6 +34,8 @@ SCHEMA_VERSION: Final = 1
 _WIDTH: Final = 80
 # A reader who needs more finds all of them in verdict.json, or asks for JSON.
 _SHOWN: Final = 5
+# A longer list of rules is shown without titles, to keep the summary short.
+_MAX_LABELLED_RULES: Final = 3
 
 
 @dataclass(frozen=True, slots=True)
@@ -203,48 +206,56 @@ class Verdict:
 
     def summary(self) -> str:
         """One sentence: whether safety held, over how much."""
-        events = _counted(self.event_count, "event") + self._not_judged_text()
+        events, skipped = _counted(self.event_count, "event"), self._not_judged_text()
         unseen = [name for name, rule in self.rules.items() if rule.verdict == NOT_JUDGED]
         if self.verdict == OK and unseen:
-            kept = _counted(len(self.rules) - len(unseen), "rule")
-            return f"on the wire {kept} held over {events}; not judged: {show('rules', unseen)}"
-        if self.verdict == OK:
-            return f"safety held: {len(self.rules)} rules over {events}"
-        if self.verdict == VIOLATED:
-            broken = [name for name, rule in self.rules.items() if rule.verdict == VIOLATED]
-            first = self.violations[0]
+            held = _counted(len(self.rules) - len(unseen), "rule")
             return (
-                f"safety was violated: {show('rules', broken)} broken, first "
-                f"{first.rule} at {line_id(first.at)}, over {events}"
+                f"in the recorded traffic, {held} held over {events}{skipped}; "
+                f"not checked: {_rule_list(unseen)}"
+            )
+        if self.verdict == OK:
+            return f"safety held: {len(self.rules)} rules checked over {events}{skipped}"
+        if self.verdict == VIOLATED:
+            first = self.violations[0]
+            others = [
+                name
+                for name, rule in self.rules.items()
+                if rule.verdict == VIOLATED and name != first.rule
+            ]
+            later = f", then {_rule_list(others)}" if others else ""
+            return (
+                f"safety was violated: {rule_label(first.rule)} at {line_id(first.at)}{later}; "
+                f"checked over {events}{skipped}"
             )
         doubted = [name for name, rule in self.rules.items() if rule.verdict == UNKNOWN]
         which = (
             "no rule could"
             if len(doubted) == len(self.rules)
-            else f"{show('rules', doubted)} could not"
+            else f"{_rule_list(doubted)} could not"
         )
-        return f"safety is unknown: {which} be judged to the end, over {events}"
+        return f"safety is unknown: {which} be fully checked over {events}{skipped}"
 
     def _not_judged_text(self) -> str:
-        """How many lines nobody judged; nothing where there are none."""
+        """Return a clause that counts the unchecked events, or "" if there are none."""
         parts = []
         if self.other_line_count:
             instances = _counted(self.other_instance_count, "other instance")
-            parts.append(f"{_counted(self.other_line_count, 'line')} of {instances}")
+            parts.append(f"{_counted(self.other_line_count, 'event')} of {instances}")
         if self.outside_count:
-            parts.append(f"{_counted(self.outside_count, 'line')} from before or after the run")
+            parts.append(f"{_counted(self.outside_count, 'event')} from before or after the run")
         if not parts:
             return ""
         is_one = self.other_line_count + self.outside_count == 1
-        return f"; {' and '.join(parts)} {'was' if is_one else 'were'} not judged"
+        return f"; {' and '.join(parts)} {'was' if is_one else 'were'} not checked"
 
     def _table(self, width: int) -> str:
         rows = []
         for name, rule in self.rules.items():
-            judged = f"{rule.judged:,} judged" if rule.judged else "nothing to judge"
+            judged = f"{rule.judged:,} checked" if rule.judged else "nothing to check"
             row = f"{name:<10} {rule.title:<28} {rule.verdict:<9} {judged:>16}"
             if rule.verdict == NOT_JUDGED:
-                row = _wrapped(f"{name:<10} {rule.title:<28} {rule.verdict}", width, "  ")
+                row = _wrapped(f"{name:<10} {rule.title:<28} not checked", width, "  ")
             elif len(row) > width:
                 row = _wrapped(f"{name:<10} {rule.title:<28} {rule.verdict}, {judged}", width, "  ")
             rows.append(row)
@@ -252,7 +263,7 @@ class Verdict:
 
     def _unseen_text(self, width: int) -> str:
         return "\n".join(
-            _wrapped(f"Not judged ({', '.join(rules)}): {reason}.", width, "  ")
+            _wrapped(f"Not checked ({', '.join(rules)}): {reason}.", width, "  ")
             for reason, rules in self.not_judged.items()
         )
 
@@ -296,12 +307,13 @@ class Verdict:
             )
         if len(self.chosen) > _SHOWN:
             count = sum(chosen is not None for chosen in self.chosen.values())
-            rows.append(f"in all: a value is chosen in {count} of {len(self.chosen)} instances")
+            rows.append(f"in total: a value is chosen in {count} of {len(self.chosen)} instances")
         return "\n".join(rows)
 
     def _coverage_text(self, width: int) -> str:
-        seen = [f"{fact} ({count:,})" for fact, count in self.coverage.items() if count]
-        unseen = [fact for fact, count in self.coverage.items() if not count]
+        coverage = {_COVERAGE_TEXT.get(fact, fact): count for fact, count in self.coverage.items()}
+        seen = [f"{fact} ({count:,})" for fact, count in coverage.items() if count]
+        unseen = [fact for fact, count in coverage.items() if not count]
         parts = []
         if seen:
             parts.append(_wrapped(f"Seen: {'; '.join(seen)}.", width, "  "))
@@ -398,7 +410,7 @@ def judge(log: Log) -> Verdict:
 
 
 _EMPTY: Final = "the log is empty"
-_NOTHING: Final = "the log holds no line of any instance that is to be judged"
+_NOTHING: Final = "the log has no event of any instance to check"
 
 
 def _run_started(history: History) -> Mapping[str, Any]:
@@ -497,6 +509,17 @@ SOMETIMES: Final[Mapping[str, Callable[[History], int]]] = {
 }
 """Facts that make a verdict worth something, with how often a log shows each."""
 
+# The keys of SOMETIMES are part of verdict.json. The terminal shows these texts instead.
+_COVERAGE_TEXT: Final = {
+    "a node learned": "a node learned a value",
+    "a client was told what is chosen": "a client received the chosen value",
+    "an acceptor refused": "an acceptor sent a Nack",
+    "two ballots met": "an instance had several ballots",
+    "a promise reported a value": "a Promise reported a value",
+    "a proposer gave way to a reported value": "a proposer adopted a reported value",
+    "a node started again": "a node restarted",
+}
+
 
 # --- how it is told ----------------------------------------------------------------------
 
@@ -535,14 +558,16 @@ def _doubt_json(doubt: Doubt) -> dict[str, Any]:
     }
 
 
+def _rule_list(names: Sequence[str]) -> str:
+    """Join rule names for a sentence, with their titles if the list is short."""
+    is_short = len(names) <= _MAX_LABELLED_RULES
+    return show("rules", [rule_label(name) if is_short else name for name in names])
+
+
 def _violation_text(violation: Violation, width: int) -> str:
-    rule = violation.rule + (f" ({violation.part})" if violation.part else "")
-    title = RULES[violation.rule][0]
-    rows = [
-        _wrapped(
-            f"{rule} {title}, instance {violation.instance}: {violation.sentence}.", width, "  "
-        )
-    ]
+    rule = rule_label(violation.rule) + (f", part {violation.part}," if violation.part else "")
+    heading = f"{rule} was violated in instance {violation.instance}"
+    rows = [_wrapped(f"{heading}: {violation.sentence}.", width, "  ")]
     rows += [
         _wrapped(f"  {line_id(line):<10} {violation.tell(line)}", width, " " * 13)
         for line in violation.lines

@@ -307,9 +307,9 @@ def _told(history: History, fact: facts.Fact) -> tuple[str, Iterable[Line]]:
             return _told_reported(line, accepted)
         case facts.Begun(before):
             if before is None:
-                return f"{line['node']} begins {line['ballot']}, the first ballot that it uses", ()
+                return f"{line['node']} starts {line['ballot']}, its first ballot", ()
             used = f"{before['ballot']}, which it used before ({line_id(before)})"
-            return f"{line['node']} begins {line['ballot']}, above {used}", [before]
+            return f"{line['node']} starts {line['ballot']}, above {used}", [before]
         case facts.Outbid(begun):
             return _told_outbid(line, begun)
         case facts.Justified():
@@ -318,60 +318,60 @@ def _told(history: History, fact: facts.Fact) -> tuple[str, Iterable[Line]]:
             return _told_learnt(line, known, acceptances)
         case facts.OnDisk(record):
             what = "Promise" if line["event"] == "promise_sent" else "Accepted"
-            told = f"what {line['node']}'s {what} of {line['ballot']} states was on its disk before"
+            told = (
+                f"{line['node']} synced its state to disk before it sent {what}({line['ballot']})"
+            )
             return (told, ()) if record is None else (f"{told} ({line_id(record)})", [record])
         case facts.Recovered(back, record):
             return _told_recovered(line, back, record)
         case facts.OneChosen(chosen):
             who = show("acceptors", list(chosen.acceptances))
-            told = f"with this line {quoted(chosen.value)} is chosen at {chosen.ballot}"
+            told = f"with this event {quoted(chosen.value)} is chosen at {chosen.ballot}"
             return f"{told}: {who} have accepted it", chosen.acceptances.values()
         case facts.Wished(wish, value):
-            return f"a client had wished for {quoted(value)} before ({line_id(wish)})", [wish]
+            return f"a client had proposed {quoted(value)} before ({line_id(wish)})", [wish]
         case facts.Answered(acceptances, wish):
             return _told_answered(line, acceptances, wish)
 
 
 def _told_refused(history: History, nack: Line, found: facts.Refused) -> tuple[str, Iterable[Line]]:
     node, ballot = nack["node"], nack["ballot"]
-    asked = f"to accept at {ballot}" if nack.get("request") == "accept" else ballot
-    subject = f"{node} refuses {asked}"
+    request = {"accept": f"Accept({ballot})", "prepare": f"Prepare({ballot})"}
+    subject = f"{node} rejects {request.get(nack.get('request', ''), ballot)}"
     reply, disk = found.reply, found.disk
     if reply is not None and order_of(reply["ballot"]) > order_of(ballot):
         verb = "promised" if reply["event"] == "promise_sent" else "accepted at"
         return f"{subject}: it has {verb} {reply['ballot']} ({line_id(reply)})", [reply]
     if node in history.witnessed:
-        return (
-            f"{subject}: it says that it has promised {nack['promised']}; it may always refuse",
-            (),
-        )
+        claim = f"it reports that it has promised {nack['promised']}"
+        return f"{subject}: {claim}; rejecting a request is always safe", ()
     if disk is not None and order_of(disk.promised) > order_of(ballot):
         held = f"its disk holds the promise {disk.promised} ({line_id(disk.line)})"
-        return f"{subject}: {held}, though nobody was told", [disk.line]
+        return f"{subject}: {held}, although it never sent that Promise", [disk.line]
     if not history.is_whole_until(nack):
-        return f"{subject}, and what it is bound by stands on lines that are missing", ()
+        return f"{subject}; the events that would show its promise are missing", ()
     highest = "it has promised nothing" if reply is None else f"it has promised {reply['ballot']}"
     shown = [reply] if reply is not None else []
-    return f"{subject}, though {highest}: that breaks no rule, and may stall for ever", shown
+    return f"{subject}, although {highest}: this violates no rule, but may block progress", shown
 
 
 def _told_reported(promise: Line, accepted: Line | None) -> tuple[str, Iterable[Line]]:
     node, ballot = promise["node"], promise["ballot"]
     if accepted is None:
-        return f"with its promise of {ballot} {node} reports nothing: it has accepted nothing", ()
+        return f"{node}'s Promise({ballot}) reports nothing: it has accepted nothing", ()
     report = promise["accepted"]
     pair = f"{quoted(report['value'])} at {report['ballot']}"
-    told = f"with its promise of {ballot} {node} reports {pair}: it has accepted that"
+    told = f"{node}'s Promise({ballot}) reports {pair}: it has accepted that"
     return f"{told} ({line_id(accepted)}), and nothing higher", [accepted]
 
 
 def _told_outbid(nack: Line, begun: Line | None) -> tuple[str, Iterable[Line]]:
     source, promised = nack["source"], nack["promised"]
     owner = promised.rpartition(".")[2]
-    told = f"{source} refused {nack['node']}'s {nack['ballot']} for {promised}"
+    told = f"{source} rejected {nack['node']}'s {nack['ballot']} because it has promised {promised}"
     if begun is None:
         return f"{told}, a ballot of {owner}", ()
-    return f"{told}, which {begun['node']} began ({line_id(begun)})", [begun]
+    return f"{told}, which {begun['node']} started ({line_id(begun)})", [begun]
 
 
 def _told_justified(
@@ -383,7 +383,7 @@ def _told_justified(
     if pair is None:
         who = show("nodes", list(found.free))
         sentence = (
-            f"{node} may push any client's value: {who} promised {accept['ballot']} "
+            f"{node} may propose any client's value: {who} promised {accept['ballot']} "
             "and reported nothing"
         )
         lines = [line for name in found.free for line in found.promises[name]]
@@ -399,10 +399,10 @@ def _told_justified(
         sentence += ", the highest ballot that was reported"
     is_only = not found.free and all(key == wanted for _, key in found.allowed)
     if "wanted" in accept:
-        sentence += f"; its own {quoted(accept['wanted'])} must yield"
+        sentence += f"; it cannot propose its client's {quoted(accept['wanted'])}"
     if not is_only:
-        sentence += " (another quorum of its Promises would have left it another choice)"
-    prefix = f"{node} may push only" if is_only else f"{node} may push"
+        sentence += " (a different quorum of its Promises would have allowed another value)"
+    prefix = f"{node} must propose" if is_only else f"{node} may propose"
     ordered = [*reported, *lines]
     return f"{prefix} {sentence}", [*ordered, *history.causes_of(ordered)]
 
@@ -415,13 +415,13 @@ def _sender(promise: Line) -> str:
 def _told_learnt(
     line: Line, known: Line, acceptances: Mapping[str, Line]
 ) -> tuple[str, Iterable[Line]]:
-    pair = f"{quoted(known['value'])} as chosen"
-    verb = "had learned" if line["event"] == "state_recovered" else "may take"
+    pair = f"that {quoted(known['value'])} is chosen"
+    verb = "had learned" if line["event"] == "state_recovered" else "may learn"
     who = show("acceptors", known["acceptors"])
     told = f"{line['node']} {verb} {pair}: {who} have accepted it at {known['ballot']}"
     unseen = [node for node in known["acceptors"] if node not in acceptances]
     if unseen:
-        told += f" (of {show('acceptors', unseen)} the log does not show it)"
+        told += f" (the log does not show this for {show('acceptors', unseen)})"
     return told, acceptances.values()
 
 
@@ -431,10 +431,12 @@ def _told_answered(
     node = line["node"]
     if wish is None:
         who = show("acceptors", list(acceptances))
-        told = f"{node} may tell its client that {quoted(line['value'])} is chosen"
+        told = f"{node} may reply to its client that {quoted(line['value'])} is chosen"
         return f"{told}: {who} had accepted it", acceptances.values()
     value = quoted(wish["value"])
-    told = f"{node} may tell its client that {value} failed: it was never chosen for this request"
+    told = (
+        f"{node} may reply to its client that {value} failed: it was never chosen for this request"
+    )
     return told, [wish]
 
 
@@ -445,16 +447,16 @@ def _told_recovered(
     is_read = line["event"] == "disk_read"
     node = line["of"] if is_read else line["node"]
     if record is None:
-        found = f"its disk holds was written by {node}" if is_read else "it found was written"
-        return f"nothing was durable at {node} before: what {found} and not said", ()
-    holds = f"the disk of {node} holds" if is_read else f"{node} has back"
+        found = "its disk holds" if is_read else "it recovered"
+        return f"{node} had logged no sync before: what {found} was written but not logged", ()
+    holds = f"the disk of {node} holds" if is_read else f"{node} recovered"
     its = node if is_read else "it"
     same = (back.promised, back.accepted) == (record.promised, record.accepted)
     told = (
-        f"{holds} what {its} had made durable ({line_id(record.line)})"
+        f"{holds} the state that {its} had synced ({line_id(record.line)})"
         if same
-        else f"{holds} more than what {its} had said to be durable "
-        f"({line_id(record.line)}): what was written before a kill stays"
+        else f"{holds} a newer state than {its} had logged as synced "
+        f"({line_id(record.line)}): unsynced writes survive a process kill"
     )
     return told, [record.line]
 

@@ -57,7 +57,7 @@ def input_of(body: Line) -> protocol.Input:
         case "instance_resumed":
             return protocol.Started(number)
         case _:
-            assert event in RECEIVED, f"no input of the core: {event}"
+            assert event in RECEIVED, f"not an input of the core: {event}"
             return protocol.Received(
                 node_key(body["source"]), message_of(body), answer=body.get("answer", False)
             )

@@ -214,11 +214,11 @@ class NodeReplay:
         if place == self._last or (self._begin is not None and place < self._begin):
             return
         if place < self._last:
-            raise OutOfOrder(f"{line_id(line)} comes behind {self._name(self._last)}")
+            raise OutOfOrder(f"{line_id(line)} comes after {self._name(self._last)}")
         if place[0] != self._last[0]:
             self._begin_incarnation(line)
         elif place[1] != self._last[1] + 1 and self._now is not None:
-            self._lose(f"lines are missing between {self._name(self._last)} and {line_id(line)}")
+            self._lose(f"events are missing between {self._name(self._last)} and {line_id(line)}")
         self._last = place
         if self._now is not None:
             self._follow(self._now, line)
@@ -265,7 +265,7 @@ class NodeReplay:
             self._start(members, line["settings"], line_id(line), is_ready=False, votes=votes)
         elif place == self._begin:
             if self._begin_settings is None:
-                self._lose(f"nothing says with which settings {self.node} ran at {line_id(line)}")
+                self._lose(f"the settings of {self.node} at {line_id(line)} are not recorded")
             else:
                 votes = self._begin_settings.get("votes") is not False
                 self._start(
@@ -285,7 +285,7 @@ class NodeReplay:
         try:
             known = replace(Settings(), **inputs.settings_of(settings))
         except (AttributeError, ValueError) as error:
-            self._lose(f"{where} holds settings that the core does not have: {error}")
+            self._lose(f"{where} has settings that the core does not support: {error}")
             return
         self._now = _Incarnation(
             known, node_id, members, is_ready, self._roles.of_node(votes=votes)
@@ -322,7 +322,7 @@ class NodeReplay:
             try:
                 changes = inputs.settings_of(line["settings"])
             except (AttributeError, ValueError) as error:
-                self._lose(f"{line_id(line)} changes what the core does not have: {error}")
+                self._lose(f"{line_id(line)} has settings that the core does not support: {error}")
                 return
             now.configure(line["first_instance"], line["last_instance"], changes)
         elif event == "node_ready":
@@ -369,7 +369,7 @@ class NodeReplay:
             if number in now.recovered or not states or _may_be(Stored(), states[0]):
                 continue
             expected = recovered_line(number, states[0])
-            now.departed[number] = _instead(number, line, expected, "before this the node")
+            now.departed[number] = _instead(number, line, expected, "before this event")
 
     def _look_for_undone(self, now: _Incarnation, line: Line) -> None:
         """A node that stops of its own accord has finished its batch before.
@@ -383,7 +383,7 @@ class NodeReplay:
             return
         for number, first in sorted(awaited.items()):
             if number not in now.departed:
-                now.departed[number] = _instead(number, line, first, "before it stopped the core")
+                now.departed[number] = _instead(number, line, first, "before the node stopped")
 
     def _step(self, now: _Incarnation, number: int, line: Line) -> None:
         """Give an input to the core, and compare what it says of it."""
@@ -394,7 +394,7 @@ class NodeReplay:
         # and the rest of that step is never carried out. Something else may end it
         # meanwhile: then no `failpoint_hit` tells of this, only that it was armed.
         if missing and not now.spend_failpoint(number, missing[0].line["event"]):
-            departure = _instead(number, line, missing[0].line, "before this input the core")
+            departure = _instead(number, line, missing[0].line, "before this input")
             if number in now.cut or not missing[0].line["event"].endswith("_sent"):
                 now.departed[number] = now.cut.pop(number, departure)
                 return
@@ -406,7 +406,7 @@ class NodeReplay:
             given = inputs.input_of(body)
         except ValueError as error:
             now.departed[number] = Departure(
-                number, line, None, f"the core knows no such input: {error}"
+                number, line, None, f"the core has no such input: {error}"
             )
             return
         after, effects = before.step(given)
@@ -442,7 +442,7 @@ class NodeReplay:
         elif body["event"] == first.line["event"] and body not in [one.line for one in awaited]:
             now.departed[number] = _differently(number, line, body, expected)
         else:
-            now.departed[number] = _instead(number, line, first.line, "here the core")
+            now.departed[number] = _instead(number, line, first.line, "here")
 
     def _name(self, place: Place) -> str:
         return f"{self.node}/{place[0]}/{place[1]}"
@@ -469,13 +469,13 @@ def _instead(number: int, line: Line, expected: Line, where: str) -> Departure:
     """Another line stands where one of the core's should."""
     shown = inputs.restored(expected)
     told = narrate({**{name: line[name] for name in HEADER}, **shown})
-    return Departure(number, line, shown, f"{where} has: {told}")
+    return Departure(number, line, shown, f"{where} the core would have logged: {told}")
 
 
 def _differently(number: int, line: Line, found: Line, expected: Line) -> Departure:
     """The line is the right one, and some field of it is not the core's."""
     path, here, there = next(_differing(inputs.restored(found), inputs.restored(expected), ""))
-    sentence = f"{path} is {_shown(path, here)}; the core's is {_shown(path, there)}"
+    sentence = f"{path} is {_shown(path, here)}; the core has {_shown(path, there)}"
     return Departure(number, line, inputs.restored(expected), sentence)
 
 
@@ -487,7 +487,7 @@ def _timer_departure(number: int, line: Line, awaited: _Awaited, driven: Line) -
     ):
         return None
     sentence = (
-        f"after_ms is {driven['after_ms']}; the core gave {effect.least_ms} to {effect.most_ms}"
+        f"after_ms is {driven['after_ms']}; the core allows {effect.least_ms} to {effect.most_ms}"
     )
     return Departure(number, line, inputs.restored(awaited.line), sentence)
 

@@ -15,7 +15,7 @@ UNKNOWN: Final = "unknown"
 SKIPPED: Final = "skipped"
 
 _ORCHESTRATOR: Final = "orchestrator"
-_FROM_THE_WIRE: Final = "the log is from the wire, which does not show the steps of a program"
+_FROM_THE_WIRE: Final = "the log was recorded from traffic, which does not show internal steps"
 # Whoever wants more replays the log.
 _TOLD: Final = 20
 
@@ -64,20 +64,21 @@ class Conformance:
         """The finding in one sentence, without a full stop."""
         compared = (
             f"{self.step_count:,} step{'s' * (self.step_count != 1)} of "
-            f"{self.node_count} node{'s' * (self.node_count != 1)} replayed through the core"
+            f"{self.node_count} node{'s' * (self.node_count != 1)} replayed through the "
+            "protocol core"
         )
         count = len(self.departures)
         places = f"{count} place{'s' * (count != 1)}"
         match self.verdict:
             case "ok":
-                return f"{compared}: every state, record and message is the core's"
+                return f"{compared}: every state, record and message matches"
             case "departed":
-                return f"{compared}: the log departs from it at {places}"
+                return f"{compared}: the log differs in {places}"
             case "skipped":
-                found = f"; it departs from the core at {places}" if count else ""
-                return f"not judged: {self.reasons[0]}{found}"
+                found = f"; the log differs from the protocol core in {places}" if count else ""
+                return f"not checked: {self.reasons[0]}{found}"
             case _:
-                return f"{compared}, and not to the end: {self.reasons[0]}"
+                return f"{compared}, but the replay is incomplete: {self.reasons[0]}"
 
     def as_json(self) -> dict[str, Any]:
         """The key ``conformance`` of ``verdict.json``."""
@@ -151,14 +152,14 @@ def _judge(
     if table is not None and table.variant is not None:
         variants.add(table.variant)
     if variants == {OWN_CLASSES}:
-        return SKIPPED, ["the nodes ran somebody's own classes, which may differ from the core"]
+        return SKIPPED, ["the nodes ran custom role classes, which may differ from the core"]
     if variants:
         return SKIPPED, [f"the nodes ran the broken variant {', '.join(sorted(variants))}"]
     doubts = [doubt for replay in replays for doubt in replay.doubts]
     if not any(replay.step_count for replay in replays):
-        return (UNKNOWN, doubts) if doubts else (SKIPPED, ["the log holds no step of any node"])
+        return (UNKNOWN, doubts) if doubts else (SKIPPED, ["the log contains no step of any node"])
     if not any(replay.shows_states for replay in replays):
-        return SKIPPED, ["no line tells a state, so the log is not of this program's nodes"]
+        return SKIPPED, ["no event records a state, so the log is from another implementation"]
     if departures:
         return DEPARTED, doubts
     return (UNKNOWN, doubts) if doubts else (OK, [])

@@ -30,7 +30,7 @@ __all__ = ["RULES", "Violation"]
 
 for _module in pkgutil.iter_modules(__path__):
     importlib.import_module(f"{__name__}.{_module.name}")
-assert FUNCTIONS.keys() == RULEBOOK.keys(), f"nothing judges {RULEBOOK.keys() - FUNCTIONS.keys()}"
+assert FUNCTIONS.keys() == RULEBOOK.keys(), f"nothing checks {RULEBOOK.keys() - FUNCTIONS.keys()}"
 
 RULES: Final[Mapping[str, tuple[str, Rule]]] = {
     name: (entry.title, FUNCTIONS[name]) for name, entry in RULEBOOK.items()

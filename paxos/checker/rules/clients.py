@@ -126,10 +126,10 @@ def _judge(found: Findings, instance: InstanceHistory, answer: _Answer) -> _Wron
     if answer.outcome != "chosen" or line["event"] != "propose_answered":
         return None
     if line["yours"] != (value_key(line["value"]) == value_key(line["wanted"])):
-        whose = "its own" if line["yours"] else "another's"
+        whose = "the client's own" if line["yours"] else "another client's"
         sentence = (
-            f"{line['node']} tells its client that {quoted(line['value'])} is {whose} value "
-            f"({line_id(line)}), and it had wished for {quoted(line['wanted'])}"
+            f"{line['node']} replied to its client that {quoted(line['value'])} is {whose} value "
+            f"({line_id(line)}), but the client had proposed {quoted(line['wanted'])}"
         )
         return _Wrong(line, sentence, [answer.wish] if answer.wish else ())
     return _judge_chosen(found, instance, line)
@@ -143,8 +143,8 @@ def _misheard(answer: _Answer, said: Line) -> _Wrong | None:
     )
     if same or answer.outcome == "unknown":
         return None
-    heard = quoted(line["value"]) if answer.outcome == "chosen" else "that its value failed"
-    sentence = f"a client was told {heard} ({line_id(line)}), and {said['node']} said otherwise"
+    heard = quoted(line["value"]) if answer.outcome == "chosen" else "a failure"
+    sentence = f"a client received {heard} ({line_id(line)}), but {said['node']} replied otherwise"
     return _Wrong(line, f"{sentence} ({line_id(said)})", [said])
 
 
@@ -182,10 +182,10 @@ def _judge_chosen(found: Findings, instance: InstanceHistory, line: Line) -> _Wr
     if in_doubt is not None:
         found.doubts += in_doubt.doubts
         return None
-    who = f"only {show('acceptors', list(known))}" if known else "nobody"
+    who = f"only {show('acceptors', list(known))}" if known else "no acceptor"
     sentence = (
-        f"{line['node']} tells its client that {quoted(line['value'])} is chosen "
-        f"({line_id(line)}), and no quorum had accepted it by then"
+        f"{line['node']} replied to its client that {quoted(line['value'])} is chosen "
+        f"({line_id(line)}), but no quorum had accepted it by then"
     )
     if len(known) < history.quorum:
         sentence += f": {who} ever did"
@@ -204,7 +204,7 @@ def _compare(found: Findings, instance: InstanceHistory, answers: Iterable[_Answ
             found.broken(
                 instance,
                 max(line, told[0], key=found.history.order.place),
-                f"two clients are told two values: {quoted(told[0]['value'])} "
+                f"two clients received different values: {quoted(told[0]['value'])} "
                 f"({line_id(told[0])}) and {quoted(line['value'])} ({line_id(line)})",
                 [line, told[0]],
             )
@@ -222,9 +222,9 @@ def _judge_failed(found: Findings, instance: InstanceHistory, answer: _Answer) -
     for passed in instance.passed:
         if _request(passed) == _request(wish):
             sentence = (
-                f"a client of {wish['node']} was told that its {quoted(wish['value'])} failed "
-                f"({line_id(answer.line)}), and {passed['to']} may have it chosen: the wish was "
-                f"passed on ({line_id(passed)})"
+                f"{wish['node']} replied to its client that {quoted(wish['value'])} failed "
+                f"({line_id(answer.line)}), but {passed['to']} may still get it chosen: the "
+                f"request was forwarded ({line_id(passed)})"
             )
             at = max(answer.line, passed, key=found.history.order.place)
             return _Wrong(at, sentence, [answer.line, passed, wish])
@@ -234,9 +234,9 @@ def _judge_failed(found: Findings, instance: InstanceHistory, answer: _Answer) -
         pushed = _pushed_freely(found.history, instance, chosen)
         if pushed is not None and _is_for(instance, pushed, answer.line, wish):
             sentence = (
-                f"a client of {wish['node']} was told that its {quoted(wish['value'])} failed "
-                f"({line_id(answer.line)}), and it is chosen ({line_id(chosen.moment)}): "
-                f"{wish['node']} had pushed it for nobody else ({line_id(pushed)})"
+                f"{wish['node']} replied to its client that {quoted(wish['value'])} failed "
+                f"({line_id(answer.line)}), but it is chosen ({line_id(chosen.moment)}): "
+                f"{wish['node']} had proposed it for that client only ({line_id(pushed)})"
             )
             evidence = [
                 answer.line,

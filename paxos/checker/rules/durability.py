@@ -203,7 +203,7 @@ def _judge_source(
 
 
 def _subject(node: str, durable: Durable) -> str:
-    verbs = {"disk_read": "has on its disk", "state_persisted": "writes to its disk"}
+    verbs = {"disk_read": "has on its disk", "state_persisted": "wrote to its disk"}
     verb = verbs.get(durable.line["event"], "recovered")
     return f"{node} {verb} {_state(durable.promised, durable.accepted)} ({line_id(durable.line)})"
 

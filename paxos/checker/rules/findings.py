@@ -83,12 +83,14 @@ class Findings:
         """Report what a recovered node did that only one with a vote may do."""
         since = self.history.voteless[node]
         when = "before this log" if since is None else line_id(since)
-        sentence = f"{node} lost its disk and its vote ({when}), and yet {deed} ({line_id(at)})"
+        sentence = (
+            f"{node} is non-voting after losing its disk ({when}), but {deed} ({line_id(at)})"
+        )
         self.broken(instance, at, sentence, [] if since is None else [since])
 
     def told(self, instance: InstanceHistory, line: Line, found: Found) -> None:
         """Tell whoever asks why; for callers that have seen that somebody does."""
-        assert self.tell is not None, "somebody asks"
+        assert self.tell is not None, "explanations were requested"
         self.tell(Fact(self.rule, instance.number, line, found))
 
     def lacks_what_led_to(
@@ -104,13 +106,13 @@ class Findings:
         """
         history = self.history
         node = history.lost_before(line)
-        reason = f"{line_id(line)} follows from lines of {node} that its log no longer holds"
+        reason = f"{line_id(line)} depends on events of {node} that are missing from its log"
         if node is None:
             hiding = (known for known in unseen_from if history.may_hide_before(known, line))
             node = next(hiding, None)
             reason = (
-                f"{line_id(line)} may follow from lines of {node} behind the end that is named: "
-                "a message without a cause shows no way"
+                f"{line_id(line)} may depend on events of {node} after the recorded end of its "
+                "log: a message without a cause cannot be traced"
             )
         if node is not None and history.was_seen_by_runner(line):
             self.doubtful(instance, reason, node)
@@ -137,7 +139,7 @@ def judges(name: str) -> Callable[[Rule], Rule]:
 
     def mark(function: Rule) -> Rule:
         assert name in RULEBOOK, f"{name} has no entry in paxos/events/rules.py"
-        assert name not in FUNCTIONS, f"two functions judge {name}"
+        assert name not in FUNCTIONS, f"two functions check {name}"
         FUNCTIONS[name] = function
         return function
 

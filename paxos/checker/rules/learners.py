@@ -39,14 +39,14 @@ def _judge_learning(found: Findings, instance: InstanceHistory, line: Line, know
 
     def what() -> str:
         return (
-            f"{line['node']} takes {proposal_text(known)} as chosen ({line_id(line)}), "
+            f"{line['node']} learned {proposal_text(known)} ({line_id(line)}), "
             f"accepted by {show('acceptors', named_acceptors)}"
         )
 
     strangers = [node for node in named_acceptors if node not in history.members]
     if strangers:
         found.broken(
-            instance, line, f"{what()}; {show('acceptors', strangers)} is no acceptor here"
+            instance, line, f"{what()}; {show('acceptors', strangers)} is not in this cluster"
         )
         return
     by_node = instance.acceptances.get(pair_of(known), {})
@@ -87,7 +87,7 @@ def not_accepted_before(
         if own.open_end is not None and node in instance.asked_to_accept:
             found.doubtful(
                 instance,
-                f"whether {node} had accepted what {line_id(learned)} learned is not known: "
+                f"it is unknown whether {node} had accepted the value learned at {line_id(learned)}: "
                 f"{own.open_end}",
                 node,
             )
@@ -114,5 +114,5 @@ def not_accepted_before(
         # The news may have come by a node that was seen for a shorter time.
         if found.lacks_what_led_to(instance, learned):
             return None
-        return f"it cannot have heard by then that {node} accepted it ({line_id(acceptance)})"
+        return f"it could not yet know that {node} had accepted it ({line_id(acceptance)})"
     return None

@@ -70,7 +70,7 @@ def _judge_learned(found: Findings, instance: InstanceHistory) -> None:
                 found.broken(
                     instance,
                     max(line, chosen.moment, key=place),
-                    f"{_told(line, value)}, but chosen is "
+                    f"{_told(line, value)}, but the chosen value is "
                     f"{_choice(chosen.ballot, chosen.value, chosen.acceptances)}",
                     [line, chosen.moment, *chosen.acceptances.values()],
                 )
@@ -154,8 +154,8 @@ def _judge_origin(found: Findings, instance: InstanceHistory, key: ValueKey) -> 
         owner = guest["ballot"].rpartition(".")[2]
         found.doubtful(
             instance,
-            f"{value} came from {owner} ({line_id(guest)}), a guest, which keeps no log of "
-            "its clients",
+            f"{value} came from {owner} ({line_id(guest)}), a guest proposer, which does not "
+            "log its client requests",
             owner,
         )
         return

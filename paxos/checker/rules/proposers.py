@@ -111,7 +111,7 @@ def _judge_begins(
             continue
         if not found.history.votes_at(node, line):
             reported.add(ballot)
-            found.voted(instance, node, line, f"uses ballot {line['ballot']}")
+            found.voted(instance, node, line, f"used ballot {line['ballot']}")
         elif line["event"] == "prepare_sent" and earlier is not line and use != current:
             reported.add(ballot)
             again = (
@@ -122,7 +122,7 @@ def _judge_begins(
             found.broken(
                 instance,
                 line,
-                f"{node} began ballot {line['ballot']} ({line_id(earlier)}) and begins it "
+                f"{node} started ballot {line['ballot']} ({line_id(earlier)}) and started it "
                 f"again {again} ({line_id(line)})",
                 [earlier],
             )
@@ -131,7 +131,8 @@ def _judge_begins(
             found.broken(
                 instance,
                 line,
-                f"{node} uses ballot {line['ballot']} ({line_id(line)}), which is another's",
+                f"{node} used ballot {line['ballot']} ({line_id(line)}), which belongs to "
+                "another node",
                 _own_use(instance, line),
             )
         current = use
@@ -174,7 +175,7 @@ def _judge_senders(
             instance,
             line,
             f"{line['node']} received {what} at {ballot} from {source} ({line_id(line)}), "
-            "and that ballot is another's",
+            "but that ballot belongs to another node",
             [*_own_use(instance, line), *found.history.causes_of([line])],
         )
     return {order_of(ballot) for _, ballot in first}
@@ -231,7 +232,7 @@ def _judge_accept(
         ]
         if None in wrongs:
             return
-        wrong = f"{wrongs[0]} (its own Promise is taken on trust)"
+        wrong = f"{wrongs[0]} (assuming that it also promised itself)"
     # A Promise may stand on a line that is missing.
     if wrong is None or not history.is_whole_until(accept):
         if wrong is None and found.tell is not None:
@@ -240,13 +241,13 @@ def _judge_accept(
     forged = [line for line in received if line not in genuine]
     if forged:
         names = ", ".join(line_id(line) for line in forged)
-        wrong += f" (not counted, because no acceptor sent it so: {names})"
+        wrong += f" (not counted, because no acceptor sent such a Promise: {names})"
     is_short = len(reports) < history.quorum
     witness = forged[-1:] if is_short and forged else _witness(history, reports, genuine)
     found.broken(
         instance,
         accept,
-        f"{node} asks to accept {quoted(accept['value'])} at {accept['ballot']} "
+        f"{node} sent Accept({accept['ballot']}, {quoted(accept['value'])}) "
         f"({line_id(accept)}), but {wrong}",
         [*witness, *received, *history.causes_of(received)],
     )
@@ -356,8 +357,8 @@ def _judge_from_acceptors(
         found.broken(
             instance,
             request,
-            f"{owner} asked {request['node']} to accept {quoted(request['value'])} at "
-            f"{request['ballot']} ({line_id(request)}), but {wrong}",
+            f"{owner} sent Accept({request['ballot']}, {quoted(request['value'])}) to "
+            f"{request['node']} ({line_id(request)}), but {wrong}",
             [*_witness(history, reports, promises), *promises],
         )
 
@@ -382,11 +383,11 @@ def _unjustified(
     if silent >= quorum:
         if wanted in instance.client_values or not history.all_whole:
             return None
-        return f"{silent} Promises reported no value, and no client proposed that one"
+        return f"{silent} Promises reported no value, and no client proposed this value"
     ballot, key = max(pairs, key=lambda pair: pair[0])
     return (
-        f"the highest pair that the Promises of {show('have', sorted(reports, key=node_key))} "
-        f"reported is {quoted(shown_value(key))} at {ballot_name(ballot)}"
+        f"the highest-ballot value in the Promises of {show('have', sorted(reports, key=node_key))} "
+        f"is {quoted(shown_value(key))} at {ballot_name(ballot)}"
     )
 
 

@@ -61,11 +61,11 @@ def shown(page: Page, hash_: str, why: dict[str, Any], lines: list[Line]) -> Non
 @pytest.mark.parametrize(
     ("story", "kind", "event", "part"),
     [
-        ("competing", "refusal", "nack_sent", "refuses to accept at"),
-        ("competing", "nack", "nack_received", "which n5 began"),
-        ("competing", "accept", "accept_sent", "may push any client's value"),
+        ("competing", "refusal", "nack_sent", "rejects Accept("),
+        ("competing", "nack", "nack_received", "which n5 started"),
+        ("competing", "accept", "accept_sent", "may propose any client's value"),
         ("crash-majority", "stuck", "timeout_fired", "2 of the 3 promises"),
-        ("late-proposer", "accept", "accept_sent", "may push only"),
+        ("late-proposer", "accept", "accept_sent", "must propose"),
     ],
 )
 def test_a_story_says_why(

@@ -44,5 +44,7 @@ def test_the_verdict_says_what_is_not_judged(visit, folders):
     page.keyboard.press("End")
     page.get_by_role("button", name="No breach seen").click()
     expect(page.locator(".rules .rule-ok")).to_have_count(6)
-    expect(page.locator(".rule-not-judged").last).to_contain_text("the wire shows no disk")
+    expect(page.locator(".rule-not-judged").last).to_contain_text(
+        "network traffic does not show disk writes"
+    )
     expect(page.locator(".verdict")).to_contain_text("6 of 9 rules judged")

@@ -60,7 +60,7 @@ class TestVerdict:
         page = reopened(shared, "#story=broken--lowest-report-by-hand")
         violations = page.locator(".violations > li")
         expect(violations).to_have_count(1)
-        expect(violations).to_contain_text("the highest pair that the Promises")
+        expect(violations).to_contain_text("the highest-ballot value in the Promises")
         quotes = violations.locator("ol button")
         expect(quotes).to_have_count(2)
         expect(quotes.first).to_contain_text("reports that it accepted 'pear' at 1.n2")

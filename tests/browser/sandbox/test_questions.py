@@ -18,7 +18,7 @@ class TestQuestions:
         expect(first).to_contain_text("sends Accept(")
         first.click()
         page.get_by_label("Find", exact=True).last.fill("")
-        expect(page.locator(".whys")).to_contain_text("may push any client's value")
+        expect(page.locator(".whys")).to_contain_text("may propose any client's value")
         evidence = page.locator(".whys .evidence-link").first
         name = evidence.inner_text()
         evidence.click()

@@ -24,7 +24,7 @@ class TestPipes:
         for words in (["check", "-"], ["check", "-", "--why", "all"]):
             done = CliRunner().invoke(app, words, input=PLAIN)
             assert done.exit_code == 0, done.output
-            assert "Safety held: 9 rules over" in done.output
+            assert "Safety held: 9 rules checked over" in done.output
 
     def test_so_can_one_by_a_name_in_the_file_system(self, tmp_path: Path) -> None:
         """As ``check <(...)`` gives it."""
@@ -41,7 +41,7 @@ class TestPipes:
         command = [sys.executable, "-m", "orchestrator", "check", "/dev/stdin"]
         done = subprocess.run(command, input=b"<html>", capture_output=True, check=False)
         assert done.returncode == 2
-        assert done.stderr.startswith(b"error: standard input is no log: it is a page")
+        assert done.stderr.startswith(b"error: standard input is not a log: it is a page")
 
 
 def test_what_is_too_much_for_the_text_is_where_it_says(tmp_path: Path) -> None:

@@ -124,7 +124,7 @@ def test_what_has_gone_wrong_is_told_so(home: Path) -> None:
     """Exit code 1."""
     result = call(home, "whatif", "broken--ignore-accepted", "--at", "end")
     assert result.exit_code == 1
-    assert "already wrong: R4 is broken: n5 asks to accept 'pear'" in result.output
+    assert "already wrong: R4 is broken: n5 sent Accept(1.n5, 'pear')" in result.output
 
 
 def test_too_few_states_make_it_unknown(home: Path) -> None:
@@ -212,7 +212,7 @@ def test_check_says_why(home: Path) -> None:
     name = f"n5/1/{accept['seq']}"
     result = call(home, "check", str(folder), "--why", name)
     assert result.exit_code == 1
-    assert f"{name}    ! n5 asks to accept 'pear' at 1.n5" in result.output
+    assert f"{name}    ! n5 sent Accept(1.n5, 'pear')" in result.output
     everything = why_text([folder], "all").splitlines()
     assert len(everything) > 40
     assert max(map(len, everything)) <= 80
@@ -222,7 +222,7 @@ def test_check_says_why(home: Path) -> None:
     quoted = next(line for line in why["events"] if line not in told_of)
     cited = why_text([folder], quoted).splitlines()
     assert cited[0] == f"{quoted} is evidence of this:"
-    assert any(row.startswith(f"{name}    ! n5 asks to accept 'pear'") for row in cited)
+    assert any(row.startswith(f"{name}    ! n5 sent Accept(1.n5, 'pear')") for row in cited)
     with pytest.raises(LabError, match="nothing to be said of a line 'n1/9/9'"):
         why_text([folder], "n1/9/9")
     # The rest of the broadcast has the same answer.

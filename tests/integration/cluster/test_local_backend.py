@@ -489,7 +489,7 @@ def test_an_interrupt_undoes_the_faults_and_ends_the_nodes(
     # Nothing was asked for, and no line is missing.
     (doubt,) = check_path(folder).unknown
     assert check_path(alone).unknown == (doubt,)
-    assert doubt.reason.startswith("the log holds no line of any instance")
+    assert doubt.reason.startswith("the log has no event of any instance")
     assert folder.name in "".join(out[out.index("What had happened is in") :].split())
 
 

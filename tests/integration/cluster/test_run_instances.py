@@ -132,4 +132,4 @@ def test_each_file_says_of_which_run_it_is(
         (one / file).unlink()
     verdict = check_path(one)
     assert (verdict.verdict, verdict.violations) == ("unknown", ())
-    assert any(f"{name} is of another run" in doubt.reason for doubt in verdict.unknown)
+    assert any(f"{name} is from a different run" in doubt.reason for doubt in verdict.unknown)

@@ -70,7 +70,7 @@ def strangers(tmp_path: Path) -> Iterator[dict[str, Stranger]]:
             for number in (1, 2, 3)
         }
         terminal.done("down")
-        assert "unknown: validity could not be judged" in terminal.done("check", 3)
+        assert "unknown: validity could not be fully checked" in terminal.done("check", 3)
 
 
 @pytest.fixture(scope="module")

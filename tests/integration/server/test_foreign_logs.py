@@ -283,9 +283,9 @@ class TestTables:
     def test_members_that_are_no_list_are_refused(self) -> None:
         """An object is none, whatever its names."""
         run = {"members": {"n1": 1}, "instances": {"fruit": 1}, "pieces": {}}
-        with pytest.raises(LogFormatError, match="its members are no list"):
+        with pytest.raises(LogFormatError, match="'members' is not a list"):
             check_lines(recorded(), run)
-        with pytest.raises(WhatIfError, match=r"^run\.json is no runner's table"):
+        with pytest.raises(WhatIfError, match=r"^run\.json is not a valid run description"):
             whatif(recorded(), "end", run=run)
 
     def test_a_table_that_is_nested_deeply_gets_a_sentence(self, tmp_path: Path) -> None:
@@ -379,10 +379,18 @@ class TestServer:
         for run, file, words in (
             ("clock", "columns.bin", "gate_changed.at_ns is no int"),
             ("clock", "why.json", "run: events.jsonl:"),
-            ("members", "why.json", "run: run.json is no runner's table: 1 is no member"),
+            (
+                "members",
+                "why.json",
+                "run: run.json is not a valid run description: 1 is not a node name",
+            ),
             ("text", "columns.bin", "it is no JSON"),
-            ("table", "why.json", "run: run.json is no runner's table: it is nested too deeply"),
-            ("empty", "why.json", "run: this folder holds no log"),
+            (
+                "table",
+                "why.json",
+                "run: run.json is not a valid run description: it is nested too deeply",
+            ),
+            ("empty", "why.json", "run: this folder contains no log"),
         ):
             status, headers, body = answered(app, f"/runs/{run}/{file}")
             assert (status, words in body.decode()) == (422, True), (run, file, body)

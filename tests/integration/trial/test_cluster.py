@@ -61,7 +61,7 @@ def test_the_labs_node_is_not_accused(part, monkeypatch):
     monkeypatch.setattr(checks, "_patience_s", lambda _: 1)
     result = part.play(trial(lab_node()))
     assert result.outcome is Outcome.NOT_JUDGED, result
-    assert "may accept inside" in result.detail
+    assert "may accept internally" in result.detail
     assert "went another way" in result.detail or part.name != "cluster.scenarios"
 
 

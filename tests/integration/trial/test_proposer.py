@@ -48,7 +48,7 @@ def test_who_answers_itself_inside_is_neither_accused_nor_passed(tried, name):
     """One reply of its quorums is taken on trust."""
     result = tried(name)
     assert result.outcome is Outcome.NOT_JUDGED, result
-    assert "n3 may accept inside" in result.detail
+    assert "n3 may accept internally" in result.detail
 
 
 def test_a_proposer_needs_no_acceptor_of_its_own(tried):

@@ -187,7 +187,7 @@ class TestJudge:
             judge._process.wait()
             judge.notice()
             judge._thread.join(60)
-        assert capsys.readouterr().err.startswith("The verdict comes when the run ends: ")
+        assert capsys.readouterr().err.startswith("Live checking stopped; the run is checked")
 
     def test_half_an_answer_is_none(
         self,
@@ -212,7 +212,7 @@ class TestJudge:
             judge._thread.join(60)
             assert not judge._thread.is_alive()
         assert said == []
-        assert "the judge has ended in the midst of an answer" in capsys.readouterr().err
+        assert "the checker process exited in the middle of a reply" in capsys.readouterr().err
 
 
 class TestClosedPart:

@@ -2,6 +2,7 @@
 
 import fcntl
 import os
+import re
 import subprocess
 import sys
 from collections.abc import Callable
@@ -50,9 +51,9 @@ class TestLongRun:
         assert {path.name for path in long.iterdir()} == {*names, "columns.bin"}
         for name in names:
             assert (long / name).read_bytes() == (short / name).read_bytes(), name
-        assert [sentence.partition(" lines are ")[2] for sentence in told] == [
-            "put in one order and written.",
-            "judged by the rules, and replayed through the core.",
+        assert [re.sub(r"\d+", "N", sentence) for sentence in told] == [
+            "Merging and writing N events.",
+            "Checking N events against the rules and the protocol core.",
         ]
 
     def test_a_folder_is_judged_as_its_files_are(self, tmp_path: Path) -> None:

@@ -112,10 +112,13 @@ def test_folder_and_merged_log_give_the_verdict_of_the_trial(tmp_path, last, lis
     folder = recording.keep(Places(tmp_path))
     stored = json.loads((folder / "verdict.json").read_text())
     assert stored["rules"] == recording.verdict().as_json()["rules"]
-    assert stored["conformance"]["sentence"].startswith("not judged: the log is from the wire")
+    assert stored["conformance"]["sentence"].startswith("not checked: the log was recorded from")
     for path in (folder, folder / "events.jsonl"):
         assert judge_path(path).as_json() == stored
-        assert "Not judged (R6): the wire shows no disk." in judge_path(path).as_text()
+        assert (
+            "Not checked (R6): network traffic does not show disk writes."
+            in judge_path(path).as_text()
+        )
     assert [run.verdict for run in kept_runs(folder.parent)] == [listed]
 
 

@@ -144,7 +144,7 @@ class TestWhatTheCoreWrote:
     def test_lines_may_be_given_in_any_order_if_one_says_so(self, world_log: list[Line]) -> None:
         """In a stream they must be in their node's order."""
         backwards = list(reversed(world_log))
-        with pytest.raises(OutOfOrder, match="comes behind"):
+        with pytest.raises(OutOfOrder, match="comes after"):
             conform(backwards)
         assert conform_in_any_order(backwards).as_json() == conform(world_log).as_json()
 
@@ -205,34 +205,34 @@ PLANTED: dict[str, tuple[Callable[[list[Line]], None], str]] = {
             "prepare_received",
             lambda line: line["after"]["acceptor"].update(promised="9.n9"),
         ),
-        r"after\.acceptor\.promised is 9\.n9; the core's is \d+\.n\d",
+        r"after\.acceptor\.promised is 9\.n9; the core has \d+\.n\d",
     ),
     "a state that is not told": (
         changed("prepare_received", lambda line: (line.pop("before"), line.pop("after"))),
-        r"before is absent; the core's is ",
+        r"before is absent; the core has ",
     ),
     "a reason of its own": (
         changed("accepted_received", lambda line: line.update(ignored="it is Monday")),
-        r"ignored is it is Monday; the core's is absent",
+        r"ignored is it is Monday; the core has absent",
     ),
     "a quorum that is counted wrong": (
         changed("promise_received", lambda line: line.update(have=["n1", "n2", "n3"])),
-        r"have is n1, n2 and n3; the core's is n\d",
+        r"have is n1, n2 and n3; the core has n\d",
     ),
     "a promise of a lower ballot": (
         changed("promise_sent", lambda line: line.update(ballot="0.n1")),
-        r"ballot is 0\.n1; the core's is \d+\.n\d",
+        r"ballot is 0\.n1; the core has \d+\.n\d",
     ),
     "a promise that reports another pair": (
         changed(
             "promise_sent",
             lambda line: line.update(accepted={"ballot": "1.n1", "value": "melon"}),
         ),
-        r"accepted is .*melon.*; the core's is ",
+        r"accepted is .*melon.*; the core has ",
     ),
     "a record that was not asked for": (
         changed("state_persisted", lambda line: line.update(promised="9.n9"), record="acceptor"),
-        r"promised is 9\.n9; the core's is \d+\.n\d",
+        r"promised is 9\.n9; the core has \d+\.n\d",
     ),
     "another reply": (
         changed(
@@ -242,31 +242,31 @@ PLANTED: dict[str, tuple[Callable[[list[Line]], None], str]] = {
                 line.update(event="nack_sent", promised="9.n9", request="prepare"),
             ),
         ),
-        r"here the core has: n\d promises",
+        r"here the core would have logged: n\d promises",
     ),
     "a record that is missing": (
         removed("state_persisted", record="acceptor"),
-        r"here the core has: n\d has it on disk|here the core has: .*disk",
+        r"here the core would have logged: n\d has it on disk|here the core would have logged: .*disk",
     ),
     "a message that is missing": (
         removed("prepare_sent"),
-        r"here the core has: n\d asks n\d|to is n\d; the core's is n\d|here the core has: ",
+        r"here the core would have logged: n\d asks n\d|to is n\d; the core has n\d|here the core would have logged: ",
     ),
     "a message too many": (
         repeated("accepted_sent"),
-        r"the core does nothing here|here the core has: ",
+        r"the core does nothing here|here the core would have logged: ",
     ),
     "a reply ahead of its record": (
         swapped("state_persisted", record="acceptor"),
-        r"here the core has: ",
+        r"here the core would have logged: ",
     ),
     "a timer beyond its range": (
         changed("timer_set", lambda line: line.update(after_ms=999_999), timer="patience"),
-        r"after_ms is 999999; the core gave 400 to 400",
+        r"after_ms is 999999; the core allows 400 to 400",
     ),
     "a timer that the core does not have": (
         changed("timeout_fired", lambda line: line.update(timer="tea")),
-        r"the core knows no such input: 'tea'",
+        r"the core has no such input: 'tea'",
     ),
     "an effect without an input": (
         changed("learned_received", lambda line: line.update(event="learned_sent", to="n1")),
@@ -330,7 +330,9 @@ class TestPlantedDepartures:
         undone = own[last_input + 1 : own.index(stopped)]
         assert "learned_sent" in {line["event"] for line in undone}
         kept = renumbered([line for line in lines if line not in undone])
-        assert departure(conform(kept)).startswith("before it stopped the core has: n2 ")
+        assert departure(conform(kept)).startswith(
+            "before the node stopped the core would have logged: n2 "
+        )
 
     def test_what_was_durable_must_come_back(self) -> None:
         """A node that recovers less than it had made durable departs, round or promise."""
@@ -412,8 +414,8 @@ class TestBrokenVariants:
         found = conform(lines)
         assert found.verdict == SKIPPED
         assert found.sentence() == (
-            "not judged: the nodes ran the broken variant small-quorum; "
-            "it departs from the core at 1 place"
+            "not checked: the nodes ran the broken variant small-quorum; "
+            "the log differs from the protocol core in 1 place"
         )
 
 
@@ -424,7 +426,7 @@ class TestWhatIsNotKnown:
         place = find(lines, "promise_sent")
         found = conform(lines[:place] + lines[place + 1 :])
         assert found.verdict == UNKNOWN
-        assert "lines are missing between" in found.reasons[0]
+        assert "events are missing between" in found.reasons[0]
         assert not found.departures
 
     def test_a_departure_before_a_gap_is_a_departure(self, world_log: list[Line]) -> None:
@@ -445,7 +447,7 @@ class TestWhatIsNotKnown:
         ]
         found = conform(lines)
         assert found.verdict == SKIPPED
-        assert "no line tells a state" in found.reasons[0]
+        assert "no event records a state" in found.reasons[0]
 
     def test_an_empty_log_is_no_conformance(self) -> None:
         """Nothing was compared."""
@@ -472,7 +474,7 @@ class TestPieces:
         assert conform(began, table) == found
         unknown = conform(rest, RunSetup(table.members, table.instances, table.begins, settings={}))
         assert unknown.verdict == UNKNOWN
-        assert unknown.reasons == (f"nothing says with which settings n1 ran at {line_id(begin)}",)
+        assert unknown.reasons == (f"the settings of n1 at {line_id(begin)} are not recorded",)
 
     def test_a_change_of_settings_is_followed(self) -> None:
         """From its line on, for its instances: another range of the patience timer."""
@@ -488,7 +490,7 @@ class TestPieces:
         place = lines.index(start) + 1
         found = conform(renumbered([*lines[:place], change, *lines[place:]]))
         assert found.verdict == DEPARTED
-        assert all("the core gave 7 to 7" in one.sentence for one in found.departures)
+        assert all("the core allows 7 to 7" in one.sentence for one in found.departures)
 
 
 @pytest.mark.parametrize(

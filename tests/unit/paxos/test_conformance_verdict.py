@@ -43,7 +43,7 @@ def test_a_log_of_the_core_is_told_to_conform(tmp_path: Path, lines: list[Line])
     told = verdict.as_json()["conformance"]
     assert (verdict.verdict, told["verdict"], verdict.departed) == (OK, "ok", False)
     assert told["steps"] > 100
-    assert "steps of 5 nodes replayed through the core" in verdict.as_text()
+    assert "steps of 5 nodes replayed through the protocol core" in verdict.as_text()
     assert all(len(row) <= 80 for row in verdict.as_text().splitlines())
 
 
@@ -58,8 +58,8 @@ def test_a_departure_is_a_finding_of_its_own(tmp_path: Path, lines: list[Line]) 
     assert departure["line"] == line_id(planted)
     assert departure["found"] == planted
     assert departure["expected"]["have"] != planted["have"]
-    assert "But have is n1, n2, n3 and n4; the core's is" in departure["sentence"]
-    assert "departs from it at 1 place" in " ".join(verdict.as_text().split())
+    assert "But have is n1, n2, n3 and n4; the core has" in departure["sentence"]
+    assert "the log differs in 1 place" in " ".join(verdict.as_text().split())
     assert line_id(planted) in verdict.as_text()
 
 
@@ -126,4 +126,4 @@ def test_a_runs_table_names_its_instances_and_settings(tmp_path: Path, lines: li
     (tmp_path / "run.json").write_text(json.dumps(table))
     told = judge_path(tmp_path).as_json()["conformance"]
     assert told["verdict"] == "unknown"
-    assert "nothing says with which settings" in told["reasons"][0]
+    assert "are not recorded" in told["reasons"][0]

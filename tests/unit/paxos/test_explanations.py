@@ -182,9 +182,9 @@ class TestAccept:
         why = only(whys("late-proposer"), "accept", line=line_of(
             "late-proposer", node="n5", event="accept_sent"
         ))  # fmt: skip
-        assert why["sentence"].startswith("n5 may push only 'apple': ")
+        assert why["sentence"].startswith("n5 must propose 'apple': ")
         assert "reported it at 1.n1" in why["sentence"]
-        assert why["sentence"].endswith("its own 'pear' must yield")
+        assert why["sentence"].endswith("it cannot propose its client's 'pear'")
         assert (why["rule"], why["ok"], len(why["also"])) == ("R4", True, 4)
         assert line_of("late-proposer", event="promise_received", node="n5") in why["events"]
 
@@ -193,7 +193,7 @@ class TestAccept:
         why = only(scripted("client n1 apple\nphase1 1.n1 by n1 n2\nphase2 1.n1 apple by n1 n2"),
                    "accept")  # fmt: skip
         assert why["sentence"] == (
-            "n1 may push any client's value: n1 and n2 promised 1.n1 and reported nothing"
+            "n1 may propose any client's value: n1 and n2 promised 1.n1 and reported nothing"
         )
 
     def test_of_two_reports_the_higher_counts(self) -> None:
@@ -211,15 +211,15 @@ class TestAccept:
         )
         second = [one for one in why if one["kind"] == "accept"][1]
         assert second["sentence"] == (
-            "n2 may push 'apple': n1 reported it at 1.n1 (another quorum of its Promises would "
-            "have left it another choice)"
+            "n2 may propose 'apple': n1 reported it at 1.n1 (a different quorum of its Promises would "
+            "have allowed another value)"
         )
 
     def test_another_value_is_told_with_the_violation(self) -> None:
         """The planted fault: the report is not heeded."""
         found = whys("broken--ignore-accepted")
         why = only(found, "accept", ok=False, rule="R4")
-        assert why["sentence"].startswith("n5 asks to accept 'pear' at 1.n5")
+        assert why["sentence"].startswith("n5 sent Accept(1.n5, 'pear')")
         assert "'apple' at 1.n1" in why["sentence"]
 
 
@@ -233,7 +233,7 @@ class TestRefusal:
             node, (promise,) = why["line"].split("/")[0], why["events"]
             assert promise.startswith(f"{node}/")
             bound = f"it has promised {_ballot_at('duel', promise)} ({promise})"
-            assert why["sentence"].startswith(f"{node} refuses to accept at ")
+            assert why["sentence"].startswith(f"{node} rejects Accept(")
             assert why["sentence"].endswith(bound)
 
     def test_an_acceptance_binds_as_well(self) -> None:
@@ -245,7 +245,9 @@ class TestRefusal:
     def test_a_promise_that_nobody_heard_binds_from_the_disk(self) -> None:
         """Killed between the promise's record and its reply."""
         (why,) = [
-            one for one in whys("crash-after-promise") if "nobody was told" in one["sentence"]
+            one
+            for one in whys("crash-after-promise")
+            if "never sent that Promise" in one["sentence"]
         ]
         assert why["kind"] == "refusal"
         assert why["events"] == [line_of("crash-after-promise", node="n3", event="state_recovered")]
@@ -254,13 +256,16 @@ class TestRefusal:
         """The planted fault: accept only above the promise."""
         found = sentences(whys("basic--strict-accept"), "refusal")
         assert found
-        assert all(text.endswith("that breaks no rule, and may stall for ever") for text in found)
+        assert all(text.endswith("this violates no rule, but may block progress") for text in found)
 
     def test_whose_the_higher_ballot_is(self) -> None:
         """At the line where the refusal arrives."""
         why = next(one for one in whys("duel") if one["kind"] == "nack")
         begun = line_of("duel", node="n5", event="prepare_sent")
-        assert why["sentence"] == f"n1 refused n1's 1.n1 for 1.n5, which n5 began ({begun})"
+        assert (
+            why["sentence"]
+            == f"n1 rejected n1's 1.n1 because it has promised 1.n5, which n5 started ({begun})"
+        )
         assert why["events"] == [begun]
 
 
@@ -305,13 +310,13 @@ class TestOthers:
         """The planted fault: the round is forgotten."""
         why = only(whys("broken--number-reused"), "ballot", ok=False)
         assert why["rule"] == "R3"
-        assert "begins it again after a restart" in why["sentence"]
+        assert "started it again after a restart" in why["sentence"]
 
     def test_by_which_quorum_somebody_learns(self) -> None:
         """Each acceptance is quoted."""
         for why in whys("basic"):
             if why["kind"] == "learned":
-                assert "may take 'apple' as chosen: " in why["sentence"]
+                assert "may learn that 'apple' is chosen: " in why["sentence"]
                 assert len(why["events"]) == 3
 
     def test_too_small_a_quorum_is_broken(self) -> None:
@@ -336,7 +341,7 @@ class TestOthers:
         """And the client's wish that began it."""
         chosen = [one for one in whys("basic") if one["kind"] == "chosen"]
         assert {one["rule"] for one in chosen} == {"agreement", "validity"}
-        assert any("with this line 'apple' is chosen at 1.n1" in one["sentence"] for one in chosen)
+        assert any("with this event 'apple' is chosen at 1.n1" in one["sentence"] for one in chosen)
 
     def test_replies_and_the_records_before_them(self) -> None:
         """Each reply quotes an earlier record of its own node."""
@@ -357,7 +362,7 @@ class TestOthers:
     def test_what_a_start_has_back(self) -> None:
         """As much as was durable, or what a kill left in the page cache."""
         found = sentences(whys("restart-all"), "recovered")
-        assert any("has back what it had made durable" in text for text in found)
+        assert any("recovered the state that it had synced" in text for text in found)
         broken = [one for one in whys("broken--promise-forgotten") if one["kind"] == "recovered"]
         assert {one["rule"] for one in broken if not one["ok"]} == {"R6"}
 
@@ -403,7 +408,7 @@ class TestStuck:
         assert why["line"].startswith("n2/")
         # It is told at the wish, and none of it was so then.
         assert why["sentence"].startswith(
-            "where the log ends, n2's client, who wished for 'pear', has no answer: n2 has 0 of the 4"
+            "where the log ends, n2's client, who proposed 'pear', has no answer: n2 has 0 of the 4"
         )
         assert "n4 is down (killed)" in why["sentence"]
         assert "n3 is paused" in why["sentence"]
@@ -426,7 +431,7 @@ class TestStuck:
         )
         found = explain(lines[: end + 5], {**run, "pieces": {}})["whys"]
         (why,) = [one for one in found if one["kind"] == "stuck" and "apple" in one["sentence"]]
-        assert "is held at a gate" in why["sentence"]
+        assert "is held by a message filter" in why["sentence"]
 
     def test_an_answered_client_is_not_stuck(self) -> None:
         """Nor is anybody in a run that went well."""

@@ -76,9 +76,9 @@ def test_lines_are_judged_as_text_too(form):
 
 def test_a_text_that_is_no_log_is_refused_with_its_line():
     """A path is the likely mistake."""
-    with pytest.raises(paxos.LogFormatError, match=r"line 1 of those given.*check_path"):
+    with pytest.raises(paxos.LogFormatError, match=r"line 1 of the input.*check_path"):
         paxos.check_lines("logs/latest")
-    with pytest.raises(paxos.LogFormatError, match="line 3 of those given"):
+    with pytest.raises(paxos.LogFormatError, match="line 3 of the input"):
         paxos.check_lines(killed().log().splitlines()[0] + b"\n\n{")
 
 

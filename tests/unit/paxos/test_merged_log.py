@@ -65,14 +65,14 @@ class TestSandbox:
         code, output = ask("check", saved(played((6, PEAR)), tmp_path))
         assert code == 0
         assert "Safety held: 9 rules" in output
-        assert "every state, record and message is the core's" in " ".join(output.split())
+        assert "every state, record and message matches" in " ".join(output.split())
 
     def test_the_command_line_finds_a_planted_violation(self, tmp_path: Path) -> None:
         """A sync that lies loses what an acceptor had said."""
         moments = (6, PEAR), (60, {"power_loss": "all"}), (60, {"start": "all"})
         code, output = ask("check", saved(played(*moments, variant="sync-lies"), tmp_path))
         assert code == 1
-        assert "Safety was violated: R6 broken" in output
+        assert "Safety was violated: R6 (durable before reply) at" in output
 
     def test_whatif_answers(self, tmp_path: Path) -> None:
         """The state of every node is known from the log alone."""
@@ -129,14 +129,14 @@ class TestHonesty:
         ]
         assert check_lines(lines).verdict == "unknown"
         reasons = {one.reason for one in check_lines(lines).unknown}
-        assert "the log of n3 holds no line of its incarnation 2" in reasons
+        assert "the log of n3 has no event of its incarnation 2" in reasons
 
     def test_the_closing_line_names_every_end(self) -> None:
         """Nobody quotes the last lines of a node, so nobody else could miss them."""
         lines = lines_of(played((6, PEAR), (60, FIG), nodes=3))
         last = max(n for n, line in enumerate(lines) if line["node"] == "n2")
         verdict = check_lines(lines[:last] + lines[last + 1 :])
-        assert any("and the run saw it until n2/" in one.reason for one in verdict.unknown)
+        assert any("but the run recorded events up to n2/" in one.reason for one in verdict.unknown)
 
     def test_the_end_of_each_incarnation_is_named(self) -> None:
         """What was lost at a kill looks like any other end."""
@@ -144,7 +144,9 @@ class TestHonesty:
         assert check_lines(lines).verdict == "ok"
         first = [line for line in lines if (line["node"], line["incarnation"]) == ("n3", 1)]
         verdict = check_lines([line for line in lines if line != first[-1]])
-        assert any("and the run saw it until n3/1/" in one.reason for one in verdict.unknown)
+        assert any(
+            "but the run recorded events up to n3/1/" in one.reason for one in verdict.unknown
+        )
 
     @pytest.mark.parametrize("scenario", [None, "partition"])
     def test_a_log_that_no_line_closes_may_go_on(self, scenario: str | None) -> None:
@@ -152,7 +154,7 @@ class TestHonesty:
         lines = lines_of(played((6, PEAR)) if scenario is None else played(scenario=scenario))
         verdict = check_lines([line for line in lines if line["event"] != "log_closed"])
         assert verdict.verdict == "unknown"
-        assert "no line closes this log" in verdict.unknown[0].reason
+        assert "has no log_closed event" in verdict.unknown[0].reason
 
     def test_the_runner_s_lines_count_too(self) -> None:
         """A disk that was read and a client's answer are told by them alone."""
@@ -172,7 +174,7 @@ class TestHonesty:
         (closing,) = (line for line in lines if line["event"] == "log_closed")
         closing["pieces"][late["node"]][0]["first"] = late["seq"]
         verdict = check_lines([{**lines[0], "begins": begins}, *lines[1:]])
-        assert any("says that it began later" in one.reason for one in verdict.unknown)
+        assert any("says that the run began later" in one.reason for one in verdict.unknown)
         # Nor does it help to cut them: other nodes quote what was cut.
         later = next(
             line
@@ -187,7 +189,7 @@ class TestHonesty:
             if line["node"] != late["node"] or line["seq"] >= later["seq"]
         ]
         verdict = check_lines([{**lines[0], "begins": begins}, *cut])
-        assert any(" quotes " in one.reason for one in verdict.unknown)
+        assert any(" refers to " in one.reason for one in verdict.unknown)
 
     def test_the_first_and_the_closing_line_must_agree(self) -> None:
         """Whoever changes one of them is found out by the other."""
@@ -231,9 +233,7 @@ class TestHonesty:
                 for line in lines
                 if line["event"] == "propose_invoked" and line["instance"] == 2
             )
-            reason = (
-                f"{line_id(asked)} is of an instance that {closing_name(closing)} does not name"
-            )
+            reason = f"{line_id(asked)} belongs to an instance that {closing_name(closing)} does not list"
             assert reason in {one.reason for one in check_lines(lines).unknown}
         # Nor does it help to cut what was asked: the runner's lines are counted.
         kept = [
@@ -279,7 +279,7 @@ class TestHonesty:
         """The log may be a stranger's."""
         lines = lines_of(played((6, PEAR)))
         lines[-1] |= wrong
-        with pytest.raises(LogFormatError, match=f"{closing_name(lines[-1])} names no lines"):
+        with pytest.raises(LogFormatError, match=f"{closing_name(lines[-1])} does not say where"):
             check_lines(lines)
 
     def test_an_end_that_another_node_quotes_is_missing(self) -> None:
@@ -287,7 +287,7 @@ class TestHonesty:
         lines = lines_of(played((6, PEAR)))
         last = next(n for n, line in enumerate(lines) if line["event"] == "prepare_sent")
         cut = [line for n, line in enumerate(lines) if line["node"] != "n2" or n < last]
-        assert any("holds nothing behind" in one.reason for one in check_lines(cut).unknown)
+        assert any("has no event after" in one.reason for one in check_lines(cut).unknown)
 
     def test_an_end_by_a_kill_needs_what_its_disk_holds(self) -> None:
         """A record on its way may be there or not."""

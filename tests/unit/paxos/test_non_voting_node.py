@@ -158,7 +158,7 @@ class TestChecker:
         world, faults = recovered(roles=Roles(abstainer=Acceptor))
         faults.rule(GateRule("drop", "deaf", to=("n3",), kinds=("prepare",), percent=100))
         outcome_at_n3(world)
-        assert "and yet accepted" in check_lines(world.lines).violations[0].sentence
+        assert "but accepted" in check_lines(world.lines).violations[0].sentence
 
     @pytest.mark.parametrize(
         ("roles", "rules"), [(ROLES, set()), (Roles(abstainer=Acceptor), {"R1"})]
@@ -203,8 +203,8 @@ class TestChecker:
         world.propose(0, 3, "apple")
         world.run(500)
         told = " ".join(why["sentence"] for why in explain(world.lines)["whys"])
-        assert "n3 has no vote since it lost its disk" in told
-        assert "n3, which has no vote, has passed the wish" in told
+        assert "n3 is non-voting because it lost its disk" in told
+        assert "the non-voting node n3 has forwarded the request" in told
         assert whatif(world.lines, "end", ballots=1)["can_choose"] == ["apple"]
         faults.disk_fault(DiskFault("n2", "lose"))
         for bounds in ({}, {"crashes": 1, "disk_faults": 1}):

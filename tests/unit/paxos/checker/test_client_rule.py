@@ -43,7 +43,7 @@ def test_a_true_answer_breaks_nothing(told: str) -> None:
         # A quorum has promised, and nobody accepted.
         (
             "client n1 apple\nphase1 1.n1 by n1 n2\nn1 answers apple",
-            "no quorum had accepted it by then: nobody ever did",
+            "no quorum had accepted it by then: no acceptor ever did",
         ),
         # It is chosen, but only afterwards.
         (
@@ -51,12 +51,12 @@ def test_a_true_answer_breaks_nothing(told: str) -> None:
             "no quorum had accepted it by then",
         ),
         (CHOSEN + "client n1 pear\nn1 answers pear", "'pear' is chosen"),
-        (CHOSEN + "n1 answers apple\nclient hears pear", "n1 said otherwise"),
-        (CHOSEN + "n1 fails apple", "n1 had pushed it for nobody else"),
+        (CHOSEN + "n1 answers apple\nclient hears pear", "n1 replied otherwise"),
+        (CHOSEN + "n1 fails apple", "n1 had proposed it for that client only"),
         # Told before it was pushed, and pushed all the same.
         (
             "client n1 apple\nphase1 1.n1 by n1 n2\nn1 fails apple\nphase2 1.n1 apple by n1 n2",
-            "n1 had pushed it for nobody else",
+            "n1 had proposed it for that client only",
         ),
     ],
 )

@@ -142,7 +142,7 @@ def test_a_breach_of_r6_shows_the_record_that_came_too_late() -> None:
 def test_a_promise_that_does_not_count_is_named() -> None:
     """The one that n2 did not send so is named, and n1's own is not."""
     (violation,) = judged("R4-a-promise-that-nobody-sent").violations
-    assert "(not counted, because no acceptor sent it so: n1/1/10)" in violation.sentence
+    assert "(not counted, because no acceptor sent such a Promise: n1/1/10)" in violation.sentence
 
 
 def test_a_rule_is_told_once_for_each_acceptor_and_instance() -> None:

@@ -56,8 +56,11 @@ def test_no_line_takes_all_the_room_there_is(
     monkeypatch.setattr(sources, "UNPACKED_LIMIT_BYTES", 100_000)
     path = tmp_path / "large"
     for data, said in (
-        (PLAIN + b'{"v":1' + b" " * 3000, f"large:{len(ROWS) + 1} is no line .* more than"),
-        (gzip.compress(b" " * 1_000_000), "large:1 is no line of a log: it has more than"),
+        (
+            PLAIN + b'{"v":1' + b" " * 3000,
+            f"large:{len(ROWS) + 1} is not a log event: it is longer than",
+        ),
+        (gzip.compress(b" " * 1_000_000), "large:1 is not a log event: it is longer than"),
         (gzip.compress(PLAIN + b"\n" * 1_000_000), "unpacks to more than"),
     ):
         path.write_bytes(data)

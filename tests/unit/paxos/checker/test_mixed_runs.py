@@ -84,7 +84,7 @@ def test_a_file_of_another_run_is_named(number: int, tmp_path: Path) -> None:
     name, files = MIXTURES[number]
     verdict = check_path(put(tmp_path / "run", files))
     assert verdict.verdict == "unknown", verdict.as_text()
-    assert f"{name} is of another run than " in reasons(verdict)
+    assert f"{name} is from a different run than " in reasons(verdict)
 
 
 @pytest.mark.parametrize("number", range(len(MIXTURES)))
@@ -157,7 +157,7 @@ def test_what_a_guest_did_later_is_no_other_run(left_out: tuple[str, ...], tmp_p
         )
     verdict = check_path(put(tmp_path / "run", files, left_out=left_out))
     assert verdict.verdict == "ok", verdict.as_text()
-    assert verdict.summary().endswith("; 6 lines of 1 other instance were not judged")
+    assert verdict.summary().endswith("; 6 events of 1 other instance were not checked")
 
 
 @pytest.mark.parametrize("left_out", [(), ("events.jsonl",)])
@@ -166,7 +166,7 @@ def test_a_table_of_another_run_accuses_nobody(left_out: tuple[str, ...], tmp_pa
     files = {**recorded("disks-local"), "run.json": simulated("competing", 1)["run.json"]}
     verdict = check_path(put(tmp_path / "run", files, left_out=left_out))
     assert verdict.verdict == "unknown", verdict.as_text()
-    assert reasons(verdict).startswith("orchestrator.jsonl is of another run than run.json: ")
+    assert reasons(verdict).startswith("orchestrator.jsonl is from a different run than run.json: ")
 
 
 def test_the_command_accuses_nobody_either(tmp_path: Path) -> None:
@@ -175,8 +175,8 @@ def test_the_command_accuses_nobody_either(tmp_path: Path) -> None:
     done = CliRunner().invoke(app, ["check", str(put(tmp_path / "run", files))])
     assert done.exit_code == 3, done.output
     said = " ".join(done.output.split())
-    assert "- n1.jsonl is of another run than the files beside it" in said
-    assert "the core's" in said
+    assert "- n1.jsonl is from a different run than the other files" in said
+    assert "every state, record and message matches" in said
 
 
 def test_two_runs_in_one_file_are_called_so(tmp_path: Path) -> None:
@@ -187,9 +187,9 @@ def test_two_runs_in_one_file_are_called_so(tmp_path: Path) -> None:
     done = CliRunner().invoke(app, ["check", str(path)])
     assert done.exit_code == 3, done.output
     said = " ".join(done.output.split())
-    assert "- these are lines of 2 runs (" in said
-    assert "check each by itself" in said
-    assert "Conformance: not judged: lines of several runs have the same names." in said
+    assert "- this log mixes 2 runs (" in said
+    assert "check each run separately" in said
+    assert "Conformance: not checked: the log mixes several runs that use the same event" in said
     asked = CliRunner().invoke(app, ["check", str(path), "--why", "all"])
     assert "nobody can say why" in str(asked.exception)
     assert explain_path(path)["whys"] == []

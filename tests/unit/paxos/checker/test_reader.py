@@ -86,7 +86,7 @@ class TestFolders:
 class TestNoLogs:
     def test_a_path_that_is_not_there_is_told(self, tmp_path: Path) -> None:
         """The sentence names the path."""
-        with pytest.raises(LogFormatError, match="nowhere: there is no such file"):
+        with pytest.raises(LogFormatError, match="nowhere: no such file"):
             check_path(tmp_path / "nowhere")
 
     def test_a_folder_of_runs_names_the_runs(self, tmp_path: Path) -> None:
@@ -94,7 +94,9 @@ class TestNoLogs:
         inner = tmp_path / "20260101-basic"
         inner.mkdir()
         write(inner, build(RUN))
-        with pytest.raises(LogFormatError, match="choose one of the folders in it: 20260101-basic"):
+        with pytest.raises(
+            LogFormatError, match="choose one of its subdirectories: 20260101-basic"
+        ):
             check_path(tmp_path)
 
     @pytest.mark.parametrize(
@@ -118,7 +120,7 @@ class TestNoLogs:
         good = build(RUN)[0]
         path = tmp_path / "n1.jsonl"
         path.write_bytes(encode(good) + text.encode("latin-1") + encode(good))
-        with pytest.raises(LogFormatError, match=rf"n1\.jsonl:2 is no line of a log: .*{why}"):
+        with pytest.raises(LogFormatError, match=rf"n1\.jsonl:2 is not a log event: .*{why}"):
             check_path(tmp_path)
 
     @pytest.mark.parametrize(
@@ -140,7 +142,7 @@ class TestNoLogs:
         lines = build(RUN)
         at = next(n for n, line in enumerate(lines) if line["event"] == "promise_received")
         lines[at] = {**lines[at], **change}
-        with pytest.raises(LogFormatError, match=rf"^line {at + 1} of those given: "):
+        with pytest.raises(LogFormatError, match=rf"^line {at + 1} of the input: "):
             check_lines(lines)
 
     def test_numbers_in_lines_that_are_only_counted_are_checked(self, tmp_path: Path) -> None:
@@ -186,7 +188,7 @@ class TestNoLogs:
         lines = build(RUN)
         write(tmp_path, lines)
         (tmp_path / "run.json").write_text(json.dumps(table(lines, **changes)))
-        with pytest.raises(LogFormatError, match=r"run\.json is no runner's table"):
+        with pytest.raises(LogFormatError, match=r"run\.json is not a valid run description"):
             check_path(tmp_path)
 
     def test_a_table_without_members_is_refused(self, tmp_path: Path) -> None:
@@ -223,7 +225,7 @@ class TestTornLines:
         tear(write(tmp_path, build(RUN)) / "n2.jsonl")
         verdict = check_path(tmp_path)
         assert verdict.verdict == "unknown"
-        assert "the last line of n2.jsonl is torn" in reasons(verdict)
+        assert "the last line of n2.jsonl is truncated" in reasons(verdict)
 
     def test_half_a_line_of_a_merged_log_may_hide_any_node(self, tmp_path: Path) -> None:
         """A merged file that was cut off lacks lines of every node."""
@@ -260,7 +262,7 @@ class TestTornLines:
         path = tmp_path / "n2.jsonl"
         first, rest = path.read_bytes().split(b"\n", 1)
         path.write_bytes(first[:40] + b"\n" + rest)
-        with pytest.raises(LogFormatError, match=r"n2\.jsonl:1 is no line"):
+        with pytest.raises(LogFormatError, match=r"n2\.jsonl:1 is not a log event"):
             check_path(tmp_path)
 
 
@@ -407,7 +409,7 @@ class TestPieces:
         ]
         verdict = check_lines(lines)
         assert (verdict.verdict, verdict.violations) == ("unknown", ())
-        assert "holds no line of its incarnation 2" in reasons(verdict)
+        assert "has no event of its incarnation 2" in reasons(verdict)
 
     def test_a_silent_start_excuses_nothing_that_the_lines_show(self) -> None:
         """What was accepted is gone, whatever happened in between."""
@@ -425,7 +427,7 @@ class TestPieces:
         lines = [line for line in build(script) if (line["node"], line["incarnation"]) != ("n3", 2)]
         verdict = check_lines(lines)
         assert verdict.verdict == "unknown"
-        assert "holds no line of its incarnation 2" in reasons(verdict)
+        assert "has no event of its incarnation 2" in reasons(verdict)
 
     def test_a_learner_seen_for_longer_than_an_acceptor_is_unknown(self) -> None:
         """n1 learns from a line of n2 that lies beyond the end the runner saw of n2."""
@@ -445,14 +447,14 @@ class TestPieces:
         lines = build(RUN)
         verdict = check_lines([line for line in lines if line["node"] != "n3"], table(lines))
         assert verdict.verdict == "unknown"
-        assert "the log of n3 holds no line of its incarnation 1" in reasons(verdict)
+        assert "the log of n3 has no event of its incarnation 1" in reasons(verdict)
 
     def test_a_piece_that_the_table_does_not_name_is_missing(self) -> None:
         """Every member has its piece, if an empty one."""
         pieces = table(build(RUN))["pieces"]
         del pieces["n2"]
         verdict = judge(RUN, pieces=pieces)
-        assert "the run's table names no piece of n2's log" in reasons(verdict)
+        assert "run.json lists no part of n2's log" in reasons(verdict)
 
 
 class TestWithoutTable:
@@ -461,7 +463,7 @@ class TestWithoutTable:
         lines = [line for line in build(RUN) if line_id(line) != "n2/1/1"]
         verdict = check_lines(lines)
         assert verdict.verdict == "unknown"
-        assert "line n2/1/1 is missing" in reasons(verdict)
+        assert "event n2/1/1 is missing" in reasons(verdict)
 
     def test_an_end_that_others_have_heard_of_is_not_reached(self) -> None:
         """n1 quotes a line of n2 behind the end of n2's log."""
@@ -472,7 +474,7 @@ class TestWithoutTable:
         cut = [line for line in lines if line["node"] != "n2" or line["seq"] < sent["seq"]]
         verdict = check_lines(cut)
         assert verdict.verdict == "unknown", verdict.as_text()
-        assert f"quotes {line_id(sent)}" in reasons(verdict)
+        assert f"refers to {line_id(sent)}" in reasons(verdict)
 
     def test_a_node_that_runs_on_makes_nothing_unknown(self) -> None:
         """No line says that it ended, and nobody has heard more of it."""
@@ -485,7 +487,7 @@ class TestWithoutTable:
         lines.append({**lines[at], "ballot": "7.n3", "to": "n3"})
         verdict = check_lines(lines)
         assert verdict.verdict == "unknown", verdict.as_text()
-        assert f"two different lines are named {line_id(lines[at])}" in reasons(verdict)
+        assert f"two different events have the ID {line_id(lines[at])}" in reasons(verdict)
 
     def test_a_node_file_with_another_nodes_line_is_not_trusted(self, tmp_path: Path) -> None:
         """Somebody has mixed up files."""
@@ -497,7 +499,7 @@ class TestWithoutTable:
         )
         verdict = check_path(tmp_path)
         assert verdict.verdict == "unknown"
-        assert "is a line of n1, not of n2" in reasons(verdict)
+        assert "is an event of n1, not of n2" in reasons(verdict)
 
     @pytest.mark.parametrize(
         ("field", "value", "what"),
@@ -509,7 +511,7 @@ class TestWithoutTable:
         lines[2] = {**lines[2], field: value}
         verdict = check_lines(lines)
         assert verdict.verdict == "unknown"
-        assert f"are of different {what}" in reasons(verdict)
+        assert f"name different {what}" in reasons(verdict)
 
     def test_without_members_no_quorum_is_known(self) -> None:
         """Rules that count acceptors cannot be judged."""
@@ -519,7 +521,7 @@ class TestWithoutTable:
             if line["event"] not in {"node_started", "node_ready"}
         ]
         verdict = check_lines(lines)
-        assert "no line says who the members are" in reasons(verdict)
+        assert "no event lists the cluster's members" in reasons(verdict)
         assert verdict.rules["R4"].verdict == "unknown"
 
 
@@ -536,7 +538,7 @@ class TestEmptyLogs:
         """A cluster that only started has shown nothing."""
         verdict = check_lines(build("nodes 3"))
         assert verdict.verdict == "unknown"
-        assert "no line of any instance that is to be judged" in reasons(verdict)
+        assert "no event of any instance to check" in reasons(verdict)
 
     def test_a_run_whose_instances_have_no_line_is_not_safe(self) -> None:
         """The table names instance 9, and nothing happened there."""

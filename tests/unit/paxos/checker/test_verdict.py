@@ -90,16 +90,17 @@ def test_the_text_says_that_safety_held_and_over_how_much() -> None:
     verdict = check_lines(build(GOOD))
     rows = verdict.as_text().splitlines()
     assert [row.split()[0] for row in rows[:9]] == list(RULES)
-    assert rows[-1] == f"Safety held: 9 rules over {verdict.event_count} events."
-    assert "Not seen: a proposer gave way to a reported value." in verdict.as_text()
+    assert rows[-1] == f"Safety held: 9 rules checked over {verdict.event_count} events."
+    assert "Not seen: a proposer adopted a reported value." in verdict.as_text()
 
 
 def test_the_text_of_a_breach_tells_the_lines_in_words() -> None:
     """Who reads it needs no other tool."""
     lines = build(BAD)
     text = check_lines(lines).as_text()
-    assert "Safety was violated: R6 broken, first R6 at n2/1/4" in text
-    assert "R6 (a) durable before reply, instance 1: n2 sent a Promise at 1.n1 (n2/1/4)" in text
+    assert "Safety was violated: R6 (durable before reply) at n2/1/4" in text
+    heading = "R6 (durable before reply), part a, was violated in instance 1"
+    assert f"{heading}: n2 sent a Promise at 1.n1 (n2/1/4)" in " ".join(text.split())
     assert f"n2/1/4     {narrate(lines[-1])[:40]}" in text
 
 
@@ -107,7 +108,7 @@ def test_nothing_is_seen_in_an_empty_log() -> None:
     """The sometimes facts keep a node that does nothing from passing."""
     verdict = check_lines([])
     assert not any(verdict.coverage.values())
-    assert "Safety is unknown: no rule could be judged to the end" in verdict.as_text()
+    assert "Safety is unknown: no rule could be fully checked" in verdict.as_text()
 
 
 @pytest.mark.parametrize("path", LOGS, ids=lambda path: path.stem)
@@ -119,7 +120,7 @@ def test_the_text_fits_80_columns(path: Path) -> None:
 
 def test_no_value_can_pass_for_a_sentence_of_ours() -> None:
     """A hostile value stays on its line and in its quotes."""
-    value = "apple' is fine\nSafety held: 9 rules over 9 events.\x1b[2J"
+    value = "apple' is fine\nSafety held: 9 rules checked over 9 events.\x1b[2J"
     script = "client n1 apple\nphase1 1.n1 by n1\nn1 accept 1.n1 apple to n2"
     lines = [
         {**line, "value": value} if line.get("value") == "apple" else line for line in build(script)
@@ -178,7 +179,7 @@ def test_lines_that_nobody_judged_are_counted() -> None:
     told = verdict.as_json()
     assert told["not_judged"] == {"lines": len(others), "instances": 2, "outside": 0}
     assert verdict.summary().endswith(
-        f" events; {len(others)} lines of 2 other instances were not judged"
+        f" events; {len(others)} events of 2 other instances were not checked"
     )
     # One that is there twice is one line.
     assert check_lines([*lines, *others], run).as_json()["not_judged"] == told["not_judged"]
@@ -200,5 +201,6 @@ def test_lines_from_before_the_run_are_counted() -> None:
     count = sum("instance" in line for line in early)
     assert count == 1
     assert (
-        "; 1 line from before or after the run was not judged" in check_lines(lines, run).summary()
+        "; 1 event from before or after the run was not checked"
+        in check_lines(lines, run).summary()
     )

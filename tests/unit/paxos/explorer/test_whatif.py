@@ -508,7 +508,7 @@ class TestReconstruction:
         gone = first((lines, run), event="prepare_received", node="n3")
         found = ask(([line for line in lines if line_id(line) != gone], run), "chosen")
         assert found["verdict"] == UNKNOWN
-        assert f"line {gone} is missing" in found["sentence"]
+        assert f"event {gone} is missing" in found["sentence"]
 
     def test_another_programs_states_are_not_relied_on(self) -> None:
         """A log that departs from the core is told as one."""
@@ -672,7 +672,7 @@ class TestMissingLines:
         log = without(by_hand(), node={"n3"})
         found = ask(log, "end")
         assert found["verdict"] == UNKNOWN
-        assert "the log of n3 holds no line of its incarnation 1" in found["sentence"]
+        assert "the log of n3 has no event of its incarnation 1" in found["sentence"]
         world = World(3, 3)
         world.run(50)
         world.propose(60, 1, "apple")
@@ -697,7 +697,9 @@ class TestMissingLines:
         lines, table = story("late-proposer")
         last = [line for line in merge(lines) if line["node"] == "n3"]
         kept = [line for line in lines if line not in last[-3:]]
-        assert "and the run saw it until" in ask((kept, table), "end", instance=1)["sentence"]
+        assert (
+            "but the run recorded events up to" in ask((kept, table), "end", instance=1)["sentence"]
+        )
         sent = [line["seq"] for line in last if line["event"] == "accepted_sent"]
         kept = [line for line in lines if line["node"] != "n3" or line["seq"] < sent[0]]
         found = ask((kept, table | {"pieces": {}}), "end", instance=1)
@@ -712,7 +714,7 @@ class TestMissingLines:
         early = names[names.index(line_id(own[-6])) - 1]
         assert reconstruct(find_moment(*torn_at(torn, early)), Accused()).doubts == ()
         between = reconstruct(find_moment(*torn_at(torn, line_id(own[-6]))), Accused())
-        assert between.doubts == (f"line {line_id(own[-5])} is missing",)
+        assert between.doubts == (f"event {line_id(own[-5])} is missing",)
 
     @pytest.mark.parametrize("name", ["crash-majority", "restart-all", "partition", "docker"])
     def test_a_log_up_to_the_present_lacks_nothing(self, name: str) -> None:

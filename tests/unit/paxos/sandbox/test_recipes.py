@@ -555,5 +555,5 @@ class TestWhatIf:
     def test_who_cannot_be_a_member_gets_a_sentence(self, member: object) -> None:
         """In a table that somebody brought."""
         result = played((6, PEAR), nodes=3)
-        with pytest.raises(SandboxError, match="no runner's table"):
+        with pytest.raises(SandboxError, match="not a valid run description"):
             judge(result["lines"], {**result["run"], "members": ["n1", member, "n3"]})
