@@ -126,7 +126,7 @@ def _format(arguments: list[str]) -> int:
     return 0
 
 
-def _whole_cluster(command: str) -> SentenceParser:
+def _cluster_parser(command: str) -> SentenceParser:
     parser = SentenceParser(prog=f"node {command}")
     parser.add_argument("--cluster", required=True, help="cluster name")
     parser.add_argument("--members", required=True, help="all nodes, such as n1,n2,n3")
@@ -147,7 +147,7 @@ def _member(given: Namespace, members: tuple[NodeId, ...]) -> NodeId:
 
 
 def _format_all(arguments: list[str]) -> int:
-    parser = _whole_cluster("format-all")
+    parser = _cluster_parser("format-all")
     parser.add_argument(
         "--majority",
         action="store_true",
@@ -165,13 +165,13 @@ def _format_all(arguments: list[str]) -> int:
 
 
 def _survey(arguments: list[str]) -> int:
-    given = _whole_cluster("survey").parse_args(arguments)
+    given = _cluster_parser("survey").parse_args(arguments)
     print(json.dumps(asdict(survey(*_disks(given)))))
     return 0
 
 
 def _recover(arguments: list[str]) -> int:
-    parser = _whole_cluster("recover")
+    parser = _cluster_parser("recover")
     parser.add_argument("--node", required=True, help="node whose disk is lost or damaged")
     parser.add_argument(
         "--above",

@@ -423,7 +423,7 @@ def read_config(arguments: Sequence[str], environment: Mapping[str, str]) -> Con
         except BadConfiguration as error:
             raise BadConfiguration(f"{place} {error} (got {text!r})") from error
     config = Config(**values)
-    _check_together(config)
+    _check_consistency(config)
     return config
 
 
@@ -434,7 +434,7 @@ def _checked_text(text: str) -> str:
     return text
 
 
-def _check_together(config: Config) -> None:
+def _check_consistency(config: Config) -> None:
     if config.node not in config.members:
         raise BadConfiguration(f"PAXOS_MEMBERS must include this node, {node_name(config.node)}")
     others = [member for member in config.members if member != config.node]

@@ -26,7 +26,7 @@ _BASES: Final = {
 }
 _MODULE: Final = "_paxos_own_classes"
 """Module name for the loaded file. Its own name could clash, for example ``node.py``."""
-_SAID_LIMIT_COUNT: Final = 300
+_MESSAGE_LIMIT_COUNT: Final = 300
 _SERVER: Final = re.compile(rb"PAXOS_LISTEN|(import|from) grpc")
 _SUBCLASS: Final = re.compile(rb"class .*\(.*\b(Acceptor|Proposer|Learner)\b")
 
@@ -52,7 +52,7 @@ def load(path: Path) -> dict[str, Any]:
             case []:
                 continue
             case [one]:
-                _need_own_code(path, one, base)
+                _check_overrides(path, one, base)
                 found[role] = one
             case several:
                 names = " and ".join(f"{one.__name__} ({place_of(path, one)})" for one in several)
@@ -62,7 +62,7 @@ def load(path: Path) -> dict[str, Any]:
     return found
 
 
-def _need_own_code(path: Path, own: type, base: type) -> None:
+def _check_overrides(path: Path, own: type, base: type) -> None:
     """Reject a misspelt or missing override, which would test the built-in code instead."""
     parents = [one for one in own.__mro__ if one not in base.__mro__]
     names = {name: thing for one in parents for name, thing in vars(one).items()}
@@ -103,7 +103,7 @@ def raised(path: Path, error: BaseException, who: str, otherwise: str) -> BadCla
     """Convert an exception to ``BadClass``, located at ``otherwise`` if not in user code."""
     stack = traceback.extract_tb(error.__traceback__)
     frames = [(frame.filename, frame.lineno) for frame in stack]
-    did = f"raised {type(error).__name__}: {str(error)[:_SAID_LIMIT_COUNT]}".rstrip(": .")
+    did = f"raised {type(error).__name__}: {str(error)[:_MESSAGE_LIMIT_COUNT]}".rstrip(": .")
     if isinstance(error, SyntaxError):
         frames.append((error.filename or "", error.lineno))
         did = f"has a syntax error: {error.msg}"

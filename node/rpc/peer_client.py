@@ -202,7 +202,7 @@ class Links:
             peer.is_ours, peer.other_identity = False, ""
             if state is READY:
                 await peer.greet()
-            self._look_at(peer, state)
+            self._update_link(peer, state)
             if peer.other_identity:
                 reason = f"it is of another cluster, with the identity {peer.other_identity}"
                 self._write(
@@ -214,9 +214,9 @@ class Links:
     def look_again(self) -> None:
         """Re-evaluate all links after the message filter's rules have changed."""
         for peer in self._peers.values():
-            self._look_at(peer, peer.state)
+            self._update_link(peer, peer.state)
 
-    def _look_at(self, peer: Peer, state: grpc.ChannelConnectivity) -> None:
+    def _update_link(self, peer: Peer, state: grpc.ChannelConnectivity) -> None:
         rule = self._gate.unplugged(self._node_id, peer.node_id) or self._gate.unplugged(
             peer.node_id, self._node_id
         )
@@ -283,9 +283,9 @@ class Carrier:
         """
         ended: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         if self._gate.rules:
-            self._tasks.spawn(self._carry_through_gate(to, message, line, ended))
+            self._tasks.spawn(self._transmit_filtered(to, message, line, ended))
         else:
-            self._carry(to, message, line, ended)
+            self._transmit(to, message, line, ended)
         return ended
 
     def voters(self) -> tuple[NodeId, ...]:
@@ -294,9 +294,9 @@ class Carrier:
 
     def pass_on(self, wish: Pass, line: LineName) -> None:
         """Forward a client's proposal to a voting node, with no guarantee of delivery."""
-        self._tasks.spawn(self._carry_wish(wish, line))
+        self._tasks.spawn(self._forward_proposal(wish, line))
 
-    async def _carry_wish(self, wish: Pass, line: LineName) -> None:
+    async def _forward_proposal(self, wish: Pass, line: LineName) -> None:
         passage = Passage(self._node_id, wish.to, "propose", wish.instance, str(line))
 
         async def call() -> None:
@@ -333,19 +333,19 @@ class Carrier:
             self._failed(passage, error)
             return None
         for answered in answers:
-            self._bring(to, answered, answers_status=True)
+            self._receive(to, answered, answers_status=True)
         return reply
 
-    async def _carry_through_gate(
+    async def _transmit_filtered(
         self, to: NodeId, message: Message, line: LineName, ended: asyncio.Future[None]
     ) -> None:
         times = await self._gate.admits(_passage(self._node_id, to, message, line))
         for _ in range(times):
-            self._carry(to, message, line, ended)
+            self._transmit(to, message, line, ended)
         if not times:
             mark_done(ended)
 
-    def _carry(
+    def _transmit(
         self, to: NodeId, message: Message, line: LineName, ended: asyncio.Future[None]
     ) -> None:
         if to == self._node_id:
@@ -368,7 +368,7 @@ class Carrier:
         reply = replied.result()
         if reply.message is not None:
             answered = Answered(reply.message, reply.line)
-            self._bring(self._node_id, answered, answers_status=isinstance(message, Status))
+            self._receive(self._node_id, answered, answers_status=isinstance(message, Status))
 
     def _on_end(
         self, to: NodeId, message: Message, line: LineName, ended: asyncio.Future[None], end: End
@@ -377,7 +377,7 @@ class Carrier:
         if isinstance(end, Protobuf):
             try:
                 for answered in self._codec.answers(message, to, end):
-                    self._bring(to, answered, answers_status=isinstance(message, Status))
+                    self._receive(to, answered, answers_status=isinstance(message, Status))
             except WireError as error:
                 end = error
         if isinstance(end, Exception):
@@ -398,14 +398,14 @@ class Carrier:
             line["instance"] = passage.instance
         self._log.write(line)
 
-    def _bring(self, source: NodeId, answered: Answered, *, answers_status: bool) -> None:
+    def _receive(self, source: NodeId, answered: Answered, *, answers_status: bool) -> None:
         given = Received(source, answered.message, answer=answers_status)
         if self._gate.rules:
-            self._tasks.spawn(self._bring_through_gate(given, answered.cause))
+            self._tasks.spawn(self._receive_filtered(given, answered.cause))
         else:
             self._put(Arrival(given, answered.cause))
 
-    async def _bring_through_gate(self, given: Received, cause: LineName | None) -> None:
+    async def _receive_filtered(self, given: Received, cause: LineName | None) -> None:
         passage = _passage(given.source, self._node_id, given.message, cause)
         for _ in range(await self._gate.admits(passage)):
             self._put(Arrival(given, cause))

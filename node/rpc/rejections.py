@@ -55,7 +55,7 @@ class Refusals:
         if kind is None:
             self._kinds[key] = _Kind(0, refused)
             self._write(method, refused, 1)
-            self._look_later(key)
+            self._start_interval(key)
         else:
             kind.count += 1
             kind.last = refused
@@ -67,7 +67,7 @@ class Refusals:
                 self._write(method, kind.last, kind.count)
         self._kinds.clear()
 
-    def _look_later(self, key: tuple[str, str]) -> None:
+    def _start_interval(self, key: tuple[str, str]) -> None:
         asyncio.get_running_loop().call_later(self._interval_ms / 1000, self._interval_over, key)
 
     def _interval_over(self, key: tuple[str, str]) -> None:
@@ -77,7 +77,7 @@ class Refusals:
         if kind.count:
             self._write(key[0], kind.last, kind.count)
             kind.count = 0
-            self._look_later(key)
+            self._start_interval(key)
         else:
             del self._kinds[key]
 

@@ -113,7 +113,7 @@ class Driver:
         self._shrunk = asyncio.Event()
         self._resting = asyncio.Event()
         self._stopping = False
-        self._request_count = self._let_in_count = 0
+        self._request_count = self._admitted_count = 0
         self._requests: dict[int, asyncio.Future[protocol.Answer | Reply | None]] = {}
 
     # --- inputs ---------------------------------------------------------------
@@ -199,7 +199,7 @@ class Driver:
     ) -> None:
         """Change the settings of a range of instances, including future ones."""
         self._own_settings.append((first, last, change))
-        self._settle(first, last)
+        self._apply_settings(first, last)
 
     def restore(self, first: int, last: int) -> bool:
         """Restore the default settings for a range of instances; return whether any changed."""
@@ -210,10 +210,10 @@ class Driver:
         if kept == self._own_settings:
             return False
         self._own_settings = kept
-        self._settle(first, last)
+        self._apply_settings(first, last)
         return True
 
-    def _settle(self, first: int, last: int) -> None:
+    def _apply_settings(self, first: int, last: int) -> None:
         for number, instance in self.instances.items():
             if first <= number <= last:
                 settings = self.settings_of(number)
@@ -308,7 +308,7 @@ class Driver:
                 steps = [step for step in map(self._step, batch) if step is not None]
                 await self._effects.carry_out(steps)
                 if len(self._requests) >= CROWD_COUNT:
-                    await self._let_clients_in()
+                    await self._admit_clients()
             elif not self._queues:
                 self._wake.clear()
                 if not self._effects.dying:
@@ -321,16 +321,16 @@ class Driver:
         self._stopping = True
         self._wake.set()
 
-    async def _let_clients_in(self) -> None:
+    async def _admit_clients(self) -> None:
         """Yield the event loop to new calls while they keep arriving.
 
         grpc.aio admits one call per loop iteration. If every iteration ran a batch, most
         clients would wait inside gRPC and each decision would need its own syncs.
         """
         for _ in range(DOOR_LIMIT_COUNT):
-            if self._let_in_count == self._request_count:
+            if self._admitted_count == self._request_count:
                 return
-            self._let_in_count = self._request_count
+            self._admitted_count = self._request_count
             await asyncio.sleep(DOOR_S)
 
     def _take_batch(self) -> list[Arrival]:
@@ -375,7 +375,7 @@ class Driver:
         # Do not store an instance that the input left unchanged, such as one only queried.
         if after != before:
             if lack := self._room.take(given, known, after):
-                self._turn_away(arrival, Reply(None, None, lack, no_room=True))
+                self._reject(arrival, Reply(None, None, lack, no_room=True))
                 return None
             self._adopt(number, after)
         cause = None if arrival.cause is None else str(arrival.cause)
@@ -383,7 +383,7 @@ class Driver:
         self._log.gather(recorded.given)
         return OpenStep(arrival, effects, recorded.effects)
 
-    def _turn_away(self, arrival: Arrival, refusal: Reply) -> None:
+    def _reject(self, arrival: Arrival, refusal: Reply) -> None:
         """Reject an input. The core is pure, so discarding a step equals losing its message."""
         if isinstance(arrival.given, protocol.ProposeRequested):
             self._requests.pop(arrival.given.request).set_result(refusal)

@@ -22,7 +22,7 @@ from paxos.chance import Chance
 from paxos.events import Line
 from paxos.protocol.kinds import answers
 
-_SAYINGS: Final = (protocol.Send, protocol.Answer)
+_OUTGOING: Final = (protocol.Send, protocol.Answer)
 
 
 class Transport(Protocol):
@@ -131,7 +131,7 @@ class Effects:
                     written.append(self._collect(step, effect))
                     if effect.sync:
                         break
-                elif isinstance(effect, _SAYINGS) and self._waits_for_sync(step):
+                elif isinstance(effect, _OUTGOING) and self._waits_for_sync(step):
                     break
                 else:
                     self._perform(step)

@@ -52,19 +52,19 @@ class FailingEffects(Effects):
             await asyncio.wait(early, timeout=EARLY_LIMIT_S)
         if self.failpoints.armed:
             early_repliers = [step.arrival for step in steps if _has_replied(step)]
-            await self._strike_if_due(Failpoint.AFTER_REPLY, early_repliers)
+            await self._fire_if_due(Failpoint.AFTER_REPLY, early_repliers)
         return written
 
     # --- failpoints, in the order in which a step passes them -------------------
 
     async def _to_disk(self, written: list[Write]) -> None:
         synced = [one.step.arrival for one in written if one.persist.sync]
-        await self._strike_if_due(Failpoint.BEFORE_WRITE, synced)
+        await self._fire_if_due(Failpoint.BEFORE_WRITE, synced)
         if self._due(Failpoint.BEFORE_SYNC, synced) is not None:
             await self.disk.append([one.persist.record for one in written])
-            await self._strike_if_due(Failpoint.BEFORE_SYNC, synced)
+            await self._fire_if_due(Failpoint.BEFORE_SYNC, synced)
         await super()._to_disk(written)
-        await self._strike_if_due(Failpoint.AFTER_SYNC, synced)
+        await self._fire_if_due(Failpoint.AFTER_SYNC, synced)
 
     def _up_to_record(self, step: OpenStep) -> bool:
         between = self._sends_before_dying(step)
@@ -95,7 +95,7 @@ class FailingEffects(Effects):
                 return armed, arrival.instance
         return None
 
-    async def _strike_if_due(self, failpoint: Failpoint, arrivals: list[Arrival]) -> None:
+    async def _fire_if_due(self, failpoint: Failpoint, arrivals: list[Arrival]) -> None:
         due = self._due(failpoint, arrivals)
         if due is not None:
             self.log.flush()
@@ -131,5 +131,5 @@ def _record_follows(step: OpenStep) -> bool:
 
 def _has_replied(step: OpenStep) -> bool:
     """Return whether the step has messages or client replies and has sent them all."""
-    told = [isinstance(effect, Send | Answer) for effect in step.effects]
-    return any(told) and not any(told[step.done :])
+    outgoing = [isinstance(effect, Send | Answer) for effect in step.effects]
+    return any(outgoing) and not any(outgoing[step.done :])

@@ -33,13 +33,13 @@ class Room:
 
     def count(self, recovered: protocol.Instance) -> None:
         """Count a recovered instance, even above the limit, because its promises must be kept."""
-        self._taken_bytes += _weight(recovered)
+        self._taken_bytes += _size_bytes(recovered)
 
     def take(
         self, given: protocol.Input, before: protocol.Instance | None, after: protocol.Instance
     ) -> str:
         """Count a step's extra memory and return "", or return the reason to reject the step."""
-        growth = _weight(after) - (0 if before is None else _weight(before))
+        growth = _size_bytes(after) - (0 if before is None else _size_bytes(before))
         # An instance that a member mentions is already in progress, even if it is new here.
         is_open = before is not None or (
             isinstance(given, protocol.Received) and given.source in after.config.members
@@ -82,7 +82,7 @@ def sharing(given: protocol.Input, instance: protocol.Instance) -> protocol.Inpu
             return given
 
 
-def _weight(instance: protocol.Instance) -> int:
+def _size_bytes(instance: protocol.Instance) -> int:
     own = OPEN_BYTES if instance.learner.learned is None else LEARNED_BYTES
     # Not the UTF-8 length: one emoji makes Python use four bytes for every character.
     return own + sum(map(sys.getsizeof, _values(instance)))

@@ -91,7 +91,7 @@ class Survey:
 
 def survey(root: Path, cluster: str, members: tuple[NodeId, ...]) -> Survey:
     """Read ``root/n1``, ``root/n2``, … one at a time, without changing them."""
-    findings = [_look(root / node_name(member), cluster, member, members) for member in members]
+    findings = [_inspect(root / node_name(member), cluster, member, members) for member in members]
     counts = Counter(found.identity for found in findings if found.identity)
     identity = max(counts, key=counts.__getitem__, default="")
     for place, found in enumerate(findings):
@@ -106,20 +106,20 @@ def survey(root: Path, cluster: str, members: tuple[NodeId, ...]) -> Survey:
 
 def read_steadily(files: RealFiles) -> storage.Recovered:
     """Read a state directory, retrying on apparent damage that a running node may cause."""
-    complaint = ""
+    last_error = ""
     for _ in range(READ_ATTEMPT_COUNT - 1):
         try:
             return storage.read_storage(files)
         except storage.Damaged as error:
             # An error caused by a concurrent write changes between reads; real damage repeats.
-            if str(error) == complaint:
+            if str(error) == last_error:
                 raise
-            complaint = str(error)
+            last_error = str(error)
         time.sleep(READ_PAUSE_S)
     return storage.read_storage(files)
 
 
-def _look(folder: Path, cluster: str, node_id: NodeId, members: tuple[NodeId, ...]) -> Finding:
+def _inspect(folder: Path, cluster: str, node_id: NodeId, members: tuple[NodeId, ...]) -> Finding:
     try:
         found = _read(RealFiles(folder))
     except storage.NotFormatted:
@@ -144,12 +144,12 @@ def _look(folder: Path, cluster: str, node_id: NodeId, members: tuple[NodeId, ..
         return Finding(node_id, Health.FOREIGN, reason)
     if isinstance(found, FormatRecord):
         return Finding(node_id, Health.PREPARED, "its format was not finished", found.identity)
-    if hindrance := _hindrance(folder):
-        return Finding(node_id, Health.UNWRITABLE, f"its disk is {hindrance}", found.identity)
+    if problem := _write_problem(folder):
+        return Finding(node_id, Health.UNWRITABLE, f"its disk is {problem}", found.identity)
     return Finding(node_id, Health.SOUND, "", found.identity, found.votes)
 
 
-def _hindrance(folder: Path) -> str:
+def _write_problem(folder: Path) -> str:
     """Return why a start could not rewrite the last segment, or "" if it could."""
     if any(path.exists() and not os.access(path, os.W_OK) for path in (folder, folder / LOCK)):
         return "not writable"
