@@ -7,6 +7,7 @@ that answers it.
 
 import contextlib
 import os
+import re
 import time
 from collections.abc import Callable, Mapping
 from pathlib import Path
@@ -18,6 +19,7 @@ from orchestrator.web.live.backend import LabWorld
 from orchestrator.web.live.controller import AtWork, LiveController, Offer
 from orchestrator.web.live.feed import Bells
 from orchestrator.web.security import Refusal, sentence
+from paxos.events.narration import _plain
 from paxos.lab.script import row_names
 from paxos.scenario import model as do
 from paxos.scenario import verbs
@@ -29,6 +31,9 @@ Answer = dict[str, Any]
 
 _EXIT_CODES: Final = {"ok": 0, "failed": 1, "unknown": 3}
 _LONGEST_WAIT_S: Final = 600
+_TOO_FEW_PROMISES: Final = re.compile(
+    r"promises of (\S+) came from ([^;]+), none from [^;]+; (\d+) of (\d+) are needed"
+)
 
 
 class SharedWorld:
@@ -126,7 +131,7 @@ class SharedWorld:
         if "propose" in data:
             if not data["propose"].get("background", run.manual):
                 return _wait(run, {"await": name, "limit_s": _LONGEST_WAIT_S})
-            done |= {"name": name, "sentence": f"{done['sentence']} Its wish is named {name!r}."}
+            done |= {"name": name, "sentence": f"{done['sentence']} The request is named {name!r}."}
         return {**done, "exit_code": 0}
 
     def _waiting(self, run: "LiveRun", data: Mapping[str, Any]) -> Answer:
@@ -170,7 +175,7 @@ def _wait(run: "LiveRun", data: Mapping[str, Any]) -> Answer:
         case do.Await(names):
             answers = [run.answer_to(name) for name in names]
             return {
-                "sentence": " ".join(map(_told, answers)),
+                "sentence": " ".join(map(_describe, answers)),
                 "answers": answers,
                 "exit_code": max(_EXIT_CODES[one["outcome"]] for one in answers),
             }
@@ -178,19 +183,29 @@ def _wait(run: "LiveRun", data: Mapping[str, Any]) -> Answer:
             who = f"{', '.join(by) or 'Every node'} {'have' if len(by) > 1 else 'has'}"
             told = f"{who} learned {repr(value) if value else 'a value'} in {instance}."
         case do.Exits(node=node, code=code):
-            told = f"{node} has ended with exit code {code}."
+            told = f"{node} exited with code {code}."
         case _:
-            told = "The log shows it."
+            told = "The expected events are in the log."
     return {"sentence": told, "exit_code": 0}
 
 
-def _told(answer: Answer) -> str:
+def _describe(answer: Answer) -> str:
+    """Describe the reply to a proposal."""
     wanted = repr(answer["wanted"])
     if answer["outcome"] == "ok":
         chosen = f"{answer['value']!r} is chosen in instance {answer['instance']}"
-        other = f", not {wanted}; `--instance new` begins the next"
+        other = f", not {wanted}; `--instance new` starts the next instance"
         return f"{chosen}{'' if answer['value'] == answer['wanted'] else other}."
-    fate = (
-        "will not be chosen by this wish" if answer["outcome"] == "failed" else "may yet be chosen"
-    )
-    return sentence(f"{wanted} {fate}: {answer['reason']}")
+    reason = _display_reason(answer["reason"])
+    if answer["outcome"] == "failed":
+        return f"Proposal failed: {sentence(reason)} This request cannot get {wanted} chosen."
+    return f"Outcome unknown: {sentence(reason)} {wanted} may still be chosen."
+
+
+def _display_reason(logged: str) -> str:
+    """Reword a node's reason for display. The logged text is part of the log format."""
+    if found := _TOO_FEW_PROMISES.fullmatch(logged):
+        ballot, promised, quorum, size = found.groups()
+        count = 0 if promised == "nobody" else len(promised.split(", "))
+        return f"no quorum ({count} of {size} promised ballot {ballot}; {quorum} are needed)"
+    return _plain("reason", logged)

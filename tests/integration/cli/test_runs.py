@@ -111,7 +111,7 @@ def test_what_is_written_stays(logs: Path) -> None:
     with held(logs / OLD):
         code, told = call(logs, "--keep", "0", "--force")
     assert code == 0
-    assert f"{LIVE} has no verdict" in told
+    assert f"{LIVE}: it has no verdict" in told
     assert names(logs) == [LIVE, OLD]
 
 

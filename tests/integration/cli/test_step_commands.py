@@ -20,6 +20,7 @@ from orchestrator.cli.commands.steps import command_of, in_own_words, step_of
 from orchestrator.cli.main import app
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import HOME_VARIABLE, Places
+from orchestrator.web.live.terminal_api import _describe
 from paxos.scenario import Names, ScenarioError, read_step, verbs
 from paxos.scenario.verb import Place
 from tests.support.paths import ROOT
@@ -103,6 +104,32 @@ def test_a_refusal_names_arguments_and_flags(words, told):
     assert in_own_words(verb, str(refused.value)).startswith(told)
 
 
+@pytest.mark.parametrize(
+    ("outcome", "reason", "expected"),
+    [
+        (
+            "failed",
+            "promises of 19.n5 came from n4, n5, none from n1, n2, n3; 3 of 5 are needed",
+            "Proposal failed: no quorum (2 of 5 promised ballot 19.n5; 3 are needed). ",
+        ),
+        (
+            "failed",
+            "promises of 1.n1 came from nobody, none from n1, n2, n3; 2 of 3 are needed",
+            "Proposal failed: no quorum (0 of 3 promised ballot 1.n1; 2 are needed). ",
+        ),
+        (
+            "unknown",
+            "no quorum was known to have accepted 1.n1; 2 of 3 are needed",
+            "Outcome unknown: too few Accepted(1.n1) replies arrived",
+        ),
+        ("unknown", "UNAVAILABLE: closed", "Outcome unknown: UNAVAILABLE: closed. 'pear' may"),
+    ],
+)
+def test_unsuccessful_proposal_is_described_in_plain_terms(outcome, reason, expected):
+    """The node's logged reason is reworded, and an unfamiliar reason is shown as it is."""
+    assert _describe({"outcome": outcome, "wanted": "pear", "reason": reason}).startswith(expected)
+
+
 def test_a_hand_is_the_network_and_hurts_a_disk(terminal):
     """On disks of their own; another kind of cluster does not take its place."""
     terminal.done(f"{UP} --manual")
@@ -151,6 +178,10 @@ def test_a_wish_that_waits_does_not_keep_off_what_answers_it(up):
     up.done("isolate n1")
     failed = up.json("propose n1 fig --instance new --timeout-ms 50", 1)
     assert failed["answers"][0]["outcome"] == "failed"
+    assert re.match(
+        r"Proposal failed: no quorum \([01] of 3 promised ballot \d+\.n1; 2 are needed\)\.",
+        failed["sentence"],
+    )
     waiting = up.begin("propose n1 plum --timeout-ms 200000")
     assert "known: nothing" in up.done("learned --limit-s 1", 1)
     up.done("wait propose_invoked value=plum --limit-s 200")
