@@ -24,9 +24,9 @@ from tests.support.web.tools import write_three_runs
 
 BROWSER_LIMIT_S = 600
 
-# A deadline in wall time would make a law depend on what else the machine does.
+# A wall-clock deadline would make property tests depend on the machine's load.
 settings.register_profile("local", deadline=None)
-# CI must say the same twice about one commit; new examples are found locally.
+# CI must be reproducible for a commit. Local runs search for new examples.
 settings.register_profile("ci", deadline=None, derandomize=True, print_blob=True)
 settings.load_profile("ci" if os.environ.get("CI") == "true" else "local")
 
@@ -40,10 +40,10 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    """Apply the options, and let Ctrl-C through however the tests were started."""
+    """Apply the options, and make Ctrl-C work however the tests were started."""
     thorough.THOROUGH |= config.getoption("--thorough")
     config.pluginmanager.register(skips)
-    # A shell has its background jobs ignore SIGINT, and so would each process that a test starts.
+    # A shell makes background jobs ignore SIGINT, and the tests' subprocesses would inherit that.
     if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
         signal.signal(signal.SIGINT, signal.default_int_handler)
     if config.getoption("--pace") and not hasattr(config, "workerinput"):
@@ -52,7 +52,7 @@ def pytest_configure(config: pytest.Config) -> None:
 
 @pytest.hookimpl(wrapper=True)
 def pytest_xdist_auto_num_workers(config: pytest.Config) -> Generator[None, int, int]:
-    """One worker for each core, and one for the containers, which it mostly waits for."""
+    """Use one worker per core, plus one for the Docker tests, which mostly wait."""
     workers = yield
     everything = config.args_source is pytest.Config.ArgsSource.TESTPATHS
     return workers + (everything and no_docker_reason() is None)
@@ -66,23 +66,22 @@ def pytest_itemcollected(item: pytest.Item) -> None:
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Share the tests out between workers."""
+    """Group and order the tests for the workers."""
     pace.share_out(items)
 
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_setup(item: pytest.Item) -> Generator[None]:
-    """Make a test's fixtures, if this machine can run it."""
+    """Set up a test's fixtures, if this machine can run it."""
     _need_machine(item)
     with _loop_aside(item):
         return (yield)
 
 
 def _need_machine(item: pytest.Item) -> None:
-    """Skip a test that this machine cannot run, and fail it under CI=true.
+    """Skip a test that this machine cannot run, or fail it if CI=true.
 
-    A check that silently did not run is the most expensive kind, so CI never
-    skips for want of an engine or a browser.
+    CI must not silently skip tests because Docker or a browser is missing.
     """
     for marker, no_reason in (("docker", no_docker_reason), ("browser", no_browser_reason)):
         if item.get_closest_marker(marker) is None:
@@ -97,12 +96,12 @@ def _need_machine(item: pytest.Item) -> None:
 
 @contextlib.contextmanager
 def _loop_aside(item: pytest.Item) -> Iterator[None]:
-    """Let a test have a loop of its own where a browser's waits in this thread for the next one."""
+    """Hide Playwright's suspended event loop, so that a non-browser test can run its own."""
     waiting = asyncio._get_running_loop()
     if waiting is None or item.get_closest_marker("browser"):
         yield
         return
-    # Nothing else tells asyncio that a loop is suspended.
+    # asyncio has no public way to suspend a running loop.
     asyncio._set_running_loop(None)
     try:
         yield
@@ -121,7 +120,7 @@ def pytest_runtest_call(item: pytest.Item) -> Generator[None]:
 def pytest_runtest_makereport(
     item: pytest.Item,
 ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
-    """Keep how a page looked when its test failed, while it is still open."""
+    """Save screenshots of a failed test's pages while they are still open."""
     report = yield
     if report.when == "call" and report.failed:
         keep_pictures(item.nodeid)
@@ -129,7 +128,7 @@ def pytest_runtest_makereport(
 
 
 def pytest_collection_finish(session: pytest.Session) -> None:
-    """Give every test in a browser the same generous limits, whatever module was imported last."""
+    """Set the timeouts of all browser tests, independently of import order."""
     expect.set_options(timeout=LIMIT_MS)
     for item in session.items:
         if item.get_closest_marker("browser") and item.get_closest_marker("timeout") is None:
@@ -138,16 +137,15 @@ def pytest_collection_finish(session: pytest.Session) -> None:
 
 @pytest.fixture(scope="session")
 def root() -> Path:
-    """The project's folder."""
+    """The project's root directory."""
     return ROOT
 
 
 @pytest.fixture(scope="session")
 def browser_type_launch_args(browser_type_launch_args: dict[str, Any]) -> dict[str, Any]:
-    """Start the machine's own Chromium, with nothing that asks the network.
+    """Launch the machine's own Chromium without background network access.
 
-    The flags keep it from look-ups of its own at every start; without a
-    sandbox it also runs as root, where it only ever sees this project's page.
+    Disabling the sandbox lets it run as root. It only loads this project's web UI.
     """
     flags = [
         "--no-sandbox",
@@ -168,14 +166,14 @@ def browser_type_launch_args(browser_type_launch_args: dict[str, Any]) -> dict[s
 
 @pytest.fixture(scope="module")
 def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
-    """The page, with no runs but the stories that it always has, unless a module has one of its own."""
+    """The URL of a web UI with only the built-in stories. A module may override it."""
     with serving(tmp_path_factory.mktemp("logs")) as url:
         yield url
 
 
 @pytest.fixture(scope="session")
 def three_runs(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
-    """The page with three recorded runs, made once: an ``address`` for each module that shows them."""
+    """The URL of a web UI with three recorded runs, for modules to use as ``address``."""
     logs = tmp_path_factory.mktemp("logs")
     write_three_runs(logs)
     with serving(logs) as url:
@@ -184,7 +182,7 @@ def three_runs(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
 
 @pytest.fixture(scope="session")
 def sandbox_address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
-    """The page with the sandbox's engine beside it, for whoever opens a tab of their own."""
+    """The URL of a web UI with the sandbox engine, for tests that open their own tab."""
     need_engine()
     with serving(tmp_path_factory.mktemp("logs")) as url:
         yield url
@@ -192,10 +190,10 @@ def sandbox_address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
 
 @pytest.fixture(scope="module")
 def sandbox(browser: Browser, sandbox_address: str) -> Iterator[Page]:
-    """One page whose engine has started, which takes seconds: each test opens a recipe in it.
+    """A page with the sandbox engine running, shared by a module because it takes seconds.
 
-    Another module gets another page: what is chosen or open in a room stays when one leaves it.
-    Whoever changes its size, its theme or its motion changes them back.
+    Each module gets its own page, because a view keeps its selection when a test leaves it.
+    A test that changes the size, theme or motion setting must restore it.
     """
     with engine_started(browser, sandbox_address) as page:
         yield page
@@ -203,9 +201,9 @@ def sandbox(browser: Browser, sandbox_address: str) -> Iterator[Page]:
 
 @pytest.fixture
 def visit(request: pytest.FixtureRequest, browser: Browser, address: str) -> Iterator[Visit]:
-    """Open the page of a module's ``address`` at a hash; its console must stay empty.
+    """Return a function that opens ``address`` at a URL fragment and fails on console output.
 
-    A module's ``VISIT``, if it has one, holds what its pages are opened with.
+    A module can set default arguments for it in ``VISIT``.
     """
     with visiting(browser, address) as open_page:
         yield partial(open_page, **getattr(request.module, "VISIT", {}))

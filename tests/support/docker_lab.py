@@ -1,7 +1,6 @@
-"""A cluster of containers of the tests' own, which hurts no cluster of the user's.
+"""A Docker cluster for tests, isolated from the user's clusters.
 
-Its names, addresses and ports are others, and what an earlier run of the tests
-has left is removed before and after.
+It has its own names, addresses and ports. Leftovers are removed before and after use.
 """
 
 import contextlib
@@ -31,12 +30,12 @@ COMMAND_LIMIT_S: Final = 400
 
 @dataclass(frozen=True, slots=True)
 class Lab:
-    """The command line, and the engine beside it.
+    """The command line and the Docker engine of a test cluster.
 
     Attributes:
-        home: where state and logs of these tests are.
-        layout: the cluster of these tests.
-        api: the engine, to see what was really done.
+        home: the directory for the tests' state and logs.
+        layout: the test cluster's layout.
+        api: the Docker client, for verifying what a command did.
     """
 
     home: Path
@@ -55,23 +54,23 @@ class Lab:
         )
 
     def done(self, *words: str) -> str:
-        """Run a command that must end well; what it printed."""
+        """Run a command that must succeed, and return its output."""
         done = self.run(*words)
         assert done.returncode == 0, done.stdout + done.stderr
         return done.stdout
 
     def json(self, *words: str) -> Any:
-        """What a command prints for programs, about this cluster."""
+        """Run a command with ``--json`` on this cluster, and parse its output."""
         count = str(self.layout.node_count)
         return json.loads(self.done(*words, "--json", "--world", "docker", "--nodes", count))
 
     def inspect(self, number: int) -> dict[str, Any]:
-        """What the engine says of a node's container."""
+        """Return Docker's description of a node's container."""
         found: dict[str, Any] = self.api.inspect_container(self.layout.container_name(number))
         return found
 
     def addresses(self) -> dict[str, dict[str, tuple[str, bool]]]:
-        """Of each node, its address in each network, and whether it has its own name there."""
+        """Return each node's address in each network, and whether its name is an alias there."""
         return {
             f"n{number}": {
                 network: (place["IPAddress"], f"n{number}" in place["Aliases"])
@@ -83,10 +82,9 @@ class Lab:
 
 @contextlib.contextmanager
 def lab_of(node_count: int, home: Path) -> Iterator[Lab]:
-    """A lab with no cluster yet; all that it makes is removed in the end.
+    """Provide a lab without a cluster, and remove everything that it creates afterwards.
 
-    Another run of the tests on this machine is waited for: names, addresses
-    and ports are the same.
+    Waits for any other test run on this machine, which would use the same names and ports.
     """
     lock = Path(tempfile.gettempdir()) / f"{PROJECT}-{node_count}.lock"
     with lock.open("ab") as held, pytest.MonkeyPatch.context() as patch:
@@ -105,7 +103,7 @@ def lab_of(node_count: int, home: Path) -> Iterator[Lab]:
 
 @contextlib.contextmanager
 def lab_that_is_up(node_count: int, home: Path) -> Iterator[Lab]:
-    """A lab whose nodes serve."""
+    """Provide a lab whose nodes are running."""
     with lab_of(node_count, home) as lab:
         bring_up(Places(lab.home), node_count, print)
         yield lab
@@ -113,7 +111,7 @@ def lab_that_is_up(node_count: int, home: Path) -> Iterator[Lab]:
 
 def _remove(node_count: int) -> None:
     places = Places.from_environment()
-    # An earlier run of the tests had another home.
+    # An earlier test run had a different home directory.
     take_over([node_count])
     found = everything(places, [node_count], engine=True, images=False)
     remove(places, [node_count], found, lambda _sentence: None)
@@ -121,5 +119,5 @@ def _remove(node_count: int) -> None:
 
 @pytest.fixture(params=NODE_COUNTS)
 def layout(request: pytest.FixtureRequest) -> Layout:
-    """The layout of each number of nodes in turn."""
+    """The layout for each cluster size in turn."""
     return Layout(request.param)

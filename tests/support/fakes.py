@@ -1,4 +1,4 @@
-"""What is not there: programs, as small scripts that are the whole PATH, and a Docker engine."""
+"""Fake programs, a fake Docker engine and a fake Windows file system."""
 
 import contextlib
 import errno
@@ -18,7 +18,7 @@ import pytest
 
 
 def pretend_disk_of_windows(patch: pytest.MonkeyPatch) -> None:
-    """Refuse to rename what is open, or holds something that is, as such a disk does under WSL."""
+    """Make renaming fail for a path that is or contains an open file, as under WSL."""
     rename = Path.rename
 
     def rename_closed(self: Path, target: Path) -> Path:
@@ -31,11 +31,11 @@ def pretend_disk_of_windows(patch: pytest.MonkeyPatch) -> None:
 
 
 class Programs:
-    """A folder that is the whole PATH.
+    """A directory of fake programs that replaces the PATH.
 
     Args:
-        folder: becomes it.
-        patch: sets the PATH.
+        folder: the directory to create.
+        patch: used to set the PATH.
     """
 
     def __init__(self, folder: Path, patch: pytest.MonkeyPatch) -> None:
@@ -44,11 +44,11 @@ class Programs:
         patch.setenv("PATH", str(folder))
 
     def add(self, name: str, script: str = "exit 0") -> None:
-        """Pretend a program.
+        """Add a fake program.
 
         Args:
-            name: what it is called.
-            script: what it does, as the shell reads it; its words are noted first.
+            name: the program's name.
+            script: its shell code, which runs after the arguments have been recorded.
         """
         path = self._folder / name
         note = f'echo "{name} $*" >> "{self._folder}/.calls"'
@@ -57,7 +57,7 @@ class Programs:
 
     @property
     def calls(self) -> list[str]:
-        """What was run, in order."""
+        """The command lines that were run, in order."""
         calls = self._folder / ".calls"
         return calls.read_text(encoding="utf-8").splitlines() if calls.exists() else []
 
@@ -67,13 +67,13 @@ _PORTS: Final = (7000, 7100)
 
 @dataclass
 class Engine:
-    """What a pretended engine holds, and what it was asked to change.
+    """The state of a fake Docker engine.
 
     Attributes:
-        address: where it answers, as a context names it.
-        info: what it says of itself.
-        things: containers, networks and volumes, each as a list would show it.
-        changes: the requests that changed something, as ``DELETE volumes/one``.
+        address: its address, in the form that a Docker context uses.
+        info: its reply to ``docker info``.
+        things: its containers, networks and volumes, as a listing shows them.
+        changes: the modifying requests received, such as ``DELETE volumes/one``.
     """
 
     address: str
@@ -84,14 +84,14 @@ class Engine:
     changes: list[str] = field(default_factory=list)
 
     def add(self, kind: str, name: str, labels: dict[str, str], state: str = "running") -> None:
-        """Let there be a container, a network or a volume."""
+        """Add a container, network or volume."""
         entry: dict[str, Any] = {"Name": name, "Labels": labels}
         if kind == "containers":
             entry |= {"Id": f"id-of-{name}", "Names": [f"/{name}"], "State": state}
         self.things[kind][name] = entry
 
     def answer(self, method: str, path: str, body: dict[str, Any]) -> Any:
-        """What an engine says to a request; ``None`` where a thing is not there."""
+        """Return the reply to a request, or ``None`` if the object does not exist."""
         if path in {"_ping", "version", "info"}:
             return {"_ping": "OK", "version": {"ApiVersion": "1.43"}, "info": self.info}[path]
         kind, _, rest = path.partition("/")
@@ -124,12 +124,12 @@ class Engine:
 
 
 class _Handler(BaseHTTPRequestHandler):
-    """Speaks as much HTTP as the SDK wants to hear."""
+    """The minimum of HTTP that the Docker SDK needs."""
 
     engine: Engine
 
     def do_GET(self) -> None:
-        """Hand a request to the engine."""
+        """Pass a request to the engine."""
         length = int(self.headers.get("Content-Length") or 0)
         body = json.loads(self.rfile.read(length) or b"{}")
         path = re.sub(r"^/(v[0-9.]+/)?|\?.*$", "", self.path)
@@ -145,16 +145,16 @@ class _Handler(BaseHTTPRequestHandler):
     do_POST = do_DELETE = do_GET  # noqa: N815 - the base class looks for these names
 
     def address_string(self) -> str:
-        """A socket's other end has no address."""
+        """Return a placeholder, because a Unix socket's client has no address."""
         return "here"
 
     def log_message(self, *_: object) -> None:
-        """Say nothing."""
+        """Suppress request logging."""
 
 
 @contextlib.contextmanager
 def pretended_engine() -> Iterator[Engine]:
-    """An engine on a socket of its own."""
+    """Serve a fake engine on a temporary Unix socket."""
     # A socket's path must be short.
     with tempfile.TemporaryDirectory() as folder:
         path = f"{folder}/engine.sock"

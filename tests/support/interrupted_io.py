@@ -1,4 +1,4 @@
-"""Work on real directories, cut off at each of its calls to the system in turn."""
+"""Fault injection that interrupts work on real directories at each system call in turn."""
 
 import errno
 import os
@@ -15,16 +15,16 @@ FAULTS = ("kill", "full disk", "power loss", "power loss that keeps names")
 
 
 class _Killed(BaseException):
-    """Nothing of the program may catch it."""
+    """A simulated kill, which the code under test must not catch."""
 
 
 class _Durable:
-    """What was synced below a folder, by inode: the bytes of files, and the names in folders."""
+    """The synced file contents and directory entries under a directory, keyed by inode."""
 
     def __init__(self, root):
         self._root = root
         self._held = {}
-        # While a file is open its inode's number is given to no other.
+        # Keeping a file open prevents its inode number from being reused.
         self._open = []
         for path in self._paths():
             self._note(path)
@@ -66,9 +66,9 @@ class _Durable:
 
 
 def cut_off(model: Path, work, fault):
-    """Copies of a folder as the fault leaves them at each step of the work, and right after it.
+    """Yield a copy of ``model`` with the fault injected at each step of the work, and after it.
 
-    With each, whether the work was done.
+    Each copy comes with whether the work finished.
     """
     for step in count():
         root = shutil.copytree(model, model.with_name(f"{model.name}-{step}"))

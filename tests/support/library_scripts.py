@@ -1,4 +1,4 @@
-"""The scripts of ``docs/how-to/use-the-library.md``, for whoever runs them."""
+"""The example scripts of ``docs/how-to/use-the-library.md``, extracted for tests."""
 
 import re
 import subprocess
@@ -7,11 +7,11 @@ from tests.support.paths import ROOT
 
 DOCUMENT = (ROOT / "docs/how-to/use-the-library.md").read_text(encoding="utf-8")
 SCRIPTS = re.findall(r"```python\n# (\S+)\n(.*?)```\n(?:\n```text\n(.*?)```)?", DOCUMENT, re.DOTALL)
-"""Name, code, and what it prints."""
+"""The name, code and expected output of each script."""
 
 
 def printed(folder, *command):
-    """What a command prints that must succeed."""
+    """Run a command that must succeed, and return its output."""
     done = subprocess.run(command, cwd=folder, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
     return done.stdout

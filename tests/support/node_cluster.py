@@ -1,4 +1,4 @@
-"""Real nodes for tests: processes on loopback whose log lines can be waited for."""
+"""Real node processes on loopback, with helpers that wait for their log events."""
 
 import json
 import os
@@ -20,19 +20,20 @@ from orchestrator.backends.local.fork_server import TETHER, Process
 from paxos.events import Line, problems
 
 PATIENCE_S: Final = 60.0
-"""How long anything may take here before a test fails; nothing ever waits it out."""
+"""Timeout after which a test fails. A passing test never waits this long."""
 
 UNHURRIED: Final = {
     "PAXOS_PATIENCE_MS": "10000",
     "PAXOS_CALL_TIMEOUT_MS": "10000",
     "PAXOS_KEEPALIVE_TIMEOUT_MS": "20000",
 }
-"""No node gives up what is only slow: on a busy machine a ballot would be begun anew, or a
-link be called down, where a test counts messages and names ballots."""
+"""Long timeouts. On a busy machine the defaults would cause retries and link changes,
+which break tests that count messages or name ballots.
+"""
 
 
 class Node:
-    """One node: its address, its directory, and its process while it runs."""
+    """One node: its addresses, state directory and process."""
 
     def __init__(self, name: str, cluster: "Cluster", ports: tuple[int, int]) -> None:
         self.name = name
@@ -68,7 +69,7 @@ class Node:
         }
 
     def start(self, *flags: str, ready: bool = True, **settings: str) -> Self:
-        """Start the process; by default wait until it serves."""
+        """Start the process and, by default, wait until it serves."""
         self.lines = []
         self.errors = ""
         log, out = os.pipe()
@@ -82,7 +83,7 @@ class Node:
         self._reader.start()
         if ready:
             self.wait_for("node_ready")
-            # The line is written before the ports serve.
+            # node_ready is logged before the ports are served.
             self.control.Info(control_pb2.InfoRequest(), wait_for_ready=True, timeout=PATIENCE_S)
         return self
 
@@ -98,7 +99,7 @@ class Node:
     def wait_for(
         self, event: str, *, where: Callable[[Line], bool] | None = None, **fields: Any
     ) -> Line:
-        """Wait for a line of this incarnation; fail when it doesn't come."""
+        """Wait for a matching event of this incarnation, or fail."""
 
         def found() -> Line | None:
             for line in self.lines:
@@ -125,7 +126,7 @@ class Node:
         return line
 
     def read_on(self) -> None:
-        """Read every line that the node has written until now: an answer may be here before them."""
+        """Read all events logged so far, because a reply can arrive before its events."""
         if self._process is None:
             return
         info = self.control.Info(control_pb2.InfoRequest(), timeout=PATIENCE_S)
@@ -137,7 +138,7 @@ class Node:
                 self._news.wait(left_s)
 
     def events(self, event: str, **fields: Any) -> list[Line]:
-        """The lines of an event that the node has written until now."""
+        """Return the matching events that the node has logged so far."""
         self.read_on()
         return self._read_so_far(event, **fields)
 
@@ -159,14 +160,14 @@ class Node:
         return control_pb2_grpc.ControlStub(self.channel(self.control_address))
 
     def channel(self, address: str) -> grpc.Channel:
-        """A new channel, closed with the cluster."""
+        """Open a channel, which is closed with the cluster."""
         options = [("grpc.max_reconnect_backoff_ms", 200), ("grpc.use_local_subchannel_pool", 1)]
         channel = grpc.insecure_channel(address, options=options)
         self._channels.append(channel)
         return channel
 
     def status(self, instance: int) -> paxos_pb2.InstanceStatus | None:
-        """What the node's memory holds of an instance."""
+        """Return the node's in-memory state of an instance."""
         request = paxos_pb2.StatusRequest(instance=instance)
         reply = self.paxos.Status(request, timeout=PATIENCE_S, wait_for_ready=True)
         return reply.instances[0] if reply.instances else None
@@ -174,7 +175,7 @@ class Node:
     def propose(
         self, instance: int, value: str, timeout_ms: int = 30_000
     ) -> paxos_pb2.ProposeReply:
-        """A client's wish, with its outcome."""
+        """Propose a value and return the outcome."""
         return self.paxos.Propose(
             paxos_pb2.ProposeRequest(
                 instance=instance, value=value.encode(), timeout_ms=timeout_ms
@@ -184,7 +185,7 @@ class Node:
         )
 
     def gate(self, *rules: control_pb2.GateRule) -> None:
-        """Replace the rules of the gate."""
+        """Replace the rules of the message filter."""
         self.control.SetGate(control_pb2.SetGateRequest(rules=rules), timeout=PATIENCE_S)
 
     def wait_for_links(self) -> None:
@@ -208,7 +209,7 @@ class Node:
         return str(told[-1])
 
     def held(self, instance: int, count: int) -> Sequence[control_pb2.HeldMessage]:
-        """What the gate holds of an instance once it holds that many."""
+        """Wait until ``count`` messages of an instance have been held, and list those still held."""
         self.wait_for(
             "message_held",
             where=lambda _: len(self._read_so_far("message_held", instance=instance)) >= count,
@@ -217,7 +218,7 @@ class Node:
         return [message for message in held if message.instance == instance]
 
     def release(self, *numbers: int) -> None:
-        """Let held messages go on."""
+        """Release held messages."""
         self.control.Release(control_pb2.ReleaseRequest(numbers=numbers), timeout=PATIENCE_S)
 
     def arm(
@@ -228,26 +229,26 @@ class Node:
         *,
         power: bool = False,
     ) -> None:
-        """Arm a failpoint, for once."""
+        """Arm a failpoint."""
         request = control_pb2.ArmFailpointRequest(
             failpoint=failpoint, kind=kind, instance=instance, power=power
         )
         self.control.ArmFailpoint(request, timeout=PATIENCE_S)
 
     def kill(self) -> int:
-        """SIGKILL; the exit code."""
+        """Send SIGKILL and return the exit code."""
         assert self._process is not None
         self._process.kill()
         return self.ended()
 
     def terminate(self) -> int:
-        """SIGTERM; the exit code."""
+        """Send SIGTERM and return the exit code."""
         assert self._process is not None
         self._process.terminate()
         return self.ended()
 
     def ended(self) -> int:
-        """Wait for the end of the process, check all its lines; the exit code."""
+        """Wait for the process to exit, validate its log and return the exit code."""
         assert self._process is not None
         assert self._reader is not None
         code = self._process.wait(PATIENCE_S)
@@ -259,13 +260,13 @@ class Node:
         return code
 
     def check_lines(self) -> None:
-        """Every line is of the schema, and none is missing before the last."""
+        """Assert that every event matches the schema and no sequence number is missing."""
         for line in self.lines:
             assert problems(line) == [], line
         assert [line["seq"] for line in self.lines] == list(range(1, len(self.lines) + 1))
 
     def close(self) -> None:
-        """End what still runs."""
+        """Close the channels, and kill the process if it is running."""
         for channel in self._channels:
             channel.close()
         self._channels.clear()
@@ -274,7 +275,7 @@ class Node:
 
 
 class Cluster:
-    """Nodes on loopback, each with a formatted directory; none is started."""
+    """Nodes on loopback, formatted but not started."""
 
     def __init__(self, root: Path, count: int, settings: dict[str, str]) -> None:
         self.root = root
@@ -302,7 +303,7 @@ class Cluster:
 
 @contextmanager
 def cluster(root: Path, count: int = 3, **settings: str) -> Iterator[Cluster]:
-    """A cluster that is gone when the test is over, with every line checked."""
+    """Provide a cluster, then stop its nodes and validate their logs."""
     made = Cluster(root, count, settings)
     try:
         yield made
@@ -312,7 +313,7 @@ def cluster(root: Path, count: int = 3, **settings: str) -> Iterator[Cluster]:
 
 
 def free_ports(count: int) -> list[int]:
-    """Ports that nobody listens on."""
+    """Return unused TCP ports."""
     sockets = [socket.socket() for _ in range(count)]
     try:
         for one in sockets:
@@ -324,7 +325,7 @@ def free_ports(count: int) -> list[int]:
 
 
 def run_node(*arguments: str, check: bool = True) -> subprocess.CompletedProcess[str]:
-    """Run a command of the node to its end."""
+    """Run ``python -m node`` to completion."""
     return subprocess.run(
         [sys.executable, "-m", "node", *arguments],
         stdin=subprocess.DEVNULL,
@@ -336,7 +337,7 @@ def run_node(*arguments: str, check: bool = True) -> subprocess.CompletedProcess
 
 
 def prepare(node: Node, instance: int, round_: int, source: int = 101) -> paxos_pb2.PrepareReply:
-    """Phase 1 as a guest."""
+    """Send a Prepare as a guest."""
     return node.paxos.Prepare(
         paxos_pb2.PrepareRequest(
             instance=instance,
@@ -351,7 +352,7 @@ def prepare(node: Node, instance: int, round_: int, source: int = 101) -> paxos_
 def accept(
     node: Node, instance: int, round_: int, value: str, source: int = 101
 ) -> paxos_pb2.AcceptReply:
-    """Phase 2 as a guest."""
+    """Send an Accept as a guest."""
     return node.paxos.Accept(
         paxos_pb2.AcceptRequest(
             instance=instance,

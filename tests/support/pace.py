@@ -1,7 +1,7 @@
-"""How the tests are shared out between workers, and how far they are.
+"""Scheduling of tests across workers, and progress reports.
 
-What needs long begins first, so that no worker is left alone with it in the end.
-``pytest --pace`` tells every few seconds what has been done and how long the rest will take.
+The longest files start first, so that no worker is left running one alone at the end.
+``pytest --pace`` periodically prints the progress and the estimated time left.
 """
 
 import json
@@ -14,23 +14,23 @@ from typing import Any, Final
 import pytest
 
 TIMES: Final = Path(__file__).with_name("times.json")
-"""Seconds that each file took when ``--keep-times`` was last given; only their ratios matter."""
+"""Seconds per test file, recorded by ``--keep-times``. Only the ratios matter."""
 NEW_TEST_S: Final = 0.1
-"""What a test of a file without a time is taken to need."""
+"""Assumed duration of a test whose file has no recorded time."""
 TOLD_EVERY_S: Final = 20.0
 
 
 def add_options(parser: pytest.Parser) -> None:
-    """Add what ``make test`` is run with."""
+    """Add the options that ``make test`` uses."""
     group = parser.getgroup("pace")
-    group.addoption("--pace", action="store_true", help="tell how far the tests are, in a line")
-    group.addoption("--keep-times", action="store_true", help=f"write {TIMES.name} anew")
+    group.addoption("--pace", action="store_true", help="print progress and the time left")
+    group.addoption("--keep-times", action="store_true", help=f"update {TIMES.name}")
 
 
 def share_out(items: list[pytest.Item]) -> None:
-    """Keep the tests of a file together, for their fixtures, and begin with the longest.
+    """Group the tests by file, so that they share fixtures, and put the longest group first.
 
-    All tests on containers are one group: they speak to one engine, and share names and addresses.
+    All Docker tests form one group, because they share an engine, names and addresses.
     """
     groups: dict[str, list[pytest.Item]] = defaultdict(list)
     for item in items:
@@ -52,7 +52,7 @@ def share_out(items: list[pytest.Item]) -> None:
 
 
 def expected_seconds(ids: Sequence[str]) -> dict[str, float]:
-    """What each test is expected to need: its file's time in equal shares."""
+    """Estimate each test's duration as an equal share of its file's time."""
     times: dict[str, float] = json.loads(TIMES.read_text("utf-8")) if TIMES.exists() else {}
     counts: dict[str, int] = defaultdict(int)
     for test in ids:
@@ -68,7 +68,7 @@ def _file_of(test: str) -> str:
 
 
 class Pace:
-    """Tells how far the tests are, and names a failure when it happens."""
+    """Plug-in that prints progress, and each failure as it happens."""
 
     def __init__(self, config: pytest.Config) -> None:
         self._config = config
@@ -80,15 +80,15 @@ class Pace:
 
     @pytest.hookimpl(optionalhook=True)
     def pytest_xdist_node_collection_finished(self, ids: Sequence[str]) -> None:
-        """A worker knows its tests; all know the same."""
+        """Start measuring when a worker has collected the tests, which are the same for all."""
         self._begin(ids)
 
     def pytest_collection_finish(self, session: pytest.Session) -> None:
-        """Without workers, this process knows its tests."""
+        """Start measuring when the tests are collected without workers."""
         self._begin([item.nodeid for item in session.items])
 
     def _begin(self, ids: Iterable[str]) -> None:
-        # Else it would write the name of each file, and how far it is, among these lines.
+        # Stop pytest from mixing file names and its own progress into this output.
         self._terminal().showfspath = False
         self._terminal()._show_progress_info = False
         if not self._left:
@@ -98,7 +98,7 @@ class Pace:
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_report_teststatus(self, report: Any) -> tuple[str, str, str] | None:
-        """What passes needs no dot, and what fails has a line."""
+        """Suppress the dot of a passed test and the letter of a failed one."""
         if report.failed:
             return "failed" if report.when == "call" else "error", "", ""
         if report.when == "call" and report.passed:
@@ -106,7 +106,7 @@ class Pace:
         return None
 
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
-        """Count a test when its last fixture is gone."""
+        """Print a failure, and count a test as done after its teardown."""
         self._spent[_file_of(report.nodeid)] += report.duration
         if report.failed:
             self._failed += 1
@@ -135,7 +135,7 @@ class Pace:
         return self._config.pluginmanager.getplugin("terminalreporter")
 
     def pytest_sessionfinish(self) -> None:
-        """Keep the times of a run that had everything, for the next one."""
+        """Save the measured times if ``--keep-times`` was given."""
         if self._config.getoption("--keep-times"):
             old = json.loads(TIMES.read_text("utf-8")) if TIMES.exists() else {}
             new = {**old, **{file: round(spent, 1) for file, spent in self._spent.items()}}

@@ -1,6 +1,6 @@
-"""Local nodes whose wall clock is not the lab's, as in a VM whose clock drifts.
+"""Local nodes whose wall clock differs from the orchestrator's, as in a VM with clock drift.
 
-``python -m tests.support.shifted_clock`` is a tether whose nodes have such a clock.
+``python -m tests.support.shifted_clock`` is a fork server whose nodes have such a clock.
 """
 
 import contextlib
@@ -21,12 +21,12 @@ _SHIFT: Final = "SHIFTED_CLOCK"
 
 @contextlib.contextmanager
 def nodes_shifted(ahead_s: float, step_s: float = 0, after: int = 0) -> Iterator[None]:
-    """Give local nodes that begin meanwhile another wall clock.
+    """Shift the wall clock of local nodes that start within the context.
 
     Args:
-        ahead_s: how far it is ahead of the lab's.
-        step_s: by how much it is set forward in the midst of a run.
-        after: how often each node has looked at it by then.
+        ahead_s: how far their clock is ahead of the orchestrator's.
+        step_s: how far it jumps forward during the run.
+        after: how many times each node reads the clock before the jump.
     """
     begun = subprocess.Popen
 
@@ -49,7 +49,7 @@ def _main() -> None:
     def shifted() -> int:
         return real() + int((ahead_s + (step_s if next(looks) >= after else 0)) * 1e9)
 
-    # Before a node's log is loaded, which keeps the function.
+    # Patch before node.log is imported, because it keeps a reference to the function.
     time.time_ns = shifted
     runpy.run_module("orchestrator.backends.local.fork_server", run_name="__main__")
 

@@ -1,4 +1,4 @@
-"""``paxos-lab`` as typed in a terminal, with a home and ports of its own, and no engine."""
+"""Runner for ``paxos-lab`` commands, with a separate home and ports and no Docker engine."""
 
 import contextlib
 import itertools
@@ -21,14 +21,14 @@ from orchestrator.utils.paths import Places
 
 @dataclass(frozen=True)
 class Terminal:
-    """Where commands are typed."""
+    """The environment in which a test runs commands."""
 
     home: Path
     port_base: int
     has_engine: bool = False
 
     def begin(self, words: str, **streams: Any) -> "subprocess.Popen[str]":
-        """Let a command go on."""
+        """Start a command without waiting for it."""
         piped = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
         environment = {
             **os.environ,
@@ -41,16 +41,16 @@ class Terminal:
         return subprocess.Popen(command, env=environment, text=True, **piped | streams)
 
     def done(self, words: str, code: int = 0) -> str:
-        """All that a command says, in one row; it must end with this code."""
+        """Run a command, assert its exit code and return its output as one line."""
         return ended(self.begin(words), code)
 
     def json(self, words: str, code: int = 0) -> Any:
-        """What it says to a program."""
+        """Run a command with ``--json`` and parse its output."""
         return json.loads(self.done(f"{words} --json", code))
 
 
 def ended(process: "subprocess.Popen[str]", code: int = 0) -> str:
-    """All that it has said, in one row."""
+    """Wait for a command, assert its exit code and return its output as one line."""
     said = " ".join(filter(None, process.communicate(timeout=240)))
     assert process.returncode == code, said
     assert "Traceback" not in said
@@ -59,7 +59,7 @@ def ended(process: "subprocess.Popen[str]", code: int = 0) -> str:
 
 @contextlib.contextmanager
 def terminal_in(home: Path) -> Iterator[Terminal]:
-    """One after which nothing is up."""
+    """Provide a terminal, and stop any cluster that it leaves running."""
     with socket.socket(type=socket.SOCK_DGRAM) as claim:
         for base in itertools.count(12_000, 200):
             with contextlib.suppress(OSError):
@@ -74,7 +74,7 @@ def terminal_in(home: Path) -> Iterator[Terminal]:
 
 
 def play_by_hand(terminal: Terminal) -> None:
-    """A decision and a lost disk on three manual nodes, up to the scenario that they leave."""
+    """Choose a value and lose a disk under manual delivery, then replay the saved scenario."""
     assert "prepare 1.n1 from n1 to n3" in terminal.done("propose n1 apple")
     assert "there is: prepare" in terminal.done("deliver accept n1 n2 --ballot 1.n1", 2)
     assert "don't deliver it" in terminal.done("cut n1 n2", 2)
@@ -101,7 +101,7 @@ UP = "up --world local --nodes 3"
 
 @pytest.fixture
 def terminal(tmp_path, monkeypatch):
-    """Nothing is up yet."""
+    """A terminal with no cluster running."""
     monkeypatch.setenv("DOCKER_HOST", "unix:///nowhere/docker.sock")
     with terminal_in(tmp_path) as found:
         yield found

@@ -1,4 +1,4 @@
-"""The Control service of a real node answers the lab, and not its peers."""
+"""A real node's Control service rejects calls from the addresses of peers."""
 
 import grpc
 import pytest
@@ -9,8 +9,8 @@ from node.wire import control_pb2
 from tests.support.node_cluster import PATIENCE_S, cluster, prepare
 
 
-def test_no_method_of_control_answers_a_peers_address(tmp_path):
-    """The protocol is answered as ever, and so is another address."""
+def test_every_control_method_rejects_a_denied_address(tmp_path):
+    """The Paxos service and other addresses are not affected."""
     with cluster(tmp_path) as made:
         n1 = made["n1"].start(ready=False, PAXOS_CONTROL_REFUSES="127.0.0.0/8")
         for method in CONTROL.methods:

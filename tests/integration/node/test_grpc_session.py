@@ -1,4 +1,4 @@
-"""A stranger's client, which knows nothing but an address: docs/reference/grpc.md through reflection."""
+"""The session in docs/reference/grpc.md, run by an external client through reflection."""
 
 import contextlib
 import json
@@ -25,7 +25,7 @@ from tests.support.terminal import terminal_in
 
 
 class Stranger:
-    """A client that learns every message from the server that it calls."""
+    """An external client that gets all message types from the server's reflection service."""
 
     def __init__(self, channel: grpc.Channel) -> None:
         self._channel = channel
@@ -33,7 +33,7 @@ class Stranger:
         self._pool = DescriptorPool(self._database)
 
     def services(self) -> list[str]:
-        """What the server offers."""
+        """Return the server's services."""
         return sorted(self._database.get_services())
 
     def call(self, method: str, request: dict[str, Any]) -> dict[str, Any]:
@@ -54,7 +54,7 @@ class Stranger:
 
 @pytest.fixture
 def strangers(tmp_path: Path) -> Iterator[dict[str, Stranger]]:
-    """Clients of the cluster that the document starts, by its addresses; the ports are moved."""
+    """Clients of the documented cluster, keyed by documented address. The real ports differ."""
     text = (ROOT / "docs/reference/grpc.md").read_text(encoding="utf-8")
     with terminal_in(tmp_path) as terminal, contextlib.ExitStack() as stack:
         for words in re.findall(r"^paxos-lab (.*)", text, flags=re.MULTILINE):
@@ -75,7 +75,7 @@ def strangers(tmp_path: Path) -> Iterator[dict[str, Stranger]]:
 
 @pytest.fixture(scope="module")
 def three(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
-    """Three nodes with all links up, which soon ask what has become of a ballot."""
+    """Three connected nodes with a short learn timeout."""
     folder = tmp_path_factory.mktemp("session")
     with cluster(folder, PAXOS_LEARN_TIMEOUT_MS="300") as made:
         made.start()
@@ -83,7 +83,7 @@ def three(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
 
 
 def documented_session() -> list[tuple[list[str], str]]:
-    """Every command of docs/reference/grpc.md with what it prints."""
+    """Return each grpcurl command of docs/reference/grpc.md with its output."""
     text = (ROOT / "docs/reference/grpc.md").read_text(encoding="utf-8")
     session = []
     for block in re.findall(r"```console\n(.*?)```", text, flags=re.DOTALL):
@@ -93,8 +93,8 @@ def documented_session() -> list[tuple[list[str], str]]:
     return session
 
 
-def test_the_documented_session_is_what_a_stranger_sees(strangers: dict[str, Stranger]) -> None:
-    """Phase 1, phase 2, learning, a refusal and an error, by reflection alone."""
+def test_documented_session_matches_the_replies(strangers: dict[str, Stranger]) -> None:
+    """Covers both phases, Learn, a Nack and an error."""
     session = documented_session()
     assert len(session) >= 10
     for command, printed in session:
@@ -117,8 +117,8 @@ def test_the_documented_session_is_what_a_stranger_sees(strangers: dict[str, Str
             assert _without_seq(reply) == _without_seq(json.loads(printed)), command
 
 
-def test_what_a_guest_did_is_in_the_log_without_a_cause(three: Cluster) -> None:
-    """A stranger keeps no log: its requests have no cause, even if it names a line."""
+def test_guest_request_is_logged_without_a_cause(three: Cluster) -> None:
+    """A guest has no log, so an event ID that it sends is ignored."""
     n1 = three["n1"]
     stranger = Stranger(n1.channel(n1.address))
     request = {
@@ -132,8 +132,8 @@ def test_what_a_guest_did_is_in_the_log_without_a_cause(three: Cluster) -> None:
     assert "cause" not in line
 
 
-def test_the_cluster_learns_what_a_guest_had_chosen(three: Cluster) -> None:
-    """A guest that dies before it tells anyone: nodes that accepted find out by themselves."""
+def test_cluster_learns_a_value_chosen_by_a_guest(three: Cluster) -> None:
+    """The guest never sends Learn, so the acceptors must find out themselves."""
     for name in ("n1", "n2"):
         node = three[name]
         stranger = Stranger(node.channel(node.address))
@@ -146,7 +146,7 @@ def test_the_cluster_learns_what_a_guest_had_chosen(three: Cluster) -> None:
 
 
 def test_both_addresses_serve_reflection_and_health(three: Cluster) -> None:
-    """Control stands on its own address only."""
+    """Control is served only on the control address."""
     n1 = three["n1"]
     common = ["grpc.health.v1.Health", "grpc.reflection.v1alpha.ServerReflection"]
     for address, services in (
@@ -161,7 +161,7 @@ def test_both_addresses_serve_reflection_and_health(three: Cluster) -> None:
 
 
 def _without_seq(reply: Any) -> Any:
-    """A reply without what depends on chance, or on what else happened."""
+    """Remove the fields of a reply that vary between runs."""
     if isinstance(reply, dict):
         return {
             name: _without_seq(field)

@@ -1,4 +1,4 @@
-"""What no correct peer sends: each case is refused with a sentence, and changes nothing."""
+"""Invalid requests are rejected with a reason and change nothing; valid messages round-trip."""
 
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
@@ -32,18 +32,18 @@ CODEC = Codec(1, (1, 2, 3))
 
 
 def ballot(round_: int = 1, node_id: int = 101) -> paxos_pb2.Ballot:
-    """g1's, unless told otherwise."""
+    """Return a ballot, by default g1's."""
     return paxos_pb2.Ballot(round=round_, node_id=node_id)
 
 
 def prepare(**changed: Any) -> paxos_pb2.PrepareRequest:
-    """A good Prepare but for what is changed."""
+    """Return a valid Prepare with some fields overridden."""
     fields: dict[str, Any] = {"instance": 1, "source": 101, "ballot": ballot(), **changed}
     return paxos_pb2.PrepareRequest(**fields)
 
 
 def accept(**changed: Any) -> paxos_pb2.AcceptRequest:
-    """A good Accept but for what is changed."""
+    """Return a valid Accept with some fields overridden."""
     fields: dict[str, Any] = {
         "instance": 1,
         "source": 101,
@@ -55,7 +55,7 @@ def accept(**changed: Any) -> paxos_pb2.AcceptRequest:
 
 
 def learn(**changed: Any) -> paxos_pb2.LearnRequest:
-    """A good Learn but for what is changed."""
+    """Return a valid Learn with some fields overridden."""
     fields: dict[str, Any] = {
         "instance": 1,
         "source": 101,
@@ -68,12 +68,12 @@ def learn(**changed: Any) -> paxos_pb2.LearnRequest:
 
 
 def propose(**changed: Any) -> paxos_pb2.ProposeRequest:
-    """A good Propose but for what is changed."""
+    """Return a valid Propose with some fields overridden."""
     return paxos_pb2.ProposeRequest(**{"instance": 1, "value": b"apple", **changed})
 
 
 def status(**changed: Any) -> paxos_pb2.StatusRequest:
-    """A Status with what is given."""
+    """Return a Status request with the given fields."""
     return paxos_pb2.StatusRequest(**changed)
 
 
@@ -82,12 +82,12 @@ RULE = control_pb2.GateRule
 
 
 def gate(**changed: Any) -> control_pb2.SetGateRequest:
-    """A rule that is good but for what is changed."""
+    """Return a valid filter rule with some fields overridden."""
     return control_pb2.SetGateRequest(rules=[RULE(**{"name": "r", "action": RULE.CUT, **changed})])
 
 
 def configure(first: int = 1, last: int = 1, **settings: Any) -> control_pb2.ConfigureRequest:
-    """Settings for a range."""
+    """Return a Configure request for a range of instances."""
     return control_pb2.ConfigureRequest(
         first_instance=first, last_instance=last, settings=control_pb2.Settings(**settings)
     )
@@ -95,7 +95,7 @@ def configure(first: int = 1, last: int = 1, **settings: Any) -> control_pb2.Con
 
 @dataclass(frozen=True)
 class Case:
-    """A request, and the sentence that must come back."""
+    """An invalid request and the expected error message."""
 
     method: str
     request: Any
@@ -186,13 +186,13 @@ CASES = [
 
 @pytest.fixture(scope="module")
 def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
-    """n1 of three; the others are down."""
+    """n1 of a three-node cluster whose other nodes are down."""
     with cluster(tmp_path_factory.mktemp("refusals")) as made:
         yield made["n1"].start()
 
 
 def call(node: Node, method: str, request: Any) -> bytes:
-    """Send what no stub would send."""
+    """Send a request without a stub, so that it can be malformed."""
     control = method in control_pb2.DESCRIPTOR.services_by_name["Control"].methods_by_name
     data = request if isinstance(request, bytes) else request.SerializeToString()
     service = "paxos.v1.Control" if control else "paxos.v1.Paxos"
@@ -204,8 +204,8 @@ def call(node: Node, method: str, request: Any) -> bytes:
 @pytest.mark.parametrize(
     "case", CASES, ids=[f"{case.method} {place}" for place, case in enumerate(CASES)]
 )
-def test_nonsense_is_refused_with_a_sentence_and_changes_nothing(node: Node, case: Case) -> None:
-    """INVALID_ARGUMENT; no instance is begun, nothing is written, the node goes on."""
+def test_invalid_request_is_rejected_and_changes_nothing(node: Node, case: Case) -> None:
+    """INVALID_ARGUMENT: no instance is created, nothing is written and the node keeps running."""
     with pytest.raises(grpc.RpcError) as caught:
         call(node, case.method, case.request)
     assert caught.value.code() is grpc.StatusCode.INVALID_ARGUMENT
@@ -217,15 +217,15 @@ def test_nonsense_is_refused_with_a_sentence_and_changes_nothing(node: Node, cas
     assert told <= {"node_started", "node_ready", "request_refused"}
 
 
-def test_a_message_that_is_not_held_cannot_be_released(node: Node) -> None:
-    """NOT_FOUND, and none of the others is released."""
+def test_releasing_an_unknown_message_fails(node: Node) -> None:
+    """NOT_FOUND, and no other message is released."""
     with pytest.raises(grpc.RpcError) as caught:
         call(node, "Release", control_pb2.ReleaseRequest(numbers=[7]))
     assert caught.value.code() is grpc.StatusCode.NOT_FOUND
 
 
-def test_a_flood_of_refusals_does_not_flood_the_log(tmp_path: Path) -> None:
-    """Three hundred bad requests of one kind are two lines, and none is forgotten."""
+def test_rejections_are_rate_limited_in_the_log(tmp_path: Path) -> None:
+    """Three hundred invalid requests of one kind produce two events that count them all."""
     with cluster(tmp_path) as made:
         n1 = made["n1"].start(PAXOS_REFUSAL_INTERVAL_MS="600000")
         stub = n1.paxos
@@ -241,20 +241,20 @@ def test_a_flood_of_refusals_does_not_flood_the_log(tmp_path: Path) -> None:
         assert told[1]["method"] == "Accept"
 
 
-def test_a_message_far_too_large_is_refused_by_its_size(node: Node) -> None:
-    """GRPC itself stops at message_limit_bytes; below that the sentence is ours."""
+def test_oversized_message_is_rejected_by_grpc(node: Node) -> None:
+    """gRPC enforces message_limit_bytes. Below that limit the node gives the reason."""
     with pytest.raises(grpc.RpcError) as caught:
         call(node, "Accept", accept(value=b"x" * 4_300_000))
     assert caught.value.code() is grpc.StatusCode.RESOURCE_EXHAUSTED
 
 
-def test_the_stubs_are_what_proto_gives() -> None:
-    """`python -m node.wire.generate --check`."""
+def test_stubs_match_the_proto_files() -> None:
+    """Runs `python -m node.wire.generate --check`."""
     assert differing() == []
 
 
 def ballots() -> st.SearchStrategy[Ballot]:
-    """Ballots of members and guests."""
+    """Generate ballots of members and guests."""
     return st.builds(Ballot, st.integers(0, BIG - 1), st.sampled_from([1, 2, 3, 101, 109]))
 
 
@@ -275,8 +275,8 @@ LINE = LineName("n2", 3, 4)
         st.builds(Learn, INSTANCES, ballots(), st.text(max_size=20), st.just((1, 3))),
     )
 )
-def test_a_request_is_read_as_it_was_written(asked: Prepare | Accept | Learn) -> None:
-    """n2 writes it, n1 reads it, with its sender and the line that sent it."""
+def test_request_round_trips(asked: Prepare | Accept | Learn) -> None:
+    """n2 encodes it and n1 decodes it, with its sender and send event."""
     request = Codec(2, (1, 2, 3)).request(asked, LINE)
     assert not isinstance(request, paxos_pb2.StatusRequest)
     read = CODEC.asked(request)
@@ -289,8 +289,8 @@ def test_a_request_is_read_as_it_was_written(asked: Prepare | Accept | Learn) ->
         st.builds(Nack, st.just(7), ballots(), ballots()),
     )
 )
-def test_a_reply_to_a_prepare_is_read_as_it_was_written(reply: Message) -> None:
-    """Promise with or without a pair, and Nack."""
+def test_prepare_reply_round_trips(reply: Message) -> None:
+    """A Promise with or without an accepted proposal, and a Nack."""
     written = Codec.prepare_reply(reply, LINE)
     (read,) = CODEC.answers(Prepare(7, Ballot(1, 1)), 2, written)
     assert (read.message, read.cause) == (reply, LINE)
@@ -302,8 +302,8 @@ def test_a_reply_to_a_prepare_is_read_as_it_was_written(reply: Message) -> None:
         st.builds(Nack, st.just(7), ballots(), ballots()),
     )
 )
-def test_a_reply_to_an_accept_is_read_as_it_was_written(reply: Message) -> None:
-    """Accepted and Nack."""
+def test_accept_reply_round_trips(reply: Message) -> None:
+    """An Accepted and a Nack."""
     written = Codec.accept_reply(reply, LINE)
     (read,) = CODEC.answers(Accept(7, Ballot(1, 1), "apple"), 2, written)
     assert (read.message, read.cause) == (reply, LINE)
@@ -323,8 +323,8 @@ def test_a_reply_to_an_accept_is_read_as_it_was_written(reply: Message) -> None:
         ),
     ],
 )
-def test_a_nonsensical_reply_is_no_message_of_the_core(reply: Any, sentence: str) -> None:
-    """The call counts as failed; the core never meets it."""
+def test_invalid_reply_is_rejected(reply: Any, sentence: str) -> None:
+    """The call counts as failed, and the core never sees the reply."""
     with pytest.raises(WireError, match=sentence):
         CODEC.answers(Prepare(7, Ballot(1, 1)), 2, reply)
 
@@ -336,7 +336,7 @@ def test_a_nonsensical_reply_is_no_message_of_the_core(reply: Any, sentence: str
     ),
     after=st.integers(0, 10),
 )
-def test_a_question_skips_what_it_says(skip: list[tuple[int, int]], after: int) -> None:
+def test_status_request_skips_the_given_ranges(skip: list[tuple[int, int]], after: int) -> None:
     """Ranges may overlap and come in any order."""
     request = paxos_pb2.StatusRequest(
         after=after, skip=[RANGE(first=first, last=last) for first, last in skip]

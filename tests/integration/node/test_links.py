@@ -1,4 +1,4 @@
-"""Links between real nodes: only within one cluster, and over networks that are slow."""
+"""Links between real nodes: cluster identity checks and slow networks."""
 
 import select
 import shutil
@@ -19,7 +19,7 @@ from tests.support.node_cluster import PATIENCE_S, cluster, prepare
 
 @pytest.fixture
 def mixed(tmp_path):
-    """A cluster whose n3 has the disk of an earlier one of the same name."""
+    """A cluster whose n3 has a disk from an earlier cluster with the same name."""
     with cluster(tmp_path / "now") as made:
         format_all(tmp_path / "earlier", "test", (1, 2, 3))
         shutil.rmtree(made["n3"].state_dir)
@@ -27,8 +27,8 @@ def mixed(tmp_path):
         yield made
 
 
-def test_nodes_of_two_clusters_are_no_quorum_and_the_odd_one_ends(mixed):
-    """One against one nobody can tell whose disk is foreign; a majority can."""
+def test_foreign_node_forms_no_quorum_and_stops(mixed):
+    """Two nodes cannot tell which disk is foreign, but a majority can."""
     n1, n3 = mixed["n1"].start(), mixed["n3"].start()
     assert "another cluster" in n1.wait_for("link_down", peer="n3")["reason"]
     assert n1.propose(1, "apple", 300).outcome == paxos_pb2.ProposeReply.FAILED
@@ -43,8 +43,8 @@ def test_nodes_of_two_clusters_are_no_quorum_and_the_odd_one_ends(mixed):
     assert n1.control.Info(control_pb2.InfoRequest()).peer_incarnations[2] == 1
 
 
-def test_a_node_that_is_told_the_identity_does_not_touch_a_foreign_disk(mixed):
-    """It needs no peer for that."""
+def test_node_with_a_configured_identity_rejects_a_foreign_disk(mixed):
+    """It needs no peer for that, and leaves the disk unchanged."""
     identity = read_directory(mixed["n1"].state_dir)["identity"]
     n3 = mixed["n3"].start(ready=False, PAXOS_IDENTITY=identity)
     assert n3.ended() == EXIT_STATE_REFUSED
@@ -52,16 +52,16 @@ def test_a_node_that_is_told_the_identity_does_not_touch_a_foreign_disk(mixed):
     assert read_directory(n3.state_dir)["incarnation"] == 0
 
 
-def test_a_guest_needs_no_identity_and_must_not_name_a_wrong_one(mixed):
-    """Programs from before identities go on working."""
+def test_guest_may_omit_the_identity_but_not_send_a_wrong_one(mixed):
+    """Programs written before cluster identities keep working."""
     n1 = mixed["n1"].start()
     assert prepare(n1, 1, 1).HasField("promise")
     with pytest.raises(grpc.RpcError, match="the caller's has 'f00'"):
         n1.paxos.Status(paxos_pb2.StatusRequest(), metadata=[(IDENTITY_KEY, "f00")])
 
 
-def test_an_attempt_to_connect_outlasts_a_slow_network(tmp_path):
-    """In the place of n2 somebody takes the connection and is silent, until n1 hangs up."""
+def test_connection_attempt_tolerates_a_slow_network(tmp_path):
+    """A fake n2 accepts the connection and stays silent until n1 disconnects."""
     with cluster(tmp_path) as made:
         port = int(made["n2"].address.rpartition(":")[2])
         with socket.create_server(("127.0.0.1", port)) as silent:
@@ -74,8 +74,8 @@ def test_an_attempt_to_connect_outlasts_a_slow_network(tmp_path):
     assert time.monotonic() - began >= 2
 
 
-def test_an_idle_link_is_never_closed(tmp_path):
-    """The largest number means never to gRPC; its default is half an hour."""
+def test_idle_link_is_never_closed(tmp_path):
+    """gRPC treats the maximum value as no timeout; its default is half an hour."""
     with cluster(tmp_path) as made:
         options = dict(channel_options(read_config([], made["n1"].environment)))
     assert options["grpc.client_idle_timeout_ms"] == 2**31 - 1

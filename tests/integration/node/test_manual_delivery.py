@@ -1,4 +1,4 @@
-"""Manual mode: messages and timers of real nodes wait for a hand, and nothing else moves them."""
+"""Manual delivery on real nodes: messages and timers move only on command."""
 
 import asyncio
 import signal
@@ -40,7 +40,7 @@ FIRST: Final = Ballot(1, 1)
 
 @pytest.fixture
 def three(tmp_path: Path) -> Iterator[Cluster]:
-    """Three nodes in manual mode, whose timers would all be due at once."""
+    """Three nodes under manual delivery, whose timers would otherwise expire at once."""
     with cluster(
         tmp_path,
         PAXOS_UNSAFE_MANUAL="yes",
@@ -52,14 +52,14 @@ def three(tmp_path: Path) -> Iterator[Cluster]:
 
 
 class Hand:
-    """Takes what nodes send; the test gives it on."""
+    """Collector of the nodes' sent messages, which the test then delivers."""
 
     def __init__(self, nodes: Cluster) -> None:
         self._nodes = nodes
         self._taken: dict[str, int] = {}
 
     def settle(self, name: str) -> list[control_pb2.HandedMessage]:
-        """All that a node has sent, once it has nothing more to do."""
+        """Wait until a node is idle, and return what it has sent."""
         found: list[control_pb2.HandedMessage] = []
         while True:
             reply = ask_to_settle(self._nodes[name], self._taken.get(name, 0))
@@ -70,29 +70,29 @@ class Hand:
                 return found
 
     def deliver(self, message: control_pb2.HandedMessage) -> list[control_pb2.HandedMessage]:
-        """Give a message to its addressee: what that sends then."""
+        """Deliver a message, and return what its recipient sends in response."""
         node = self._nodes[f"n{message.to}"]
         deliver(node, message)
         return self.settle(node.name)
 
 
 def ask_to_settle(node: Node, taken: int) -> control_pb2.SettleReply:
-    """One call; it may bring a part."""
+    """Call Settle once, which may return only some of the messages."""
     return node.control.Settle(control_pb2.SettleRequest(taken=taken), timeout=PATIENCE_S)
 
 
 def deliver(node: Node, message: control_pb2.HandedMessage) -> None:
-    """Give a message to a node."""
+    """Deliver a message to a node."""
     node.control.Deliver(control_pb2.DeliverRequest(message=message), timeout=PATIENCE_S)
 
 
 def kinds(messages: Sequence[control_pb2.HandedMessage]) -> list[tuple[str, int]]:
-    """What these are, and for whom."""
+    """Return the kind and recipient of each message."""
     return [(message.kind, message.to) for message in messages]
 
 
-def test_a_value_is_chosen_message_by_message(three: Cluster) -> None:
-    """Each waits, a node's to itself too; each line is the one that a node always writes."""
+def test_value_is_chosen_by_manual_delivery(three: Cluster) -> None:
+    """Every message waits, even one to the node itself, and the usual events are logged."""
     hand, n1 = Hand(three), three["n1"]
     with ThreadPoolExecutor(1) as client:
         asked = client.submit(n1.propose, 1, "apple")
@@ -119,8 +119,8 @@ def test_a_value_is_chosen_message_by_message(three: Cluster) -> None:
         assert not node.events("status_sent")
 
 
-def test_a_message_outlives_its_sender_and_may_come_twice(three: Cluster) -> None:
-    """The hand is the network: what was sent is under way, whoever has died since."""
+def test_message_outlives_its_sender_and_can_be_delivered_twice(three: Cluster) -> None:
+    """The orchestrator holds it, so the sender's crash does not affect it."""
     hand, n1, n2 = Hand(three), three["n1"], three["n2"]
     with ThreadPoolExecutor(1) as client:
         asked = client.submit(n1.propose, 1, "apple")
@@ -137,13 +137,13 @@ def test_a_message_outlives_its_sender_and_may_come_twice(three: Cluster) -> Non
 
 
 class Finishing:
-    """A driver that answers and comes to rest in one turn of the loop, the worst one."""
+    """A driver that replies and becomes idle in the same loop iteration: the worst case."""
 
     def __init__(self) -> None:
         self.at_rest = False
 
     def put(self, arrival: Arrival) -> None:
-        """Answer in the turn in which whoever settles looks whether there is something."""
+        """Reply in the iteration in which Settle checks for messages."""
         loop = asyncio.get_running_loop()
         loop.call_soon(self._answer, arrival)
 
@@ -153,8 +153,8 @@ class Finishing:
         self.at_rest = True
 
 
-def test_nothing_is_at_rest_before_its_answer_is_handed_over() -> None:
-    """Whoever asks right after a delivery is not told that there is nothing more."""
+def test_settle_does_not_report_idle_before_the_reply() -> None:
+    """A Settle directly after a delivery must not miss the reply."""
     message = message_out(Prepare(1, FIRST))
     message.source, message.to, message.line = 1, 2, "n1/1/1"
 
@@ -169,8 +169,8 @@ def test_nothing_is_at_rest_before_its_answer_is_handed_over() -> None:
     assert not at_rest
 
 
-def test_a_timer_runs_out_when_it_is_told_to(three: Cluster) -> None:
-    """The patience of n1 is over: it gives up its ballot and plans another."""
+def test_timer_fires_on_command(three: Cluster) -> None:
+    """n1's phase timeout expires, so it abandons its ballot and schedules another."""
     hand, n1 = Hand(three), three["n1"]
     with ThreadPoolExecutor(1) as client:
         asked = client.submit(n1.propose, 1, "apple")
@@ -194,8 +194,8 @@ def test_a_timer_runs_out_when_it_is_told_to(three: Cluster) -> None:
             asked.result(PATIENCE_S)
 
 
-def test_a_failpoint_waits_until_what_was_sent_is_taken(three: Cluster) -> None:
-    """The reply is out, so it must not die with the process that sent it."""
+def test_failpoint_waits_until_sent_messages_are_collected(three: Cluster) -> None:
+    """A sent reply must not be lost with its process."""
     hand, n1, n2 = Hand(three), three["n1"], three["n2"]
     with ThreadPoolExecutor(1) as client:
         asked = client.submit(n1.propose, 1, "apple")
@@ -218,8 +218,8 @@ def test_a_failpoint_waits_until_what_was_sent_is_taken(three: Cluster) -> None:
             asked.result(PATIENCE_S)
 
 
-def test_a_manual_node_hears_nobody_but_the_hand(three: Cluster) -> None:
-    """A stranger's message would move something."""
+def test_manual_node_rejects_direct_protocol_calls(three: Cluster) -> None:
+    """They would change its state outside the orchestrator's control."""
     with pytest.raises(grpc.RpcError) as refused:
         prepare(three["n1"], 1, 3)
     assert refused.value.code() is grpc.StatusCode.FAILED_PRECONDITION
@@ -236,10 +236,10 @@ def test_a_manual_node_hears_nobody_but_the_hand(three: Cluster) -> None:
         ({"instance": 0}, "instance is 0"),
     ],
 )
-def test_what_is_no_message_is_refused(
+def test_malformed_delivery_is_rejected(
     three: Cluster, changed: dict[str, object], sentence: str
 ) -> None:
-    """The hand may forge a message; it must be one."""
+    """A delivered message may be forged, but must be well-formed."""
     message = control_pb2.HandedMessage(
         **{"source": 2, "to": 1, "kind": "learned", "instance": 1, "line": "n2/1/1", **changed}  # type: ignore[arg-type] # They fit by name.
     )
@@ -262,13 +262,13 @@ def test_what_is_no_message_is_refused(
         Status(1),
     ],
 )
-def test_a_message_comes_back_as_it_went(message: Message) -> None:
-    """Through the hand and back it is the same, whatever it holds."""
+def test_manual_codec_round_trips(message: Message) -> None:
+    """This holds for any message."""
     assert message_in(message_out(message)) == message
 
 
-def test_a_node_that_is_not_marked_unsafe_gives_nothing_away(tmp_path: Path) -> None:
-    """Neither messages nor timers nor syncs: every such call is refused."""
+def test_normal_node_rejects_unsafe_calls(tmp_path: Path) -> None:
+    """Covers messages, timers and disk faults."""
     with cluster(tmp_path) as made:
         control = made["n1"].start().control
         for call, request in (
@@ -283,8 +283,8 @@ def test_a_node_that_is_not_marked_unsafe_gives_nothing_away(tmp_path: Path) -> 
             assert "was not started with PAXOS_UNSAFE_" in (refused.value.details() or "")
 
 
-def test_a_sync_that_fails_ends_the_node(tmp_path: Path) -> None:
-    """It is never tried again, and no reply speaks of what it was to bring to the disk."""
+def test_failed_sync_stops_the_node(tmp_path: Path) -> None:
+    """The sync is not retried, and no reply reveals the unsynced state."""
     with cluster(tmp_path, PAXOS_UNSAFE_FAULTS="yes") as made:
         n1 = made["n1"].start()
         assert prepare(n1, 1, 3).HasField("promise")
@@ -298,8 +298,8 @@ def test_a_sync_that_fails_ends_the_node(tmp_path: Path) -> None:
         assert not n1.events("promise_sent", ballot="5.g1")
 
 
-def test_a_torn_record_is_cut_off_at_the_next_start(tmp_path: Path) -> None:
-    """Nobody was told of it: the node tells that it cuts it, and goes on with what was synced."""
+def test_torn_record_is_truncated_at_the_next_start(tmp_path: Path) -> None:
+    """No reply depended on it. The node logs the truncation and keeps the synced records."""
     with cluster(tmp_path, PAXOS_UNSAFE_FAULTS="yes") as made:
         n1 = made["n1"].start()
         assert prepare(n1, 1, 3).HasField("promise")

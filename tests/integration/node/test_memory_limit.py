@@ -10,7 +10,7 @@ LARGE = "x" * 65_536
 
 
 def first_refused(ask, instances):
-    """The first of the instances for which there is no room."""
+    """Return the first instance that the memory limit rejects."""
     for instance in instances:
         try:
             ask(instance)
@@ -24,8 +24,8 @@ def first_refused(ask, instances):
     return instance
 
 
-def test_new_instances_are_refused_and_open_ones_are_finished(tmp_path):
-    """Also by peers that had not heard of them; and a start counts the same."""
+def test_new_instances_are_rejected_and_open_ones_finish(tmp_path):
+    """Peers that had not seen an open instance accept it, and a restart counts the same."""
     with cluster(tmp_path, **LIMIT) as made:
         made.start()
         n1 = made["n1"]
@@ -42,8 +42,8 @@ def test_new_instances_are_refused_and_open_ones_are_finished(tmp_path):
 @pytest.mark.parametrize(
     ("value", "refused"), [(LARGE, 15), ("🍐" + LARGE[4:], 4)], ids=["narrow", "wide"]
 )
-def test_open_instances_cannot_outgrow_the_memory_either(tmp_path, value, refused):
-    """Values count as memory holds them. What takes no more room still goes on."""
+def test_open_instances_are_limited_too(tmp_path, value, refused):
+    """Values count by their size in memory. Steps that need no more memory still run."""
     with cluster(tmp_path, **LIMIT) as made:
         n1 = made["n1"].start()
         for number in range(1, 31):

@@ -1,4 +1,4 @@
-"""Real nodes, of which one lost its disk and was recovered."""
+"""Real nodes, one of which lost its disk and was recovered as a non-voting node."""
 
 import shutil
 
@@ -16,7 +16,7 @@ Rule = control_pb2.GateRule
 
 
 def recover(made, name):
-    """Lose the disk of a node that is down, and give it a new one."""
+    """Delete the disk of a stopped node and replace it."""
     shutil.rmtree(made[name].state_dir)
     members = tuple(node.id for node in made.nodes.values())
     replace_disk(made.root, "test", members, made[name].id, above=4)
@@ -24,14 +24,14 @@ def recover(made, name):
 
 @pytest.fixture
 def made(tmp_path):
-    """Three nodes that are down, of which n3 has no vote."""
+    """Three stopped nodes, of which n3 is non-voting."""
     with cluster(tmp_path) as made:
         recover(made, "n3")
         yield made
 
 
-def test_a_recovered_node_learns_what_it_forgot_and_has_a_wish_chosen(tmp_path):
-    """And all its lines, before and after, are the core's."""
+def test_recovered_node_catches_up_and_gets_a_proposal_chosen(tmp_path):
+    """Its events before and after the recovery conform to the protocol core."""
     with cluster(tmp_path) as made:
         made.start()
         n1, n3 = made["n1"], made["n3"]
@@ -53,7 +53,7 @@ def test_a_recovered_node_learns_what_it_forgot_and_has_a_wish_chosen(tmp_path):
     assert (replay.finish(), replay.doubts) == ([], [])
 
 
-def test_guests_are_refused_and_one_voter_of_three_is_no_quorum(made):
+def test_non_voting_node_rejects_guests_and_counts_for_no_quorum(made):
     """A quorum is a majority of all members."""
     made.start("n1", "n3")
     for ask in (lambda: prepare(made["n3"], 1, 1), lambda: accept(made["n3"], 1, 1, "fig")):
@@ -62,16 +62,16 @@ def test_guests_are_refused_and_one_voter_of_three_is_no_quorum(made):
     assert made["n1"].propose(1, "apple", 200).outcome == Reply.FAILED
 
 
-def test_a_wish_whose_call_breaks_off_is_unknown(made):
-    """The voter ends between two of its Prepares; nobody can tell how far it came."""
+def test_forwarded_proposal_is_unknown_if_its_call_fails(made):
+    """The voting node dies between two Prepares, so its progress is unknown."""
     made.start("n1", "n3")
     made["n1"].arm(control_pb2.ArmFailpointRequest.BETWEEN_SENDS, "prepare")
     assert made["n3"].propose(1, "apple", 300).outcome == Reply.UNKNOWN
     made["n3"].wait_for("call_failed", kind="propose", to="n1")
 
 
-def test_a_wish_fails_behind_a_cut_and_is_unknown_once_a_gate_holds_it(made):
-    """The one that was held is chosen after its client has gone."""
+def test_forwarded_proposal_fails_if_cut_and_is_unknown_if_held(made):
+    """The held proposal is chosen after its client has timed out."""
     made.start()
     n3 = made["n3"]
     n3.gate(Rule(name="wall", action=Rule.CUT))
@@ -82,8 +82,8 @@ def test_a_wish_fails_behind_a_cut_and_is_unknown_once_a_gate_holds_it(made):
     n3.wait_for("value_learned", value="pear")
 
 
-def test_no_wish_goes_from_one_node_without_a_vote_to_another(tmp_path):
-    """Neither is it sent there, nor would it be taken."""
+def test_proposal_is_not_forwarded_to_a_non_voting_node(tmp_path):
+    """It is not sent there, and would be rejected if it were."""
     with cluster(tmp_path, 5) as made:
         recover(made, "n1")
         recover(made, "n2")

@@ -1,4 +1,4 @@
-"""One node and three, as real processes: what they do, and what a crash leaves."""
+"""Nodes as real processes: decisions, crashes, start-up, shutdown, faults and limits."""
 
 import itertools
 import json
@@ -33,7 +33,7 @@ _FRESH = itertools.count(1)
 
 @pytest.fixture
 def one(tmp_path: Path) -> Iterator[Node]:
-    """n1 of a cluster of three; the others are down, and it begins no ballot by itself."""
+    """n1 of a three-node cluster. The others are down, and n1 starts no ballot of its own."""
     with cluster(tmp_path, PAXOS_OWN_BALLOTS="no") as made:
         yield made["n1"].start()
 
@@ -48,7 +48,7 @@ def unharmed(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
 
 @pytest.fixture
 def shared(unharmed: Cluster) -> Iterator[Cluster]:
-    """Three nodes that no test kills, with their gates open and all links up."""
+    """The shared three nodes, with no filter rules and all links up."""
     for node in unharmed.nodes.values():
         node.wait_for_links()
     yield unharmed
@@ -58,7 +58,7 @@ def shared(unharmed: Cluster) -> Iterator[Cluster]:
 
 @pytest.fixture
 def instance() -> int:
-    """A hundred instances that no other test uses."""
+    """The first of a hundred instances that no other test uses."""
     return 100 * next(_FRESH)
 
 
@@ -71,44 +71,40 @@ def three(tmp_path: Path) -> Iterator[Cluster]:
 
 
 class TestDecisions:
-    def test_a_value_is_chosen_and_every_node_learns_it(
-        self, shared: Cluster, instance: int
-    ) -> None:
-        """§2.2 and §2.3 end to end, over the wire and three disks."""
+    def test_value_is_chosen_and_every_node_learns_it(self, shared: Cluster, instance: int) -> None:
+        """§2.2 and §2.3 end to end, over gRPC and three disks."""
         reply = shared["n2"].propose(instance, "apple")
         assert (reply.outcome, reply.yours, reply.value) == (CHOSEN, True, b"apple")
         for node in shared.nodes.values():
             line = node.wait_for("value_learned", instance=instance, value="apple")
             assert len(line["acceptors"]) >= 2
 
-    def test_a_client_whose_value_lost_is_told_which_value_won(
-        self, shared: Cluster, instance: int
-    ) -> None:
-        """The chosen value binds every later proposal: wanted pear, must push apple."""
+    def test_late_client_receives_the_chosen_value(self, shared: Cluster, instance: int) -> None:
+        """The client proposes pear, but the proposer must propose apple."""
         shared["n1"].propose(instance, "apple")
         reply = shared["n3"].propose(instance, "pear")
         assert (reply.outcome, reply.yours, reply.value) == (CHOSEN, False, b"apple")
 
-    def test_without_a_quorum_a_client_is_told_that_its_value_failed(self, one: Node) -> None:
-        """No Accept was sent, so the failure is definite; the reason says what is lacking."""
+    def test_proposal_fails_without_a_quorum(self, one: Node) -> None:
+        """No Accept was sent, so the failure is definite. The reason says what was missing."""
         reply = one.propose(1, "apple", timeout_ms=600)
         assert reply.outcome == paxos_pb2.ProposeReply.FAILED
         assert "2 of 3 are needed" in reply.reason
         failed = one.wait_for("call_failed", kind="prepare", to="n2")
         assert failed["status"] == "UNAVAILABLE"
 
-    def test_a_value_of_64_kib_is_chosen_and_logged_as_its_digest(
+    def test_maximum_size_value_is_chosen_and_logged_as_a_digest(
         self, shared: Cluster, instance: int
     ) -> None:
-        """The longest value goes all the way; the log keeps its length and SHA-256."""
+        """The log contains only the length and SHA-256 of the 64 KiB value."""
         value = "é" * 32768
         reply = shared["n1"].propose(instance, value)
         assert reply.value == value.encode()
         line = shared["n3"].wait_for("value_learned", instance=instance)
         assert line["value"]["bytes"] == 65536
 
-    def test_a_node_that_was_down_learns_what_it_never_heard_of(self, three: Cluster) -> None:
-        """It asks its peers for everything when their links come up, the proposer being dead."""
+    def test_restarted_node_learns_missed_decisions(self, three: Cluster) -> None:
+        """The proposer is dead, so the node must ask its peers when their links come up."""
         assert three["n3"].kill() == -signal.SIGKILL
         for instance in range(1, 6):
             three["n1"].propose(instance, f"value {instance}")
@@ -120,8 +116,8 @@ class TestDecisions:
             three["n3"].wait_for("learn_received", instance=instance, source="n2", answer=True)
             three["n3"].wait_for("value_learned", instance=instance, value=f"value {instance}")
 
-    def test_pages_of_status_bring_all_that_was_learned(self, tmp_path: Path) -> None:
-        """A page holds two instances here; the question goes on where the last page ended."""
+    def test_catch_up_fetches_every_status_page(self, tmp_path: Path) -> None:
+        """A page holds two instances here, and each request continues after the last."""
         with cluster(tmp_path, PAXOS_STATUS_LIMIT_COUNT="2") as made:
             made.start("n1", "n2")
             for instance in (1, 2, 3, 5, 8):
@@ -134,8 +130,8 @@ class TestDecisions:
                 made["n3"].wait_for("value_learned", instance=instance)
             assert len(made["n3"].events("status_sent", to="n2")) >= 3
 
-    def test_a_message_names_the_line_that_sent_it(self, shared: Cluster, instance: int) -> None:
-        """Causes: each reception quotes the very line at the sender that announced it."""
+    def test_receive_event_names_its_send_event(self, shared: Cluster, instance: int) -> None:
+        """The cause of each receive event is the matching event at the sender."""
         shared["n1"].propose(instance, "apple")
         for node in shared.nodes.values():
             node.wait_for("value_learned", instance=instance)
@@ -145,7 +141,7 @@ class TestDecisions:
             for line in list(node.lines)
             if line["event"].endswith("_received") and line.get("instance") == instance
         ]
-        # What was received was sent before, though its line may be read later.
+        # The send event was logged first, but the test may read it later.
         for node in shared.nodes.values():
             node.read_on()
         sent = {line_id(line): line for node in shared.nodes.values() for line in node.lines}
@@ -166,10 +162,10 @@ class TestFailpoints:
             (Failpoint.AFTER_SYNC, "5.g1"),
         ],
     )
-    def test_a_promise_that_was_given_outlives_a_kill(
+    def test_sent_promise_survives_a_kill(
         self, one: Node, failpoint: Failpoint, recovered: str
     ) -> None:
-        """§2.5. 3.g1 was promised; the kill hits the write of 5.g1, of which nobody heard."""
+        """§2.5. 3.g1 was promised. The kill interrupts the write of 5.g1, before any reply."""
         assert prepare(one, 1, 3).HasField("promise")
         one.arm(ARM.Failpoint.Value(failpoint.name), "prepare")
         with pytest.raises(grpc.RpcError) as caught:
@@ -191,10 +187,10 @@ class TestFailpoints:
             (Failpoint.AFTER_SYNC, "5.g1"),
         ],
     )
-    def test_a_power_loss_takes_what_was_not_synced_and_nothing_else(
+    def test_power_loss_undoes_only_unsynced_writes(
         self, one: Node, failpoint: Failpoint, recovered: str
     ) -> None:
-        """§2.5. Between the write and its sync it differs from a kill, and nobody had heard."""
+        """§2.5. It differs from a kill between the write and the sync, before any reply."""
         assert prepare(one, 1, 3).HasField("promise")
         one.arm(ARM.Failpoint.Value(failpoint.name), "prepare", power=True)
         with pytest.raises(grpc.RpcError):
@@ -207,8 +203,8 @@ class TestFailpoints:
         assert not one.events("tail_cut")
         assert one.wait_for("state_recovered", instance=1)["promised"] == recovered
 
-    def test_a_power_loss_on_command_leaves_what_was_promised(self, one: Node) -> None:
-        """All that a reply spoke of was synced: the loss is told of, and takes nothing."""
+    def test_power_loss_on_command_keeps_promises(self, one: Node) -> None:
+        """Every reply followed its sync, so the logged power loss loses nothing."""
         prepare(one, 1, 3)
         with pytest.raises(grpc.RpcError):
             one.control.LosePower(control_pb2.LosePowerRequest(), timeout=PATIENCE_S)
@@ -217,15 +213,15 @@ class TestFailpoints:
         one.start()
         assert one.wait_for("state_recovered", instance=1)["promised"] == "3.g1"
 
-    def test_after_the_reply_its_client_has_it(self, one: Node) -> None:
-        """The process ends when the promise is out, and not before."""
+    def test_after_reply_failpoint_fires_after_the_reply_arrives(self, one: Node) -> None:
+        """The process exits only once the Promise has been sent."""
         one.arm(ARM.AFTER_REPLY, "prepare")
         assert prepare(one, 1, 3).HasField("promise")
         assert one.ended() == -signal.SIGKILL
         assert [line["event"] for line in one.lines][-1] == "failpoint_hit"
 
-    def test_an_accepted_value_outlives_a_kill_after_the_sync(self, one: Node) -> None:
-        """The pair is on disk though no reply was ever sent; a later Prepare is told of it."""
+    def test_accepted_value_survives_a_kill_after_the_sync(self, one: Node) -> None:
+        """No reply was sent, but a later Promise reports the proposal."""
         prepare(one, 1, 3)
         one.arm(ARM.AFTER_SYNC, "accept", instance=1)
         with pytest.raises(grpc.RpcError):
@@ -236,8 +232,8 @@ class TestFailpoints:
         one.start()
         assert prepare(one, 1, 9).promise.accepted.value == b"apple"
 
-    def test_a_failpoint_of_another_instance_or_kind_does_not_strike(self, one: Node) -> None:
-        """It waits for its own moment, and can be disarmed."""
+    def test_failpoint_ignores_other_instances_and_kinds(self, one: Node) -> None:
+        """It stays armed, and can be disarmed."""
         one.arm(ARM.BEFORE_WRITE, "prepare", instance=2)
         one.arm(ARM.BEFORE_WRITE, "accept", instance=1)
         assert prepare(one, 1, 3).HasField("promise")
@@ -246,12 +242,10 @@ class TestFailpoints:
         one.control.DisarmFailpoints(control_pb2.DisarmFailpointsRequest())
         assert prepare(one, 2, 3).HasField("promise")
 
-    def test_a_proposer_killed_between_two_sends_never_uses_its_number_again(
-        self, three: Cluster
-    ) -> None:
-        """R3: the round is durable before it is used, so the next one is above it.
+    def test_killed_proposer_never_reuses_its_ballot(self, three: Cluster) -> None:
+        """R3: a round is synced before it is used, so the next one is higher.
 
-        The first Accept reached n1 itself, so its value must be pushed on.
+        The first Accept reached n1 itself, so n1 must propose that value again.
         """
         n1 = three["n1"]
         n1.arm(ARM.BETWEEN_SENDS, "accept", instance=1)
@@ -261,7 +255,7 @@ class TestFailpoints:
         assert [line["to"] for line in n1.events("accept_sent")] == ["n1"]
         assert n1.events("accepted_sent", ballot="1.n1")
 
-        # Without n3 no majority can do without n1's own acceptor.
+        # With n3 down, every majority includes n1's own acceptor.
         three["n3"].kill()
         n1.start()
         n1.wait_for("link_up", peer="n2")
@@ -269,8 +263,8 @@ class TestFailpoints:
         assert (reply.outcome, reply.value) == (CHOSEN, b"apple")
         assert n1.events("prepare_sent")[0]["ballot"] == "2.n1"
 
-    def test_the_first_of_two_sends_has_reached_its_addressee(self, three: Cluster) -> None:
-        """n2 is told what was chosen, n3 is not, and the client has no answer."""
+    def test_between_sends_failpoint_delivers_only_the_first_message(self, three: Cluster) -> None:
+        """n2 receives Learn, n3 does not, and the client gets no reply."""
         n1 = three["n1"]
         n1.arm(ARM.BETWEEN_SENDS, "learn")
         with pytest.raises(grpc.RpcError):
@@ -281,8 +275,8 @@ class TestFailpoints:
 
 
 class TestStart:
-    def test_an_incarnation_begins_with_what_was_on_disk(self, one: Node) -> None:
-        """node_started, one state_recovered an instance, node_ready; then the rest."""
+    def test_log_starts_with_the_recovered_state(self, one: Node) -> None:
+        """First node_started, then one state_recovered per instance, then node_ready."""
         prepare(one, 4, 3)
         accept(one, 4, 3, "apple")
         prepare(one, 2, 8)
@@ -302,10 +296,10 @@ class TestStart:
         one.wait_for("instance_resumed", instance=2)
         one.wait_for("instance_resumed", instance=4)
 
-    def test_a_health_file_without_a_directory_is_refused_before_the_disk_is_touched(
+    def test_missing_health_directory_is_rejected_before_touching_the_disk(
         self, one: Node, tmp_path: Path
     ) -> None:
-        """One sentence, and no incarnation is spent on it."""
+        """The error is one line, and no incarnation number is used up."""
         one.terminate()
         before = _content(one.state_dir)
         one.start("--health-file", str(tmp_path / "none" / "healthy"), ready=False)
@@ -313,16 +307,16 @@ class TestStart:
         assert one.errors.startswith("error: PAXOS_HEALTH_FILE must be in a directory that exists")
         assert _content(one.state_dir) == before
 
-    def test_two_processes_on_one_directory_are_refused(self, one: Node, tmp_path: Path) -> None:
-        """The second would overwrite the promises of the first."""
+    def test_second_process_on_a_directory_is_rejected(self, one: Node, tmp_path: Path) -> None:
+        """It would overwrite the promises of the first."""
         with cluster(tmp_path / "other") as other:
             second = other["n1"]
             second.start(ready=False, PAXOS_STATE_DIR=str(one.state_dir))
             assert second.ended() == EXIT_STATE_REFUSED
             assert "in use by another process" in second.errors
 
-    def test_a_directory_of_another_cluster_is_refused(self, tmp_path: Path) -> None:
-        """And it is left as it is: nothing is written, no incarnation begun."""
+    def test_directory_of_another_cluster_is_rejected(self, tmp_path: Path) -> None:
+        """Nothing is written, and no incarnation starts."""
         with cluster(tmp_path) as made:
             n1 = made["n1"]
             before = _content(n1.state_dir)
@@ -332,8 +326,8 @@ class TestStart:
             assert "'another'" in n1.errors
             assert _content(n1.state_dir) == before
 
-    def test_other_members_than_formatted_are_refused(self, tmp_path: Path) -> None:
-        """A cluster of three restarted as five could choose twice."""
+    def test_changed_member_list_is_rejected(self, tmp_path: Path) -> None:
+        """A three-node cluster restarted with five could choose two values."""
         with cluster(tmp_path, 5) as made:
             n1 = made["n1"]
             n1.start(
@@ -344,8 +338,8 @@ class TestStart:
             assert n1.ended() == EXIT_STATE_REFUSED
             assert "members" in n1.errors
 
-    def test_an_empty_directory_is_refused(self, tmp_path: Path) -> None:
-        """A node never formats: what is lost must not look like what is new."""
+    def test_empty_directory_is_rejected(self, tmp_path: Path) -> None:
+        """A node never formats its disk, because a lost disk must not look like a new one."""
         with cluster(tmp_path) as made:
             n1 = made["n1"]
             empty = tmp_path / "empty"
@@ -355,8 +349,8 @@ class TestStart:
                 assert n1.ended() == EXIT_STATE_REFUSED
                 assert str(directory) in n1.errors
 
-    def test_a_damaged_file_is_refused(self, one: Node) -> None:
-        """One changed byte in a whole record: it must not be read as anything."""
+    def test_damaged_file_is_rejected(self, one: Node) -> None:
+        """One byte of a complete record is changed."""
         prepare(one, 1, 3)
         one.kill()
         segment = one.state_dir / "segment-000001.jsonl"
@@ -368,8 +362,8 @@ class TestStart:
         assert "segment-000001.jsonl" in one.errors
         assert one.lines == []
 
-    def test_an_address_in_use_is_named_and_costs_no_incarnation(self, one: Node) -> None:
-        """It is found out before the disk is touched."""
+    def test_address_in_use_is_reported_before_touching_the_disk(self, one: Node) -> None:
+        """No incarnation number is used up."""
         one.kill()
         before = _content(one.state_dir)
         host, port = one.address.split(":")
@@ -381,8 +375,8 @@ class TestStart:
         assert "PAXOS_LISTEN" in one.errors
         assert _content(one.state_dir) == before
 
-    def test_read_prints_what_a_directory_holds(self, one: Node) -> None:
-        """Also while the node runs; it changes nothing."""
+    def test_read_prints_the_state_directory(self, one: Node) -> None:
+        """It also works while the node runs, and changes nothing."""
         prepare(one, 1, 3)
         accept(one, 1, 3, "apple")
         told = json.loads(run_node("read", str(one.state_dir)).stdout)
@@ -403,20 +397,20 @@ class TestStart:
 
 
 class TestStop:
-    def test_sigterm_ends_a_node_in_order(self, one: Node) -> None:
-        """Exit 0, and node_stopped is its last line."""
+    def test_sigterm_stops_the_node_cleanly(self, one: Node) -> None:
+        """The exit code is 0, and node_stopped is the last event."""
         assert one.terminate() == EXIT_STOPPED
         assert one.lines[-1]["event"] == "node_stopped"
         assert "SIGTERM" in one.lines[-1]["reason"]
 
-    def test_shutdown_answers_and_then_ends_the_node(self, one: Node) -> None:
-        """The orchestrator hears that it was understood."""
+    def test_shutdown_replies_before_the_node_exits(self, one: Node) -> None:
+        """The orchestrator gets a confirmation."""
         one.control.Shutdown(control_pb2.ShutdownRequest(), timeout=PATIENCE_S)
         assert one.ended() == EXIT_STOPPED
         assert one.lines[-1]["event"] == "node_stopped"
 
-    def test_a_waiting_client_is_told_that_nobody_knows(self, one: Node) -> None:
-        """UNAVAILABLE with a sentence; the failure is indefinite."""
+    def test_waiting_client_gets_an_unknown_outcome_at_shutdown(self, one: Node) -> None:
+        """The status is UNAVAILABLE, with a reason."""
         call = one.paxos.Propose.future(
             paxos_pb2.ProposeRequest(instance=1, value=b"apple"), timeout=PATIENCE_S
         )
@@ -427,8 +421,8 @@ class TestStop:
         assert error.code() is grpc.StatusCode.UNAVAILABLE
         assert "unknown" in (error.details() or "")
 
-    def test_a_node_that_cannot_log_ends(self, tmp_path: Path) -> None:
-        """Nothing may happen that nobody can be told of."""
+    def test_node_exits_if_it_cannot_log(self, tmp_path: Path) -> None:
+        """It must not act without a record."""
         with cluster(tmp_path) as made, Path("/dev/full").open("wb") as full:
             done = subprocess.run(
                 [sys.executable, "-m", "node", "serve"],
@@ -442,8 +436,8 @@ class TestStop:
         assert done.returncode == EXIT_DISK_FAILED
         assert b"cannot write the log" in done.stderr
 
-    def test_the_health_file_is_fresh_while_the_node_serves(self, tmp_path: Path) -> None:
-        """It is gone after an orderly stop."""
+    def test_health_file_is_fresh_while_the_node_runs(self, tmp_path: Path) -> None:
+        """A clean stop removes it."""
         file = tmp_path / "serving"
         with cluster(tmp_path / "state") as made:
             node = made["n1"].start(PAXOS_HEALTH_FILE=str(file), PAXOS_HEALTH_INTERVAL_MS="10")
@@ -454,10 +448,10 @@ class TestStop:
 
 
 class TestGate:
-    def test_a_one_way_cut_loses_requests_and_not_replies(
+    def test_one_way_cut_drops_requests_but_not_replies(
         self, shared: Cluster, instance: int
     ) -> None:
-        """n1 cannot ask n2, and n2 can ask n1: no cut of a cable could show that."""
+        """n1 cannot call n2, but n2 can call n1. A real network cut could not do this."""
         n1, n2, n3 = shared.nodes.values()
         n1.gate(RULE(name="one way", action=RULE.CUT, source=1, to=2))
         n1.wait_for("link_down", peer="n2", reason="the gate's rule one way cuts it")
@@ -469,10 +463,8 @@ class TestGate:
         assert not _probe(n1, 2).answered
         assert _probe(n2, 1).status == "OK"
 
-    def test_a_cut_that_ends_brings_the_link_back_and_with_it_what_was_missed(
-        self, three: Cluster
-    ) -> None:
-        """After a heal every node learns, though the first proposer is dead."""
+    def test_healed_link_triggers_catch_up(self, three: Cluster) -> None:
+        """Every node learns the value, although the proposer is dead."""
         n1, n2, n3 = three.nodes.values()
         for node in (n1, n2):
             node.gate(RULE(name="cut", action=RULE.CUT, source=node.id, to=3))
@@ -487,8 +479,8 @@ class TestGate:
         n3.gate()
         n3.wait_for("value_learned", instance=1, value="apple")
 
-    def test_a_held_message_goes_when_it_is_released(self, shared: Cluster, instance: int) -> None:
-        """It is listed meanwhile, and what a removed rule held stays held."""
+    def test_held_message_continues_when_released(self, shared: Cluster, instance: int) -> None:
+        """It is listed while held, and stays held if its rule is removed."""
         n1 = shared["n1"]
         n1.gate(RULE(name="accepts", action=RULE.HOLD, source=1, kinds=["accept"]))
         call = n1.paxos.Propose.future(
@@ -509,10 +501,8 @@ class TestGate:
         released = n1.events("message_released", instance=instance)
         assert [line["to"] for line in released] == ["n3", "n2"]
 
-    def test_a_held_message_outlives_the_ballot_that_sent_it(
-        self, shared: Cluster, instance: int
-    ) -> None:
-        """A stale Accept is refused for the rival's ballot (R1)."""
+    def test_held_message_outlives_its_ballot(self, shared: Cluster, instance: int) -> None:
+        """The stale Accept is rejected because of the competing ballot (R1)."""
         n1, n2, _ = shared.nodes.values()
         n1.gate(RULE(name="hold", action=RULE.HOLD, source=1, to=2, kinds=["accept"]))
         n1.propose(instance, "apple")
@@ -521,8 +511,8 @@ class TestGate:
         n1.release(held.number)
         n2.wait_for("nack_sent", instance=instance, to="n1", ballot="1.n1", promised="40.g1")
 
-    def test_dropped_and_delayed_messages_are_told_of(self, shared: Cluster, instance: int) -> None:
-        """Loss costs a repetition, never a value."""
+    def test_dropped_and_delayed_messages_are_logged(self, shared: Cluster, instance: int) -> None:
+        """A lost message causes a retry, never a lost value."""
         n1 = shared["n1"]
         n1.gate(
             RULE(name="lossy", action=RULE.DROP, percent=50, source=1, to=2),
@@ -531,14 +521,14 @@ class TestGate:
         for number in range(instance, instance + 10):
             assert n1.propose(number, "apple", 20_000).outcome == CHOSEN
         n1.wait_for("message_dropped", rule="lossy", to="n2")
-        # n3 is asked every time, and need not be in any majority: it may answer later.
+        # n3 receives every request, but need not be in the majority, so it may reply later.
         for kind in ("promise", "accepted"):
             n1.wait_for("message_delayed", rule="slow", source="n3", kind=kind)
         delayed = n1.events("message_delayed", rule="slow", source="n3")
         assert all(1 <= line["delay_ms"] <= 5 for line in delayed)
 
-    def test_a_probe_says_how_it_ended(self, three: Cluster) -> None:
-        """OK, the gate, or the status of a call to a process that is gone."""
+    def test_probe_reports_its_result(self, three: Cluster) -> None:
+        """OK, the filter's action, or the status of a call to a dead process."""
         n1 = three["n1"]
         assert _probe(n1, 2).status == "OK"
         n1.gate(RULE(name="replies", action=RULE.CUT, source=2, to=1))
@@ -552,10 +542,10 @@ class TestGate:
 
 
 class TestControl:
-    def test_info_says_who_this_is_and_what_is_in_force(
+    def test_info_reports_identity_faults_and_settings(
         self, shared: Cluster, instance: int
     ) -> None:
-        """What the orchestrator needs before it begins a run."""
+        """The orchestrator needs these before it starts a run."""
         n1 = shared["n1"]
         n1.propose(instance, "apple")
         rule = RULE(name="late", action=RULE.HOLD, to=2, first_instance=5, last_instance=9)
@@ -568,8 +558,8 @@ class TestControl:
         assert info.variant == ""
         n1.wait_for("gate_changed", where=lambda line: line["rules"] and line["seq"] <= info.seq)
 
-    def test_settings_hold_for_a_range_of_instances(self, shared: Cluster, instance: int) -> None:
-        """The number scheme of one instance changes, that of the next doesn't."""
+    def test_settings_apply_to_a_range_of_instances(self, shared: Cluster, instance: int) -> None:
+        """The number scheme changes for one instance but not for the next."""
         n2 = shared["n2"]
         settings = control_pb2.Settings(number_scheme="ranges", backoff=False)
         n2.control.Configure(
@@ -585,7 +575,7 @@ class TestControl:
         assert n2.propose(instance, "apple").ballot.round == 1000
         assert n2.propose(instance + 1, "apple").ballot.round == 1
 
-    def test_control_is_not_served_where_peers_connect(self, shared: Cluster) -> None:
+    def test_control_is_not_served_on_the_peer_address(self, shared: Cluster) -> None:
         """Otherwise any peer could kill any node."""
         channel = shared["n1"].channel(shared["n1"].address)
         stub = control_pb2_grpc.ControlStub(channel)
@@ -594,7 +584,7 @@ class TestControl:
         assert caught.value.code() is grpc.StatusCode.UNIMPLEMENTED
 
     def test_clients_can_use_the_control_address(self, shared: Cluster, instance: int) -> None:
-        """It is the one that no fault touches."""
+        """Injected faults do not affect that address."""
         n1 = shared["n1"]
         stub = paxos_pb2_grpc.PaxosStub(n1.channel(n1.control_address))
         request = paxos_pb2.ProposeRequest(instance=instance, value=b"apple")
@@ -602,8 +592,8 @@ class TestControl:
 
 
 class TestVariants:
-    def test_reply_before_write_really_replies_before_the_write(self, tmp_path: Path) -> None:
-        """The promise reaches its proposer, and a kill before the write takes it back (R6)."""
+    def test_reply_before_write_variant_replies_before_the_write(self, tmp_path: Path) -> None:
+        """The Promise reaches its proposer, and a kill before the write loses it (R6)."""
         with cluster(tmp_path) as made:
             n1 = made["n1"].start("--unsafe-variant", "reply-before-write")
             assert n1.lines[0]["variant"] == "reply-before-write"
@@ -613,8 +603,8 @@ class TestVariants:
             n1.start()
             assert prepare(n1, 1, 2, source=102).HasField("promise")
 
-    def test_an_unknown_variant_is_named(self, tmp_path: Path) -> None:
-        """Exit 2 and the list of those there are."""
+    def test_unknown_variant_is_rejected_by_name(self, tmp_path: Path) -> None:
+        """The exit code is 2, and the error lists the known variants."""
         with cluster(tmp_path) as made:
             n1 = made["n1"].start(ready=False, PAXOS_UNSAFE_VARIANT="better")
             assert n1.ended() == EXIT_CONFIGURATION
@@ -623,10 +613,10 @@ class TestVariants:
 
 
 class TestLimits:
-    def test_a_client_that_goes_away_takes_nothing_with_it(
+    def test_client_disconnect_does_not_cancel_its_step(
         self, shared: Cluster, instance: int
     ) -> None:
-        """The end of its call cancels the handler; the driver is a task of its own."""
+        """The disconnect cancels the handler, but the driver is a separate task."""
         n1 = shared["n1"]
         n1.gate(RULE(name="accepts", action=RULE.HOLD, source=1, kinds=["accept"]))
         request = paxos_pb2.ProposeRequest(instance=instance, value=b"apple")
@@ -636,8 +626,8 @@ class TestLimits:
         n1.release(*(message.number for message in held))
         n1.wait_for("value_learned", instance=instance, value="apple")
 
-    def test_no_more_clients_may_wait_than_configured(self, tmp_path: Path) -> None:
-        """One more is told to come back, and the node is unharmed."""
+    def test_clients_beyond_the_propose_limit_are_rejected(self, tmp_path: Path) -> None:
+        """The client is asked to retry later, and the node keeps working."""
         with cluster(tmp_path) as made:
             n1 = made["n1"].start(PAXOS_PROPOSE_LIMIT_COUNT="1")
             request = paxos_pb2.ProposeRequest(instance=1, value=b"apple", timeout_ms=20_000)
@@ -648,8 +638,8 @@ class TestLimits:
             assert caught.value.code() is grpc.StatusCode.RESOURCE_EXHAUSTED
             waiting.cancel()
 
-    def test_no_more_instances_are_begun_than_configured(self, tmp_path: Path) -> None:
-        """The old ones go on."""
+    def test_instances_beyond_the_limit_are_rejected(self, tmp_path: Path) -> None:
+        """Existing instances continue."""
         with cluster(tmp_path) as made:
             n1 = made["n1"].start(PAXOS_INSTANCE_LIMIT_COUNT="2")
             prepare(n1, 1, 1)
@@ -671,7 +661,7 @@ def _content(directory: Path) -> dict[str, bytes]:
 
 
 def _touched(file: Path, after_ns: int) -> int:
-    """Wait until a file is newer than that; when it was touched."""
+    """Wait until a file is newer than ``after_ns``, and return its modification time."""
     deadline = time.monotonic() + PATIENCE_S
     while time.monotonic() < deadline:
         try:

@@ -1,4 +1,4 @@
-"""The disks of a cluster: formatted together, told apart, locked and replaced, whatever cuts in."""
+"""Formatting, surveying, locking and replacing state directories, including interruptions."""
 
 import fcntl
 import json
@@ -30,7 +30,7 @@ LAB = "lab", (1, 2, 3)
 
 
 def start(root, node, *records):
-    """Begin an incarnation that writes these records; what it found."""
+    """Start an incarnation, write these records and return the recovered state."""
     with owned(root / f"n{node}") as files:
         storage, found = open_storage(files, "lab", node, LAB[1], marks=True)
         for one in records:
@@ -40,18 +40,18 @@ def start(root, node, *records):
 
 
 def segments(folder):
-    """A digest of each."""
+    """Return a digest of each segment."""
     return {path.name: hash(path.read_bytes()) for path in folder.glob("segment-*")}
 
 
 def damage(folder):
-    """Change a bit."""
+    """Flip one bit."""
     with closing(RealFiles(folder)) as files:
         corrupt(files)
 
 
 def swap(folder):
-    """Put the disk of an earlier cluster of the same name in its place."""
+    """Replace the disk with one from an earlier cluster with the same name."""
     other = folder.parent.with_name("earlier")
     format_all(other, *LAB)
     shutil.rmtree(folder)
@@ -63,7 +63,7 @@ HARMS = {Health.DAMAGED: damage, Health.LOST: shutil.rmtree, Health.FOREIGN: swa
 
 @pytest.fixture
 def root(tmp_path):
-    """Three disks; that of n3 has three segments."""
+    """Three disks, of which n3's has three segments."""
     format_all(tmp_path / "root", *LAB)
     start(tmp_path / "root", 3, *(record(number, 9000) for number in (1, 2, 3)))
     return tmp_path / "root"
@@ -71,8 +71,8 @@ def root(tmp_path):
 
 @pytest.mark.parametrize("fault", FAULTS)
 class TestEveryStep:
-    def test_a_format_that_was_cut_off_is_finished(self, tmp_path, fault):
-        """Whoever could start in between keeps what it promised then."""
+    def test_interrupted_format_is_finished(self, tmp_path, fault):
+        """A node that could start in between keeps its promises."""
         (tmp_path / "root").mkdir()
         early_counts = set()
         for root, is_done in cut_off(tmp_path / "root", lambda at: format_all(at, *LAB), fault):
@@ -87,8 +87,8 @@ class TestEveryStep:
         assert early_counts == {0, 1, 2, 3}
 
     @pytest.mark.parametrize("harm", HARMS)
-    def test_a_recovery_that_was_cut_off_is_finished(self, root, harm, fault):
-        """In between the node never votes, and no byte of its old disk is lost."""
+    def test_interrupted_recovery_is_finished(self, root, harm, fault):
+        """The node never votes in between, and no byte of its old disk is lost."""
         HARMS[harm](root / "n3")
         old, again_count = segments(root / "n3"), 0
         for left, is_done in cut_off(root, lambda at: replace_disk(at, *LAB, 3, 7), fault):
@@ -106,8 +106,8 @@ class TestEveryStep:
         assert again_count > 5
 
     @pytest.mark.parametrize("identity", ["", "0123456789abcdef"], ids=["version 1", "version 2"])
-    def test_a_start_that_was_cut_off_loses_nothing(self, tmp_path, identity, fault):
-        """Also the one with which a released directory gets marks."""
+    def test_interrupted_start_loses_nothing(self, tmp_path, identity, fault):
+        """This includes the start that upgrades a directory from release 0.1.0."""
         folder = tmp_path / "root" / "n3"
         format_one(folder, "lab", 3, LAB[1], identity)
         with owned(folder) as files:
@@ -120,8 +120,8 @@ class TestEveryStep:
         assert (incarnations[0], incarnations[-1]) == (2, 3)
 
 
-def test_a_node_refuses_a_prepared_directory(tmp_path):
-    """So it has promised nothing, and may be prepared anew."""
+def test_node_rejects_a_prepared_directory(tmp_path):
+    """It has therefore promised nothing, and the directory can be prepared again."""
     with owned(tmp_path / "n1") as files:
         prepare_directory(files, FormatRecord("lab", 1, LAB[1], "0123456789abcdef"))
     with pytest.raises(NotCommitted, match="format-all"):
@@ -129,8 +129,8 @@ def test_a_node_refuses_a_prepared_directory(tmp_path):
 
 
 @pytest.mark.parametrize("harm", HARMS)
-def test_a_majority_is_ready_and_a_minority_is_not(root, harm):
-    """The disk that stays out is named, and left as it is."""
+def test_cluster_is_ready_only_with_a_healthy_majority(root, harm):
+    """The unhealthy disk is reported and left unchanged."""
     HARMS[harm](root / "n3")
     old = segments(root / "n3")
     assert [(one.node_id, one.health) for one in make_ready(root, *LAB).out] == [(3, harm)]
@@ -142,8 +142,8 @@ def test_a_majority_is_ready_and_a_minority_is_not(root, harm):
     assert segments(root / "n3") == old
 
 
-def test_directories_that_were_formatted_one_by_one_are_one_cluster(tmp_path):
-    """As those of release 0.1.0 are; a replacement joins them."""
+def test_individually_formatted_directories_form_one_cluster(tmp_path):
+    """Release 0.1.0 formats them that way. A replacement disk joins them."""
     for node in (1, 2):
         format_one(tmp_path / f"n{node}", "lab", node, LAB[1])
     replace_disk(tmp_path, *LAB, 3, 0)
@@ -152,8 +152,8 @@ def test_directories_that_were_formatted_one_by_one_are_one_cluster(tmp_path):
     assert read_directory(tmp_path / "other")["identity"] != survey(tmp_path, *LAB).identity
 
 
-def test_no_disk_is_replaced_that_is_sound_in_use_or_needed_for_a_quorum(root):
-    """A node that was recovered before counts for no quorum."""
+def test_replace_rejects_a_healthy_disk_a_locked_disk_or_too_few_voters(root):
+    """A previously recovered node does not count towards the quorum."""
     with pytest.raises(NotReplaced, match="is healthy"):
         replace_disk(root, *LAB, 3, 0)
     damage(root / "n3")
@@ -166,8 +166,8 @@ def test_no_disk_is_replaced_that_is_sound_in_use_or_needed_for_a_quorum(root):
     assert not (root / "n2").exists()
 
 
-def test_a_second_replacement_keeps_both_disks_and_counts_on(root, capsys):
-    """From the incarnation that the damaged disk still tells."""
+def test_second_replacement_keeps_both_old_disks(root, capsys):
+    """Incarnation numbers continue from the one on the damaged disk."""
     command = ["recover", "--cluster=lab", "--members=n1,n2,n3", f"--root={root}", "--node=n3"]
     for number in (1, 2):
         damage(root / "n3")
@@ -180,7 +180,7 @@ def test_a_second_replacement_keeps_both_disks_and_counts_on(root, capsys):
     assert [len(segments(one)) for one in sorted(root.glob("n3/aside-*"))] == [3, 1]
 
 
-def test_a_deleted_lock_lets_no_second_node_in(root):
+def test_deleting_the_lock_file_does_not_unlock_the_directory(root):
     """The directory itself is locked."""
     with owned(root / "n1"):
         (root / "n1" / LOCK).unlink()
@@ -188,8 +188,8 @@ def test_a_deleted_lock_lets_no_second_node_in(root):
             start(root, 1)
 
 
-def test_a_released_node_and_a_new_one_keep_each_other_out(root):
-    """The released one locks the file alone."""
+def test_old_and_new_releases_lock_each_other_out(root):
+    """Release 0.1.0 locks only the file."""
     with (root / "n1" / LOCK).open("rb") as released:
         with owned(root / "n1"), pytest.raises(BlockingIOError):
             fcntl.flock(released, fcntl.LOCK_EX | fcntl.LOCK_NB)

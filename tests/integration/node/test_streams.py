@@ -1,4 +1,4 @@
-"""The stream between members: the test is n2, at either end of a stream with a real n1."""
+"""Streams between members. The test acts as n2, at either end of a stream with a real n1."""
 
 import asyncio
 import queue
@@ -22,7 +22,7 @@ BALLOT = wire.Ballot(round=1, node_id=2)
 
 
 def prepare(instance, source=2):
-    """A parcel of phase 1."""
+    """Return a stream message with a Prepare."""
     ballot = wire.Ballot(round=1, node_id=source)
     return Parcel(
         number=7, prepare=wire.PrepareRequest(instance=instance, source=source, ballot=ballot)
@@ -30,7 +30,7 @@ def prepare(instance, source=2):
 
 
 def accept(value, number=8):
-    """A parcel of phase 2."""
+    """Return a stream message with an Accept."""
     return Parcel(
         number=number, accept=wire.AcceptRequest(instance=1, source=2, ballot=BALLOT, value=value)
     )
@@ -38,7 +38,7 @@ def accept(value, number=8):
 
 @contextmanager
 def stream_to(node, source=2, identity=""):
-    """What sends parcels or bare bytes, and the batches that come back."""
+    """Open a stream. Provide a sender of messages or raw bytes, and the reply batches."""
     sent = queue.Queue()
     sent.put(Batch(source=source).SerializeToString())
     exchange = node.channel(node.address).stream_stream(
@@ -58,7 +58,7 @@ def stream_to(node, source=2, identity=""):
 
 @pytest.fixture(scope="module")
 def n1(tmp_path_factory):
-    """A node whose peers are not there."""
+    """A node whose peers are down."""
     with cluster(tmp_path_factory.mktemp("streams")) as made:
         yield made["n1"].start()
         assert (made["n1"].terminate(), made["n1"].errors) == (0, "")
@@ -69,8 +69,8 @@ def n1(tmp_path_factory):
     [prepare(0), accept(b"\xff"), Parcel(learn={"instance": 1, "source": 2})],
     ids=["prepare", "accept", "learn"],
 )
-def test_a_parcel_is_refused_as_its_call_is(n1, parcel):
-    """Status and sentence are the same, and the stream goes on."""
+def test_stream_request_is_rejected_like_a_unary_call(n1, parcel):
+    """The status and reason are the same, and the stream stays open."""
     kind = parcel.WhichOneof("what")
     with pytest.raises(grpc.RpcError) as called:
         getattr(n1.paxos, kind.capitalize())(getattr(parcel, kind))
@@ -91,8 +91,8 @@ def test_a_parcel_is_refused_as_its_call_is(n1, parcel):
         (Parcel(learn_reply={}), "no request"),
     ],
 )
-def test_a_stream_carries_requests_of_one_source(n1, parcel, said):
-    """That of its first batch."""
+def test_stream_rejects_requests_from_another_source(n1, parcel, said):
+    """The first batch fixes the source."""
     with stream_to(n1) as (send, call):
         next(call)
         send(parcel)
@@ -103,15 +103,15 @@ def test_a_stream_carries_requests_of_one_source(n1, parcel, said):
     ("source", "identity", "status"),
     [(101, "", INVALID), (1, "", INVALID), (2, "0" * 16, grpc.StatusCode.FAILED_PRECONDITION)],
 )
-def test_only_a_peer_opens_a_stream(n1, source, identity, status):
-    """No guest, not the node itself, and nobody of another cluster."""
+def test_only_a_peer_can_open_a_stream(n1, source, identity, status):
+    """Guests, the node itself and nodes of other clusters are rejected."""
     with stream_to(n1, source, identity) as (_, call):
         assert call.code() is status
     assert n1.events("request_refused", method="Exchange", status=status.name)
 
 
-def test_bytes_that_are_no_batch_end_the_stream(n1):
-    """With a sentence."""
+def test_unparsable_bytes_end_the_stream(n1):
+    """The error gives the reason."""
     with stream_to(n1) as (send, call):
         next(call)
         send(data=b"\xff")
@@ -119,8 +119,8 @@ def test_bytes_that_are_no_batch_end_the_stream(n1):
         assert "can't be parsed" in call.details()
 
 
-def test_a_stream_ends_with_the_next_one_or_with_the_node(tmp_path):
-    """Dead ones don't pile up, and a stop has none to wait for and to break off."""
+def test_stream_ends_when_replaced_or_at_shutdown(tmp_path):
+    """Dead streams do not accumulate or delay a shutdown."""
     with (
         cluster(tmp_path, PAXOS_STOP_GRACE_MS="10000") as made,
         stream_to(made["n1"].start()) as (_, older),
@@ -133,8 +133,8 @@ def test_a_stream_ends_with_the_next_one_or_with_the_node(tmp_path):
             assert newer.code() is grpc.StatusCode.OK
 
 
-def test_a_failpoint_after_a_reply_waits_for_the_receipt(tmp_path):
-    """And no request that follows the reply is taken."""
+def test_after_reply_failpoint_waits_for_the_receipt(tmp_path):
+    """No later request is processed."""
     with cluster(tmp_path) as made, stream_to(made["n1"].start()) as (send, call):
         node = made["n1"]
         node.arm(control_pb2.ArmFailpointRequest.AFTER_REPLY, "prepare")
@@ -150,17 +150,17 @@ def test_a_failpoint_after_a_reply_waits_for_the_receipt(tmp_path):
 
 
 class Other(paxos_pb2_grpc.PaxosServicer):
-    """An n2 that takes no call but ``Prepare``, and whose streams say what the test wants."""
+    """A fake n2 that serves ``Prepare`` and lets the test control its streams."""
 
     def __init__(self):
         self.streams = queue.Queue()
 
     def Prepare(self, request, _context):  # noqa: N802 - gRPC's name
-        """Promise."""
+        """Reply with a Promise."""
         return wire.PrepareReply(promise=wire.Promise(ballot=request.ballot))
 
     def Exchange(self, batches, context):  # noqa: N802 - gRPC's name
-        """Hand the stream to the test once a receipt shows that n1 takes it for open."""
+        """Pass the stream to the test once a receipt shows that n1 considers it open."""
         replies = queue.Queue()
         context.add_callback(lambda: replies.put(None))
         next(batches)
@@ -173,7 +173,7 @@ class Other(paxos_pb2_grpc.PaxosServicer):
 
 @contextmanager
 def beside_other(folder, *, streams=True, **settings):
-    """n1, and the streams that it opens to such an n2."""
+    """Start n1 next to a fake n2, and provide the streams that n1 opens."""
     other = Other()
     with (
         cluster(folder, PAXOS_OWN_BALLOTS="no", **settings) as made,
@@ -192,15 +192,15 @@ def beside_other(folder, *, streams=True, **settings):
             server.stop(None).wait()
 
 
-def test_a_peer_without_streams_is_called(tmp_path):
-    """A released node, or a stranger's."""
+def test_peer_without_streams_gets_unary_calls(tmp_path):
+    """It may be an older release or another implementation."""
     with beside_other(tmp_path, streams=False) as (node, _):
         node.propose(1, "a", timeout_ms=1)
         assert node.wait_for("promise_received", source="n2")
 
 
-def test_a_request_ends_as_its_call_would(tmp_path):
-    """By a refusal, by nonsense, or with its stream; a new one repeats nothing."""
+def test_stream_request_fails_like_a_unary_call(tmp_path):
+    """By a rejection, an invalid reply or the end of the stream. Nothing is resent."""
     ends = {
         "RESOURCE_EXHAUSTED": {"refusal": {"status": 8}},
         "UNAVAILABLE": None,
@@ -221,8 +221,8 @@ def test_a_request_ends_as_its_call_would(tmp_path):
                 batches, replies = streams.get(timeout=PATIENCE_S)
 
 
-def test_each_request_has_its_deadline(tmp_path):
-    """The peer says nothing."""
+def test_each_request_has_its_own_deadline(tmp_path):
+    """The peer never replies."""
     with beside_other(tmp_path, PAXOS_CALL_TIMEOUT_MS="100") as (node, streams):
         streams.get(timeout=PATIENCE_S)
         for instance in (1, 2):
@@ -232,8 +232,8 @@ def test_each_request_has_its_deadline(tmp_path):
             assert failed["status"] == "DEADLINE_EXCEEDED"
 
 
-def test_a_request_for_a_full_outbox_fails_at_once():
-    """Those before it go on waiting."""
+def test_request_fails_at_once_if_the_outbox_is_full():
+    """Earlier requests keep waiting."""
 
     async def play():
         stream, ends = Stream(None, SimpleNamespace(call_timeout_ms=600_000), ""), asyncio.Queue()
@@ -247,8 +247,8 @@ def test_a_request_for_a_full_outbox_fails_at_once():
     asyncio.run(play())
 
 
-def test_a_full_outbox_leaves_in_batches_that_any_node_reads():
-    """In order, and without what was withdrawn."""
+def test_outbox_batches_fit_the_lowest_message_limit():
+    """Messages leave in order, except withdrawn ones."""
 
     async def play():
         box, written, count = outbox.Outbox(), asyncio.Queue(), 0
@@ -265,8 +265,8 @@ def test_a_full_outbox_leaves_in_batches_that_any_node_reads():
     asyncio.run(play())
 
 
-def test_a_parcel_waits_for_company_only_on_a_busy_stream(monkeypatch):
-    """The first leaves at once, the second with the third, the fourth when its time is up."""
+def test_non_urgent_message_waits_only_on_a_busy_stream(monkeypatch):
+    """The first leaves at once, the second with the third, and the fourth after its delay."""
     monkeypatch.setattr(outbox, "COMPANY_S", 3600)
     monkeypatch.setattr(outbox, "BUSY_S", 3600)
 
@@ -288,8 +288,8 @@ def test_a_parcel_waits_for_company_only_on_a_busy_stream(monkeypatch):
     asyncio.run(asyncio.wait_for(play(), PATIENCE_S))
 
 
-def test_a_full_queue_holds_a_stream_back_and_lets_it_go_on(tmp_path):
-    """Requests that come batch by batch, faster than the disk, are all answered."""
+def test_full_queue_pauses_and_resumes_a_stream(tmp_path):
+    """Requests that arrive faster than the disk can sync are all answered."""
     with (
         cluster(tmp_path, PAXOS_QUEUE_LIMIT_COUNT="1") as made,
         stream_to(made["n1"].start()) as (send, call),

@@ -1,4 +1,4 @@
-"""The parts of a node by themselves: log, gate, refusals, files, directories."""
+"""Unit tests of a node's log, message filter, rejections, files and state directories."""
 
 import asyncio
 import json
@@ -30,7 +30,7 @@ MEMBERS = (1, 2, 3)
 
 
 def run(work: Awaitable[Result]) -> Result:
-    """Run one coroutine on a loop of its own."""
+    """Run one coroutine on a new event loop."""
 
     async def bounded() -> Result:
         return await asyncio.wait_for(work, 30)
@@ -39,8 +39,8 @@ def run(work: Awaitable[Result]) -> Result:
 
 
 class TestLog:
-    def test_its_bytes_are_those_of_the_schemas_encoder(self, tmp_path: Path) -> None:
-        """Structlog adds and removes nothing: every world writes the same bytes."""
+    def test_written_bytes_match_the_reference_encoder(self, tmp_path: Path) -> None:
+        """structlog must not add or remove anything."""
         log, file = _log(tmp_path)
         log.write({"event": "link_up", "peer": "n2"})
         log.write({"reason": "täglich\n", "event": "node_stopped"})
@@ -49,15 +49,15 @@ class TestLog:
             {**head, "seq": 1, "event": "link_up", "peer": "n2"}
         ) + encode({**head, "seq": 2, "event": "node_stopped", "reason": "täglich\n"})
 
-    def test_a_line_is_on_its_way_when_write_returns(self, tmp_path: Path) -> None:
-        """Nothing is held back in memory that a SIGKILL could take."""
+    def test_write_is_unbuffered(self, tmp_path: Path) -> None:
+        """SIGKILL would lose a buffered event."""
         log, file = _log(tmp_path)
         name = log.write({"event": "link_up", "peer": "n2"})
         assert str(name) == "n1/4/1"
         assert file.read_bytes().endswith(b'"peer":"n2"}\n')
 
-    def test_nothing_comes_behind_the_last_line(self, tmp_path: Path) -> None:
-        """node_stopped and failpoint_hit end an incarnation, once."""
+    def test_no_event_follows_the_final_one(self, tmp_path: Path) -> None:
+        """node_stopped and failpoint_hit end an incarnation exactly once."""
         log, file = _log(tmp_path)
         log.write_last({"event": "node_stopped", "reason": "first"})
         log.write_last({"event": "node_stopped", "reason": "second"})
@@ -65,8 +65,8 @@ class TestLog:
             log.write({"event": "link_up", "peer": "n2"})
         assert len(file.read_bytes().splitlines()) == 1
 
-    def test_a_log_that_cannot_be_written_is_an_error(self) -> None:
-        """The disk of whoever reads it is full."""
+    def test_write_failure_raises_log_broken(self) -> None:
+        """The log's disk is full."""
         descriptor = os.open("/dev/full", os.O_WRONLY)
         try:
             log = Log(1, 1, Output(descriptor))
@@ -97,8 +97,8 @@ asyncio.run(main())
 
 class TestEnding:
     @pytest.mark.skipif(not Path("/dev/full").exists(), reason="only Linux has /dev/full")
-    def test_a_failed_disk_ends_the_process_though_nothing_can_be_told_of_it(self) -> None:
-        """Log and standard error are on the same full disk: the node must not go on."""
+    def test_disk_failure_exits_even_if_it_cannot_be_reported(self) -> None:
+        """The log and standard error are on the same full disk."""
         with Path("/dev/full").open("wb") as full:
             done = subprocess.run(
                 [sys.executable, "-c", ENDING], stdout=full, stderr=full, timeout=120, check=False
@@ -107,16 +107,16 @@ class TestEnding:
 
 
 class TestGate:
-    def test_a_cut_loses_one_direction_only(self) -> None:
-        """A rule from n1 to n2 says nothing about n2 to n1."""
+    def test_cut_drops_one_direction_only(self) -> None:
+        """A rule from n1 to n2 does not affect n2 to n1."""
         gate, lines = _gate(Rule("one way", Action.CUT, source=1, to=2))
         assert not run(gate.admits(_passage(1, 2)))
         assert run(gate.admits(_passage(2, 1)))
         assert [line["event"] for line in lines] == ["gate_changed", "message_dropped"]
         assert (gate.unplugged(1, 2), gate.unplugged(2, 1)) == ("one way", None)
 
-    def test_a_rule_about_some_messages_does_not_unplug_the_link(self) -> None:
-        """The link is up as long as anything gets through."""
+    def test_partial_cut_leaves_the_link_up(self) -> None:
+        """A link is up as long as any message gets through."""
         gate, _ = _gate(
             Rule("kind", Action.CUT, source=1, to=2, kinds=("accept",)),
             Rule("range", Action.CUT, source=1, to=2, first_instance=1, last_instance=5),
@@ -124,14 +124,14 @@ class TestGate:
         )
         assert gate.unplugged(1, 2) is None
 
-    def test_a_range_fits_its_instances_and_no_message_of_none(self) -> None:
-        """A question about everything has instance 0."""
+    def test_instance_range_matches_only_its_instances(self) -> None:
+        """A Status request for all instances has instance 0 and does not match."""
         rule = Rule("range", Action.CUT, first_instance=5, last_instance=6)
         fitting = [number for number in range(9) if rule.fits(_passage(1, 2, instance=number))]
         assert fitting == [5, 6]
 
-    def test_a_percentage_is_drawn_for_each_message(self) -> None:
-        """Of many messages, about so many are lost, and each is told of."""
+    def test_drop_percentage_applies_per_message(self) -> None:
+        """About that share is dropped, and each drop is logged."""
         gate, lines = _gate(Rule("lossy", Action.DROP, percent=30))
 
         async def send_many() -> int:
@@ -141,8 +141,8 @@ class TestGate:
         assert 600 < passed < 800
         assert len(lines) == 1 + 1000 - passed
 
-    def test_held_messages_go_in_the_order_of_their_release(self) -> None:
-        """The order is the orchestrator's, not that of their arrival."""
+    def test_held_messages_continue_in_release_order(self) -> None:
+        """The order of arrival does not matter."""
         gate, lines = _gate(Rule("hold", Action.HOLD))
 
         async def hold_and_release() -> list[int]:
@@ -164,14 +164,14 @@ class TestGate:
         assert run(hold_and_release()) == [3, 1, 2]
         assert [line["event"] for line in lines].count("message_released") == 3
 
-    def test_a_message_that_one_rule_loses_is_not_held_by_another(self) -> None:
-        """All rules are asked; loss is stronger than hold, hold than delay."""
+    def test_drop_takes_precedence_over_hold(self) -> None:
+        """All rules apply: drop before hold, and hold before delay."""
         gate, _ = _gate(Rule("hold", Action.HOLD), Rule("cut", Action.CUT))
         assert not run(gate.admits(_passage(1, 2)))
         assert gate.held() == ()
 
-    def test_a_full_gate_drops(self) -> None:
-        """What it holds is bounded, and it says so."""
+    def test_messages_beyond_the_held_limit_are_dropped(self) -> None:
+        """The drop is logged."""
         gate, lines = _gate(Rule("hold", Action.HOLD), limit=1)
 
         async def send_two() -> bool:
@@ -184,8 +184,8 @@ class TestGate:
         assert run(send_two())
         assert lines[-2]["rule"] == "hold (it holds no more messages)"
 
-    def test_a_duplicate_passes_several_times_and_only_so_many_of_a_hundred(self) -> None:
-        """The share is drawn for each message; a probe, no message of the protocol, is spared."""
+    def test_duplicate_rule_copies_the_given_percentage(self) -> None:
+        """The percentage applies per message. Probes are never duplicated."""
         gate, lines = _gate(Rule("echo", Action.DUPLICATE, percent=30, copies=2))
 
         async def send_many() -> list[int]:
@@ -199,8 +199,8 @@ class TestGate:
         assert run(always.admits(_passage(1, 2, "probe"))) == 1
         assert len(told) == 1
 
-    def test_a_message_that_is_held_passes_as_often_when_it_is_released(self) -> None:
-        """Both rules hold: first it waits, then it passes twice."""
+    def test_held_message_is_duplicated_after_release(self) -> None:
+        """Both rules apply: the message waits, then passes twice."""
         gate, _ = _gate(
             Rule("hold", Action.HOLD), Rule("echo", Action.DUPLICATE, percent=100, copies=1)
         )
@@ -213,8 +213,8 @@ class TestGate:
 
         assert run(hold_and_release()) == 2
 
-    def test_a_message_waits_for_the_next_one_on_its_way_and_follows_it(self) -> None:
-        """The second overtakes the first, the fourth the third; another way is another matter."""
+    def test_reorder_swaps_consecutive_messages_on_a_link(self) -> None:
+        """The second overtakes the first and the fourth the third. Links are independent."""
         gate, lines = _gate(Rule("mix", Action.REORDER, percent=100, delay_most_ms=60_000))
 
         async def send_all() -> list[tuple[int, int]]:
@@ -237,8 +237,8 @@ class TestGate:
         told = [line["behind"] for line in lines if line["event"] == "message_reordered"]
         assert told == ["n1/1/1"] * 3
 
-    def test_a_message_that_none_overtakes_goes_on_when_its_time_is_up(self) -> None:
-        """It was delayed and nothing else, and the line says so; a probe never waits."""
+    def test_reordered_message_continues_after_its_timeout(self) -> None:
+        """The log shows that nothing overtook it. Probes never wait."""
         gate, lines = _gate(Rule("mix", Action.REORDER, percent=100, delay_most_ms=1))
         assert run(gate.admits(_passage(1, 2))) == 1
         assert (lines[-1]["event"], lines[-1]["behind"]) == ("message_reordered", None)
@@ -247,8 +247,8 @@ class TestGate:
 
 
 class TestRefusals:
-    def test_a_flood_costs_one_line_and_then_a_count(self, tmp_path: Path) -> None:
-        """The first of a kind is told at once, the others by number."""
+    def test_repeated_rejections_log_one_event_and_a_count(self, tmp_path: Path) -> None:
+        """The first of a kind is logged at once."""
         log, file = _log(tmp_path)
 
         async def flood() -> None:
@@ -264,8 +264,8 @@ class TestRefusals:
         assert told == [("0 bytes", 1), ("9", 1), ("499 bytes", 499)]
         assert [problems(line) for line in lines] == [[], [], []]
 
-    def test_what_was_counted_is_told_when_the_interval_is_over(self, tmp_path: Path) -> None:
-        """Not only when the next one comes."""
+    def test_count_is_logged_when_the_interval_ends(self, tmp_path: Path) -> None:
+        """It does not wait for another rejection."""
         log, file = _log(tmp_path)
 
         async def two() -> None:
@@ -288,8 +288,8 @@ class TestRefusals:
 
 
 class TestFiles:
-    def test_what_is_written_is_read_back_under_its_new_name(self, tmp_path: Path) -> None:
-        """The five verbs over a real directory; the lock is no file of the state."""
+    def test_written_file_is_readable_after_rename(self, tmp_path: Path) -> None:
+        """Exercises each file operation on a real directory. The lock file is not listed."""
         files = RealFiles(tmp_path)
         files.lock()
         files.write("new", 0, b"hello      ")
@@ -304,8 +304,8 @@ class TestFiles:
         assert files.read("old") == b"Hello, disk"
         files.close()
 
-    def test_a_lock_is_free_again_when_its_process_is_gone(self, tmp_path: Path) -> None:
-        """However it ended: the kernel lets go of it."""
+    def test_lock_is_released_when_its_process_exits(self, tmp_path: Path) -> None:
+        """The kernel releases it however the process ended."""
         command = (
             "import sys, os; from pathlib import Path; from node.state.files import RealFiles; "
             "RealFiles(Path(sys.argv[1])).lock(); print('locked', flush=True); sys.stdin.read()"
@@ -324,8 +324,8 @@ class TestFiles:
         files.lock()
         files.close()
 
-    def test_no_more_files_are_kept_open_than_named(self, tmp_path: Path) -> None:
-        """A long life has many segments."""
+    def test_open_files_stay_within_the_limit(self, tmp_path: Path) -> None:
+        """A long-running node has many segments."""
         files = RealFiles(tmp_path)
         before = len(list(Path("/dev/fd").iterdir()))
         for number in range(50):
@@ -335,8 +335,8 @@ class TestFiles:
 
 
 class TestDirectories:
-    def test_a_new_cluster_is_formatted_once(self, tmp_path: Path) -> None:
-        """The second time does nothing, though a node wrote meanwhile."""
+    def test_second_format_changes_nothing(self, tmp_path: Path) -> None:
+        """This holds even if a node has written in between."""
         assert format_all(tmp_path, "lab", MEMBERS)
         before = {path: path.read_bytes() for path in tmp_path.rglob("segment*")}
         assert len(before) == 3
@@ -345,8 +345,8 @@ class TestDirectories:
         told = read_directory(tmp_path / "n2")
         assert (told["cluster"], told["node"], told["incarnation"]) == ("lab", "n2", 0)
 
-    def test_a_node_that_lost_its_disk_is_named(self, tmp_path: Path) -> None:
-        """A mixture is refused, and the empty one stays empty."""
+    def test_format_fails_and_names_a_lost_disk(self, tmp_path: Path) -> None:
+        """The empty directory stays empty."""
         format_all(tmp_path, "lab", MEMBERS)
         for path in (tmp_path / "n2").iterdir():
             path.unlink()
@@ -354,29 +354,29 @@ class TestDirectories:
             format_all(tmp_path, "lab", MEMBERS)
         assert list((tmp_path / "n2").iterdir()) == []
 
-    def test_directories_of_another_cluster_are_left_alone(self, tmp_path: Path) -> None:
-        """Neither its name nor its members may differ."""
+    def test_format_rejects_directories_of_another_cluster(self, tmp_path: Path) -> None:
+        """Both the name and the members must match."""
         format_all(tmp_path, "lab", MEMBERS)
         with pytest.raises(ForeignDirectory, match="'lab'"):
             format_all(tmp_path, "other", MEMBERS)
         with pytest.raises(ForeignDirectory, match="n1, n2, n3"):
             format_all(tmp_path, "lab", (1, 2))
 
-    def test_only_an_empty_directory_is_formatted(self, tmp_path: Path) -> None:
-        """What is there may be somebody's promises."""
+    def test_format_rejects_a_non_empty_directory(self, tmp_path: Path) -> None:
+        """It may contain promises."""
         format_one(tmp_path, "lab", 1, MEMBERS)
         with pytest.raises(NotEmpty):
             format_one(tmp_path, "lab", 1, MEMBERS)
 
-    def test_a_directory_that_cannot_be_made_is_named(self, tmp_path: Path) -> None:
-        """The sentence says where."""
+    def test_format_error_names_the_directory(self, tmp_path: Path) -> None:
+        """The directory cannot be created."""
         (tmp_path / "file").write_text("")
         with pytest.raises(StorageError, match="file/n1 cannot be created"):
             format_one(tmp_path / "file" / "n1", "lab", 1, MEMBERS)
 
 
-def test_ranges_are_as_few_as_can_be() -> None:
-    """Numbers that follow each other are one range."""
+def test_consecutive_numbers_collapse_into_ranges() -> None:
+    """The result has as few ranges as possible."""
     assert ranges([]) == []
     assert ranges([1, 2, 3, 7, 9, 10]) == [(1, 3), (7, 7), (9, 10)]
 

@@ -1,4 +1,4 @@
-"""Settings: what is read, what is refused, and that docs/reference/settings.md is true."""
+"""Parsing and validation of node settings, and their table in docs/reference/settings.md."""
 
 import re
 
@@ -58,8 +58,8 @@ BAD = [
 ]
 
 
-def test_good_settings_are_read() -> None:
-    """From the environment, with the defaults for all the rest."""
+def test_valid_settings_are_read_from_the_environment() -> None:
+    """Omitted settings take their defaults."""
     config = read_config([], GOOD)
     assert (config.node, config.members, config.cluster) == (2, (1, 2, 3), "lab")
     assert [str(address) for address in config.listen] == ["10.0.0.2:7000", "10.1.0.2:7000"]
@@ -70,8 +70,8 @@ def test_good_settings_are_read() -> None:
     assert config.core() == Settings()
 
 
-def test_a_flag_wins_over_the_environment() -> None:
-    """What is typed is meant."""
+def test_flag_overrides_the_environment() -> None:
+    """Other variables still apply."""
     environment = {**GOOD, "PAXOS_PATIENCE_MS": "100", "PAXOS_NUMBER_SCHEME": "ranges"}
     config = read_config(["--patience-ms", "200"], environment)
     assert config.core().patience_ms == 200
@@ -79,10 +79,10 @@ def test_a_flag_wins_over_the_environment() -> None:
 
 
 @pytest.mark.parametrize(("changed", "flags", "sentence"), BAD)
-def test_a_bad_setting_is_refused_by_name(
+def test_invalid_setting_is_rejected_by_name(
     changed: dict[str, str], flags: list[str], sentence: str
 ) -> None:
-    """One sentence says which setting, what it must be and what it is."""
+    """One line gives the setting, the allowed values and the actual value."""
     with pytest.raises(BadConfiguration) as caught:
         read_config(flags, {**GOOD, **changed})
     assert str(caught.value).startswith(sentence)
@@ -90,8 +90,8 @@ def test_a_bad_setting_is_refused_by_name(
 
 
 @pytest.mark.parametrize("missing", sorted(set(GOOD) - {"PAXOS_PEERS"}))
-def test_a_missing_setting_is_named(missing: str) -> None:
-    """Variable and flag, and what it is for."""
+def test_missing_setting_is_named(missing: str) -> None:
+    """The error gives the variable, the flag and the description."""
     environment = {name: value for name, value in GOOD.items() if name != missing}
     with pytest.raises(BadConfiguration, match=f"^{missing} \\(or --[a-z-]+\\) is required: "):
         read_config([], environment)
@@ -114,10 +114,10 @@ def test_a_missing_setting_is_named(missing: str) -> None:
         ),
     ],
 )
-def test_a_bad_command_ends_with_2_and_one_sentence(
+def test_usage_error_exits_2_with_one_line(
     arguments: list[str], sentence: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """On standard error; standard output is the log's."""
+    """It goes to standard error, because standard output carries the log."""
     assert main(arguments) == 2
     printed, complaint = capsys.readouterr()
     assert printed == ""
@@ -125,23 +125,23 @@ def test_a_bad_command_ends_with_2_and_one_sentence(
     assert complaint.count("\n") == 1
 
 
-def test_the_process_ends_with_the_code_of_its_command() -> None:
-    """And what it complains of goes the same way."""
+def test_process_reports_the_exit_code_and_error() -> None:
+    """The same as above, in a real process."""
     done = run_node("sing", check=False)
     assert (done.returncode, done.stdout) == (2, "")
     assert done.stderr.startswith("error: unknown command 'sing'")
 
 
-def test_help_names_every_setting() -> None:
-    """With its variable and its default."""
+def test_help_lists_every_setting() -> None:
+    """Each has its flag and its variable."""
     shown = re.sub(r"\s+", " ", run_node("serve", "--help").stdout)
     for doc in setting_docs():
         assert f"{doc.flag} …" in shown
         assert doc.variable in shown
 
 
-def test_the_documented_settings_are_the_settings() -> None:
-    """docs/reference/settings.md holds the table that the code gives."""
+def test_documented_settings_match_the_code() -> None:
+    """docs/reference/settings.md contains the generated table."""
     rows = [
         f"| `{doc.flag}` | `{doc.variable}` | {doc.unit} | {doc.default} | {doc.about} |"
         for doc in setting_docs()
@@ -150,8 +150,8 @@ def test_the_documented_settings_are_the_settings() -> None:
     assert [line for line in text.splitlines() if line.startswith("| `--")] == rows
 
 
-def test_what_is_told_of_the_settings_names_no_place() -> None:
-    """A log may be shown to anyone: addresses and paths stay out of node_started."""
+def test_logged_settings_omit_addresses_and_paths() -> None:
+    """A log may be shared, so node_started must not contain them."""
     shown = Config(
         node=1,
         members=(1,),
@@ -165,8 +165,8 @@ def test_what_is_told_of_the_settings_names_no_place() -> None:
     assert not {"node", "listen", "peers", "state_dir"} & shown.keys()
 
 
-def test_the_documented_exit_codes_are_the_exit_codes() -> None:
-    """docs/reference/settings.md lists each of node.ending."""
+def test_documented_exit_codes_match_the_code() -> None:
+    """docs/reference/settings.md lists each code of node/runtime/shutdown.py."""
     source = (ROOT / "node" / "runtime" / "shutdown.py").read_text(encoding="utf-8")
     codes = re.findall(r"^EXIT_[A-Z_]+: Final = ([0-9]+)", source, flags=re.MULTILINE)
     text = (ROOT / "docs/reference/settings.md").read_text(encoding="utf-8")

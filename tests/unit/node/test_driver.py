@@ -1,4 +1,4 @@
-"""The driver alone: a core, a disk that waits to be told, and a transport that takes notes."""
+"""The driver with a real core, a disk that the test controls and a recording transport."""
 
 import asyncio
 import os
@@ -45,7 +45,7 @@ SETTINGS = Settings(own_ballots=False)
 
 
 class SlowDisk:
-    """A disk whose syncs return when the test says so."""
+    """A disk whose syncs block until the test releases them."""
 
     def __init__(self) -> None:
         self.records: list[Record] = []
@@ -59,7 +59,7 @@ class SlowDisk:
         return [0] * len(records)
 
     async def append_durably(self, records: Sequence[Record]) -> list[int]:
-        """Return when the test lets it."""
+        """Block until the test releases the sync."""
         self.records += records
         self.asked.set()
         await self._may_return.get()
@@ -72,31 +72,31 @@ class SlowDisk:
         self.asked.clear()
 
     def let_sync_return(self) -> None:
-        """Let one sync return, the present or the next."""
+        """Release the current or the next sync."""
         self._may_return.put_nowait(None)
 
 
 class Notes:
-    """A transport that delivers nothing."""
+    """A transport that records messages and delivers none."""
 
     def __init__(self) -> None:
         self.sent: list[tuple[NodeId, Message]] = []
 
     def send(self, to: NodeId, message: Message, _line: LineName) -> asyncio.Future[None]:
-        """Note what was sent."""
+        """Record the message."""
         self.sent.append((to, message))
         return asyncio.get_running_loop().create_future()
 
     async def settled(self) -> None:
-        """Nothing is lost that nobody delivers."""
+        """Return at once."""
 
     def reachable(self) -> tuple[NodeId, ...]:
-        """Everybody."""
+        """Return all peers."""
         return (2, 3)
 
 
 class Bench:
-    """A driver of n1 in a cluster of three, with all that it touches."""
+    """The driver of n1 in a three-node cluster, with its fake dependencies."""
 
     def __init__(self, folder: Path, roles: Roles = ROLES, settings: Settings = SETTINGS) -> None:
         self._file = folder / "log.jsonl"
@@ -119,19 +119,19 @@ class Bench:
         )
 
     def lines(self) -> list[Line]:
-        """All lines written so far."""
+        """All events logged so far."""
         return [decode(data) for data in self._file.read_bytes().splitlines()]
 
     def events(self) -> list[str]:
-        """Their events."""
+        """The types of the logged events."""
         return [line["event"] for line in self.lines()]
 
     def ask(self, message: Message, source: NodeId = GUEST) -> asyncio.Task[Reply]:
-        """Ask as an RPC handler does."""
+        """Submit a request as an RPC handler does."""
         return asyncio.create_task(self.driver.ask(source, message, None))
 
     async def settle(self) -> None:
-        """Let everything run that can run without the disk."""
+        """Run everything that does not need the disk."""
         for _ in range(20):
             await asyncio.sleep(0)
 
@@ -142,7 +142,7 @@ def drive(
     roles: Roles = ROLES,
     settings: Settings = SETTINGS,
 ) -> Bench:
-    """Run a driver while ``play`` lasts; what was left behind."""
+    """Run a driver until ``play`` returns, and return its final state."""
 
     async def run() -> Bench:
         bench = Bench(folder, roles, settings)
@@ -162,12 +162,12 @@ def drive(
 
 
 def prepare(round_: int, instance: int = 1) -> Prepare:
-    """A guest's phase 1 request."""
+    """Return a guest's Prepare."""
     return Prepare(instance, Ballot(round_, GUEST))
 
 
-def test_a_promise_leaves_after_its_sync(tmp_path: Path) -> None:
-    """§2.5: the input is told first, then it is durable, then the reply goes."""
+def test_promise_is_sent_after_its_sync(tmp_path: Path) -> None:
+    """§2.5: the input is logged, then the promise is synced, then the reply leaves."""
 
     async def play(bench: Bench) -> None:
         asked = bench.ask(prepare(3))
@@ -187,8 +187,8 @@ def test_a_promise_leaves_after_its_sync(tmp_path: Path) -> None:
     drive(tmp_path, play)
 
 
-def test_a_repeated_prepare_waits_for_the_sync_of_the_first(tmp_path: Path) -> None:
-    """Its bare Send would publish a promise whose sync is still running."""
+def test_repeated_prepare_waits_for_the_first_sync(tmp_path: Path) -> None:
+    """Its reply would publish a promise whose sync is still running."""
 
     async def play(bench: Bench) -> None:
         first = bench.ask(prepare(3))
@@ -203,8 +203,8 @@ def test_a_repeated_prepare_waits_for_the_sync_of_the_first(tmp_path: Path) -> N
     drive(tmp_path, play)
 
 
-def test_a_batch_takes_one_input_of_each_instance(tmp_path: Path) -> None:
-    """A Promise made before an Accept of the same batch would leave after it is on disk (R2)."""
+def test_batch_takes_one_input_per_instance(tmp_path: Path) -> None:
+    """Otherwise a Promise could omit a proposal that is already on disk (R2)."""
 
     async def play(bench: Bench) -> None:
         busy = bench.ask(prepare(1, instance=9))
@@ -229,8 +229,8 @@ def test_a_batch_takes_one_input_of_each_instance(tmp_path: Path) -> None:
     drive(tmp_path, play)
 
 
-def test_a_refusal_waits_for_the_sync_of_its_batch(tmp_path: Path) -> None:
-    """It speaks of what another input of the batch may have made."""
+def test_nack_waits_for_the_sync_of_its_batch(tmp_path: Path) -> None:
+    """It may reveal state that another input of the batch created."""
 
     async def play(bench: Bench) -> None:
         bench.driver.recover({1: Stored(promised=Ballot(9, GUEST))})
@@ -252,8 +252,8 @@ def test_a_refusal_waits_for_the_sync_of_its_batch(tmp_path: Path) -> None:
     drive(tmp_path, play)
 
 
-def test_a_client_that_goes_takes_no_step_with_it(tmp_path: Path) -> None:
-    """Its handler is cancelled in mid-sync; the promise is adopted, durable and told."""
+def test_cancelled_handler_does_not_cancel_its_step(tmp_path: Path) -> None:
+    """Cancelled during the sync, the promise is still adopted, synced and logged."""
 
     async def play(bench: Bench) -> None:
         asked = bench.ask(prepare(3))
@@ -270,8 +270,8 @@ def test_a_client_that_goes_takes_no_step_with_it(tmp_path: Path) -> None:
     drive(tmp_path, play)
 
 
-def test_an_early_reply_of_a_broken_variant_is_out_before_the_write(tmp_path: Path) -> None:
-    """Otherwise the program would quietly mend the variant."""
+def test_early_reply_of_a_broken_variant_leaves_before_the_write(tmp_path: Path) -> None:
+    """Otherwise the driver would hide the variant's bug."""
 
     async def play(bench: Bench) -> None:
         left: asyncio.Future[None] = asyncio.get_running_loop().create_future()
@@ -294,8 +294,8 @@ def test_an_early_reply_of_a_broken_variant_is_out_before_the_write(tmp_path: Pa
     drive(tmp_path, play, roles=load("reply-before-write").roles)
 
 
-def test_a_timer_that_was_cancelled_after_it_fired_is_not_fed(tmp_path: Path) -> None:
-    """It waits in the queue behind the message that makes it moot."""
+def test_timer_cancelled_after_expiry_is_ignored(tmp_path: Path) -> None:
+    """The timeout is queued behind the message that cancels it."""
 
     async def play(bench: Bench) -> None:
         asked = bench.ask(prepare(3))
@@ -314,8 +314,8 @@ def test_a_timer_that_was_cancelled_after_it_fired_is_not_fed(tmp_path: Path) ->
     drive(tmp_path, play)
 
 
-def test_what_is_learned_is_written_without_waiting_for_a_sync(tmp_path: Path) -> None:
-    """Losing it costs only asking again; its line comes before its write."""
+def test_learned_value_is_written_without_a_sync(tmp_path: Path) -> None:
+    """A lost value can be learned again. Its event is logged before the write."""
 
     async def play(bench: Bench) -> None:
         asked = bench.ask(Learn(1, Ballot(3, GUEST), "apple", (2, 3)), source=2)
@@ -326,8 +326,8 @@ def test_what_is_learned_is_written_without_waiting_for_a_sync(tmp_path: Path) -
     drive(tmp_path, play)
 
 
-def test_a_question_alone_takes_no_memory(tmp_path: Path) -> None:
-    """A refused or ignored input leaves no instance behind."""
+def test_input_that_changes_nothing_creates_no_instance(tmp_path: Path) -> None:
+    """A rejected or ignored input uses no memory."""
 
     async def play(bench: Bench) -> None:
         stray = Promise(1, Ballot(1, 1), None)
@@ -340,8 +340,8 @@ def test_a_question_alone_takes_no_memory(tmp_path: Path) -> None:
     assert bench.driver.instances == {}
 
 
-def test_a_stopping_driver_finishes_its_batch_and_refuses_the_rest(tmp_path: Path) -> None:
-    """Who waits is told so: the promise in hand is kept, the others were never made."""
+def test_stop_finishes_the_batch_and_rejects_queued_requests(tmp_path: Path) -> None:
+    """The promise in progress is kept, and the other callers are notified."""
 
     async def play(bench: Bench) -> None:
         in_hand = bench.ask(prepare(3))
@@ -361,8 +361,8 @@ def test_a_stopping_driver_finishes_its_batch_and_refuses_the_rest(tmp_path: Pat
     assert bench.driver.instances[1].acceptor.promised == Ballot(3, GUEST)
 
 
-def test_a_client_is_answered_with_the_outcome(tmp_path: Path) -> None:
-    """A learned instance answers at once, with another's value."""
+def test_client_receives_the_outcome(tmp_path: Path) -> None:
+    """A learned instance replies at once with the chosen value."""
 
     async def play(bench: Bench) -> None:
         await bench.ask(Learn(1, Ballot(3, GUEST), "apple", (2, 3)), source=2)
@@ -375,7 +375,7 @@ def test_a_client_is_answered_with_the_outcome(tmp_path: Path) -> None:
     drive(tmp_path, play)
 
 
-def test_settings_of_a_range_reach_instances_old_and_new(tmp_path: Path) -> None:
+def test_range_settings_apply_to_existing_and_new_instances(tmp_path: Path) -> None:
     """The last change wins where ranges overlap."""
 
     async def play(bench: Bench) -> None:
@@ -389,8 +389,8 @@ def test_settings_of_a_range_reach_instances_old_and_new(tmp_path: Path) -> None
     drive(tmp_path, play)
 
 
-def test_a_full_queue_says_so(tmp_path: Path) -> None:
-    """Requests are refused then; timers and replies always find room."""
+def test_driver_reports_a_full_queue(tmp_path: Path) -> None:
+    """Requests are then rejected, but timers and replies are always queued."""
 
     async def play(bench: Bench) -> None:
         for _ in range(4):
@@ -403,8 +403,8 @@ def test_a_full_queue_says_so(tmp_path: Path) -> None:
     drive(tmp_path, play)
 
 
-def test_an_error_of_the_disk_ends_the_driver(tmp_path: Path) -> None:
-    """It is never tried again; the task's root ends the process."""
+def test_disk_error_stops_the_driver(tmp_path: Path) -> None:
+    """The write is not retried, and the task supervisor exits the process."""
 
     class Broken(SlowDisk):
         async def append_durably(self, records: Sequence[Record]) -> list[int]:
@@ -423,8 +423,8 @@ def test_an_error_of_the_disk_ends_the_driver(tmp_path: Path) -> None:
     asyncio.run(run())
 
 
-def test_a_crowd_that_comes_one_by_one_shares_syncs(tmp_path, monkeypatch):
-    """So grpc.aio lets calls in. And one that never ends holds nobody up for ever."""
+def test_clients_arriving_one_at_a_time_share_syncs(tmp_path, monkeypatch):
+    """grpc.aio admits calls that way. Endless arrivals must not block a batch forever."""
     monkeypatch.setattr("node.runtime.driver.DOOR_S", 0)
     sizes = []
 
@@ -445,8 +445,8 @@ def test_a_crowd_that_comes_one_by_one_shares_syncs(tmp_path, monkeypatch):
     drive(tmp_path, play, settings=replace(SETTINGS, patience_ms=60_000, learn_interval_ms=60_000))
 
 
-def test_a_node_is_calm_while_few_instances_are_unsettled(tmp_path):
-    """However many it has learned."""
+def test_is_calm_while_few_instances_are_unsettled(tmp_path):
+    """The number of learned instances does not matter."""
 
     async def play(bench):
         for instance in range(1, CALM_COUNT + 2):

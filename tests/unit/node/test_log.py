@@ -1,4 +1,4 @@
-"""Gathered lines are the reference's bytes, in order, in one write."""
+"""Buffered log events match the reference encoder and are written in order, in one write."""
 
 import pytest
 from hypothesis import example, given
@@ -16,14 +16,14 @@ PLAIN = st.recursive(
 
 
 class Writes(list):
-    """An output that keeps each write."""
+    """An output that records each write."""
 
     write = list.append
 
 
 @st.composite
 def lines(draw):
-    """A line of any event, its fields in any order."""
+    """Generate an event of any type, with its fields in any order."""
     event = draw(st.sampled_from(sorted(CATALOGUE["events"])))
     fields = draw(st.permutations(list(CATALOGUE["events"][event]["fields"].items())))
     return {
@@ -36,8 +36,8 @@ def lines(draw):
 @given(lines())
 @example(READY | {"instance_count": 2**64})
 @example({"event": "node_stopped", "reason": "".join(map(chr, range(0x2030))) + "😀"})
-def test_a_gathered_line_has_the_bytes_of_the_reference(line):
-    """Whatever a field holds: wide integers, control characters, floats in free fields."""
+def test_buffered_event_matches_the_reference_encoder(line):
+    """Includes large integers, control characters and floats."""
     log = Log(2, 3, writes := Writes(), now_ns=lambda: 7)
     log.gather(line)
     assert str(log.last) == "n2/3/1"
@@ -46,8 +46,8 @@ def test_a_gathered_line_has_the_bytes_of_the_reference(line):
     assert writes == [encode(line | head)]
 
 
-def test_gathered_lines_leave_together_and_ahead_of_a_written_one():
-    """The order of lines is that of their numbers, whichever way they take."""
+def test_buffered_events_are_flushed_before_an_immediate_write():
+    """Events appear in sequence order, whichever write path they take."""
     log = Log(1, 1, writes := Writes())
     log.gather(READY)
     log.gather(READY)
@@ -60,7 +60,7 @@ def test_gathered_lines_leave_together_and_ahead_of_a_written_one():
 @pytest.mark.parametrize(
     "line", [{"event": "none"}, READY | {"more": 1}, {"event": "node_stopped", "reason": "\ud800"}]
 )
-def test_what_the_reference_refuses_is_not_gathered(line):
-    """An unknown event or field, or half a character."""
+def test_invalid_event_is_not_buffered(line):
+    """An unknown type or field, or a lone surrogate."""
     with pytest.raises(LogFormatError):
         Log(1, 1, Writes()).gather(line)

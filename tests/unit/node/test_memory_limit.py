@@ -1,4 +1,4 @@
-"""The limit in bytes that lets the next start fit."""
+"""Memory use at start-up, on which the memory limit relies."""
 
 import pytest
 
@@ -8,8 +8,8 @@ from tests.support.core.disks import disk_with, record
 
 
 @pytest.mark.parametrize("order", [1, -1])
-def test_a_start_holds_each_value_once(order):
-    """Whether it was accepted first, or learned."""
+def test_start_loads_each_value_once(order):
+    """It does not matter whether the value was first accepted or learned."""
     accepted = record(1, 500)
     learned = LearnedRecord(1, accepted.promised, accepted.accepted.value, (1, 2, 3))
     stored = read_storage(disk_with(*[accepted, learned][::order])).instances[1]

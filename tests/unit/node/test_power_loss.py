@@ -1,4 +1,4 @@
-"""What a power loss takes from a real directory: the same as from the virtual one."""
+"""A simulated power loss has the same effect on a real directory as on the virtual disk."""
 
 import contextlib
 import errno
@@ -32,7 +32,7 @@ steps = st.lists(
 
 
 def play(files: Any, step: tuple[Any, ...], fail: Callable[[], None]) -> None:
-    """One verb; what cannot be done raises OSError in both worlds."""
+    """Apply one file operation. An impossible one raises OSError on both disks."""
     verb, *given_ = step
     if verb == "failing sync":
         if given_[0] not in files.names():
@@ -49,12 +49,12 @@ def play(files: Any, step: tuple[Any, ...], fail: Callable[[], None]) -> None:
 
 @settings(max_examples=300, deadline=None)
 @given(steps=steps, before=st.dictionaries(names, data))
-def test_it_takes_what_the_virtual_disk_loses(
+def test_power_loss_matches_the_virtual_disk(
     tmp_path_factory: pytest.TempPathFactory,
     steps: list[tuple[Any, ...]],
     before: dict[str, bytes],
 ) -> None:
-    """A law over all verbs: one model of a disk serves the simulator and the nodes."""
+    """A property over all operation sequences: simulator and nodes share one disk model."""
     folder = tmp_path_factory.mktemp("disk")
     for name, content in before.items():
         (folder / name).write_bytes(content)
@@ -69,8 +69,8 @@ def test_it_takes_what_the_virtual_disk_loses(
     assert left == {name: virtual.read(name) for name in virtual.names()}
 
 
-def test_it_says_first_what_it_will_take(tmp_path: Path) -> None:
-    """The line is written ahead: bytes of content, and changes of the directory."""
+def test_loss_is_reported_before_it_is_applied(tmp_path: Path) -> None:
+    """The report counts written bytes and directory changes."""
     files = RealFiles(tmp_path)
     files.write("kept", 0, b"hello")
     files.sync("kept")
@@ -84,8 +84,8 @@ def test_it_says_first_what_it_will_take(tmp_path: Path) -> None:
     files.close()
 
 
-def test_what_another_process_has_written_stays(tmp_path: Path) -> None:
-    """After a kill the bytes are in the page cache; the next process did not write them."""
+def test_writes_of_an_earlier_process_survive(tmp_path: Path) -> None:
+    """After a kill they are in the page cache, and this process did not write them."""
     killed = RealFiles(tmp_path)
     killed.write("file", 0, b"unsynced")
     killed.close()
@@ -96,8 +96,8 @@ def test_what_another_process_has_written_stays(tmp_path: Path) -> None:
     files.close()
 
 
-def test_records_that_were_synced_are_there_and_others_are_not(tmp_path: Path) -> None:
-    """Under the real storage code, which begins with renames at every start."""
+def test_only_synced_records_survive(tmp_path: Path) -> None:
+    """Uses the real storage code, which renames files at every start."""
     files = RealFiles(tmp_path)
     files.lock()
     format_directory(files, "lab", 1, (1, 2, 3))
@@ -112,8 +112,8 @@ def test_records_that_were_synced_are_there_and_others_are_not(tmp_path: Path) -
     assert {path.name for path in tmp_path.iterdir()} == {LOCK, "segment-000001.jsonl"}
 
 
-def test_a_torn_write_leaves_its_first_byte(tmp_path: Path) -> None:
-    """All else that was written since the last sync is gone; a file that is gone has none."""
+def test_torn_write_keeps_its_first_byte(tmp_path: Path) -> None:
+    """All other unsynced data is lost, including that byte if its file is gone."""
     for folder in ("there", "gone"):
         (tmp_path / folder).mkdir()
     files = RealFiles(tmp_path / "there")
@@ -134,8 +134,8 @@ def test_a_torn_write_leaves_its_first_byte(tmp_path: Path) -> None:
         one.close()
 
 
-def test_a_sync_that_fails_is_final_and_its_bytes_are_lost(tmp_path: Path) -> None:
-    """The file still shows them, and a power loss takes them: nothing was durable."""
+def test_failed_sync_loses_its_data_permanently(tmp_path: Path) -> None:
+    """The file still shows the data, but a power loss removes it."""
     files = RealFiles(tmp_path)
     format_directory(files, "lab", 1, (1, 2, 3))
     storage, _ = open_storage(files, "lab", 1, (1, 2, 3))

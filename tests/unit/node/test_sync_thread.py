@@ -1,4 +1,4 @@
-"""Where a node waits for its disk: on the loop, or on a thread."""
+"""Whether a node syncs on the event loop or on the disk thread."""
 
 import asyncio
 import threading
@@ -13,19 +13,19 @@ from paxos.storage.virtual import Verb, VirtualFiles
 
 
 class Watched(VirtualFiles):
-    """A disk with a clock that only its syncs move."""
+    """A disk with a clock that only its syncs advance."""
 
     now_s = sync_s = 0.0
     is_calm = True
 
     def sync(self, name):
-        """Note the thread."""
+        """Record the calling thread."""
         self.on_loop = threading.current_thread() is threading.main_thread()
         self.now_s += self.sync_s
         super().sync(name)
 
     def persist(self, count=1, round_=1):
-        """For each of some records, whether it was synced on the loop."""
+        """Persist records, and return for each whether it was synced on the event loop."""
         record = RoundRecord(1, round_)
         return [
             asyncio.run(self.disk.append_durably([record])) and self.on_loop for _ in range(count)
@@ -34,7 +34,7 @@ class Watched(VirtualFiles):
 
 @pytest.fixture
 def quick(monkeypatch):
-    """A disk that has just shown to be quick, on the thread."""
+    """A disk that has just qualified as fast on the disk thread."""
     files = Watched()
     monkeypatch.setattr("node.state.io_thread.time", SimpleNamespace(monotonic=lambda: files.now_s))
     KEEPING.format(files, "c", 1, (1,))
@@ -44,21 +44,21 @@ def quick(monkeypatch):
     files.disk.close()
 
 
-def test_a_calm_node_syncs_a_quick_disk_on_the_loop(quick):
-    """And that is as durable."""
+def test_idle_node_syncs_a_fast_disk_on_the_loop(quick):
+    """The records are just as durable."""
     assert quick.persist(round_=7) == [True]
     quick.power_loss()
     assert read_storage(quick).instances[1].round == 7
 
 
-def test_a_busy_node_keeps_its_loop_free(quick):
-    """It has the next batch to gather."""
+def test_busy_node_syncs_on_the_thread(quick):
+    """The event loop must stay free to collect the next batch."""
     quick.is_calm = False
     assert quick.persist() == [False]
 
 
-def test_a_slow_disk_holds_the_loop_once(quick):
-    """Then it must show anew that it is quick, and by syncs."""
+def test_slow_sync_blocks_the_loop_only_once(quick):
+    """The disk must then qualify as fast again, and only syncs count."""
     quick.sync_s = 2 * QUICK_S
     assert quick.persist(3) == [True, False, False]
     quick.sync_s = 0
@@ -66,8 +66,8 @@ def test_a_slow_disk_holds_the_loop_once(quick):
     assert quick.persist(QUICK_COUNT + 1) == [False] * QUICK_COUNT + [True]
 
 
-def test_a_failed_sync_is_final_on_the_loop_too(quick):
-    """It is not tried again, there or on the thread."""
+def test_failed_sync_on_the_loop_is_not_retried(quick):
+    """It is retried neither on the loop nor on the thread."""
     quick.fail(Verb.SYNC)
     for quick.is_calm in (True, False):
         with pytest.raises(StorageFailed):
