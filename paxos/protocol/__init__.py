@@ -1,38 +1,45 @@
-"""Single-decree Paxos: a function from (state, input) to (state, ordered effects).
+"""Single-decree Paxos as a pure function: (state, input) -> (state, ordered effects).
 
-The rules that everything in this package obeys:
+Section numbers (§) refer to Lamport's "Paxos Made Simple". A *ballot* is the
+paper's proposal number. An *instance* is one independent consensus decision.
+Start with ``acceptor``, then read ``proposer`` and ``learner``.
 
-1. No I/O, clock, randomness, logging, ``async`` or threads. An import
-   contract breaks the build otherwise.
-2. States and messages are frozen, slotted dataclasses: hashable (visited
-   sets), comparable (tests), printable (golden files).
+Why it is safe. A value is *chosen* when a majority of acceptors has accepted it
+at one ballot. A proposer sends Accept at ballot b only after a majority has
+promised to reject every ballot below b and has reported what it accepted. That
+majority shares an acceptor with any majority that could choose a value below b.
+If the shared acceptor accepted first, its Promise reports that proposal or a
+later one; the proposer takes the highest reported proposal, which by induction
+carries the chosen value. If it promised first, it rejects the lower ballot.
+So once a value is chosen, every higher ballot proposes the same value.
+
+Every module in this package follows these rules:
+
+1. No I/O, clock, randomness, logging, ``async`` or threads. An import contract
+   enforces this.
+2. States and messages are frozen, slotted dataclasses, so the model checker can
+   hash them and tests can compare and print them.
 3. Handlers are named ``on_<message>`` or ``on_<timer>``, return
    ``(state, effects)``, and never raise because of what a peer sent.
-4. Effects happen in list order. ``Persist`` precedes every ``Send`` that
-   relies on it ("Paxos Made Simple" §2.5). A crash may cut the list anywhere:
-   that alone gives every world its crash points.
-5. Ignoring an input is a branch with a reason (``Ignore``), never a
-   fall-through.
-6. No unsorted set or dict reaches an effect, nothing is ordered by
-   ``hash()``, no float is used: two runs print the same bytes on every Python.
+4. Effects run in list order, and a ``Persist`` precedes every ``Send`` that
+   relies on it (§2.5). A crash can stop the list at any position, which defines
+   the crash points for the node, the simulator and the model checker alike.
+5. A handler that ignores an input returns ``Ignore`` with the reason.
+6. Effects never depend on set or dict order, on ``hash()`` or on floats, so two
+   runs print the same bytes on every Python version.
 
-Everything else is a driver that carries effects out: the node over gRPC
-(``node/runtime/driver.py``), the simulator in virtual time (``paxos/simulator/``).
+A *driver* feeds the inputs and executes the effects: ``node/runtime/driver.py``
+over gRPC, and ``paxos/simulator/`` in virtual time.
 
-Why it works, in short. A value is *chosen* when a majority of acceptors has
-accepted it at one ballot. A proposer may only push a value at ballot b after a
-majority has promised to refuse everything below b, and has told it what it
-accepted before. Any majority that might ever choose something below b shares
-an acceptor with that majority, and that acceptor either told (then the
-proposer pushes the highest value told, which by induction is the chosen one)
-or will refuse (then nothing else is chosen below b). So whatever is chosen
-stays the only value that anyone can push.
+Modules:
 
-``ballot`` numbers · ``quorum`` arithmetic · ``messages`` on the wire ·
-``kinds`` the same as a table: names, fields, what answers what ·
-``effects`` and inputs · ``acceptor``, ``proposer``, ``learner`` the roles ·
-``instance`` one node's three roles together · ``config`` settings ·
-``voteless`` what plays them once a disk was lost · ``copying`` a cheaper ``replace``.
+- ``acceptor``, ``proposer``, ``learner``: the three roles.
+- ``instance``: one node's three roles for one instance; the driver's entry point.
+- ``messages``, ``kinds``: the messages, and a table of their names and fields.
+- ``effects``: inputs, effects, timers and disk records.
+- ``ballot``, ``quorum``, ``config``: proposal numbers, majorities and settings.
+- ``voteless``: the roles of a non-voting node, which once lost its disk.
+- ``copying``: a faster ``dataclasses.replace``.
 """
 
 from paxos.protocol.acceptor import Acceptor

@@ -1,7 +1,7 @@
-"""The acceptor: two numbers and a value, and two questions that it answers.
+"""The acceptor: phases 1(b) and 2(b) of "Paxos Made Simple" §2.2.
 
-All of Paxos's safety rests here. An acceptor keeps its promise, tells the
-truth about what it accepted, and does both across crashes.
+Safety depends on two duties, which an acceptor must also fulfil after a crash:
+it keeps its promise, and it reports the last proposal that it accepted.
 """
 
 from dataclasses import dataclass
@@ -14,13 +14,14 @@ from paxos.protocol.messages import Accept, Accepted, Nack, Prepare, Promise
 
 @dataclass(frozen=True, slots=True)
 class Acceptor:
-    """What one acceptor remembers of one instance.
+    """The state of one acceptor in one instance. All of it is stored on disk.
 
     Attributes:
-        instance: which run of Paxos this is.
-        promised: it answers nothing below this (``maxBal`` of ``Paxos.tla``).
-        accepted: the highest-numbered proposal that it has accepted
-            (``maxVBal`` and ``maxVal``), if any.
+        instance: the number of the instance.
+        promised: the highest ballot promised; lower ballots are rejected
+            (``maxBal`` in ``Paxos.tla``).
+        accepted: the highest-numbered proposal accepted, if any
+            (``maxVBal`` and ``maxVal``).
     """
 
     instance: int
@@ -28,23 +29,22 @@ class Acceptor:
     accepted: Proposal | None = None
 
     def on_prepare(self, source: NodeId, message: Prepare) -> tuple["Acceptor", list[Effect]]:
-        """Promise to ignore every ballot below ``message.ballot``.
+        """Handle Prepare: promise to reject every ballot below ``message.ballot``.
 
         Phase 1(b) of "Paxos Made Simple" §2.2. The promise is persisted before
         the reply is sent (§2.5): an acceptor that forgets a promise can let two
         values be chosen.
 
-        A ballot equal to the one promised is answered again, so that a lost
-        reply may be asked for twice; nothing changes, so nothing is written.
-        Once it has accepted at this ballot it answers with that pair: the
-        proposer is past phase 1 and ignores it. (The paper has it
-        "ignore a prepare request for a proposal it has already accepted",
-        which only spares a message.)
+        A repeated Prepare for the promised ballot gets a Promise again, in case
+        the first was lost. The state does not change, so nothing is written. If
+        this ballot's proposal is already accepted, the Promise reports it, and
+        the proposer, which is past phase 1, ignores the reply. (The paper lets
+        the acceptor "ignore a prepare request for a proposal it has already
+        accepted", which only saves a message.)
 
         Returns:
-            The next state, then the effects in the order they must happen:
-            ``Persist`` (only when the state changed), then one ``Send`` of a
-            ``Promise`` or a ``Nack``.
+            The next state and the effects: ``Persist`` if the state changed,
+            then one ``Send`` of a ``Promise`` or a ``Nack``.
         """
         if message.ballot < self.promised:
             return self, [self._nack(source, message.ballot)]
@@ -60,26 +60,25 @@ class Acceptor:
         return promised, [promised._persist(), reply]
 
     def on_accept(self, source: NodeId, message: Accept) -> tuple["Acceptor", list[Effect]]:
-        """Accept the proposal unless a higher ballot has been promised.
+        """Handle Accept: accept the proposal unless a higher ballot was promised.
 
         Phase 2(b) of §2.2: "it accepts the proposal unless it has already
-        responded to a prepare request having a number greater than n". What
-        is accepted is persisted before the reply is sent (§2.5).
+        responded to a prepare request having a number greater than n". The
+        proposal is persisted before the reply is sent (§2.5).
 
-        It does not look whether it accepted another value at this ballot: the
-        paper's acceptor doesn't either, for a ballot carries one value because
-        its proposer sees to that (rule R3), and a defence here would only hide
-        a proposer that doesn't.
+        Like the paper's acceptor, this one does not check whether it accepted
+        another value at the same ballot. Sending one value per ballot is the
+        proposer's duty (rule R3), and a check here would hide a faulty proposer.
 
         Returns:
-            The next state, then ``Persist`` (only when the state changed) and
-            one ``Send`` of an ``Accepted`` or a ``Nack``.
+            The next state and the effects: ``Persist`` if the state changed,
+            then one ``Send`` of an ``Accepted`` or a ``Nack``.
         """
         if message.ballot < self.promised:
             return self, [self._nack(source, message.ballot)]
-        # Accepting at b is also a promise at b, as in Phase2b of Paxos.tla. Were
-        # `promised` left below b, a delayed Accept from a ballot in between could
-        # overwrite this one with an older proposal.
+        # Accepting ballot b also promises b, as in Phase2b of Paxos.tla. If
+        # `promised` stayed below b, a delayed Accept for a ballot in between could
+        # overwrite this proposal with an older one.
         accepted = replace(
             self, promised=message.ballot, accepted=Proposal(message.ballot, message.value)
         )
@@ -93,7 +92,7 @@ class Acceptor:
         # begun trying to issue a higher-numbered one. Therefore, if an acceptor
         # ignores a prepare or accept request because it has already received a
         # prepare request with a higher number, then it should probably inform
-        # the proposer" (end of §2.2): liveness, not safety.
+        # the proposer" (end of §2.2). A Nack helps progress; safety does not need it.
         return Send(source, Nack(self.instance, ballot, self.promised))
 
     def _persist(self) -> Persist:

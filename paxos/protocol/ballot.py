@@ -1,9 +1,9 @@
-"""Ballots (proposal numbers) and the three schemes that choose the next one.
+"""Ballots (the paper's proposal numbers) and three schemes for choosing the next one.
 
-A ballot is a pair, ordered by round and then by node, so two proposers never
-share one ("different proposers choose their numbers from disjoint sets of
-numbers", "Paxos Made Simple" §2.5). A scheme only chooses the next *round*;
-ballots are compared in one way whatever the scheme.
+A ballot is a (round, node) pair, ordered by round and then by node, so two
+proposers never share one ("different proposers choose their numbers from disjoint
+sets of numbers", "Paxos Made Simple" §2.5). A scheme only chooses the next
+round. Ballots compare in the same way under every scheme.
 """
 
 from dataclasses import dataclass
@@ -17,13 +17,13 @@ GUESTS: Final = range(101, 110)
 RANGE_SIZE: Final = 1000
 """How many rounds a proposer owns under :attr:`NumberScheme.RANGES`."""
 MOST_ROUND: Final = 2**53 - 1
-"""The highest round: who reads the log may count in doubles."""
+"""The highest round, so that a log reader that uses doubles (JavaScript) stays exact."""
 
 _NAMES: Final = {one: f"g{one - 100}" if one in GUESTS else f"n{one}" for one in range(GUESTS.stop)}
 
 
 def node_name(node_id: NodeId) -> str:
-    """How a node is shown: 5 is ``n5``, 101 is the guest ``g1``."""
+    """Return a node's display name: 5 is ``n5``, and 101 is the guest ``g1``."""
     return _NAMES.get(node_id) or f"n{node_id}"
 
 
@@ -45,7 +45,7 @@ class Ballot:
 
 
 Ballot.ZERO = Ballot(0, 0)
-"""Below every ballot that a proposer can use: "no promise yet"."""
+"""Lower than every ballot that a proposer can use. It means "no promise yet"."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,10 +57,10 @@ class Proposal:
 
 
 class NumberScheme(StrEnum):
-    """How a proposer chooses its next round. All three are safe; one is not live."""
+    """How a proposer chooses its next round. All are safe, but ``RANGES`` can block forever."""
 
     ROUNDS = "rounds"
-    """The next higher round, whoever used the last one."""
+    """One above the highest round seen, whichever node used that round."""
 
     INTERLEAVED = "interleaved"
     """n = k·N + id: every round belongs to one proposer."""
@@ -68,38 +68,38 @@ class NumberScheme(StrEnum):
     RANGES = "ranges"
     """One block of 1,000 rounds per proposer: 0-999 for n1, 1000-1999 for n2, ...
 
-    The classic teaching scheme. Numbers never collide, and that is all: when
-    a majority has promised a number of the highest block and its proposer is
-    gone, nobody else can ever win the instance.
+    The classic teaching scheme. Ballots never collide, but progress can stop: if
+    a majority has promised a round of the highest block and that block's proposer
+    is gone, no other proposer can ever complete the instance.
     """
 
 
 class RangeExhausted(Exception):
-    """A proposer has no number above those it met; the text names the one that blocks it.
+    """A proposer has no ballot left above those it has seen.
 
-    Under ``RANGES`` it names the proposer's block, too.
+    The message names the blocking ballot and, under ``RANGES``, the proposer's block.
     """
 
 
 def next_round(
     scheme: NumberScheme, node_id: NodeId, member_count: int, last_round: int, highest: Ballot
 ) -> int:
-    """The round of a proposer's next ballot.
+    """Return the round of a proposer's next ballot.
 
     Args:
         scheme: how rounds are chosen. A guest always uses ``ROUNDS``.
         member_count: N, the number of acceptors.
-        last_round: the highest round this proposer ever used in the instance,
-            -1 for none. The next is above it, so no ballot is begun twice.
-        highest: the highest ballot it has heard of; the next is above it.
+        last_round: the highest round that this proposer has used in the instance,
+            or -1. The result is higher, so no ballot is used twice.
+        highest: the highest ballot that it has seen. The next ballot is higher.
 
     Raises:
-        RangeExhausted: no such number is left: under ``RANGES`` in its block
-            (it never takes a number of the next one, for that would collide),
-            else up to ``MOST_ROUND``, which a guest may have used.
+        RangeExhausted: no such round is left. Under ``RANGES`` the limit is the end
+            of the proposer's block, because the next block belongs to another node.
+            Otherwise it is ``MOST_ROUND``, which a guest may have used.
     """
-    # Above `highest` as a pair: its round will do for a node of a higher id,
-    # but a round of its own is easier to follow, and costs nothing.
+    # A node with a higher ID could reuse the round of `highest` and still be above
+    # it, but a new round is easier to follow and costs nothing.
     least = max(last_round, highest.round) + 1
     blocker = str(highest)
     if last_round > highest.round:

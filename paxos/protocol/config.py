@@ -1,4 +1,4 @@
-"""What a role must know of its surroundings, and the settings that may be tuned."""
+"""A node's view of its cluster (``Config``) and its tunable ``Settings``."""
 
 from dataclasses import dataclass, field, fields
 from typing import Any, Final
@@ -9,20 +9,23 @@ from paxos.protocol.quorum import majority
 
 @dataclass(frozen=True, slots=True)
 class Settings:
-    """How patient a node is. Nothing here can affect safety; all of it affects liveness.
+    """Timeouts and retry policy. They affect progress, never safety.
 
     Attributes:
-        patience_ms: how long it waits for a quorum in either phase.
-        backoff: whether it waits before it tries again. Without, two
-            proposers can go on outbidding each other for ever.
-        backoff_base_ms: the most it waits before the second attempt; doubles
-            with every further one. Chance takes between half and all of it.
-        backoff_most_ms: where the doubling ends.
-        attempt_limit: how many attempts it makes when no client waits any more.
-        learn_interval_ms: how often a peer is told again until it has
-            answered, and how soon an involved node first asks its peers.
-        learn_timeout_ms: after how long (up to twice that, by chance) a node
-            that has accepted and cannot find out starts a ballot of its own.
+        scheme: how the proposer chooses its next round.
+        patience_ms: the phase timeout: how long to wait for a quorum in each phase.
+        backoff: whether to wait before a retry. Without back-off, two proposers
+            can pre-empt each other forever.
+        backoff_base_ms: the longest wait before the second attempt. It doubles with
+            each attempt. The actual wait is random, from half of it to all of it.
+        backoff_most_ms: the upper limit of that doubling.
+        attempt_limit: the number of attempts after which a proposer stops, provided
+            that no client is still waiting.
+        learn_interval_ms: the interval for resending an unacknowledged Learn, and
+            the delay before a node's first Status request.
+        learn_timeout_ms: how long a node that has accepted a proposal waits to learn
+            the outcome before it starts its own ballot (randomly up to twice this).
+        own_ballots: whether a node starts such ballots at all.
     """
 
     scheme: NumberScheme = NumberScheme.ROUNDS
@@ -36,7 +39,7 @@ class Settings:
     own_ballots: bool = True
 
     def shown(self) -> dict[str, Any]:
-        """All of them as plain data, by their :data:`PUBLIC_NAMES`."""
+        """Return the settings as plain data, keyed by their :data:`PUBLIC_NAMES`."""
         named = {public: getattr(self, name) for name, public in PUBLIC_NAMES.items()}
         return named | {PUBLIC_NAMES["scheme"]: str(self.scheme)}
 
@@ -45,7 +48,7 @@ PUBLIC_NAMES: Final = {setting.name: setting.name for setting in fields(Settings
     "scheme": "number_scheme",
     "attempt_limit": "attempt_limit_count",
 }
-"""What flags, scenarios, the wire and the log call each of the :class:`Settings`."""
+"""The name of each setting in flags, scenarios, gRPC messages and the log."""
 
 CORE_NAMES: Final = {public: name for name, public in PUBLIC_NAMES.items()}
 """The reverse of :data:`PUBLIC_NAMES`."""
@@ -53,7 +56,7 @@ CORE_NAMES: Final = {public: name for name, public in PUBLIC_NAMES.items()}
 
 @dataclass(frozen=True, slots=True)
 class Config:
-    """One instance as one node sees it: which, who I am, who the acceptors are."""
+    """One node's view of one instance: its number, this node, the acceptors and the settings."""
 
     instance: int
     node_id: NodeId
@@ -69,10 +72,10 @@ class Config:
 
     @property
     def quorum(self) -> int:
-        """The least number of acceptors that make a quorum."""
+        """The number of acceptors that form a quorum."""
         return majority(len(self.members))
 
     @property
     def peers(self) -> tuple[NodeId, ...]:
-        """The members but for this node, in order."""
+        """The other members, sorted."""
         return tuple(member for member in self.members if member != self.node_id)

@@ -1,7 +1,7 @@
-"""``dataclasses.replace`` at half its price: every step calls it a few times.
+"""A ``dataclasses.replace`` that takes half the time; every step calls it several times.
 
-Nothing here is about Paxos. The classes of this package are copied slot by slot;
-one that checks its fields, and anybody's subclass, goes the library's way.
+This module is not about Paxos. It copies this package's classes slot by slot. Classes
+with a ``__post_init__`` and subclasses defined elsewhere use the standard function.
 """
 
 import dataclasses
@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 
 @lru_cache(maxsize=256)
 def _setters(kind: Any) -> dict[str, Callable[[Any, Any], None]]:
-    """What sets each slot of a class; nothing if its constructor may do more than that."""
+    """Return a setter for each slot, or none if the constructor may do more than set slots."""
     if not kind.__module__.startswith(f"{__package__}.") or hasattr(kind, "__post_init__"):
         return {}
     return {field.name: getattr(kind, field.name).__set__ for field in dataclasses.fields(kind)}

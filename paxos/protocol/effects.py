@@ -1,10 +1,10 @@
-"""What a handler asks its driver to do, and what a driver may put in.
+"""The inputs that a driver passes to the protocol, and the effects that it gets back.
 
-A handler returns the next state and a list of effects. The driver carries
-them out **in list order**. A ``Persist`` with ``sync`` is done when the sync
-has returned, and only then may the effects behind it begin: "an acceptor
-records its intended response in stable storage before actually sending the
-response" ("Paxos Made Simple" §2.5). A crash may cut the list anywhere.
+A handler returns the next state and a list of effects, which the driver executes
+**in list order**. The effects after a ``Persist`` with ``sync`` may start only when
+the sync has returned: "an acceptor records its intended response in stable storage
+before actually sending the response" ("Paxos Made Simple" §2.5). A crash can stop
+the list at any position.
 """
 
 from dataclasses import dataclass
@@ -15,26 +15,26 @@ from paxos.protocol.messages import Message
 
 
 class Timer(StrEnum):
-    """What a timer is for. A driver keeps one per (instance, timer, token)."""
+    """The purpose of a timer. A driver keeps one timer per (instance, timer, token)."""
 
     PATIENCE = "patience"
-    """A proposer has waited long enough for a quorum. Token: the ballot's round."""
+    """The phase timeout: no quorum replied in time. Token: the ballot's round."""
     RETRY = "retry"
     """A proposer's back-off is over. Token: 0."""
     GIVE_UP = "give_up"
-    """A client's time is up. Token: the number of its request."""
+    """A client request times out. Token: the request number."""
     RESEND = "resend"
-    """Some peer has not answered a Learn. Token: 0."""
+    """Resend Learn to the peers that have not acknowledged it. Token: 0."""
     ASK = "ask"
-    """Time to ask the peers what they know. Token: 0."""
+    """Send Status to ask the peers for the chosen value. Token: 0."""
     OWN_BALLOT = "own_ballot"
-    """Nobody knows: time to find out by a ballot of one's own. Token: 0."""
-    PASS = "pass"  # noqa: S105 - a verb, and no password
-    """Time for a node without a vote to pass a wish on. Token: the number of its request."""
+    """The outcome is still unknown, so start a ballot to learn it. Token: 0."""
+    PASS = "pass"  # noqa: S105 - a verb, not a password
+    """A non-voting node forwards a client request. Token: the request number."""
 
 
 class Outcome(StrEnum):
-    """How a client's wish ended. ``FAILED`` is definite, ``UNKNOWN`` is not."""
+    """The result of a client request. After ``UNKNOWN`` the value may still be chosen."""
 
     CHOSEN = "chosen"
     FAILED = "failed"
@@ -43,7 +43,7 @@ class Outcome(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class AcceptorRecord:
-    """The whole memory of an acceptor: ``maxBal``, ``maxVBal`` and ``maxVal`` of ``Paxos.tla``."""
+    """An acceptor's complete state: ``maxBal``, ``maxVBal`` and ``maxVal`` in ``Paxos.tla``."""
 
     instance: int
     promised: Ballot
@@ -60,7 +60,7 @@ class RoundRecord:
 
 @dataclass(frozen=True, slots=True)
 class LearnedRecord:
-    """A learned value with its evidence. Losing it costs only asking again."""
+    """A learned value and the majority that accepted it. If it is lost, the node learns again."""
 
     instance: int
     ballot: Ballot
@@ -73,7 +73,7 @@ Record = AcceptorRecord | RoundRecord | LearnedRecord
 
 @dataclass(frozen=True, slots=True)
 class Persist:
-    """Write a record. With ``sync``, do nothing further of this list before it is durable."""
+    """Write a record to disk. With ``sync``, later effects wait until it is durable."""
 
     record: Record
     sync: bool = True
@@ -81,10 +81,10 @@ class Persist:
 
 @dataclass(frozen=True, slots=True)
 class Send:
-    """Hand a message to the transport; it may be lost, delayed or repeated on its way.
+    """Send a message. The network may lose, delay or duplicate it.
 
-    ``to`` may be the node itself: such a message takes the same way through
-    queue and gate as any other.
+    ``to`` may be the node itself. Such a message goes through the same queue and
+    message filter as any other.
     """
 
     to: NodeId
@@ -93,10 +93,10 @@ class Send:
 
 @dataclass(frozen=True, slots=True)
 class Pass:
-    """Be a voter's client: there the wish is a ``ProposeRequested`` like any other.
+    """Forward a client request to a voting node, which gets it as ``ProposeRequested``.
 
-    It may be lost, delayed or repeated, and its answer is dropped. A driver never
-    gives it to a node without a vote, so no wish goes round in a circle.
+    It may be lost, delayed or duplicated, and the reply is discarded. A driver never
+    delivers it to a non-voting node, so a request cannot be forwarded in a loop.
     """
 
     instance: int
@@ -108,9 +108,9 @@ class Pass:
 
 @dataclass(frozen=True, slots=True)
 class SetTimer:
-    """Feed ``on_timeout`` after ``least_ms`` to ``most_ms``, as chance has it.
+    """Deliver ``TimeoutFired`` after a random delay from ``least_ms`` to ``most_ms``.
 
-    Chance is the driver's. A timer that is set again runs anew.
+    The driver draws the delay. Setting a running timer restarts it.
     """
 
     instance: int
@@ -122,7 +122,7 @@ class SetTimer:
 
 @dataclass(frozen=True, slots=True)
 class CancelTimer:
-    """Drop a timer if it is running."""
+    """Cancel a timer if it is running."""
 
     instance: int
     timer: Timer
@@ -131,10 +131,10 @@ class CancelTimer:
 
 @dataclass(frozen=True, slots=True)
 class Answer:
-    """Answer a client's ``Propose``, once per request.
+    """Reply to a client's ``Propose``, once per request.
 
-    ``learned`` is the chosen value, or ``None`` unless ``outcome`` is CHOSEN.
-    It may be another's than ``wanted``: a client must be told which.
+    ``learned`` is the chosen proposal if ``outcome`` is ``CHOSEN``, else ``None``.
+    Its value may differ from ``wanted``, the value that the client proposed.
     """
 
     instance: int
@@ -147,12 +147,12 @@ class Answer:
 
 @dataclass(frozen=True, slots=True)
 class Ignore:
-    """The input changes nothing, for this reason. For the log; there is nothing to do.
+    """Log that the input was ignored, and why. The driver has nothing to execute.
 
-    Two exceptions, neither of them due to a message: the plan of an own
-    ballot is dropped when they are off, and what a proposer pursued, when no
-    number is left for it and no client waits. And a node without a vote plans to
-    ask what became of a request that it ignores.
+    The state normally stays the same, with three exceptions. A scheduled own ballot
+    is dropped if own ballots are off. A proposer stops if it has no ballot left and
+    no client is waiting. A non-voting node that ignores a Prepare or an Accept
+    schedules a Status request.
     """
 
     reason: str
@@ -165,8 +165,7 @@ Effect = Persist | Send | SetTimer | CancelTimer | Answer | Ignore | Pass
 class Received:
     """Input: a message from ``source`` (a member, a guest, or the node itself).
 
-    ``answer`` tells that a ``Learn`` came as the answer to a ``Status``: then
-    nobody waits for it to be confirmed.
+    ``answer`` marks a ``Learn`` that replies to a ``Status`` and needs no acknowledgement.
     """
 
     source: NodeId
@@ -176,9 +175,9 @@ class Received:
 
 @dataclass(frozen=True, slots=True)
 class ProposeRequested:
-    """Input: a client wishes that ``value`` be chosen, and waits for ``timeout_ms``.
+    """Input: a client proposes ``value`` and waits up to ``timeout_ms`` for the result.
 
-    ``request`` is a number that the driver uses once per incarnation.
+    ``request`` is a number that is unique within one incarnation of the node.
     """
 
     instance: int
@@ -189,9 +188,9 @@ class ProposeRequested:
 
 @dataclass(frozen=True, slots=True)
 class TimeoutFired:
-    """Input: a timer ran out. ``reachable`` are the peers whose link is up, sorted.
+    """Input: a timer expired. ``reachable`` lists the peers whose link is up, sorted.
 
-    For ``Timer.PASS`` they are only those of them that vote.
+    For ``Timer.PASS`` it lists only the voting peers.
     """
 
     instance: int
@@ -210,7 +209,7 @@ class LinkUp:
 
 @dataclass(frozen=True, slots=True)
 class Started:
-    """Input: the node has recovered the instance from its disk and serves now."""
+    """Input: the node has recovered this instance from disk and is now serving."""
 
     instance: int
 

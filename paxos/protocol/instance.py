@@ -1,9 +1,8 @@
-"""One node's part in one instance: acceptor, proposer and learner together.
+"""One node's acceptor, proposer and learner for one instance.
 
-This is what a driver drives. It hands each input to the role that it is for,
-and carries the two facts that cross from one role to another: an acceptor
-that got involved makes its learner curious, and a learner that has learned
-sets its proposer at rest.
+:meth:`Instance.step` is the driver's entry point. It routes each input to its
+role and connects the roles: when the acceptor takes part, the learner schedules
+its Status requests, and when the learner learns, the proposer replies to its clients.
 """
 
 from collections.abc import Callable
@@ -48,12 +47,12 @@ from paxos.protocol.voteless import Abstainer, Relay
 
 @dataclass(frozen=True, slots=True)
 class Stored:
-    """What a disk holds of one instance.
+    """The state of one instance that is stored on disk.
 
     Attributes:
-        promised: the acceptor's promise; ``Ballot.ZERO`` for none.
-        accepted: what the acceptor accepted, if anything.
-        round: the highest round that the proposer may have used, -1 for none.
+        promised: the highest ballot promised; ``Ballot.ZERO`` if none.
+        accepted: the last proposal accepted, if any.
+        round: the highest round that the proposer may have used; -1 if none.
         learned: the chosen value, if it was recorded.
     """
 
@@ -63,7 +62,7 @@ class Stored:
     learned: LearnedRecord | None = None
 
     def with_record(self, record: Record) -> "Stored":
-        """What the disk holds once a record is on it."""
+        """Return the stored state after one more record is written."""
         match record:
             case AcceptorRecord(_, promised, accepted):
                 return Stored(promised, accepted, self.round, self.learned)
@@ -75,16 +74,15 @@ class Stored:
 
 @dataclass(frozen=True, slots=True)
 class Roles:
-    """The classes that play the roles, and what happens between them and the driver.
+    """The classes that implement the roles, and two hooks between them and the driver.
 
-    The correct ones are the defaults; a broken variant replaces one of them.
+    The defaults are the correct protocol. A broken variant replaces one field.
 
     Attributes:
-        config: the class of what they know of their surroundings: what a quorum is.
-        recover: what becomes of the state of an instance when it is read from
-            the disk; the driver applies it.
-        arrange: what becomes of the order of effects.
-        abstainer, relay: what stands for acceptor and proposer at a node without a vote.
+        config: the configuration class, which defines the quorum size.
+        recover: a hook that the driver applies to the state read from disk.
+        arrange: a hook that can reorder the effects of a step.
+        abstainer, relay: the acceptor and the proposer of a non-voting node.
     """
 
     acceptor: type[Acceptor] = Acceptor
@@ -97,7 +95,7 @@ class Roles:
     relay: type[Proposer] = Relay
 
     def of_node(self, *, votes: bool) -> "Roles":
-        """The roles of one node. Whether it votes its disk says, and no setting."""
+        """Return the roles for one node. ``votes`` comes from its disk, not from a setting."""
         return self if votes else replace(self, acceptor=self.abstainer, proposer=self.relay)
 
 
@@ -106,11 +104,10 @@ ROLES = Roles()
 
 @dataclass(frozen=True, slots=True)
 class Instance:
-    """All that one node remembers of one instance, and what it does next.
+    """The complete state of one instance on one node.
 
-    Driver's contract: feed one input at a time to :meth:`step`, adopt the
-    state that it returns, carry out the effects in their order, and only then
-    feed the next input of this instance.
+    A driver passes one input to :meth:`step`, adopts the returned state and
+    executes the effects in order. Only then may it pass this instance's next input.
     """
 
     config: Config
@@ -128,7 +125,7 @@ class Instance:
         settings: Settings,
         roles: Roles = ROLES,
     ) -> "Instance":
-        """An instance that this node has not heard of yet."""
+        """Create an instance that this node has not seen before."""
         return cls.recovered(number, node_id, members, settings, Stored(), roles)
 
     @classmethod
@@ -141,10 +138,10 @@ class Instance:
         stored: Stored,
         roles: Roles = ROLES,
     ) -> "Instance":
-        """An instance as a disk remembers it. Feed ``Started`` once the node serves.
+        """Restore an instance from its stored state. Pass ``Started`` once the node serves.
 
-        ``stored`` has gone through ``roles.recover`` before, so that the log
-        shows what the roles begin with.
+        The caller applies ``roles.recover`` to ``stored`` first, so that the log
+        shows the state that the roles really start with.
         """
         config = roles.config(number, node_id, members, settings)
         return cls(
@@ -156,7 +153,7 @@ class Instance:
         )
 
     def with_settings(self, settings: Settings) -> "Instance":
-        """The same state under other settings; timers that run keep their time."""
+        """Return the same state with other settings. Running timers keep their deadlines."""
         config = replace(self.config, settings=settings)
         return replace(
             self,
@@ -167,14 +164,14 @@ class Instance:
 
     @property
     def settled(self) -> bool:
-        """Whether it has learned and nobody is left to be told: a ``LinkUp`` would do nothing."""
+        """Whether the value is learned and every Learn is acknowledged: ``LinkUp`` is a no-op."""
         return self.learner.learned is not None and not self.learner.unanswered
 
     def step(self, given: Input) -> tuple["Instance", tuple[Effect, ...]]:
-        """Take one input: the next state, and the effects in the order they must happen.
+        """Handle one input; return the next state and the effects in the order they must run.
 
-        It never raises because of what a peer sent: an input that changes
-        nothing returns ``Ignore`` with the reason.
+        No message from a peer can make this raise. An ignored input yields
+        ``Ignore`` with the reason.
         """
         after, effects = self._dispatch(given)
         return after, tuple(self.roles.arrange(effects))
@@ -264,8 +261,8 @@ class Instance:
         self, acceptor: Acceptor, effects: list[Effect]
     ) -> tuple["Instance", list[Effect]]:
         learner, plans = self.learner, list[Effect]()
-        # Without a vote it is as curious as if it had promised: the proposer may
-        # end before it has told everybody.
+        # A non-voting node schedules Status requests as if it had promised, because
+        # the proposer may crash before it has sent Learn to every node.
         if (
             isinstance(acceptor, Abstainer)
             or acceptor.promised != Ballot.ZERO

@@ -1,9 +1,9 @@
-"""The messages as a table: the name of each kind, its fields, and what answers it.
+"""A table of the message kinds: their names, their fields and their replies.
 
-Names and fields are read off the classes in ``messages``. Whoever takes a
-message apart or puts one together goes by :data:`FIELDS` and says only how each
-*type* of field is written, so a new field needs no line there. Those who may not
-import the protocol find the same in ``paxos.events.messages``.
+Names and fields are derived from the classes in ``messages``. Code that encodes or
+decodes messages iterates over :data:`FIELDS` and handles each field *type*, so a new
+field needs no change there. Code that must not import the protocol, such as the
+checker, finds the same table in ``paxos.events.messages``.
 """
 
 import dataclasses
@@ -25,10 +25,10 @@ ANSWERED_BY: Final[Mapping[str, tuple[str, ...]]] = {
     "learn": ("learned",),
     "status": ("learn",),
 }
-"""The requests, each with the kinds that answer it."""
+"""The kinds of request, each with the kinds of its replies."""
 
 REPLIES: Final = frozenset(KINDS.keys() - ANSWERED_BY.keys())
-"""The kinds that do nothing but answer. A ``learn`` is a request, unless a ``status`` asked."""
+"""The kinds that are always replies. ``learn`` is a request unless it answers a ``status``."""
 
 FIELD_TYPES: Final[Mapping[object, str]] = {
     Ballot: "ballot",
@@ -38,7 +38,7 @@ FIELD_TYPES: Final[Mapping[object, str]] = {
     int: "int",
     bool: "bool",
 }
-"""The types that a field may have, and what the log's catalogue calls them."""
+"""The allowed field types, and their names in the event catalogue."""
 
 FIELDS: Final[Mapping[str, Mapping[str, str]]] = {
     name: {
@@ -48,7 +48,7 @@ FIELDS: Final[Mapping[str, Mapping[str, str]]] = {
     }
     for name, kind in KINDS.items()
 }
-"""What each kind carries besides its instance: the type of every field, by its name."""
+"""For each kind, the type of every field except ``instance``, by field name."""
 
 _NAMES: Final = {kind: name for name, kind in KINDS.items()}
 OTHER_INPUTS: Final = {
@@ -57,24 +57,24 @@ OTHER_INPUTS: Final = {
     LinkUp: "link_up",
     Started: "started",
 }
-"""The names of the inputs that are no messages."""
+"""The names of the inputs that are not messages."""
 
 
 def message_kind(message: Message) -> str:
-    """The lower-case name of a message, as in ``prepare_sent`` and in the gate's rules."""
+    """Return a message's lower-case name, as used in ``prepare_sent`` and in filter rules."""
     return _NAMES[type(message)]
 
 
 def input_kind(given: Input) -> str:
-    """The name of an input, as failpoints know it; of a message, the message's."""
+    """Return the name by which failpoints select an input. For a message it is its kind."""
     return message_kind(given.message) if isinstance(given, Received) else OTHER_INPUTS[type(given)]
 
 
 def instance_of(given: Input) -> int:
-    """The instance that an input is for."""
+    """Return the instance that an input belongs to."""
     return given.message.instance if isinstance(given, Received) else given.instance
 
 
 def answers(reply: Message, request: Message) -> bool:
-    """Whether one message is of a kind that answers the other."""
+    """Return whether the kind of ``reply`` is a reply to the kind of ``request``."""
     return message_kind(reply) in ANSWERED_BY.get(message_kind(request), ())

@@ -1,11 +1,13 @@
-"""The learner: it finds out that a value is chosen, and sees that everyone does.
+"""The learner: it finds out which value is chosen ("Paxos Made Simple" §2.3).
 
 "To learn that a value has been chosen, a learner must find out that a
-proposal has been accepted by a majority of acceptors" ("Paxos Made Simple"
-§2.3). Acceptors answer the proposer, whose node is the distinguished learner:
-it counts, and tells the others, with the quorum as evidence, until each has
-answered. Who missed it asks; and who can find nobody that knows starts a
-ballot ("have a proposer issue a proposal", §2.3).
+proposal has been accepted by a majority of acceptors." Acceptors send Accepted
+to the proposer's node, which acts as the paper's distinguished learner. It
+counts the replies, then sends Learn to every peer until each acknowledges it.
+
+A node that missed the Learn asks its peers with Status. If no peer knows the
+value, a node that has accepted a proposal starts a ballot of its own ("have a
+proposer issue a proposal", §2.3).
 """
 
 from dataclasses import dataclass
@@ -26,12 +28,12 @@ from paxos.protocol.effects import (
 from paxos.protocol.messages import Accepted, Learn, Learned, Status
 
 ASK_MOST_MS = 60_000
-"""Where the doubling of the intervals between questions ends."""
+"""The upper limit of the interval between Status requests, which doubles each time."""
 
 
 @dataclass(frozen=True, slots=True)
 class Tally:
-    """Who is known to have accepted one proposal, by node."""
+    """The acceptors known to have accepted one proposal, sorted."""
 
     proposal: Proposal
     acceptors: tuple[NodeId, ...]
@@ -39,15 +41,15 @@ class Tally:
 
 @dataclass(frozen=True, slots=True)
 class Learner:
-    """What one learner knows of one instance. Losing all of it costs only asking again.
+    """The state of one learner in one instance. If it is lost, the node learns again.
 
     Attributes:
-        config: the instance, who I am, who the acceptors are, my settings.
-        learned: the chosen value with its evidence, once it is known.
-        tallies: acceptances counted so far, by ballot; empty once learned.
-        unanswered: peers that were told and have not answered, by node.
-        ask_ms: the interval to the next question; 0 while none is planned.
-        own_ballot_planned: whether the timer of an own ballot runs.
+        config: the instance, this node, the acceptors and the settings.
+        learned: the chosen value and the majority that accepted it, once known.
+        tallies: the Accepted replies so far, sorted by ballot; empty once learned.
+        unanswered: the peers that have not acknowledged the Learn yet, sorted.
+        ask_ms: the interval until the next Status request; 0 if none is scheduled.
+        own_ballot_planned: whether the own-ballot timer is running.
     """
 
     config: Config
@@ -58,14 +60,14 @@ class Learner:
     own_ballot_planned: bool = False
 
     def on_accepted(self, source: NodeId, message: Accepted) -> tuple["Learner", list[Effect]]:
-        """Count an acceptance; with a quorum at one ballot, learn and tell the others.
+        """Handle Accepted: count it, and learn once a majority has accepted one proposal.
 
-        §2.3. Acceptances are counted for each proposal apart: acceptors that
-        accepted the same value at different ballots are no quorum.
+        §2.3. Each proposal is counted separately: a value is not chosen merely
+        because a majority accepted it at different ballots.
 
         Returns:
-            The next state, then nothing until there is a quorum; then
-            ``Persist`` (without a sync), a ``Learn`` to every peer, and timers.
+            The next state and, once there is a majority, the effects: ``Persist``
+            (without a sync), a ``Learn`` to every peer, and timers.
         """
         if self.learned is not None:
             return self, [Ignore("it has learned already")]
@@ -87,7 +89,7 @@ class Learner:
         return told, [*effects, *told._tell(peers), *([told._resend_timer()] if peers else [])]
 
     def counted(self, proposal: Proposal) -> tuple[NodeId, ...]:
-        """The acceptors known to have accepted this proposal."""
+        """Return the acceptors known to have accepted this proposal."""
         for tally in self.tallies:
             if tally.proposal == proposal:
                 return tally.acceptors
@@ -96,16 +98,16 @@ class Learner:
     def on_learn(
         self, source: NodeId, message: Learn, *, answer: bool
     ) -> tuple["Learner", list[Effect]]:
-        """Take a value as chosen when a quorum is named as evidence.
+        """Handle Learn: learn the value if the message lists a majority that accepted it.
 
         Args:
             message: the value and the acceptors that accepted it.
-            answer: whether it answers a ``Status``, so that nobody waits for a
-                confirmation.
+            answer: whether this is the reply to a ``Status``, which needs no
+                acknowledgement.
 
         Returns:
-            The next state, then ``Persist`` (without a sync) if it is news,
-            and the confirming ``Learned`` unless ``answer``.
+            The next state and the effects: ``Persist`` (without a sync) if nothing
+            was learned before, then the ``Learned`` acknowledgement unless ``answer``.
         """
         distinct = set(message.acceptors)
         if len(distinct) != len(message.acceptors) or not distinct <= set(self.config.members):
@@ -114,7 +116,7 @@ class Learner:
             return self, [Ignore("its evidence is no quorum")]
         confirm: list[Effect] = [] if answer else [Send(source, Learned(message.instance))]
         if self.learned is not None:
-            # Two values are chosen: some broken protocol's doing, for the log to tell.
+            # Only a broken protocol can choose a different value. The log records it.
             news = message.value != self.learned.value
             known = "it has learned another value" if news else "it has learned already"
             return self, [Ignore(known), *confirm]
@@ -133,7 +135,7 @@ class Learner:
         return learned, effects
 
     def on_learned(self, source: NodeId) -> tuple["Learner", list[Effect]]:
-        """A peer has confirmed; the last one ends the re-sending."""
+        """Handle Learned, a peer's acknowledgement. The last one stops the resend timer."""
         if source not in self.unanswered:
             return self, [Ignore("nothing was asked of it")]
         left = tuple(node for node in self.unanswered if node != source)
@@ -143,9 +145,9 @@ class Learner:
         return replace(self, unanswered=left), effects
 
     def on_resend(self, reachable: tuple[NodeId, ...]) -> tuple["Learner", list[Effect]]:
-        """Tell again whoever has not answered and can be reached.
+        """Resend Learn to the reachable peers that have not acknowledged it.
 
-        When none can, the timer rests until a link comes back.
+        If there are none, the timer stays off until a link comes back.
         """
         targets = tuple(node for node in self.unanswered if node in reachable)
         if not targets:
@@ -153,26 +155,28 @@ class Learner:
         return self, [*self._tell(targets), self._resend_timer()]
 
     def on_status(self, source: NodeId) -> tuple["Learner", list[Effect]]:
-        """A peer asks: answer with the learned value, if there is one."""
+        """Handle Status: reply with Learn if this node has learned the value."""
         if self.learned is None:
             return self, [Ignore("it has not learned")]
         return self, self._tell((source,))
 
     def on_link_up(self, peer: NodeId) -> tuple["Learner", list[Effect]]:
-        """A link is back: tell its peer what it missed."""
+        """Handle a restored link: resend Learn if that peer has not acknowledged it."""
         if peer not in self.unanswered:
             return self, [Ignore("it need not be told")]
         return self, [*self._tell((peer,)), self._resend_timer()]
 
     def on_involved(self, *, accepted: bool) -> tuple["Learner", list[Effect]]:
-        """This node has promised, accepted or was asked to propose: plan how it will find out.
+        """Schedule how to learn the outcome, now that this node takes part in the instance.
+
+        It takes part once it has promised, accepted or received a client request.
 
         Args:
-            accepted: whether its acceptor holds an accepted pair, so that it
-                may have to find out by a ballot of its own.
+            accepted: whether this node's acceptor has accepted a proposal. Only
+                then may it start a ballot of its own to learn the outcome.
 
         Returns:
-            The next state, then ``SetTimer`` for what was not planned yet.
+            The next state and a ``SetTimer`` for each timer that is not running yet.
         """
         if self.learned is not None:
             return self, []
@@ -187,20 +191,20 @@ class Learner:
         return involved, effects
 
     def on_ask(self, reachable: tuple[NodeId, ...]) -> tuple["Learner", list[Effect]]:
-        """Ask every peer that can be reached, and plan the next question later than this one."""
+        """Send Status to every reachable peer, and double the interval until the next time."""
         if self.learned is not None:
             return self, [Ignore("it has learned already")]
         if not self.ask_ms:
-            # Set before the last crash, say, and handed back by hand after it.
+            # For example a timer from before a crash, delivered manually after it.
             return self, [Ignore("no question is planned")]
         asking = replace(self, ask_ms=min(self.ask_ms * 2, ASK_MOST_MS))
         question = Status(self.config.instance)
         return asking, [*(Send(node, question) for node in reachable), asking._ask_timer()]
 
     def on_own_ballot(self) -> tuple["Learner", list[Effect]]:
-        """It is time for a ballot of one's own; plan the next in case this one fails.
+        """Handle the own-ballot timer: set it again, in case this ballot fails.
 
-        The ballot itself is the proposer's (see ``Instance``).
+        ``Instance`` then has the proposer start the ballot.
         """
         if self.learned is not None:
             return self, [Ignore("it has learned already")]
@@ -224,6 +228,6 @@ class Learner:
         return SetTimer(self.config.instance, Timer.ASK, 0, self.ask_ms, self.ask_ms)
 
     def _own_ballot_timer(self) -> SetTimer:
-        # Jitter, for all that accepted run out of patience at about the same time.
+        # Add jitter, because all acceptors of a proposal time out at about the same moment.
         least_ms = self.config.settings.learn_timeout_ms
         return SetTimer(self.config.instance, Timer.OWN_BALLOT, 0, least_ms, 2 * least_ms)

@@ -1,13 +1,13 @@
-"""The messages of the protocol, as in "Paxos Made Simple" §2.2 and §2.3.
+"""The protocol's messages ("Paxos Made Simple" §2.2 and §2.3).
 
-All are frozen: a message in flight can be shared, compared and hashed. Every
-one names its instance. Who sent it stands beside it, never inside.
+They are frozen, so a message in flight can be shared, compared and hashed. Each
+carries its instance. The sender is passed alongside a message, not inside it.
 
-A new field stands in six files: here, the role that fills it, both events of its
-message in ``catalogue.json`` (whose sentences the page shows), ``paxos.proto``,
-``HandedMessage`` in ``control.proto``, and ``node/codec.py``. All else goes by the
-table in ``kinds``; ``tests/unit/paxos/test_message_kinds.py`` fails where one is forgotten.
-Give it a default here and a ``?`` behind its name in the catalogue: older logs lack it.
+To add a field, change six files: this one, the role that fills it, the message's two
+events in ``catalogue.json``, ``paxos.proto``, ``HandedMessage`` in ``control.proto``,
+and ``node/codec.py``. All other code uses the table in ``kinds``, and
+``tests/unit/paxos/test_message_kinds.py`` fails if you miss a file. Older logs lack the
+field, so give it a default here and a ``?`` after its name in the catalogue.
 """
 
 from dataclasses import dataclass
@@ -17,7 +17,7 @@ from paxos.protocol.ballot import Ballot, NodeId, Proposal
 
 @dataclass(frozen=True, slots=True)
 class Prepare:
-    """Phase 1(a): promise to refuse every ballot below this one (1a in ``Paxos.tla``)."""
+    """Phase 1(a): a request to promise to reject every lower ballot (1a in ``Paxos.tla``)."""
 
     instance: int
     ballot: Ballot
@@ -25,7 +25,7 @@ class Prepare:
 
 @dataclass(frozen=True, slots=True)
 class Promise:
-    """Phase 1(b): the promise, with the highest-numbered pair accepted so far (1b)."""
+    """Phase 1(b): the promise, with the highest-numbered proposal accepted so far (1b)."""
 
     instance: int
     ballot: Ballot
@@ -34,7 +34,7 @@ class Promise:
 
 @dataclass(frozen=True, slots=True)
 class Accept:
-    """Phase 2(a): accept this value at this ballot (2a)."""
+    """Phase 2(a): a request to accept this value at this ballot (2a)."""
 
     instance: int
     ballot: Ballot
@@ -43,7 +43,7 @@ class Accept:
 
 @dataclass(frozen=True, slots=True)
 class Accepted:
-    """Phase 2(b): it is accepted (2b)."""
+    """Phase 2(b): the acceptor has accepted this value at this ballot (2b)."""
 
     instance: int
     ballot: Ballot
@@ -52,7 +52,7 @@ class Accepted:
 
 @dataclass(frozen=True, slots=True)
 class Nack:
-    """A refusal of a Prepare or an Accept at ``ballot``; try above ``promised`` (end of §2.2)."""
+    """A rejection of a Prepare or an Accept, because ``promised`` is higher (end of §2.2)."""
 
     instance: int
     ballot: Ballot
@@ -71,14 +71,14 @@ class Learn:
 
 @dataclass(frozen=True, slots=True)
 class Learned:
-    """The answer to a :class:`Learn`: its sender need not tell us again."""
+    """The acknowledgement of a :class:`Learn`, which stops its sender from resending it."""
 
     instance: int
 
 
 @dataclass(frozen=True, slots=True)
 class Status:
-    """A node's question whether a value is known to be chosen; answered with :class:`Learn`."""
+    """A request for the chosen value. A node that knows it replies with :class:`Learn`."""
 
     instance: int
 

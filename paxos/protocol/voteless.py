@@ -1,10 +1,10 @@
-"""The roles of a node that lost its disk: it learns, and never votes again.
+"""The roles of a non-voting node: it lost its disk, so it learns but never votes again.
 
 "An acceptor must remember this information even if it fails and then
-restarts" ("Paxos Made Simple" §2.2), and a proposer its highest number (§2.5).
-Who cannot is safe only as one that never came back. So to the others such a
-node is a member that is down for ever, and a client: quorums stay majorities
-of all members, and nothing is added to the proof.
+restarts" ("Paxos Made Simple" §2.2), and a proposer must remember its highest
+ballot (§2.5). A node that has forgotten them is safe only if it acts as though
+it had never restarted. The other nodes see a member that is permanently down,
+plus a client. Quorums remain majorities of all members, so the proof is unchanged.
 """
 
 from dataclasses import dataclass
@@ -32,42 +32,44 @@ _NO_VOTE: Final = Ignore("it lost its disk once, and never votes again")
 
 @dataclass(frozen=True, slots=True)
 class Abstainer(Acceptor):
-    """In the acceptor's place. It sends no ``Nack``, for no higher ballot would help."""
+    """The acceptor of a non-voting node. It sends no ``Nack``: a higher ballot would not help."""
 
-    def on_prepare(self, source: NodeId, message: Prepare) -> tuple[Acceptor, list[Effect]]:  # noqa: ARG002 - whoever asks
-        """Promise nothing: it cannot report what it has accepted."""
+    def on_prepare(self, source: NodeId, message: Prepare) -> tuple[Acceptor, list[Effect]]:  # noqa: ARG002 - overrides Acceptor
+        """Ignore Prepare, because the node cannot report what it accepted earlier."""
         return self, [_NO_VOTE]
 
-    def on_accept(self, source: NodeId, message: Accept) -> tuple[Acceptor, list[Effect]]:  # noqa: ARG002 - whoever asks
-        """Accept nothing: it may have promised not to."""
+    def on_accept(self, source: NodeId, message: Accept) -> tuple[Acceptor, list[Effect]]:  # noqa: ARG002 - overrides Acceptor
+        """Ignore Accept, because the node may have promised a higher ballot earlier."""
         return self, [_NO_VOTE]
 
 
 @dataclass(frozen=True, slots=True)
 class Relay(Proposer):
-    """In the proposer's place: it passes wishes to voters until its own learner knows.
+    """The proposer of a non-voting node. It forwards client requests to voting nodes.
 
-    What a voter answers is not asked for. One that says ``FAILED`` speaks of one
-    copy of a wish, and another copy may be under way. Here ``attempt`` counts how
-    often it has passed one, and a wish is ``sent`` once it was passed.
+    It keeps forwarding until its own learner learns the value. It discards the
+    voters' replies: a ``FAILED`` concerns only one copy of the request, and another
+    copy may still succeed. Here ``attempt`` counts the forwarded copies, and
+    ``Wish.sent`` means that the request was forwarded.
     """
 
     def begin(self) -> tuple[Proposer, list[Effect]]:
-        """Begin no ballot: it may have used any number before, for another value."""
+        """Start no ballot, because the node may have used any ballot for another value."""
         return self, [_NO_VOTE]
 
     def on_propose(self, wish: ProposeRequested) -> tuple[Proposer, list[Effect]]:
-        """Take a wish. It is passed at once, by way of a timer, which tells who can be reached."""
+        """Queue a client request. A 0 ms timer forwards it, as timers list the reachable voters."""
         return replace(self, wishes=(*self.wishes, Wish(wish.request, wish.value))), [
             self._timer(Timer.PASS, wish.request, 0),
             self._timer(Timer.GIVE_UP, wish.request, wish.timeout_ms),
         ]
 
     def on_pass(self, request: int, voters: tuple[NodeId, ...]) -> tuple[Proposer, list[Effect]]:
-        """Pass a wish to the next voter in turn, which gets the time of both phases.
+        """Forward a request to the next voter in turn, allowing two phase timeouts for it.
 
         Returns:
-            The next state, then ``Pass`` if a voter can be reached, and the timer anew.
+            The next state and the effects: ``Pass`` if a voter is reachable, then
+            the timer for the next attempt.
         """
         wish, settings = self._wish(request), self.config.settings
         if wish is None:
@@ -83,7 +85,7 @@ class Relay(Proposer):
         ]
 
     def on_give_up(self, request: int) -> tuple[Proposer, list[Effect]]:
-        """A client's time is up: ``FAILED`` if its wish never left this node, else ``UNKNOWN``."""
+        """Handle a request's timeout: ``FAILED`` if it was never forwarded, else ``UNKNOWN``."""
         wish, instance = self._wish(request), self.config.instance
         if wish is None:
             return self, [Ignore("the client has its answer")]
@@ -96,7 +98,7 @@ class Relay(Proposer):
         ]
 
     def on_learned(self, learned: Proposal) -> tuple[Proposer, list[Effect]]:
-        """A value is chosen: pass nothing on any more, and tell every client which."""
+        """Stop forwarding, because a value is chosen, and report it to every waiting client."""
         done, answers = Proposer.on_learned(self, learned)
         ends = [CancelTimer(self.config.instance, Timer.PASS, one.request) for one in self.wishes]
         return done, [*ends, *answers]
