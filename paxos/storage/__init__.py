@@ -1,50 +1,47 @@
-"""A node's state on disk: readable with ``cat`` and ``jq``, and never older than its word.
+"""A node's stable storage: an append-only log of JSON records, readable with ``jq``.
 
 "An acceptor records its intended response in stable storage before actually
-sending the response" ("Paxos Made Simple" §2.5). Everything here serves that
-one sentence: what was synced is read back at the next start, or the start is
-refused. There is no third way, for an acceptor that comes back with less than
-it promised can let two values be chosen.
+sending the response" ("Paxos Made Simple" §2.5). The guarantee is that the next start
+reads back everything that was synced, or else fails. An acceptor that restarts without
+one of its promises can let two values be chosen.
 
-**The format.** A directory of ``segment-000001.jsonl``, ``-000002``, ...; a
-segment is lines, then padding, then a newline::
+**Format** (details in ``docs/reference/disk-format.md``). A directory holds the segments
+``segment-000001.jsonl``, ``-000002`` and so on. Each has records, padding and a newline::
 
     {"number":17,"crc":"a1b2c3d4","record":{"kind":"acceptor","instance":7,...},"synced":15}
 
-Numbers count from 1 through all segments. ``synced`` is the *mark*, the last number
-that was durable before this batch; ``crc`` the CRC-32 of record and mark. The
-kinds: ``format`` (record 1: cluster, identity, node, members, whether it votes),
-``incarnation`` (a start), ``acceptor`` (all that an acceptor knows of an
-instance; the last one counts), ``round`` (what its proposer may have used),
-``learned``, and ``sealed`` (the last of a segment: go on in the next).
+Records are numbered from 1 across all segments. ``synced`` is the *mark*: the last record
+that was durable before this batch. ``crc`` is the CRC-32 of record and mark. The kinds are
+``format`` (record 1: cluster, identity, node, members, whether it votes), ``incarnation``
+(a start), ``acceptor`` (the acceptor's state in one instance; the last one counts),
+``round`` (the proposer's highest round), ``learned``, and ``sealed`` (end of a segment).
 
-**Why nothing is lost.** A record is written over padding, so its bytes are all
-that a sync has to bring to the disk. All else (a new segment; at each start
-the last one, without a torn record and with the new incarnation) is made
-beside its place, synced, renamed into it, and the directory synced: the place
-holds the old or the new. A segment gets its first record only when the one
-before is sealed and synced, and is sealed only when the next one exists. So
-of all that was written a start keeps a first part, in the order of writing,
-with everything synced in it.
+**Why nothing is lost.** A record overwrites padding, so a sync has only the record's bytes
+to flush. Every other change replaces a file atomically: write a temporary file, sync it,
+rename it, sync the directory. That is how a new segment is created, and how each start
+rewrites the last segment without a torn record and with the new incarnation. A segment is
+sealed only after the next one exists, and the next one gets records only after the seal
+is synced. So recovery keeps a prefix of what was written that includes all synced records.
 
-**Why damage is not taken for a crash.** A crash leaves whole records, then some
-blocks of those that were not synced, in the last segment that has any. A line
-with its newline and without padding is whole and must verify. A line that lacks
-the newline alone is kept if it verifies. Padding cannot occur in a record, nor
-a segment end without it, so holes below a mark and files cut short show; so
-do gaps, by number, and lost files, by the seal before them. All of that is
-refused by a :class:`StorageError` and left as it is. What nobody can tell: an
-acknowledged last batch of which blocks turned back into padding, and a whole
-directory put back from an older copy.
+**Why damage is not mistaken for a crash.** A crash leaves complete records, followed by
+some blocks of unsynced records, in the last non-empty segment. A line with a newline and
+no padding is complete and must verify. A line that lacks only its newline is kept if it
+verifies. A record never contains padding and a segment always ends with it, which exposes
+holes below a mark and truncated files. Record numbers expose gaps, and seals expose
+missing files. Each of these raises a :class:`StorageError` and changes nothing. Two cases
+cannot be detected: blocks of the last acknowledged batch that turned back into padding,
+and a whole directory restored from an older copy.
 
-**Whose job is what.** This package is pure over the verbs of :class:`Files`.
-A driver appends, syncs, and only then lets anyone know; on
-:class:`StorageFailed` it ends, and never tries again.
+**The driver's duties.** All I/O goes through :class:`Files`. A driver appends, syncs, and
+only then replies. On :class:`StorageFailed` it exits and never retries.
 
-``files`` the protocol · ``records`` a line · ``segments`` a file · ``tail`` its
-torn end · ``formatting`` record 1 · ``recovery`` reading ·
-``storage`` writing · ``keeping`` the verbs as a driver gets them ·
-``errors`` · ``virtual`` a disk for tests.
+Modules:
+
+- ``storage``, ``recovery``, ``formatting``: writing, reading and initialising a directory.
+- ``records``, ``segments``, ``tail``: one line, one file, and a file's torn end.
+- ``files``, ``virtual``: the file system interface and an in-memory implementation.
+- ``keeping``: the storage operations that a broken variant can replace.
+- ``errors``, ``damage``: exceptions and disk fault injection.
 """
 
 from paxos.storage.errors import (

@@ -1,6 +1,6 @@
-"""What may happen to a directory while its node is down: a corrupt record, a lost disk.
+"""Disk fault injection while a node is down: a corrupt record or a lost disk.
 
-Not for nodes: for whoever injects such faults, over real files or virtual ones.
+It works on real and virtual files. Correct nodes do not use it.
 """
 
 import re
@@ -11,10 +11,10 @@ from paxos.storage.files import Files
 from paxos.storage.segments import list_segments
 
 STARTS: Final = "starts"
-"""A file that stands in for what is known beside a lost disk: how often its node was started.
+"""A file on the replacement for a lost disk that records how often the node was started.
 
-A start counts from it, if it starts at all, and so gives none of its lines a
-name that was given before. It makes no directory less empty.
+It stands for knowledge kept outside the disk. A node that starts from such a disk counts
+on from it, so event IDs are never reused. A directory with only this file counts as empty.
 """
 
 _INCARNATION: Final = re.compile(rb',"(?:incarnation|starts)":([0-9]{1,10})\}')
@@ -24,10 +24,10 @@ _PROMISED: Final = re.compile(
 
 
 def corrupt(files: Files) -> str:
-    """Change one byte of the last acceptor record: the first digit of its promise.
+    """Change one byte of the last acceptor record: the first digit of its promised ballot.
 
     Returns:
-        Where: the name of the file and the offset of the byte.
+        The file name and the byte's offset, as text.
 
     Raises:
         LookupError: the directory holds no acceptor record.
@@ -45,19 +45,19 @@ def corrupt(files: Files) -> str:
 
 
 def emptied(files: Files) -> dict[str, bytes]:
-    """What the empty disk holds that takes the place of a lost one: :data:`STARTS`.
+    """Return the contents of the empty disk that replaces a lost one: only :data:`STARTS`.
 
     Raises:
-        OSError: it could not be read.
+        OSError: the directory could not be read.
     """
     return {STARTS: b"%d\n" % starts_of(files)}
 
 
 def starts_of(files: Files) -> int:
-    """The last incarnation of a directory in any state, by what can be read of it.
+    """Return the highest incarnation that can be read from a directory, even a damaged one.
 
     Raises:
-        OSError: it could not be listed.
+        OSError: the directory could not be listed.
     """
     starts = [0]
     for name in files.names():

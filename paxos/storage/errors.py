@@ -1,4 +1,8 @@
-"""What can be wrong with a state directory. Each text says what, where, and what to do."""
+"""Errors of a state directory. Each message says what is wrong, where, and what to do.
+
+The messages end up in log events, so their wording is frozen. :func:`advised` rewords
+them for display.
+"""
 
 from typing import Final
 
@@ -14,45 +18,45 @@ SEE_TO_IT: Final = (
 
 
 def advised(error: Exception) -> str:
-    """An error's text for whoever has a real disk. Its own words stand in released runs, and stay."""
+    """Return an error's message as it is shown to the user of a real disk."""
     return str(error).replace(_FORMAT_ANEW, "the command recover brings it back, without a vote")
 
 
 class StorageError(Exception):
-    """A state directory that will not do. The text begins with the directory's name."""
+    """An unusable state directory. The message starts with the directory's name."""
 
 
 class NotFormatted(StorageError):
-    """The directory holds no state: nobody formatted it, or it was lost."""
+    """The directory holds no state: it was never formatted, or its contents were lost."""
 
 
 class NotCommitted(NotFormatted):
-    """The directory is prepared: the format of its cluster was begun and not finished."""
+    """The directory is only prepared: formatting the cluster was started but not finished."""
 
 
 class NotEmpty(StorageError):
-    """A directory that should be formatted holds something."""
+    """The directory to be formatted is not empty."""
 
 
 class ForeignDirectory(StorageError):
-    """The state of another cluster, of another node, or of another list of members."""
+    """The directory belongs to another cluster, another node or another list of members."""
 
 
 class Unsupported(StorageError):
-    """Whole and well-formed, but of a version or kind that this program does not know."""
+    """A valid record has a version or kind that this program does not know."""
 
 
 class Damaged(StorageError):
-    """What no crash explains: refused, never repaired, nothing changed."""
+    """Damage that a crash cannot cause. The directory is left unchanged and is not repaired."""
 
 
 class StrayFile(Damaged):
-    """A name that is nearly a segment's: an editor's backup, or the newest one renamed."""
+    """A file name resembles a segment's: an editor's backup, or a renamed newest segment."""
 
 
 class StorageFailed(StorageError):
-    """The directory could not be read, written or synced. Final: never try again.
+    """The directory could not be read, written or synced. Never retry.
 
-    After a failed sync the kernel may have dropped the bytes and call them
-    clean, so that a second sync succeeds over nothing.
+    After a failed sync the kernel may drop the dirty pages or mark them clean, so a
+    second sync can succeed without writing anything.
     """

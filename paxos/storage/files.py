@@ -1,30 +1,29 @@
-"""The one directory that a node keeps its state in, as storage sees it.
+"""The file system interface through which storage accesses a node's state directory.
 
-Everything of :mod:`paxos.storage` runs over this protocol, so the same code
-meets a real disk (``node/state/files.py``), a virtual one that loses what it may
-lose (:mod:`paxos.storage.virtual`), and those that lie (``paxos.variants``).
+The same storage code runs on a real disk (``node/state/files.py``), on an in-memory disk
+that can lose unsynced data (:mod:`paxos.storage.virtual`), and on the faulty disks of
+``paxos.variants``.
 """
 
 from typing import Protocol
 
 
 class Files(Protocol):
-    """One flat directory: five verbs, and a list of names.
+    """One flat directory, with five operations and a listing.
 
-    The list is needed because a reader that only tries ``segment-000003``,
-    ``-000004``, ... until one is missing takes a lost middle segment for the
-    end, and forgets in silence all that stands behind it. There is no verb to
-    remove, to cut or to lengthen: storage never does any of that.
+    The listing is needed to detect a lost middle segment. A reader that opened
+    ``segment-000003``, ``-000004`` and so on until one was missing would silently skip
+    all later segments. Storage never deletes, truncates or extends a segment, so the
+    interface has no such operations.
 
-    Every method raises ``OSError`` when it fails, and has then done any part
-    of its work. One caller at a time. ``str(files)`` is how a message names
-    the directory: its path.
+    A method that fails raises ``OSError`` and may have done part of its work. Only one
+    caller may use it at a time. ``str(files)`` names the directory in error messages.
     """
 
     def names(self) -> list[str]:
-        """The names of all that is in the directory, in any order.
+        """Return the names of all files in the directory, in any order.
 
-        What the implementation keeps there for itself (a lock) is left out.
+        The implementation's own files, such as a lock, are omitted.
 
         Raises:
             OSError: also when the directory does not exist.
@@ -32,7 +31,7 @@ class Files(Protocol):
         ...
 
     def read(self, name: str) -> bytes:
-        """The whole content of a file, written bytes included, synced or not.
+        """Return the content of a file, including bytes that are not synced yet.
 
         Raises:
             OSError: also when there is no such file.
@@ -40,10 +39,9 @@ class Files(Protocol):
         ...
 
     def write(self, name: str, offset: int, data: bytes) -> None:
-        """Write all of ``data`` at a byte offset; the file is made if it is missing.
+        """Write all of ``data`` at a byte offset, creating the file if it is missing.
 
-        Never shortens a file and never returns after a part: after a short
-        write an implementation goes on, or raises.
+        This never shortens a file. After a short write it must continue or raise.
         """
         ...
 
@@ -55,7 +53,7 @@ class Files(Protocol):
         ...
 
     def rename(self, old: str, new: str) -> None:
-        """Give a file another name, in one step; a file that had it is gone."""
+        """Rename a file atomically, replacing any file that has the new name."""
         ...
 
     def sync_directory(self) -> None:

@@ -1,4 +1,4 @@
-"""How a directory gets its first record: at once, or in two steps together with others."""
+"""Formatting of a state directory: in one step, or in two phases for a whole cluster."""
 
 from collections.abc import Collection
 
@@ -13,18 +13,18 @@ from paxos.storage.segments import PREPARED, TEMPORARY, make_segment, read_segme
 def format_directory(
     files: Files, cluster: str, node_id: NodeId, members: Collection[NodeId], identity: str = ""
 ) -> None:
-    """Make an empty directory the state of a node that never promised anything.
+    """Initialise an empty directory as the state of a node that has promised nothing.
 
-    Whole or not at all, and durable when it returns. A node never does this
-    at its start: a directory that was lost would pass for one that is new.
+    This is atomic, and durable when it returns. A node never formats at start-up,
+    because it would mistake a lost directory for a new one.
 
-    Without an ``identity`` it is of version 1, whose bytes depend on no chance:
-    its identity follows from name and members, and its lines have no marks.
+    Without an ``identity`` the directory gets format version 1, which is deterministic:
+    its identity is derived from the name and members, and its records have no marks.
 
     Raises:
-        NotEmpty: the directory holds something.
-        ValueError: the node is no member, or the cluster's id no text.
-        StorageFailed: it could not be read or written.
+        NotEmpty: the directory is not empty.
+        ValueError: the node is not a member, or the cluster ID is not valid text.
+        StorageFailed: the directory could not be read or written.
     """
     content = first_line(FormatRecord(cluster, node_id, tuple(sorted(members)), identity))
     with located(files):
@@ -33,10 +33,10 @@ def format_directory(
 
 
 def prepare_directory(files: Files, record: FormatRecord) -> None:
-    """The first step: all is written, under a name that no node starts from.
+    """Run phase one: write the first segment under a name that no node starts from.
 
-    So a prepared directory has never promised anything, and may be prepared
-    anew or committed at any time.
+    A prepared directory has never promised anything, so it is always safe to prepare
+    it again or to commit it.
 
     Raises:
         NotEmpty, StorageFailed: as :func:`format_directory`.
@@ -47,7 +47,7 @@ def prepare_directory(files: Files, record: FormatRecord) -> None:
 
 
 def commit_directory(files: Files) -> None:
-    """The second step, once every directory of the cluster is prepared.
+    """Run phase two, once every directory of the cluster is prepared: rename the segment.
 
     Raises:
         NotEmpty, StorageFailed: as :func:`format_directory`.
@@ -59,10 +59,10 @@ def commit_directory(files: Files) -> None:
 
 
 def read_prepared(files: Files) -> FormatRecord:
-    """What a directory is prepared for.
+    """Return the format record of a prepared directory.
 
     Raises:
-        StorageError: that cannot be read.
+        StorageError: it cannot be read.
     """
     with located(files):
         match read_segment(PREPARED, files.read(PREPARED), 1).entries:
@@ -73,7 +73,7 @@ def read_prepared(files: Files) -> FormatRecord:
 
 
 def first_line(record: FormatRecord) -> bytes:
-    """Record 1, with a mark where its version has them."""
+    """Encode record 1, with a mark if its format version has marks."""
     return encode_line(1, record, 0 if record.identity else None)
 
 

@@ -1,8 +1,8 @@
-"""How a node keeps its state: formatted, opened, and what becomes of it when the disk fails.
+"""The storage operations and fault behaviour that a broken variant can replace.
 
-The node and the simulator take the two verbs from a :class:`Keeping`, so that
-a broken variant can bring its own; the explorer, whose disk is a model, takes
-what such a variant does from :class:`DiskFaults`.
+The node and the simulator format and open a directory through a :class:`Keeping`.
+The model checker has only a model of a disk, and reads a variant's behaviour
+from :class:`DiskFaults` instead.
 """
 
 from collections.abc import Callable, Collection, Mapping, Sequence
@@ -18,52 +18,52 @@ from paxos.storage.storage import Storage, open_storage
 
 
 class Synced(StrEnum):
-    """What a sync that reports success has done."""
+    """The effect of a sync that reports success."""
 
     DURABLE = "durable"
     CACHED = "cached"
-    """Nothing: a power loss takes what was written since the start."""
+    """None: a power loss discards everything written since the node started."""
 
 
 class FailedSync(StrEnum):
-    """What a sync that fails does to the process."""
+    """How a process reacts to a failed sync."""
 
     ENDS = "ends"
-    """It ends, and never tries again."""
+    """It exits and never retries."""
     GOES_ON = "goes_on"
-    """It takes the sync for done; a power loss takes the bytes."""
+    """It treats the sync as successful, so a power loss discards the bytes."""
 
 
 class CorruptRecord(StrEnum):
-    """What a start does about a whole record that does not verify."""
+    """How start-up reacts to a complete record that fails verification."""
 
     REFUSES = "refuses"
     OLDER = "older"
-    """It takes the record before the corrupt one, in silence."""
+    """It silently uses the record before the corrupt one."""
 
 
 class LostDisk(StrEnum):
-    """What a start does about a directory that is empty."""
+    """How start-up reacts to an empty directory."""
 
     REFUSES = "refuses"
     EMPTY = "empty"
     """It starts as if newly formatted."""
     COPIES = "copies"
-    """It takes a promise that some peer has sent for its own, and has accepted nothing."""
+    """It copies a peer's promise as its own, with no accepted proposal."""
 
 
 class TornRecord(StrEnum):
-    """What a power loss leaves when it falls into a write."""
+    """What remains after a power loss during a write."""
 
     CUT = "cut"
-    """All that was synced; the unsynced record is gone."""
+    """Everything that was synced. Only the unsynced record is lost."""
     EMPTY = "empty"
-    """Nothing: the state is written in place."""
+    """Nothing, because the state is overwritten in place."""
 
 
 @dataclass(frozen=True, slots=True)
 class DiskFaults:
-    """How storage meets each fault of the disk, and whether it syncs at all, for a model of one."""
+    """How an implementation syncs and reacts to each disk fault, for the model checker."""
 
     synced: Synced = Synced.DURABLE
     failed_sync: FailedSync = FailedSync.ENDS
@@ -79,16 +79,16 @@ Copy = Callable[[Storage, Recovered, Sequence[Mapping[int, Stored]]], Recovered]
 
 @dataclass(frozen=True, slots=True)
 class Keeping:
-    """The verbs of storage that a driver calls at a start. The defaults are the correct ones.
+    """The storage operations that a driver calls at start-up. The defaults are correct.
 
     Attributes:
         format: as :func:`format_directory`.
-        open: as :func:`open_storage`. A broken one may return a subclass of
+        open: as :func:`open_storage`. A broken variant may return a subclass of
             :class:`Storage`.
-        copy: what a start takes from its peers. When there is one, a driver
-            that can read what its reachable peers hold (by instance) calls it
-            after ``open``, and goes on with the ``Recovered`` that it returns.
-        faults: the same for the explorer, whose disk has no bytes.
+        copy: an optional hook that copies state from peers. A driver that can read its
+            reachable peers' state (by instance) calls it after ``open`` and continues
+            with the ``Recovered`` that it returns.
+        faults: the same behaviour described for the model checker.
     """
 
     format: Format = format_directory

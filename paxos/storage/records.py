@@ -1,14 +1,13 @@
-"""The lines of a state directory: what a record says, and its one spelling.
+"""Encoding and decoding of the records in a state directory, one per line.
 
-A line is ``{"number":N,"crc":"C","record":R}`` and a newline: R is the record
-in canonical JSON (fields in the order below, no spaces, UTF-8, escaped only
-where JSON demands it) and C the CRC-32 of R's bytes in eight hex digits.
-Every record has exactly one spelling, and any other is refused: what is read
-was written by this program and has not changed since.
+A line is ``{"number":N,"crc":"C","record":R}`` and a newline. R is the record in canonical
+JSON (fields in the order below, no spaces, UTF-8, escaped only where JSON requires it),
+and C is the CRC-32 of R's bytes as eight hex digits. Each record has exactly one encoding
+and any other is rejected, so a line that decodes is unchanged since it was written.
 
-Since version 2 a *mark* follows R, ``,"synced":S``, and C covers it too: S is
-the last number that was durable before the line's batch was written. It stands
-last, because the end of a line is what is left of it behind a lost block.
+From version 2, a *mark* ``,"synced":S`` follows R and is covered by C. S is the number of
+the last record that was durable before this line's batch was written. The mark comes last
+so that it survives when the block with the start of the line is lost.
 """
 
 import codecs
@@ -26,22 +25,23 @@ from paxos.protocol.ballot import GUESTS, Ballot, NodeId, Proposal, node_name
 from paxos.protocol.effects import AcceptorRecord, LearnedRecord, Record, RoundRecord
 
 VERSION: Final = 2
-"""The newest version of the format; this program reads all up to it."""
+"""The newest format version. This program also reads all earlier ones."""
 
 IDENTITY_DIGIT_COUNT: Final = 16
-"""An identity is so many hexadecimal digits."""
+"""The number of hexadecimal digits in a cluster identity."""
 
 
 @dataclass(frozen=True, slots=True)
 class FormatRecord:
-    """Record 1: whose state this is. ``members`` are sorted.
+    """Record 1, which names the cluster and the node. ``members`` is sorted.
+
+    Version 1 has none of the following three fields.
 
     Attributes:
-        identity: what tells the cluster from others of its name. Empty in
-            version 1, which has none of these three.
-        votes: not on the disk that replaces a lost one: its node never
-            promises, accepts or begins a ballot.
-        starts: the last incarnation that the lost one may have had.
+        identity: distinguishes clusters that have the same name. Empty in version 1.
+        votes: false on a disk that replaces a lost one. Its node never promises,
+            accepts or starts a ballot.
+        starts: the highest incarnation that the lost disk may have had.
     """
 
     cluster: str
@@ -53,21 +53,21 @@ class FormatRecord:
 
 
 def derived_identity(cluster: str, members: tuple[NodeId, ...]) -> str:
-    """The identity of a cluster that was formatted without one: each node comes to the same."""
+    """Derive the identity of a cluster formatted without one. All nodes get the same result."""
     named = " ".join([cluster, *map(node_name, members)])
     return hashlib.sha256(named.encode()).hexdigest()[:IDENTITY_DIGIT_COUNT]
 
 
 @dataclass(frozen=True, slots=True)
 class IncarnationRecord:
-    """A start of the node. They count 1, 2, 3, ..."""
+    """A start of the node. Incarnations are numbered 1, 2, 3 and so on."""
 
     incarnation: int
 
 
 @dataclass(frozen=True, slots=True)
 class SealedRecord:
-    """The last record of a segment: those that follow are in ``next``, which exists."""
+    """The last record of a segment. The log continues in ``next``, which already exists."""
 
     next: str
 
@@ -76,19 +76,19 @@ Entry = FormatRecord | IncarnationRecord | SealedRecord | Record
 
 
 class BadRecord(ValueError):
-    """What no record of this format can be. The text completes "record 7: ..."."""
+    """An invalid record. The message completes "record 7: ..."."""
 
 
 class UnknownRecord(BadRecord):
-    """A sound record of a version or kind that this program does not know."""
+    """An intact record of a version or kind that this program does not know."""
 
 
 def encode_line(number: int, entry: Entry, synced: int | None = None) -> bytes:
-    """The one spelling of a record, newline included; with a mark, if ``synced`` is given.
+    """Encode a record as a line with its newline, and with a mark if ``synced`` is given.
 
     Raises:
-        BadRecord: it could not be read back: the record is none that a node
-            may have, or a text of it is none (a lone surrogate).
+        BadRecord: the line could not be read back, because the record is invalid or
+            contains a lone surrogate.
     """
     body = _encode(entry)
     decoded = _decode_by_shape(body) or _decode(body)
@@ -99,17 +99,17 @@ def encode_line(number: int, entry: Entry, synced: int | None = None) -> bytes:
 
 
 def has_mark(line: bytes) -> bool:
-    """Whether a sound line, given without its newline, has one."""
+    """Return whether a valid line, given without its newline, has a mark."""
     return line[-2:-1].isdigit()
 
 
 def decode_line(line: bytes, number: int) -> Entry:
-    """Read a line, given without its newline.
+    """Decode a line, given without its newline.
 
     Raises:
-        BadRecord: it is not, byte for byte, what :func:`encode_line` makes
-            of a record of this number. The text says what is wrong.
-        UnknownRecord: it may be so to a program of another version.
+        BadRecord: it is not exactly what :func:`encode_line` produces for a record
+            with this number. The message says what is wrong.
+        UnknownRecord: another version of the program may have written it.
     """
     match = _LINE.fullmatch(line)
     if match is None:
@@ -128,8 +128,8 @@ def decode_line(line: bytes, number: int) -> Entry:
 
 def _decode_strictly(body: bytes) -> Entry:
     entry = _decode(body)
-    # Catches what the decoders let pass: fields too many, in another order,
-    # named twice, or written otherwise.
+    # Catch what the decoders allow: extra, reordered or duplicate fields, and other
+    # spellings of the same JSON.
     if _encode(entry) != body:
         raise BadRecord("it is not in its canonical form")
     return entry
@@ -139,10 +139,10 @@ _decode_shape: Final = lru_cache(maxsize=1024)(_decode_strictly)
 
 
 def _decode_by_shape(body: bytes) -> Record | None:
-    """A short cut for a start: most records differ from others in instance and value alone.
+    """Decode quickly, using the fact that most records differ only in instance and value.
 
-    What is left without these two is verified once. ``None`` where the value
-    is long or has escapes, and for all that the strict way must complain of.
+    The rest of the record, its *shape*, is verified once and cached. Return ``None`` if the
+    value is long or has escapes, or if the record is invalid; the caller then decodes strictly.
     """
     parts = _SHAPE.fullmatch(body)
     if parts is None:
@@ -161,12 +161,11 @@ def _decode_by_shape(body: bytes) -> Record | None:
 
 
 def may_be_torn(data: bytes, number: int) -> bool:
-    """Whether these bytes can begin the line of record ``number``, short of its last brace.
+    """Return whether ``data`` can be a prefix of record ``number`` without its last brace.
 
-    The answer matters most for what is *not* a beginning: an acknowledged
-    record, say, whose newline turned into a letter. So the first 30 bytes or
-    so must be as they would be written, what follows must be the beginning of
-    JSON text, and the braces must not have closed.
+    A false positive would discard an acknowledged record, such as one whose newline was
+    corrupted to a letter. So the first 30 or so bytes must match exactly, the rest must be
+    a prefix of JSON text, and the outer brace must still be open.
     """
     head = b'{"number":%d,"crc":"' % number
     crc, middle, body = len(head), len(head) + 8, len(head) + 8 + len(_MIDDLE)
@@ -178,7 +177,7 @@ def may_be_torn(data: bytes, number: int) -> bool:
     ):
         return False
     try:
-        # An incremental decoder forgives a character that was cut in two.
+        # An incremental decoder allows a multi-byte character to be cut off at the end.
         text = codecs.getincrementaldecoder("utf-8")().decode(data)
     except UnicodeDecodeError:
         return False
@@ -194,14 +193,14 @@ _LINE: Final = re.compile(
 )
 _SHAPE: Final = re.compile(
     rb'(\{"kind":"[a-z]+","instance":)([1-9][0-9]{0,17})'
-    # No name but "value" has a v.
+    # "value" is the only field name that contains a v.
     rb'(,[^v]*+(?:value":"|\Z))([^"\\\x00-\x1f]{0,1024}+)(".*)?'
 )
 _MIDDLE: Final = b'","record":'
 _MARK: Final = b',"synced":'
 _COUNT: Final = re.compile(rb"0|[1-9][0-9]{0,17}")
 _KIND: Final = b'{"kind":"'
-# A string of JSON, or what is there of one at the end of the text.
+# A JSON string, or an unterminated one at the end of the text.
 _STRING: Final = re.compile(r'"(?:[^"\\]|\\.)*(?:"|\\?\Z)')
 _BALLOT: Final = re.compile(r"(0|[1-9][0-9]*)\.([ng](?:0|[1-9][0-9]?))")
 _NODES: Final[dict[str, NodeId]] = {node_name(node): node for node in (*range(1, 100), *GUESTS)}
@@ -265,7 +264,7 @@ def _decode(body: bytes) -> Entry:
 
 
 def _decode_format(fields: dict[str, Any]) -> FormatRecord:
-    # Before all else: another version may have other fields.
+    # Check the version first, because another version may have other fields.
     if (version := _integer(fields, "version", 1)) > VERSION:
         raise UnknownRecord(f"it is of version {version}, this program reads up to {VERSION}")
     node_id, members = _node(_text(fields, "node")), _nodes(fields, "members")
@@ -323,7 +322,7 @@ def _text(fields: dict[str, Any], name: str) -> str:
 
 
 def _integer(fields: dict[str, Any], name: str, least: int) -> int:
-    # To Python True is an integer, to JSON it is none.
+    # In Python True is an int, but in JSON it is not.
     if type(value := _field(fields, name)) is not int or value < least:
         raise BadRecord(f"its {name} is no integer from {least} on")
     return value

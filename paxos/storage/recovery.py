@@ -1,4 +1,4 @@
-"""Reading: what a state directory holds, by replay of all its records."""
+"""Recovery: reading a state directory by replaying all its records."""
 
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -32,10 +32,10 @@ _NOT_FORMATTED = (
 
 @dataclass(frozen=True, slots=True)
 class Torn:
-    """Records that a crash tore before their sync, so that nobody was told of them.
+    """Records that a crash tore before they were synced. No reply relied on them.
 
-    The fields of the event ``tail_cut``: the file's name, the number that the
-    first would have had, and how many bytes there were from it on.
+    The fields are those of the ``tail_cut`` event: the file name, the number of the first
+    torn record, and the number of bytes from that record on.
     """
 
     segment: str
@@ -43,27 +43,26 @@ class Torn:
     byte_count: int
 
     def line(self) -> dict[str, object]:
-        """That event, without its header."""
+        """Return the ``tail_cut`` event, without its header."""
         place = {"segment": self.segment, "number": self.number}
         return {"event": "tail_cut", **place, "bytes": self.byte_count}
 
 
 @dataclass(frozen=True, slots=True)
 class Recovered:
-    """What a state directory holds.
+    """The contents of a state directory.
 
     Attributes:
-        cluster: the id of the cluster that it was formatted for.
-        node_id: the node whose state it is.
+        cluster: the ID of the cluster that it was formatted for.
+        node_id: the node that it belongs to.
         members: all nodes with an acceptor, sorted.
-        incarnation: how often the node was started. From ``open_storage`` it
-            is the start that begins now, already durable; from
-            ``read_storage`` the last one, 0 for none.
-        instances: what is known of every instance with a record, in order.
+        incarnation: how often the node was started. ``open_storage`` includes the current
+            start, which is already durable. ``read_storage`` gives the last start, or 0.
+        instances: the state of every instance that has a record, in order.
         record_count: the number of the last record.
-        torn: the torn record that was found (and by ``open_storage`` cut off).
-        identity: what tells its cluster from others of the same name.
-        votes: whether the node may promise, accept and begin ballots.
+        torn: the torn record that was found, if any. ``open_storage`` truncates it.
+        identity: distinguishes clusters that have the same name.
+        votes: whether the node may promise, accept and start ballots.
     """
 
     cluster: str
@@ -73,16 +72,16 @@ class Recovered:
     instances: dict[int, protocol.Stored]
     record_count: int
     torn: Torn | None
-    # Who builds one to compare it with what was read need not know it.
+    # Not compared, so that callers can build an expected value without knowing it.
     identity: str = field(default="", compare=False)
     votes: bool = True
 
 
 @dataclass(frozen=True, slots=True)
 class SoundDirectory:
-    """A directory read and found sound: its state, and the segment to go on with.
+    """A verified directory: its state, and the segment to append to.
 
-    ``previous`` is the sealed segment before it, if there is one.
+    ``previous`` is the sealed segment before that one, if there is one.
     """
 
     recovered: Recovered
@@ -92,10 +91,9 @@ class SoundDirectory:
 
 
 def read_storage(files: Files) -> Recovered:
-    """Read the directory of a node that is down, and change nothing.
+    """Read the directory of a stopped node without changing it.
 
-    While a node writes to it, what is read may be refused, or lack what was
-    written since; a second try will do.
+    If the node is writing, the read may fail or miss the latest records; try again.
 
     Raises:
         NotFormatted, Unsupported, Damaged, StorageFailed: as ``open_storage``.
@@ -106,7 +104,7 @@ def read_storage(files: Files) -> Recovered:
 
 @contextmanager
 def located(files: Files) -> Iterator[None]:
-    """Let every error say which directory it is about."""
+    """Prefix errors with the directory's name, and convert ``OSError`` to ``StorageFailed``."""
     try:
         yield
     except errors.StorageError as error:
@@ -119,10 +117,10 @@ def located(files: Files) -> Iterator[None]:
 
 
 def read_disk(files: Files) -> SoundDirectory:
-    """Read every segment, verify all of it and replay its records.
+    """Read and verify every segment, and replay its records.
 
     Raises:
-        StorageError, OSError: the directory cannot be used, or not be read.
+        StorageError, OSError: the directory is unusable or could not be read.
     """
     segments = list_segments(names := _names(files))
     if not segments and PREPARED in names:
@@ -149,8 +147,8 @@ def read_disk(files: Files) -> SoundDirectory:
                 previous = segment
             else:
                 active, index = segment, position
-        # A crash in the middle of a change of segments leaves the new one
-        # behind, blank: nothing is written to it before the old one is sealed.
+        # A crash during a switch of segments can leave the new one behind. It must be
+        # blank, because nothing is written to it until the old one is sealed.
         elif position > index + 1 or not is_blank(data):
             raise errors.Damaged(
                 f"{name} follows {active.name}, whose last record, number {replay.record_count}, "
@@ -176,10 +174,10 @@ def _names(files: Files) -> list[str]:
 
 @dataclass(slots=True)
 class Replay:
-    """The state that records amount to, taken one by one in the order of their numbers.
+    """The state that results from applying records one by one, in order.
 
-    It does not judge what a protocol may do: an acceptor that breaks its
-    promise is for the checker to find, and stays that way over a restart.
+    Replay does not check the protocol's rules. If an acceptor broke its promise, the
+    restart preserves that state, and the checker reports the violation.
     """
 
     first: FormatRecord | None = None
@@ -193,10 +191,10 @@ class Replay:
         return self.first
 
     def take(self, entry: Entry, segment: str, next_segment: str) -> None:
-        """Take the record that comes next, and may only come where it does.
+        """Apply the next record.
 
         Raises:
-            Damaged: it may not.
+            Damaged: the record is not allowed at this position.
         """
         self.record_count += 1
         fault = None
@@ -221,13 +219,13 @@ class Replay:
             )
 
     def result(self, torn: Torn | None) -> Recovered:
-        """The state so far.
+        """Return the state so far.
 
         Raises:
             Damaged: there was no record at all.
         """
         if self.first is None:
-            # Format puts record 1 in place together with its segment.
+            # Formatting creates the segment and record 1 atomically.
             raise errors.Damaged(f"{segment_name(1)} lacks record 1. {errors.STAY_DOWN}.")
         return Recovered(
             self.first.cluster,
@@ -243,7 +241,7 @@ class Replay:
 
 
 def _sharing(record: protocol.Record, stored: protocol.Stored) -> protocol.Record:
-    """The same record, with the very text that is held already where its value is equal."""
+    """Return the record with its value replaced by an equal stored string, to save memory."""
     match record, stored.accepted, stored.learned:
         case protocol.LearnedRecord() as new, protocol.Proposal(value=held), _ if new.value == held:
             return protocol.LearnedRecord(new.instance, new.ballot, held, new.acceptors)

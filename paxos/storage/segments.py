@@ -1,9 +1,9 @@
-"""One segment: its name, its layout, how it is made and how it is read.
+"""Segment files: their names, layout, creation and verification.
 
-A segment has its full length from the start: records, then padding, then one
-newline. So a record that is written later changes no length, and a file that
-was cut short is known by its end. Padding is tabs: blanks to JSON, a terminal
-shows nothing of them, and no record has one, for JSON escapes it in a text.
+A segment is created at its full length: records, then padding, then one newline. So
+appending a record never changes the length, and truncation shows at the file's end. The
+padding is tabs, which JSON treats as white space and a terminal does not show. No record
+contains a tab, because JSON escapes tabs in strings.
 """
 
 import re
@@ -17,15 +17,15 @@ from paxos.storage.files import Files
 from paxos.storage.tail import verify_torn
 
 SEGMENT_BYTES: Final = 16 * 1024
-"""The length of a segment; that of one with a larger batch in it is a multiple."""
+"""The length of a segment. A segment for a larger batch is a multiple of this."""
 RESERVE_BYTES: Final = 128
-"""What stays free in a segment in use, so that there is always room to seal it."""
+"""The space kept free in the active segment, so that the seal always fits."""
 TEMPORARY: Final = "segment.new"
-"""What a segment is called while it is made. Left behind by a crash it means nothing."""
+"""The name of a segment while it is created. One left behind by a crash is ignored."""
 PREPARED: Final = "prepared.jsonl"
-"""What the first segment is called until all directories of its cluster have one."""
+"""The name of the first segment until every directory of the cluster has one."""
 RECOVERING: Final = "segment.recovering"
-"""What it is called while the disk that it replaces is moved aside. Every version refuses it."""
+"""Its name while ``recover`` moves the old disk aside. No version starts from it."""
 
 _PADDING: Final = b"\t"
 _END: Final = b"\t\n"
@@ -33,15 +33,16 @@ _NAME: Final = re.compile(r"segment-(?!0+\.)([0-9]{6}|[1-9][0-9]{6,})\.jsonl")
 
 
 def segment_name(index: int) -> str:
-    """What a segment is called, counted from 1."""
+    """Return the file name of a segment. ``index`` counts from 1."""
     return f"segment-{index:06}.jsonl"
 
 
 def list_segments(names: Iterable[str]) -> list[str]:
-    """The segments among the names of a directory, in order.
+    """Return the segment names among a directory's file names, in order.
 
     Raises:
-        Damaged: one is missing between others, or a name is nearly a segment's.
+        Damaged: a segment is missing before a later one, a name resembles a segment's,
+            or a recovery was not finished.
     """
     numbers = set()
     for name in sorted(names):
@@ -64,20 +65,20 @@ def list_segments(names: Iterable[str]) -> list[str]:
 
 
 def is_blank(data: bytes) -> bool:
-    """Whether a segment's bytes are padding alone."""
+    """Return whether a segment contains only padding."""
     return data.endswith(_END) and not data[:-1].strip(_PADDING)
 
 
 @dataclass(frozen=True, slots=True)
 class Segment:
-    """What one segment holds.
+    """The contents of one segment.
 
     Attributes:
         byte_count: its full length.
-        content: the lines of its whole records.
+        content: the lines of its complete records.
         sealed: whether the last of them is the seal.
-        torn: what there is from the first record on that is not whole.
-        marked: whether the last whole record so far has a mark.
+        torn: the bytes from the first incomplete record on.
+        marked: whether the last complete record so far has a mark.
     """
 
     name: str
@@ -92,12 +93,12 @@ class Segment:
 def read_segment(name: str, data: bytes, first_number: int, *, marked: bool = False) -> Segment:
     """Read and verify a segment whose first record has the given number.
 
-    ``marked`` says whether the record before it has a mark.
+    ``marked`` says whether the preceding record has a mark.
 
     Raises:
-        Damaged: there is anything but whole records, what a crash leaves of
-            unsynced ones, and padding.
-        Unsupported: a sound record of a kind or version unknown here.
+        Damaged: it contains anything other than complete records, the remains of
+            unsynced records after a crash, and padding.
+        Unsupported: an intact record has an unknown kind or version.
     """
     if not data.endswith(_END):
         raise Damaged(
@@ -128,9 +129,9 @@ def read_segment(name: str, data: bytes, first_number: int, *, marked: bool = Fa
         except records.BadRecord as error:
             raise _damaged(name, end, number, str(error)) from error
     elif torn and not records.may_be_torn(torn, number):
-        # Whole but for its newline, or nothing that a crash leaves. The former
-        # is kept: its checksum says that it is all there, and this way a
-        # newline that is lost later cannot take a promise with it.
+        # This is either a record that lacks only its newline, or damage, which raises.
+        # Keep such a record: its checksum shows that it is complete, and otherwise a
+        # newline that is lost later would discard a promise.
         entries.append(_read_record(name, torn, end, number))
         sealed = isinstance(entries[-1], records.SealedRecord)
         content, torn, marked = content + torn + b"\n", b"", records.has_mark(torn)
@@ -138,26 +139,26 @@ def read_segment(name: str, data: bytes, first_number: int, *, marked: bool = Fa
 
 
 def make_segment(files: Files, name: str, content: bytes, size: int = 0) -> int:
-    """Make a segment beside its place, and put it there when it is durable.
+    """Create or replace a segment atomically, through a synced temporary file.
 
-    The place holds what it held before, or the whole of the new, at every
-    moment; and the new when this returns, whatever crash comes.
+    After a crash the name holds either the old content or all of the new. The new content
+    is durable when this returns.
 
     Args:
-        name: the segment's name. One that has it is replaced.
-        content: the lines that it begins with.
-        size: how many bytes of further lines there shall be room for.
+        name: the segment's name.
+        content: its initial lines.
+        size: the number of bytes to leave free for more lines.
 
     Returns:
-        Its length.
+        The segment's length.
 
     Raises:
         OSError: as :class:`Files`.
     """
     needed = len(content) + size + RESERVE_BYTES
     byte_count = -(-needed // SEGMENT_BYTES) * SEGMENT_BYTES
-    # A crash may have left a temporary file that is longer. Written over to
-    # its end it is as good as new.
+    # A crash may have left a longer temporary file. Files cannot be truncated, so
+    # overwrite all of it.
     if TEMPORARY in files.names():
         byte_count = max(byte_count, len(files.read(TEMPORARY)))
     padding = _PADDING * (byte_count - len(content) - len(_END))

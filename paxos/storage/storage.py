@@ -1,4 +1,4 @@
-"""Writing: a directory is opened at each start, and only appended to."""
+"""Writing to a state directory: open it at start-up, then append and sync."""
 
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
@@ -17,15 +17,15 @@ _Result = TypeVar("_Result")
 
 
 class Storage:
-    """The open state of a node: records are appended, then made durable.
+    """A node's open state directory. Records are appended, then made durable.
 
-    The two are apart so that a driver can stop between them. One caller at a
-    time. After any failure every call raises :class:`StorageFailed`: what is
-    in the file is then unknown, and only a new start can find out.
+    Append and sync are separate so that a driver can crash between them. Only one caller
+    may use it at a time. After any failure every call raises :class:`StorageFailed`,
+    because the file's content is unknown until a restart reads it.
 
     Attributes:
-        segment_room_bytes: the least room in a further segment. To begin one
-            takes three syncs, so who writes much asks for long ones.
+        segment_room_bytes: the minimum free space in a new segment. Starting a segment
+            takes three syncs, so a busy node should ask for large ones.
     """
 
     segment_room_bytes = 0
@@ -42,29 +42,28 @@ class Storage:
         self._failure: str | None = None
 
     def append(self, records: Sequence[Record]) -> list[int]:
-        """Write a batch, in one write, behind all earlier ones.
+        """Append a batch of records with a single write.
 
-        It survives a kill from now on, and a power loss after :meth:`sync`.
-        Of what was not synced a power loss leaves any blocks, and the next
-        start keeps the records before the first that is missing.
+        The batch now survives a kill, and after :meth:`sync` also a power loss. A power
+        loss may keep any subset of the unsynced blocks; recovery then keeps the records
+        before the first missing block.
 
         Returns:
             The records' numbers.
 
         Raises:
-            ValueError: a record could not be read back, because of a lone
-                surrogate in its value, say. Nothing was written.
-            StorageFailed: the write failed, or something did before. The
-                process must end.
+            ValueError: a record could not be read back, for example because its value
+                contains a lone surrogate. Nothing was written.
+            StorageFailed: this write or an earlier operation failed. The process must exit.
         """
         return self._once(self._append, records, self._encode(records))
 
     def _append(self, records: Sequence[Record], lines: list[bytes]) -> list[int]:
         data, count = b"".join(lines), len(lines)
-        # A batch is never split: it goes where there is room for all of it.
+        # A batch is never split across segments.
         if self._end + len(data) + RESERVE_BYTES > self._byte_count:
-            # The seal takes a number, so each of these may grow by a digit,
-            # and its mark becomes that number.
+            # The seal takes a record number, so each record's number may grow by a
+            # digit, and each record's mark becomes the seal's number.
             growth = 1 if self._synced is None else 1 + len(str(self._record_count))
             self._next_segment(len(data) + growth * count)
             data = b"".join(self._encode(records))
@@ -73,11 +72,10 @@ class Storage:
         return [*range(first, first + count)]
 
     def sync(self) -> None:
-        """Return once all that was appended is durable. Only then may anyone be told of it.
+        """Make all appended records durable. Replies that rely on them must wait for this.
 
         Raises:
-            StorageFailed: the sync failed, or something did before. The
-                process must end.
+            StorageFailed: this sync or an earlier operation failed. The process must exit.
         """
         self._once(self._files.sync, self._name)
         self._move_mark()
@@ -102,12 +100,11 @@ class Storage:
         self._record_count += record_count
 
     def _next_segment(self, size: int) -> None:
-        """Go on in a new segment with room for ``size`` bytes.
+        """Switch to a new segment with room for ``size`` bytes.
 
-        First the new one is durable, then the seal that says so, and with it
-        all that stands before the seal; only then is the new one written to.
-        So a sealed segment without a next one was no crash, and what is lost
-        in a power loss is never older than what survives.
+        The order matters: make the new segment durable, seal and sync the old one, and
+        only then write to the new one. So a crash never leaves a sealed segment without
+        a successor, and a power loss never keeps a record while losing an older segment's.
         """
         name = segment_name(self._index + 1)
         byte_count = make_segment(self._files, name, b"", max(size, self.segment_room_bytes))
@@ -118,11 +115,11 @@ class Storage:
         self._end, self._byte_count = 0, byte_count
 
     def _once(self, action: Callable[[*_Arguments], _Result], *arguments: *_Arguments) -> _Result:
-        """Write or sync, unless that has ever failed."""
+        """Run a write or a sync, unless an earlier one has failed."""
         if self._failure is not None:
             raise StorageFailed(f"{self._files}: {self._failure}; {SEE_TO_IT}.")
-        # Also when it ends in another way than by an error of the disk, an
-        # interrupt say: how much was done is unknown then.
+        # Set this first, so that any exception, even an interrupt, leaves the storage
+        # failed: it is then unknown how much was written.
         self._failure = "an earlier write or sync did not end well"
         try:
             result = action(*arguments)
@@ -142,24 +139,22 @@ def open_storage(
     identity: str = "",
     marks: bool = False,
 ) -> tuple[Storage, Recovered]:
-    """Begin the next incarnation of a node.
+    """Recover a node's state and start its next incarnation.
 
-    Reads and verifies everything. Then, in one step, the last segment is
-    written anew beside itself, without a torn record at its end, and with the
-    new incarnation. So when this returns all that was read is durable, which
-    it was not before: after a kill it may have been in the page cache only,
-    and after a failed sync even there as if it were clean. Before it returns
-    nothing may be answered.
+    This reads and verifies every record. It then atomically replaces the last segment
+    with a copy that has no torn record and ends with the new incarnation. The rewrite makes
+    everything that was read durable. Before it, data may have been only in the page cache:
+    after a kill, or marked clean after a failed sync. The node must not reply to any
+    request until this returns.
 
-    ``identity`` is that of the cluster, where it is known from elsewhere. With
-    ``marks`` a directory that has none gets them from this start on; one that
-    has them keeps them.
+    ``identity`` is the cluster's expected identity, if known. ``marks`` turns on marks in
+    a directory that has none; a directory that has marks always keeps them.
 
     Raises:
-        NotFormatted: there is no state here.
-        ForeignDirectory: it is that of another cluster, node or list of members.
+        NotFormatted: the directory holds no state.
+        ForeignDirectory: it belongs to another cluster, node or list of members.
         Unsupported: another version of the program wrote it.
-        Damaged: it holds what no crash leaves.
+        Damaged: it has damage that a crash cannot cause.
         StorageFailed: it could not be read, written or synced.
     """
     with located(files):
@@ -171,8 +166,8 @@ def open_storage(
                 f"this is the state of another cluster of the same name: its identity is "
                 f"{found.identity}, and not {identity}. Give the node its own directory."
             )
-        # Older ones were durable before this one got its first record, and
-        # not earlier.
+        # The previous segment is known to be durable only once this one has a record.
+        # Otherwise rewrite it too.
         if disk.previous is not None and not segment.entries:
             make_segment(files, disk.previous.name, disk.previous.content)
         begun = IncarnationRecord(found.incarnation + 1)

@@ -1,10 +1,9 @@
-"""What stands behind the last whole record of a segment: left by a crash, or by damage?
+"""Check of the bytes after a segment's last complete record: a torn write, or damage?
 
-Blocks of a write that was not synced reach the disk in any order, so a power
-loss may leave padding, a *hole*, with later bytes behind it. Lost blocks of
-synced records would look the same, were it not for the marks: each line ends
-with the last number that was synced before its batch. A mark behind the hole
-that reaches it proves that what is missing had been durable.
+The blocks of an unsynced write reach the disk in any order, so a power loss may leave
+padding (a *hole*) followed by later bytes. Lost blocks of synced records look the same,
+except for the marks: each line ends with the last record number that was synced before
+its batch. If a mark after the hole covers the missing record, that record had been durable.
 """
 
 import re
@@ -13,31 +12,31 @@ from typing import Final
 from paxos.storage.records import BadRecord, decode_line, has_mark, may_be_torn
 
 BLOCK_BYTES: Final = 512
-"""The least that a disk writes or leaves unwritten; every larger block is a multiple."""
+"""The smallest unit that a disk writes atomically. Larger blocks are multiples of it."""
 
 _PIECE: Final = re.compile(rb"[^\t]+")
-# No value can imitate it, for JSON escapes a newline. Of a mark whose first
-# digits are in the hole it finds a lower number, which was synced all the more.
+# A value cannot imitate a mark, because JSON escapes newlines. If a mark's first digits
+# are in the hole, this finds a lower number, which was synced too.
 _MARK: Final = re.compile(rb"([0-9]{1,18})\}\n")
 _NUMBER: Final = re.compile(rb'\{"number":([0-9]{1,18}),')
 
 
 def verify_torn(tail: bytes, offset: int, number: int) -> None:
-    """See that bytes with holes are what a power loss leaves of batches that were never synced.
+    """Verify that bytes with holes could result from a power loss during unsynced batches.
 
     Args:
-        tail: from the first record that is not whole to the last byte that is no padding.
-        offset: where that is in its segment.
+        tail: the bytes from the first incomplete record to the last non-padding byte.
+        offset: the position of ``tail`` in its segment.
 
     Raises:
-        BadRecord: they are not.
+        BadRecord: a power loss cannot explain them.
     """
     synced = max(map(int, _MARK.findall(tail)), default=0)
     if synced >= number:
         raise BadRecord(f"some of it is missing, and a later one says that {synced} was synced")
     for piece in _PIECE.finditer(tail):
-        # A block holds what some write left in it. One byte that turned into a
-        # tab is damage, also in the last batch.
+        # Holes start and end at block boundaries or where a write ended. A single byte
+        # that turned into a tab is damage, even in the last batch.
         begins_well = piece.start() == 0 or (offset + piece.start()) % BLOCK_BYTES == 0
         ends_well = (
             piece.end() == len(tail)
@@ -54,7 +53,7 @@ def verify_torn(tail: bytes, offset: int, number: int) -> None:
 
 
 def _verify_later(line: bytes, after: int) -> int:
-    """The number of a whole line behind a hole."""
+    """Verify a complete line after a hole, and return its record number."""
     found = _NUMBER.match(line)
     if found is None or int(found[1]) <= after or not has_mark(line):
         raise BadRecord("what stands behind the padding is no later record with a mark")

@@ -1,19 +1,19 @@
-"""A directory in memory that loses what a real one may lose, and fails when told.
+"""An in-memory directory that models a page cache, power loss and I/O errors.
 
-For tests, and for worlds in virtual time. What it is faithful about:
+It is used by tests and by the simulator. The model:
 
-- A write changes the page cache. A sync makes the content of that file
-  durable, and nothing else: not its name, not another file.
-- Making or renaming a file changes the directory in the page cache;
-  ``sync_directory`` makes that durable, and nothing else.
-- A kill leaves the page cache alone. A power loss takes from each file, and
-  from the directory, what was not synced, but for some first part of it, each
-  its own: a new name may survive for a file whose content does not.
-- A write that fails or is interrupted has done some first part of its bytes.
-- After a failed sync the cache still shows the bytes, and they count as
-  clean: the next sync succeeds, and a power loss takes them all the same.
+- A write changes the page cache. A sync makes that file's content durable, but
+  not its name and no other file.
+- Creating or renaming a file changes the cached directory. Only
+  ``sync_directory`` makes that change durable.
+- A kill leaves the page cache intact. A power loss keeps only a prefix of the
+  unsynced changes, chosen separately for each file and for the directory. So a
+  new file's name can survive without its content.
+- A write that fails or is interrupted has written a prefix of its bytes.
+- After a failed sync the bytes are still readable but count as clean: the next
+  sync succeeds, and a power loss still discards them.
 
-What it leaves out: blocks of one file that reach the disk out of their order.
+It does not model blocks of one file reaching the disk out of order.
 """
 
 import errno
@@ -23,7 +23,7 @@ from enum import StrEnum
 
 
 class Verb(StrEnum):
-    """What changes the directory or makes it durable, and may fail."""
+    """An operation that changes the directory or makes it durable, and that can fail."""
 
     WRITE = "write"
     SYNC = "sync"
@@ -32,18 +32,18 @@ class Verb(StrEnum):
 
 
 class Killed(Exception):
-    """The process that used the directory is no more: :meth:`VirtualFiles.kill_at` came due.
+    """The process was killed at the point set by :meth:`VirtualFiles.kill_at`.
 
-    No ``OSError``: nobody is left to handle it.
+    It is not an ``OSError``, because a killed process cannot handle errors.
     """
 
 
 class _File:
-    """The content of a file as it is read, and the writes that are on disk or on their way."""
+    """A file's cached content, with its synced and unsynced writes."""
 
     def __init__(self, content: bytes = b"") -> None:
         self.cached = bytearray(content)
-        # Only a power loss asks what they come to.
+        # These writes are replayed only on a power loss.
         self.synced = [(0, bytes(content))]
         self.unsynced: list[tuple[int, bytes]] = []
 
@@ -75,15 +75,15 @@ def _overwrite(content: bytearray, offset: int, data: bytes) -> None:
 
 
 class VirtualFiles:
-    """A :class:`paxos.storage.Files` in memory; ``contents`` is there, and durable, from the start."""
+    """An in-memory :class:`paxos.storage.Files`. The initial ``contents`` are durable."""
 
     def __init__(self, contents: Mapping[str, bytes] | None = None, name: str = "disk") -> None:
         self.name = name
         self.verb_count = 0
-        """How many verbs were begun, for :meth:`kill_at`."""
+        """The number of operations started so far, for :meth:`kill_at`."""
         self._names = {file: _File(data) for file, data in (contents or {}).items()}
         self._durable_names = dict(self._names)
-        # Each is a name's new file, and the name that it had before, if any.
+        # Each entry is (old name or None, new name, file).
         self._unsynced_names: list[tuple[str | None, str, _File]] = []
         self._failing: dict[Verb, tuple[int, int]] = {}
         self._killed_at: tuple[int, int] | None = None
@@ -91,14 +91,14 @@ class VirtualFiles:
     def __str__(self) -> str:
         return self.name
 
-    # What storage may do: see :class:`paxos.storage.Files`.
+    # The :class:`paxos.storage.Files` interface.
 
     def names(self) -> list[str]:
-        """The names, sorted."""
+        """Return the file names, sorted."""
         return sorted(self._names)
 
     def read(self, name: str) -> bytes:
-        """The page cache's view of a file."""
+        """Return a file's content from the page cache."""
         return bytes(self._file(name).cached)
 
     def write(self, name: str, offset: int, data: bytes) -> None:
@@ -137,36 +137,36 @@ class VirtualFiles:
             raise error
         self._keep_names(len(self._unsynced_names))
 
-    # What a test or a world may do to it.
+    # Fault injection, for tests and the simulator.
 
     def fail(self, verb: Verb, part: int = 0, after: int = 0) -> None:
-        """Let a later call raise ``OSError``.
+        """Make a later call of this operation raise ``OSError``.
 
         Args:
-            part: how many bytes a write does before it fails.
-            after: how many such calls succeed before.
+            part: the number of bytes that a write completes before it fails.
+            after: the number of such calls that succeed first.
         """
         self._failing[verb] = after, part
 
     def kill_at(self, verb: int, part: int = 0) -> None:
-        """Let verb number ``verb`` of all raise :class:`Killed` before it does its work.
+        """Make operation number ``verb`` raise :class:`Killed` instead of completing.
 
-        A write does its first ``part`` bytes; the file is made even so.
+        A write still creates its file and writes its first ``part`` bytes.
         """
         self._killed_at = verb, part
 
     def kill(self) -> None:
-        """End the process that uses the directory: the page cache stays as it is."""
+        """Simulate a kill of the process. The page cache is unchanged."""
         self._failing.clear()
         self._killed_at = None
 
     def power_loss(self, keep: Callable[[int], int] = lambda _: 0) -> None:
-        """Lose what was not synced, and end the process too.
+        """Simulate a power loss: kill the process and discard unsynced changes.
 
         Args:
-            keep: how many of so many unsynced bytes of a file, or changes of
-                the directory, made it to the disk by chance. Asked once for
-                the directory and for each file with any, in a fixed order.
+            keep: given a count of unsynced bytes or directory changes, returns how
+                many reached the disk anyway. It is called in a fixed order, once for
+                the directory and once for each file, if they have unsynced changes.
         """
         self.kill()
         files = [*self._durable_names.values(), *(file for _, _, file in self._unsynced_names)]
@@ -177,14 +177,14 @@ class VirtualFiles:
         self._names = dict(self._durable_names)
 
     def lose(self, left: Mapping[str, bytes]) -> None:
-        """Put another disk in its place, which holds only what is ``left``."""
+        """Replace the disk with one that holds only the files in ``left``."""
         self.kill()
         self._unsynced_names.clear()
         self._names = {file: _File(data) for file, data in left.items()}
         self._durable_names = dict(self._names)
 
     def _begin(self, verb: Verb, byte_count: int = 0) -> tuple[int, Exception | None]:
-        """How a call ends: after how many bytes of its write, and with which error."""
+        """Return how many bytes this call writes, and the error that it raises, if any."""
         self.verb_count += 1
         if self._killed_at is not None and self.verb_count >= self._killed_at[0]:
             return min(self._killed_at[1], byte_count), Killed(f"killed at {verb}")
