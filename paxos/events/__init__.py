@@ -1,13 +1,13 @@
-"""The log: one format, one encoding, one catalogue of sentences.
+"""The event log: its schema, its encoding and the sentences that describe events.
 
-A line is a flat JSON object. Its header says who wrote it and where in the
-writer's own order it stands; the rest are the fields that ``catalogue.json``
-lists for its event. Nodes, the simulator and the orchestrator write lines,
-the checker and the page read them, and nobody needs a second channel:
-commands and faults are lines too. ``docs/reference/log-format.md`` is the reference.
+An event (type ``Line``) is one JSON object on one line. Its header names the writer and
+gives the event's position in that writer's log; ``catalogue.json`` lists the other fields.
+Nodes, the simulator and the orchestrator write events, and the checker and the web UI
+read them. Client requests and faults are events too, so readers need no other input.
+``docs/reference/log-format.md`` is the reference.
 
-This package imports nothing of the project, so that a checker built on it
-shares no code with the roles that it judges.
+This package imports nothing else from the project, so the checker, which is built on
+it, shares no code with the protocol that it checks.
 """
 
 from paxos.events.closing import closing_fields, ends_together

@@ -1,14 +1,14 @@
-"""Print the reference of all events, as ``docs/reference/log-format.md`` shows it.
+"""Generator of the event table at the end of ``docs/reference/log-format.md``.
 
-``python -m paxos.events`` is for whoever changes the catalogue; a test holds
-the document equal to it.
+Run ``python -m paxos.events`` after changing the catalogue. A test checks that the
+document matches the output.
 """
 
 from paxos.events.lines import CATALOGUE
 
 
 def reference() -> str:
-    """The events with their fields and meaning, as a table in Markdown."""
+    """Return a Markdown table of the events, with their fields and meanings."""
     rows = ["| Event | Fields | Meaning |", "|---|---|---|"]
     for event, entry in CATALOGUE["events"].items():
         fields = ", ".join(f"`{name}` {kind}" for name, kind in entry["fields"].items())

@@ -1,4 +1,4 @@
-"""The line that closes a log: which lines of every node belong to the run."""
+"""The ``log_closed`` event, which says which events of each node belong to a run."""
 
 from collections.abc import Iterable, Mapping, Sequence
 
@@ -8,19 +8,19 @@ from paxos.events.lines import Line
 def ends_together(
     lines: Mapping[str, Sequence[Line]], ends: Mapping[str, tuple[int, int]]
 ) -> dict[str, tuple[int, int]]:
-    """The first ends, from some on, of which no line quotes one that stands behind them.
+    """Extend the nodes' log ends until no included event has its cause beyond an end.
 
-    Nodes that run on name their ends one after the other, and what a later one names
-    may follow from what an earlier one did only after its answer.
+    Running nodes report their ends one after another. A node that reports later may
+    already have received a message that another node sent after reporting its own end.
 
     Args:
-        lines: each node's so far, in its order.
-        ends: for each node that runs, incarnation and number of the line that it named.
-            Of a node that is not among them all lines count.
+        lines: each node's events so far, in order.
+        ends: the (incarnation, seq) that each running node reported as its end.
+            All events of the other nodes are included.
 
     Returns:
-        The ends, each the same or later. One may be of a line that has not come yet:
-        then what that line quotes is not known, and this is to be asked again.
+        The ends, each unchanged or later. An end may name an event that has not been
+        read yet. Its cause is then unknown, so call this again once it has arrived.
     """
     found = dict(ends)
     read = dict.fromkeys(lines, 0)
@@ -44,15 +44,15 @@ def ends_together(
 def closing_fields(
     lines: Iterable[Line], starts: Mapping[str, tuple[int, int]], instances: Mapping[str, int]
 ) -> Line:
-    """What ``log_closed`` says.
+    """Build the ``log_closed`` event.
 
     Args:
-        lines: the run's so far, in any order; those of others than the nodes don't count.
-        starts: for each node, incarnation and number of the run's first line.
-        instances: the run's, by name.
+        lines: the run's events so far, in any order. Only the nodes' events are used.
+        starts: the (incarnation, seq) of each node's first event in the run.
+        instances: the run's instance numbers, by name.
 
     Returns:
-        The event and its fields. Of each incarnation the last line that there is counts.
+        The event without its header. Each incarnation ends at its last event in ``lines``.
     """
     ends = {node: {incarnation: seq} for node, (incarnation, seq) in starts.items()}
     for line in lines:
@@ -63,7 +63,7 @@ def closing_fields(
         node: [
             {
                 "incarnation": incarnation,
-                # Later incarnations are the run's from their first line on.
+                # Later incarnations belong to the run from their first event.
                 "first": starts[node][1] if incarnation == starts[node][0] else 1,
                 "last": last,
             }

@@ -1,7 +1,7 @@
-"""Who is up, and which walls stand, as far as the lines of a log say.
+"""Cluster state derived from a log: which nodes are up and which links are cut.
 
-:func:`follow` is pure. A state is plain JSON and is never changed once it exists. Its
-fields are some of the page's (``web/log/types.d.ts``); any others are carried along.
+:func:`follow` is pure, and a state is plain JSON that is never mutated. Its fields are a
+subset of the web UI's (``web/log/types.d.ts``); other fields are passed through.
 """
 
 from collections.abc import Callable, Iterable
@@ -17,27 +17,27 @@ _WALLS: Final = frozenset({"isolate", "partition", "cut", "cut one way"})
 
 
 def empty(members: Iterable[str] = ()) -> State:
-    """The state before the first line, with the acceptors if something else has named them."""
+    """Return the state before the first event, with the members if they are already known."""
     state: State = {"members": [], "nodes": {}, "faults": [], "cuts": [], "turning_points": []}
     return _with_members(state, list(members))
 
 
 def everybody_up(members: Iterable[str]) -> State:
-    """The same where every member is known to run: for who follows :data:`EVENTS` alone."""
+    """Return an initial state with every member up, for callers that pass only :data:`EVENTS`."""
     state = empty(members)
     nodes = {name: {**view, "status": "up"} for name, view in state["nodes"].items()}
     return {**state, "nodes": nodes}
 
 
 def follow(state: State, line: Line) -> State:
-    """The state behind one more line, which must be one of this format."""
+    """Return the state after one more event, which must be valid."""
     state = _heard(state, line)
     handler = _HANDLERS.get(line["event"])
     return state if handler is None else handler(state, line, line_id(line))
 
 
 def gone_down(before: State, after: State) -> list[str]:
-    """The nodes that are down in one state, and were not in the one before."""
+    """Return the nodes that are down in ``after`` but were not in ``before``."""
     return [
         node
         for node, view in after["nodes"].items()
@@ -46,12 +46,12 @@ def gone_down(before: State, after: State) -> list[str]:
 
 
 def raises_wall(line: Line) -> bool:
-    """Whether a line tells of a fault that cuts nodes off from each other."""
+    """Return whether the event is a fault that cuts links between nodes."""
     return line["event"] == "fault_applied" and line["fault"] in _WALLS
 
 
 def turned(state: State, name: str, kind: str, instance: int | None) -> State:
-    """The state with one more turning point, at the line of this name."""
+    """Return the state with one more turning point, at the event with the ID ``name``."""
     point = {"line": name, "kind": kind, "instance": instance}
     return {**state, "turning_points": [*state["turning_points"], point]}
 
@@ -109,11 +109,11 @@ _HANDLERS: Final[dict[str, Callable[[State, Line, str], State]]] = {
     "fault_undone": _on_fault_undone,
 }
 EVENTS: Final = frozenset(_HANDLERS)
-"""Those that say who is up and what passes between whom; others only that their writer lives."""
+"""The events that change node status or links. Others only show that their writer is alive."""
 
 
 def _heard(state: State, line: Line) -> State:
-    """Any line tells that its node lives, and names a node."""
+    """Mark the event's writer as up if this is its first event."""
     node = line["node"]
     if node == "orchestrator":
         return state
@@ -128,7 +128,7 @@ def _heard(state: State, line: Line) -> State:
 def _ended(state: State, node: str, how: str, name: str) -> State:
     view = state["nodes"].get(node)
     if view is not None and view["status"] == "down":
-        # The first word is the vaguest where only the exit was seen from outside.
+        # An exit seen from outside gives no cause, so a later, more specific one replaces it.
         return _with_node(state, node, ended_by=how) if view["ended_by"] == "exit" else state
     state = _with_node(state, node, status="down", ended_by=how, gate=[])
     return turned(_with_cuts(state), name, "kill", None)
@@ -142,7 +142,7 @@ def _with_status(state: State, targets: list[str], old: str, new: str) -> State:
 
 
 def _last_fault(faults: list[State], line: Line) -> int | None:
-    """The fault that a ``fault_undone`` ends: the last one that fits it best."""
+    """Return the index of the fault that a ``fault_undone`` ends: the latest best match."""
     for fields in (("fault", "targets", "detail"), ("fault", "targets")):
         for index in reversed(range(len(faults))):
             if all(faults[index][field] == line[field] for field in fields):
@@ -151,7 +151,7 @@ def _last_fault(faults: list[State], line: Line) -> int | None:
 
 
 def _with_cuts(state: State) -> State:
-    """Work out anew between which nodes nothing gets through."""
+    """Recompute the directed links that are cut."""
     cuts: set[tuple[str, str]] = set()
     members = state["members"]
     for fault in state["faults"]:
@@ -169,7 +169,7 @@ def _with_cuts(state: State) -> State:
 
 
 def _both_ways(fault: State, members: list[str]) -> list[tuple[str, str]]:
-    """The pairs between which nothing passes in either direction."""
+    """Return the node pairs that this fault cuts in both directions."""
     targets, detail = fault["targets"], fault["detail"]
     if "pairs" in detail:
         return [(one, other) for one, other in detail["pairs"]]
@@ -184,9 +184,9 @@ def _both_ways(fault: State, members: list[str]) -> list[tuple[str, str]]:
 
 
 def _one_way(fault: State, members: list[str]) -> list[tuple[str, str]]:
-    """The pairs (source, addressee) of which the first cannot be heard by the second."""
+    """Return the (source, destination) pairs that this fault cuts in one direction."""
     detail = fault["detail"]
-    # A rule about some kinds of message only is no wall.
+    # A rule for only some kinds of message does not cut the link.
     if "kinds" in detail:
         return []
     if "ways" in detail:
@@ -206,7 +206,7 @@ def _across(sides: list[list[str]]) -> list[tuple[str, str]]:
 
 
 def _cut_by_rule(members: list[str], node: str, rule: State) -> list[tuple[str, str]]:
-    """A rule of a node's gate that loses every message of every kind is a cut, too."""
+    """Return the links that a filter rule cuts, if it drops every message on them."""
     if rule.get("action") != "cut" or rule.get("kinds") or rule.get("first_instance"):
         return []
 

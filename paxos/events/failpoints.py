@@ -1,11 +1,11 @@
-"""The points at which a process can be made to end, as scenarios and logs name them."""
+"""The failpoints at which a process can be killed, as scenarios and logs name them."""
 
 from enum import StrEnum
 from typing import Final
 
 
 class Failpoint(StrEnum):
-    """Where. The text goes on from "n2 is killed"."""
+    """A crash point. Its value completes the sentence "n2 is killed ..." and is logged."""
 
     BEFORE_WRITE = "before the write"
     BEFORE_SYNC = "between the write and its sync"
@@ -15,12 +15,12 @@ class Failpoint(StrEnum):
 
     @property
     def point(self) -> str:
-        """Its name in a scenario."""
+        """The failpoint's name in a scenario."""
         return self.name.lower()
 
 
 WORDS: Final = {failpoint.point: str(failpoint) for failpoint in Failpoint}
-"""Each point by its name in a scenario, with its words in the log of a real node."""
+"""The text that a real node logs for each failpoint, by its name in a scenario."""
 
 SIMULATED_WORDS: Final = {**WORDS, Failpoint.AFTER_REPLY.point: "after the reply"}
-"""The same for a simulated node. One differs, and must: a seed gives the same bytes for ever."""
+"""The same for a simulated node. One text differs, because a seed's log must never change."""

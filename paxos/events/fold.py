@@ -1,17 +1,15 @@
-"""Fold the log, line by line, to a state of the whole cluster.
+"""A reducer that folds log events, one by one, into the state of the whole cluster.
 
-:func:`fold` is pure. A state is plain JSON, is never changed once it exists,
-and shares with its predecessor what a line did not touch. ``web/log/reducer.js``
-is its twin: tests hold both to the same states, line by line, so change them
-together.
+:func:`fold` is pure. A state is plain JSON, is never mutated, and shares unchanged
+parts with its predecessor. ``web/log/reducer.js`` is the JavaScript port. Tests compare
+the two after every event, so change them together. ``web/log/types.d.ts`` lists the fields.
 
-The state is omniscient: it tells what is so in the cluster as far as the
-lines say, not what any one node knows. What is *chosen* follows
-``docs/reference/log-format.md``'s words: a majority on disk at one ballot, or the reply
-where one runs ahead of the disk. ``web/log/types.d.ts`` names every field.
+The state is a global view, not what any one node knows. As in
+``docs/reference/log-format.md``, a value is *chosen* when a majority has accepted it at one
+ballot. An acceptance counts once it is on disk or its Accepted is sent, whichever is first.
 
-It is for those tests and for users' programs. The lab itself needs only who is up
-and which walls stand (:mod:`paxos.events.cluster`), to which this adds messages and instances.
+This module serves those tests and users' programs. It adds messages and instances to the
+node and link state of :mod:`paxos.events.cluster`, which is all that Paxos Lab itself needs.
 """
 
 from collections.abc import Callable, Iterable
@@ -26,10 +24,10 @@ _BLANK: Final = {"promised": NO_BALLOT, "accepted": None}
 
 
 def empty(members: Iterable[str] = ()) -> State:
-    """The state before the first line.
+    """Return the state before the first event.
 
     Args:
-        members: the acceptors, where something else than the log has named them.
+        members: the acceptors, if they are known from outside the log.
     """
     return {
         "line_count": 0,
@@ -44,17 +42,17 @@ def empty(members: Iterable[str] = ()) -> State:
 
 
 def everybody_up(members: Iterable[str]) -> State:
-    """The same where every member is known to run."""
+    """Return an initial state in which every member is up."""
     return empty() | cluster.everybody_up(members)
 
 
 def quorum(state: State) -> int:
-    """How many acceptors make a quorum."""
+    """Return the number of acceptors that form a quorum."""
     return len(state["members"]) // 2 + 1
 
 
 def fold(state: State, line: Line) -> State:
-    """Fold one line, which must be one of this format, and return the next state."""
+    """Return the state after one more event, which must be valid."""
     name = line_id(line)
     before = {**state, "line_count": state["line_count"] + 1, "last": name}
     state = cluster.follow(before, line)
@@ -85,7 +83,7 @@ def _on_node_started(state: State, line: Line, _name: str) -> State:
         sent_by: int = int(message["line"].split("/")[1])
         return bool(message["source"] == node) and sent_by < incarnation
 
-    # What an earlier incarnation sent and nobody has received died with its connections.
+    # Undelivered messages of earlier incarnations were lost with their connections.
     return _lost(state, old)
 
 
@@ -96,13 +94,13 @@ def _on_state_recovered(state: State, line: Line, name: str) -> State:
     state = _accepted(state, instance, node, line["accepted"], name)
     if line["learned"] is None:
         return state
-    # It knew this before, so this is no moment of learning.
+    # The node learned this before the restart, so it is not a new turning point.
     known = {**_instance_of(state, instance)["learned"], node: line["learned"]}
     return _with_instance(state, instance, learned=known)
 
 
 def _on_node_ready(state: State, line: Line, _name: str) -> State:
-    # What was not recovered was not on disk.
+    # An instance that was not recovered was not on disk.
     for instance, view in state["instances"].items():
         acceptor = view["acceptors"].get(line["node"])
         if acceptor is not None and acceptor["memory"] is None:
@@ -131,7 +129,7 @@ def _on_state_persisted(state: State, line: Line, name: str) -> State:
     if line["record"] != "acceptor":
         return state
     node, instance = line["node"], line["instance"]
-    # A log of another program may leave out that nothing was promised.
+    # Another implementation's log may omit `promised` if nothing was promised.
     disk = {"promised": line.get("promised", NO_BALLOT), "accepted": line.get("accepted")}
     memory = _acceptor_of(state, instance, node)["memory"]
     state = _with_acceptor(state, instance, node, {"memory": memory, "disk": disk})
@@ -202,9 +200,8 @@ def _on_sent(state: State, line: Line, name: str) -> State:
     state = {**state, "messages": [*state["messages"], message]}
     if instance is not None:
         state = _marks(state, kind, line, name)
-    # A guest keeps no log: nothing will ever tell that it received this. Whoever
-    # waited for this reply may have given up before it was sent. And nothing
-    # gets through a wall.
+    # Three messages are never received: one to a guest, which keeps no log; a reply
+    # to a call that has already failed; and one over a cut link.
     if (
         line["to"].startswith("g")
         or message["in_reply_to"] in state["failed_calls"]
@@ -215,7 +212,7 @@ def _on_sent(state: State, line: Line, name: str) -> State:
 
 
 def _marks(state: State, kind: str, line: Line, name: str) -> State:
-    """What a message that was sent says about its ballot."""
+    """Update the state of a ballot from a message that was sent."""
     instance, node, ballot = line["instance"], line["node"], line.get("ballot", NO_BALLOT)
     view = _ballot_of(state, instance, ballot)
     match kind:
@@ -266,9 +263,9 @@ def _on_received(state: State, line: Line, name: str) -> State:
 
 
 def _heard_reply(state: State, line: Line, name: str) -> State:
-    """How far a proposer's quorum has come with a reply.
+    """Update a proposer's progress towards a quorum from a reply.
 
-    The line tells; a log made by others may not.
+    The event normally has ``have`` and ``quorum``; another implementation may omit them.
     """
     instance = line["instance"]
     if line["event"] == "promise_received":
@@ -285,7 +282,7 @@ def _heard_reply(state: State, line: Line, name: str) -> State:
 
 
 def _lost(state: State, fits: Callable[[State], bool]) -> State:
-    """Take messages out of flight that will never arrive."""
+    """Remove the matching in-flight messages, which will never arrive."""
     messages = [message for message in state["messages"] if not fits(message)]
     count = len(state["messages"]) - len(messages)
     if count == 0:
@@ -310,11 +307,11 @@ def _with_held(state: State, name: str | None, node: str | None) -> State:
     return {**state, "messages": messages}
 
 
-# --- what acceptors, proposers and learners remember ---------------------------
+# --- state of acceptors, proposers and learners --------------------------------
 
 
 def _remembered(state: State, line: Line) -> State:
-    """Adopt the state that a step left in memory."""
+    """Adopt the in-memory state that a step logged in ``after``."""
     instance, node, after = line.get("instance"), line["node"], line.get("after")
     if after is None or instance is None:
         return state
@@ -335,9 +332,9 @@ def _remembered(state: State, line: Line) -> State:
 
 
 def _accepted(state: State, instance: int, node: str, pair: State | None, name: str) -> State:
-    """An acceptor has accepted a pair: it is durable, or the reply was sent.
+    """Record that an acceptor accepted a proposal: it is on disk, or Accepted was sent.
 
-    The quorum's last one makes the value chosen.
+    The acceptance that completes a quorum makes the value chosen.
     """
     if pair is None:
         return state
@@ -378,7 +375,7 @@ def _learned(state: State, instance: int, node: str, known: State, name: str) ->
 
 
 def _lost_with_process(state: State, node: str) -> State:
-    """Memory goes with its process, and so does what is on its way to it or waits at its gate."""
+    """Drop a dead process's memory, the messages in flight to it and those its filter held."""
     for instance, view in state["instances"].items():
         change: State = {
             role: {name: held for name, held in view[role].items() if name != node}
@@ -398,11 +395,11 @@ def _lost_with_process(state: State, node: str) -> State:
     return _lost(state, gone)
 
 
-# --- small copies --------------------------------------------------------------
+# --- copy-on-write accessors ---------------------------------------------------
 
 
 def _instance_of(state: State, instance: int | str) -> State:
-    # Keys are texts, as in JSON.
+    # Keys are strings, as in JSON.
     view: State | None = state["instances"].get(str(instance))
     return view or {
         "acceptors": {},

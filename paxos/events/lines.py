@@ -1,4 +1,4 @@
-"""Lines of the log: their schema, their canonical bytes, and their names."""
+"""Log events: schema validation, canonical encoding and event IDs."""
 
 import hashlib
 import json
@@ -9,7 +9,7 @@ from importlib import resources
 from typing import Any, Final
 
 Line = dict[str, Any]
-"""One line of the log: the header's fields, then those of its event."""
+"""One log event: the header fields, then the fields of its event type."""
 
 CATALOGUE: Final[dict[str, Any]] = json.loads(
     resources.files("paxos.events").joinpath("catalogue.json").read_text(encoding="utf-8")
@@ -20,12 +20,12 @@ SCHEMA_VERSION: Final[int] = CATALOGUE["version"]
 HEADER: Final[tuple[str, ...]] = tuple(CATALOGUE["header"])
 
 NO_BALLOT: Final = "0.n0"
-"""Below every ballot, as lines spell it."""
+"""The logged form of "no ballot", which is lower than every ballot."""
 LONG_VALUE_BYTES: Final = 256
-"""A value of more UTF-8 bytes than this stands in the log as length and digest."""
+"""A value longer than this in UTF-8 is logged as its length and digest."""
 
-# From here on a double, which is what the page reads an integer as, is 2^63 or
-# more: so both halves of the project refuse the same integers.
+# The web UI reads integers as doubles, which round to 2^63 or more from here on.
+# With this limit, Python and JavaScript reject the same integers.
 INT_LIMIT: Final = 2**63 - 512
 
 # Digits are bounded: Python refuses to read an integer of thousands of them.
@@ -33,7 +33,7 @@ _NODE = re.compile(r"n[1-9][0-9]{0,15}|g[1-9]|orchestrator")
 _BALLOT = re.compile(r"(0|[1-9][0-9]{0,15})\.(n(?:0|[1-9][0-9]{0,15})|g[1-9])")
 _LINE = re.compile(rf"({_NODE.pattern})/[1-9][0-9]{{0,15}}/[1-9][0-9]{{0,15}}")
 
-# The order of an event's fields on a line. Optional ones keep their place.
+# The order of each event's fields when encoded. Optional fields keep their position.
 _FIELDS: Final[dict[str, dict[str, str]]] = {
     event: {name.removesuffix("?"): kind for name, kind in entry["fields"].items()}
     for event, entry in CATALOGUE["events"].items()
@@ -49,18 +49,18 @@ _encoder = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"), allow_nan
 
 
 class LogFormatError(ValueError):
-    """A line that is not of this format; the text says what is wrong with it."""
+    """An event that does not match the log format. The message says what is wrong."""
 
 
 def encode(line: Line) -> bytes:
-    """The canonical bytes of a line, newline included.
+    """Return the canonical bytes of an event, including the newline.
 
-    Fields stand in the catalogue's order, without spaces, in UTF-8: equal
-    lines are equal bytes, on every Python.
+    Fields are written in the catalogue's order, without spaces, in UTF-8, so equal
+    events give equal bytes on every Python version.
 
     Raises:
-        LogFormatError: the event or a field is not in the catalogue, or holds
-            what canonical JSON cannot say (half a character, no number).
+        LogFormatError: the event or a field is not in the catalogue, or a value has
+            no canonical JSON form (a lone surrogate, NaN or infinity).
     """
     try:
         order = _ORDER[line["event"]]
@@ -77,11 +77,11 @@ def encode(line: Line) -> bytes:
 
 
 def decode(data: bytes | str) -> Line:
-    """Read one line and check it against the catalogue.
+    """Parse one line of a log and validate it against the catalogue.
 
     Raises:
-        LogFormatError: it is no JSON object, or not of this schema; the text
-            names every problem.
+        LogFormatError: it is not a JSON object or does not match the schema. The
+            message lists every problem.
     """
     try:
         line = json.loads(data)
@@ -98,9 +98,9 @@ def decode(data: bytes | str) -> Line:
 
 
 def has_half_character(data: bytes | str, line: object) -> bool:
-    """Whether what was read from some JSON holds a lone surrogate.
+    """Return whether ``line``, parsed from the JSON ``data``, contains a lone surrogate.
 
-    JSON can spell one, and nothing can print it; only an escape makes one.
+    Such a character cannot be printed, and JSON can produce it only through an escape.
     """
     if isinstance(data, str):
         spelt = "\\ud" in data or "\\uD" in data
@@ -116,7 +116,7 @@ def has_half_character(data: bytes | str, line: object) -> bool:
 
 
 def problems(line: object) -> list[str]:
-    """What is wrong with a line by the catalogue; empty when nothing is."""
+    """Return the ways in which an event violates the schema; empty if it is valid."""
     if _is_sound(line):
         return []
     if not isinstance(line, dict):
@@ -146,12 +146,12 @@ def problems(line: object) -> list[str]:
 
 
 def line_id(line: Line) -> str:
-    """The name of a line, as other lines quote it in ``cause``: ``n1/2/417``."""
+    """Return an event's ID, such as ``n1/2/417``, which other events use in ``cause``."""
     return f"{line['node']}/{line['incarnation']}/{line['seq']}"
 
 
 def logged_value(value: str) -> str | dict[str, Any]:
-    """How a value stands in the log: itself, or its length and SHA-256 when it is long."""
+    """Return a value as it is logged: unchanged, or as length and SHA-256 if it is long."""
     if len(value) <= LONG_VALUE_BYTES and value.isascii():
         return value
     data = value.encode("utf-8")
@@ -162,10 +162,10 @@ def logged_value(value: str) -> str | dict[str, Any]:
 
 @lru_cache(maxsize=256)
 def node_key(name: str) -> int:
-    """The integer behind a node's name, by which nodes are ordered: n5 is 5, g1 is 101.
+    """Return the integer by which a node name sorts: n5 is 5, and g1 is 101.
 
     Raises:
-        LogFormatError: it is no node's name.
+        LogFormatError: it is not a node name.
     """
     if not _NODE.fullmatch(name) and name != "n0":
         raise LogFormatError(f"no node's name: {name!r:.80}")
@@ -175,10 +175,10 @@ def node_key(name: str) -> int:
 
 
 def ballot_key(ballot: str) -> tuple[int, int]:
-    """A ballot in the form by which ballots are ordered: round, then node.
+    """Return the (round, node) pair by which a ballot sorts.
 
     Raises:
-        LogFormatError: it is no ballot.
+        LogFormatError: it is not a ballot.
     """
     match = _BALLOT.fullmatch(ballot)
     if match is None:
@@ -187,7 +187,7 @@ def ballot_key(ballot: str) -> tuple[int, int]:
 
 
 def _shown(value: object) -> str:
-    """What stands where something else should, in a few words."""
+    """Return a short representation of an invalid value, for an error message."""
     try:
         return f"{value!r:.80}"
     except RecursionError:
@@ -265,7 +265,7 @@ def _is_text(value: object) -> bool:
 
 
 def _lists(fits: Callable[[Any], bool]) -> Callable[[object], bool]:
-    """Whether something is a list of what fits."""
+    """Return a validator for a list whose items all satisfy ``fits``."""
     return lambda value: isinstance(value, list) and all(map(fits, value))
 
 
@@ -274,7 +274,7 @@ def _is_way(value: object) -> bool:
 
 
 def _is_end(value: object) -> bool:
-    """Whom a rule of a gate is about: a node by its name or number, or anybody."""
+    """Validate the source or destination of a filter rule: a node name, a number or null."""
     return value is None or _is_int(value) or _is_node(value)
 
 
@@ -298,7 +298,7 @@ _OF_A_RULE: Final[dict[str, Callable[[Any], bool]]] = {
 
 
 def _has(parts: dict[str, Callable[[Any], bool]], value: object) -> bool:
-    """Whether this is an object whose parts, as far as it has them, are as readers expect."""
+    """Return whether ``value`` is an object whose known keys, where present, are valid."""
     return isinstance(value, dict) and all(
         fits(value[name]) for name, fits in parts.items() if name in value
     )
@@ -322,7 +322,7 @@ KINDS: Final[dict[str, Callable[[Any], bool]]] = {
     "numbers": lambda value: isinstance(value, dict) and all(map(_is_instance, value.values())),
     "object": lambda value: isinstance(value, dict | list),
 }
-"""Whether a field is of a kind that the catalogue names; a ``?`` behind it also allows null."""
+"""The validator of each field type. In the catalogue, a ``?`` after a type also allows null."""
 
 
 def _is(kind: str, value: object) -> bool:
@@ -346,7 +346,7 @@ _NEEDED: Final[dict[str, frozenset[str]]] = {
 
 
 def _is_sound(line: object) -> bool:
-    """Whether nothing is wrong with a line, in one go: nearly all are, and there are many."""
+    """Return whether an event is valid. This is the fast path, because nearly all are."""
     if not isinstance(line, dict) or not isinstance(event := line.get("event"), str):
         return False
     checks = _CHECKS.get(event)

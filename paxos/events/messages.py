@@ -1,6 +1,6 @@
-"""The messages as the catalogue has them, for those who may not import the protocol.
+"""The catalogue's table of message kinds, for code that must not import the protocol.
 
-A test holds this equal to ``paxos.protocol.kinds``.
+A test checks that it equals ``paxos.protocol.kinds``.
 """
 
 from typing import Final
@@ -8,21 +8,21 @@ from typing import Final
 from paxos.events.lines import CATALOGUE
 
 KINDS: Final[tuple[str, ...]] = tuple(CATALOGUE["messages"])
-"""The kinds of message. Stored indexes and seeds count on their order."""
+"""The kinds of message. Stored indexes and seeds depend on their order."""
 
 ANSWERED_BY: Final[dict[str, tuple[str, ...]]] = {
     kind: tuple(entry["answered_by"])
     for kind, entry in CATALOGUE["messages"].items()
     if "answered_by" in entry
 }
-"""The requests, each with the kinds that answer it."""
+"""The kinds of request, each with the kinds of its replies."""
 
 REPLIES: Final = frozenset(KINDS - ANSWERED_BY.keys())
-"""The kinds that do nothing but answer."""
+"""The kinds that are always replies."""
 
 SENT: Final = {f"{kind}_sent": kind for kind in KINDS}
 RECEIVED: Final = {f"{kind}_received": kind for kind in KINDS}
-"""The events at the two ends of a message, each with its kind."""
+"""The send and receive events, each with its kind of message."""
 
 FIELDS: Final[dict[str, dict[str, str]]] = {
     kind: {
@@ -33,19 +33,19 @@ FIELDS: Final[dict[str, dict[str, str]]] = {
     }
     for kind in KINDS
 }
-"""What each kind carries besides its instance: the fields that both of its ends log."""
+"""Each kind's fields except ``instance``: those that both sender and receiver log."""
 
 OPTIONAL: Final[dict[str, list[str]]] = {
     event: [name for name in FIELDS[kind] if name not in CATALOGUE["events"][event]["fields"]]
     for event, kind in (SENT | RECEIVED).items()
 }
-"""By event, the fields of its message whose name has a ``?``: older logs lack them."""
+"""For each event, the message fields that are optional because older logs lack them."""
 
 MARKS: Final = ("ballot", "value", "promised", "accepted")
-"""The fields by which the step ``deliver`` of a scenario tells messages apart."""
+"""The fields by which a scenario's ``deliver`` step selects a message."""
 
 CARRIED: Final = {kind: tuple(name for name in FIELDS[kind] if name in MARKS) for kind in KINDS}
-"""Those of :data:`MARKS` that each kind has."""
+"""The fields from :data:`MARKS` that each kind has."""
 
 NO_PAIR: Final = "none"
-"""What ``deliver`` calls the report of an acceptor that has accepted nothing."""
+"""How ``deliver`` selects a Promise that reports no accepted proposal."""

@@ -1,10 +1,9 @@
-"""Sentences for lines, from the catalogue that the page reads too.
+"""Sentences that describe log events, built from the templates in ``catalogue.json``.
 
-A template is chosen by the first ``when`` whose every entry fits the line: a
-path of field names joined by dots against a literal, against ``null`` (the
-field is null or absent) or against ``"*"`` (it is neither). In the text,
-``{path}`` stands for a field. ``web/log/narration.js`` does the same; one set of
-fixtures in ``tests/`` holds both to the same sentences.
+An event uses the first template whose ``when`` conditions all hold. A condition compares
+a dotted field path with a literal, with ``null`` (the field is null or absent) or with
+``"*"`` (it is neither). In the text, ``{path}`` is replaced by that field.
+``web/log/narration.js`` is the JavaScript port; tests check that both give the same sentences.
 """
 
 import re
@@ -16,30 +15,30 @@ from paxos.events.lines import CATALOGUE, Line, node_key
 
 _HOLE: Final = re.compile(r"\{([a-z_.]+)\}")
 _TURN_HOLE: Final = re.compile(r"\{([A-Za-z_]+)\}")
-# Values are quoted wherever they appear: they come from strangers, and a
-# sentence must not be able to pass for one of ours.
+# Values are always quoted. They come from untrusted clients, and must not be able
+# to imitate one of these sentences.
 _QUOTED: Final = frozenset({"value", "wanted"})
 # A log is untrusted input, so bound the time that a regular expression can take.
 _MAX_REWORDED_CHARS: Final = 300
 
 
 def level_of(line: Line) -> str:
-    """How much a line matters to someone who watches: ``story``, ``detail`` or ``quiet``.
+    """Return an event's verbosity level: ``story``, ``detail`` or ``quiet``.
 
-    It is the event's, unless the chosen sentence has one of its own.
+    The matching template can override the level of the event type.
     """
     level: str = _choice(line).get("level", CATALOGUE["events"][line["event"]]["level"])
     return level
 
 
 def weight_of(line: Line) -> int:
-    """How much a line turns a run: 3 and 2 decide it, 1 leads there, 0 is no turning point."""
+    """Return an event's importance: 3 or 2 is decisive, 1 leads up to that, and 0 is routine."""
     weight: int = _choice(line).get("weight", 0)
     return weight
 
 
 def narrate(line: Line) -> str:
-    """The sentence of one line, in plain words and without markup."""
+    """Return the sentence that describes one event, without markup."""
     return _HOLE.sub(
         lambda hole: _plain(hole[1], show(hole[1], _at(line, hole[1]))), _choice(line)["text"]
     )
@@ -56,11 +55,11 @@ def _plain(path: str, text: str) -> str:
 
 
 def narrate_turn(kind: str, **facts: Any) -> str:
-    """The sentence of a turning point, which no single line tells.
+    """Return the caption of a turning point, which may span several events.
 
     Args:
-        kind: as the catalogue has it among its ``turns``.
-        facts: what its sentences speak of; a number is told as a word.
+        kind: one of the catalogue's ``turns``.
+        facts: the values for its templates. Numbers below ten are spelt out.
     """
     numbers = CATALOGUE["turns"]["numbers"]
 
@@ -85,14 +84,14 @@ def narrate_turn(kind: str, **facts: Any) -> str:
 
 
 def show(path: str, field: Any) -> str:
-    """A field as it stands in a sentence; ``path`` tells whether it is a value."""
+    """Format a field for a sentence. ``path`` determines whether it is quoted as a value."""
     if field is None:
         return "nothing"
     if path.rsplit(".", 1)[-1] in _QUOTED:
         if isinstance(field, dict) and {"bytes", "sha256"} <= field.keys():
             return f"a value of {field['bytes']} bytes (sha256 {str(field['sha256'])[:8]}…)"
-        # A quote within must not be able to end the quotation. A log that anybody may
-        # have written can hold anything here, as deep in a state as no schema reaches.
+        # Escape quotes so that the value cannot end its quotation. Use `str`, because an
+        # untrusted log can hold any type in nested state that the schema does not check.
         return "'" + _printable(str(field).replace("\\", "\\\\").replace("'", "\\'")) + "'"
     if field == []:
         return "nobody"
@@ -103,16 +102,16 @@ def show(path: str, field: Any) -> str:
 
 
 def _printable(text: str) -> str:
-    """The text on one line, and harmless to a terminal."""
+    """Replace newlines and control characters, so that the text is safe for a terminal."""
     return "".join(c if c.isprintable() else "\N{REPLACEMENT CHARACTER}" for c in text)
 
 
 @dataclass(frozen=True, slots=True)
 class Bundle:
-    """Neighbouring lines that differ only in whom they speak of, as one sentence.
+    """Consecutive events that differ only in one node, described by a single sentence.
 
-    ``lines`` are in the order of the log. ``text`` is :func:`narrate` with
-    the differing field (the catalogue's ``bundle``) joined.
+    ``lines`` are in log order. ``text`` is their :func:`narrate` sentence, with the
+    differing field (the catalogue's ``bundle``) shown as a list.
     """
 
     lines: tuple[Line, ...]
@@ -120,7 +119,7 @@ class Bundle:
 
 
 def bundled(lines: Iterable[Line]) -> Iterator[Bundle]:
-    """Join neighbouring lines of one fan-out (five ``prepare_sent``) to one sentence."""
+    """Group the consecutive events of each broadcast, such as five ``prepare_sent``."""
     run: list[Line] = []
     for line in lines:
         if run and not _same_fan_out(run[-1], line):
@@ -135,10 +134,10 @@ def _same_fan_out(one: Line, other: Line) -> bool:
     field = CATALOGUE["events"][one["event"]].get("bundle")
     if field is None or one["event"] != other["event"]:
         return False
-    # A fan-out goes up the node ids; whoever comes again begins another one.
+    # A broadcast goes in ascending node order, so a lower or equal node starts a new one.
     if node_key(one[field]) >= node_key(other[field]):
         return False
-    # `message` names the single line that each of them is about.
+    # `message` differs because each event refers to its own send event.
     own = {field, "seq", "at_ns", "message"}
     return {k: v for k, v in one.items() if k not in own} == {
         k: v for k, v in other.items() if k not in own

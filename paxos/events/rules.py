@@ -1,7 +1,7 @@
-"""The rules by which a log is judged: their names, and what each needs of a log.
+"""The names of the safety rules, and what each rule needs from a log.
 
-They stand beside the log's format because checker, explorer and scenarios all name
-them, and may share nothing else. What breaks one is said in :mod:`paxos.checker.rules`.
+They are defined beside the log format because the checker, the model checker and scenarios
+all use them and may share no other code. :mod:`paxos.checker.rules` implements the checks.
 """
 
 from collections.abc import Mapping
@@ -11,14 +11,14 @@ from typing import Final
 
 @dataclass(frozen=True, slots=True)
 class RuleEntry:
-    """One rule. It is in doubt whatever is missing, unless it says that it can do without.
+    """One rule. By default it cannot be confirmed if the log lacks members or a last batch.
 
     Attributes:
-        title: in a few words.
-        kind: of the answer to *why* that tells a breach (``paxos.checker.why.KINDS``);
-            ``None`` where the line that broke it decides.
-        needs_members: whether it must know who the acceptors are.
-        needs_last_batch: whether it must know what a killed node left on disk unsaid.
+        title: a name of a few words.
+        kind: the kind of explanation for a violation (``paxos.checker.why.KINDS``), or
+            ``None`` if that depends on the violating event.
+        needs_members: whether the check must know the list of acceptors.
+        needs_last_batch: whether it must know what a killed node wrote to disk but did not log.
     """
 
     title: str
@@ -38,7 +38,7 @@ RULEBOOK: Final[Mapping[str, RuleEntry]] = {
     "agreement": RuleEntry("at most one value is chosen", "chosen"),
     "validity": RuleEntry("a chosen value was proposed", "chosen"),
 }
-"""The rules by their short names, in the order in which they are told."""
+"""The rules by their short names, in the order in which they are reported."""
 
 
 def rule_label(name: str) -> str:
@@ -51,7 +51,7 @@ def rule_label(name: str) -> str:
 
 
 OWN_CLASSES: Final = "own-classes"
-"""What a log names as its variant where somebody's own classes ran: a name, never a path.
+"""The variant name that is logged when a user's own classes ran. It is never a path.
 
-Their acceptors are held to "Paxos Made Simple", and no more.
+Their acceptors are checked only against what "Paxos Made Simple" requires.
 """

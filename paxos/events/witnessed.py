@@ -1,4 +1,4 @@
-"""How a log says that it was written from the wire: ``witnessed`` of ``node_started``."""
+"""Values of ``node_started.witnessed``, which marks events derived from network traffic."""
 
 from collections.abc import Iterable
 from typing import Final
@@ -6,16 +6,16 @@ from typing import Final
 from paxos.events.lines import Line
 
 NODE: Final = "node"
-"""A stranger's program, in all its roles."""
+"""An implementation under test that runs all three roles."""
 ACCEPTOR: Final = "acceptor"
-"""A stranger's acceptor, which the lab's guests ask by no rule."""
+"""An acceptor under test. The guests that send it requests need not follow the protocol."""
 PLAYED: Final = "played"
-"""No program: the lab answers in this member's name."""
+"""A member without a process of its own: the orchestrator replies in its name."""
 
 NOT_JUDGED: Final = "not judged"
-"""The verdict of a rule that such a log cannot show to be kept."""
+"""The verdict for a rule that cannot be checked from such a log."""
 
 
 def witnessed(lines: Iterable[Line]) -> dict[str, str]:
-    """The nodes that did not write their lines themselves, and what each was."""
+    """Return the nodes that did not write their own events, each with its ``witnessed`` value."""
     return {line["node"]: line["witnessed"] for line in lines if "witnessed" in line}
