@@ -1,7 +1,7 @@
-"""Paxos as a library: the protocol, a cluster in virtual time, and a checker of logs.
+"""Paxos as a library: the protocol, a deterministic simulator and a log checker.
 
-``docs/how-to/use-the-library.md`` shows the names that stand here. Nothing in this package needs more than
-the standard library, so all of it runs in a container, in a test and in a browser tab alike.
+``docs/how-to/use-the-library.md`` shows how to use the names exported here. The package
+needs only the standard library, so it runs in a container, a test or a browser tab.
 """
 
 from importlib import import_module
@@ -40,7 +40,7 @@ if TYPE_CHECKING:
 else:
 
     def __getattr__(name: str) -> object:
-        """Load a name when it is asked for: a node needs neither checker nor simulator."""
+        """Import a name on first use, because a node needs neither checker nor simulator."""
         if name in __all__:
             for part in ("protocol", "checker", "simulator"):
                 if name in (module := import_module(f"paxos.{part}")).__all__:

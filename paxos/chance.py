@@ -1,11 +1,11 @@
-"""Chance from integers, so that a seed means the same on every Python and platform.
+"""A seeded random number generator that gives the same numbers on every Python and platform.
 
-The generator is SplitMix64 (Steele, Lea, Flood: "Fast Splittable Pseudorandom
-Number Generators", OOPSLA 2014): one 64-bit word of state, no floats. It is
-for jitter and for simulated faults, never for secrets.
+The algorithm is SplitMix64 (Steele, Lea, Flood: "Fast Splittable Pseudorandom
+Number Generators", OOPSLA 2014): one 64-bit word of state and no floats. Use it
+for jitter and simulated faults, never for secrets.
 
-Its states are evenly spaced, so no word needs the one before it. 32 are mixed at
-once, side by side in one integer, each in a lane wide enough for a product.
+Its states are evenly spaced, so each output can be computed independently. For speed,
+32 outputs are computed at once in one big integer, in 128-bit lanes that fit a product.
 """
 
 import struct
@@ -17,7 +17,7 @@ _LANE_COUNT: Final = 32
 _LANES: Final = struct.Struct("<" + "Q8x" * _LANE_COUNT)
 _IN_EACH: Final = sum(1 << 128 * lane for lane in range(_LANE_COUNT))
 _MASKS: Final = _MASK * _IN_EACH
-# The highest lane is the next word, the lowest the last.
+# The highest lane holds the next word, and the lowest holds the last.
 _STEPS: Final = sum(
     0x9E3779B97F4A7C15 * (_LANE_COUNT - lane) << 128 * lane for lane in range(_LANE_COUNT)
 )
@@ -26,7 +26,7 @@ _Thing = TypeVar("_Thing")
 
 
 class Chance:
-    """A stream of chance that its seed decides."""
+    """A stream of pseudorandom numbers, determined by its seed."""
 
     __slots__ = ("_drawn", "_left_count", "_state")
 
@@ -37,7 +37,7 @@ class Chance:
         self._left_count = 0
 
     def word(self) -> int:
-        """The next 64 bits."""
+        """Return the next 64 bits."""
         if not self._left_count:
             mixed = (self._state * _IN_EACH + _STEPS) & _MASKS
             self._state = mixed & _MASK
@@ -49,12 +49,12 @@ class Chance:
         return self._drawn[self._left_count]
 
     def between(self, least: int, most: int) -> int:
-        """An integer from ``least`` to ``most``, both included, each as likely as the others."""
+        """Return a uniformly distributed integer from ``least`` to ``most``, inclusive."""
         assert least <= most, f"no integer lies between {least} and {most}"
         count = most - least + 1
         word = self.word()
-        # Words from the last, incomplete stretch would favour small results.
-        # That stretch is shorter than `count`: most words need no division.
+        # Reject words from the last, incomplete multiple of `count`, which would favour
+        # small results. Only the top `count` words can be in it, so most skip the division.
         if word > _MASK - count:
             limit = _MASK + 1 - (_MASK + 1) % count
             while word >= limit:
@@ -62,9 +62,9 @@ class Chance:
         return least + word % count
 
     def percent(self, percent: int) -> bool:
-        """True in ``percent`` of 100 cases."""
+        """Return true with a probability of ``percent`` in 100."""
         return self.between(1, 100) <= percent
 
     def among(self, things: Sequence[_Thing]) -> _Thing:
-        """One of some things, each as likely as the others."""
+        """Return a uniformly chosen element."""
         return things[self.between(0, len(things) - 1)]

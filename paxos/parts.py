@@ -1,4 +1,4 @@
-"""What runs, by its name: the one door from a name to a variant for whoever plays or explores."""
+"""Lookup of a protocol variant by name, for the simulator and the model checker."""
 
 from dataclasses import replace
 
@@ -9,7 +9,7 @@ from paxos.variants import UnknownVariant, load
 
 
 def parts_of(variant: str | None) -> Parts:
-    """The correct protocol, or a broken variant by its name.
+    """Return the named broken variant, or the correct protocol for ``None``.
 
     Raises:
         UnknownVariant: there is no such variant.
@@ -25,7 +25,7 @@ def parts_of(variant: str | None) -> Parts:
 
 
 def accused_of(parts: Parts) -> Accused:
-    """What the explorer explores: the same parts, by the settings of its model."""
+    """Return the same implementation in the form that the model checker explores."""
     settings = replace(Settings(), own_ballots=False, **parts.settings)
     return Accused(
         parts.roles,

@@ -1,10 +1,9 @@
-"""What a step of the core looks like in the log, in every world.
+"""Conversion of protocol steps to log events, shared by the node and the simulator.
 
-A driver calls :func:`record` once per step and writes the lines that it gets
-at the right moments: the input's before the first effect, a ``Send``'s before
-the message leaves, a synced ``Persist``'s after the sync. Because nothing but
-this module turns steps into lines, the log is complete by construction and
-the same in every driver.
+A driver calls :func:`record` once per step and writes each event at the right moment:
+the input's before the first effect, a ``Send``'s before the message leaves, and a synced
+``Persist``'s after the sync. No other module converts steps, so the log is complete by
+construction and the same for every driver.
 """
 
 from collections.abc import Callable
@@ -22,12 +21,12 @@ _COUNTED: Final = (protocol.Promise, protocol.Accepted, protocol.Nack)
 
 @dataclass(frozen=True, slots=True)
 class Recorded:
-    """The lines of one step, without their header, which the writer adds.
+    """The events of one step, without their headers, which the log writer adds.
 
     Attributes:
-        effects: for each effect, in order, its line, or ``None`` where there
-            is nothing to write. What only the driver knows is left out:
-            ``number`` of a ``state_persisted``, ``after_ms`` of a ``timer_set``.
+        given: the event of the input.
+        effects: the event of each effect, in order, or ``None`` if it has none. The
+            driver adds ``number`` to ``state_persisted`` and ``after_ms`` to ``timer_set``.
     """
 
     given: Line
@@ -41,11 +40,11 @@ def record(
     after: protocol.Instance,
     cause: str | None = None,
 ) -> Recorded:
-    """Turn one step of the core into lines.
+    """Convert one protocol step to events.
 
     Args:
-        effects: what the step returned, in order.
-        cause: the name of the line that sent what was received, if known.
+        effects: the effects that the step returned, in order.
+        cause: the ID of the event that sent the received message, if known.
     """
     line = _input_line(given, before, after)
     reasons = [effect.reason for effect in effects if isinstance(effect, protocol.Ignore)]
@@ -60,12 +59,12 @@ def record(
 
 
 def recovered_line(number: int, stored: protocol.Stored) -> Line:
-    """The ``state_recovered`` line of one instance, without its header."""
+    """Return the ``state_recovered`` event of one instance, without its header."""
     return {"event": "state_recovered", **stored_fields(number, stored)}
 
 
 def stored_fields(number: int, stored: protocol.Stored) -> Line:
-    """What a disk holds of one instance, in the log's form (also an item of ``disk_read``)."""
+    """Return an instance's stored state as log fields, also used in ``disk_read``."""
     return {
         "instance": number,
         "promised": str(stored.promised),
@@ -76,7 +75,7 @@ def stored_fields(number: int, stored: protocol.Stored) -> Line:
 
 
 def carried_by(message: protocol.Message) -> dict[str, str]:
-    """What a message carries, as the step ``deliver`` tells it: a pair by its ballot."""
+    """Return the fields that the ``deliver`` step matches. A proposal appears as its ballot."""
     told = {}
     for name in CARRIED[message_kind(message)]:
         field = getattr(message, name)
@@ -124,7 +123,7 @@ def _input_line(given: protocol.Input, before: protocol.Instance, after: protoco
 
 
 def message_fields(message: protocol.Message) -> Line:
-    """What a message carries beside its instance, as its lines have it."""
+    """Return a message's fields, except its instance, as they are logged."""
     line = {}
     for name, write in _WRITERS[type(message)]:
         line[name] = write(getattr(message, name))
@@ -132,7 +131,7 @@ def message_fields(message: protocol.Message) -> Line:
 
 
 def _counted(message: protocol.Message, after: protocol.Instance) -> Line:
-    """How far a quorum has come with this reply: what a meter shows."""
+    """Return the progress towards a quorum after this reply."""
     if not isinstance(message, _COUNTED):
         return {}
     proposer, quorum = after.proposer, after.config.quorum
@@ -156,7 +155,7 @@ def _counted(message: protocol.Message, after: protocol.Instance) -> Line:
 
 
 def _stuck(before: protocol.Instance, token: int) -> Line:
-    """Who has answered the ballot whose patience ran out, and who has not."""
+    """Return which acceptors have and have not replied to the ballot that timed out."""
     proposer, config = before.proposer, before.config
     if token != proposer.ballot.round:
         return {}
@@ -271,7 +270,7 @@ def _changed(before: protocol.Instance, after: protocol.Instance) -> tuple[Line,
         if was is now:
             continue
         old_state, new_state = shown(was), shown(now)
-        # What only plans a timer has lines of its own.
+        # Omit changes that only schedule a timer, because timers have their own events.
         if old_state != new_state:
             old[role], new[role] = old_state, new_state
     return old, new
@@ -343,12 +342,12 @@ _TO_LOG: Final[dict[str, Callable[[Any], Any]]] = {
     "ballot": str,
     "value": logged_value,
     "proposal?": _proposal,
-    # Evidence that the learner refuses must still be a list of the schema.
+    # A list that the learner rejects must still satisfy the log schema.
     "nodes": lambda nodes: _names(sorted(set(nodes))),
     "int": int,
     "bool": bool,
 }
-"""How each type of field of a message stands in a line."""
+"""The function that converts each type of message field for the log."""
 
 _WRITERS: Final = {
     KINDS[kind]: tuple((name, _TO_LOG[type_]) for name, type_ in fields.items())

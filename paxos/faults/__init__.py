@@ -1,5 +1,6 @@
-"""What a fault does, decided without I/O: the same for a real node and a simulated one.
+"""Fault injection logic without I/O, shared by real and simulated nodes.
 
-``gate`` what becomes of a message · ``failpoints`` where a process ends ·
-``scripted`` a scenario's rule as the rules of a gate.
+- ``gate``: the message filter, which drops, holds, delays, duplicates or reorders messages.
+- ``failpoints``: crashes at exact points of the protocol.
+- ``scripted``: conversion of a scenario's rule to filter rules.
 """

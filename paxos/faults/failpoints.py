@@ -1,4 +1,4 @@
-"""A failpoint that is armed: it ends its process at an exact point of the protocol, once."""
+"""Armed failpoints. Each kills its process once, at an exact point of the protocol."""
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
@@ -9,13 +9,13 @@ from paxos.events.failpoints import WORDS, Failpoint
 
 @dataclass(frozen=True, slots=True)
 class Armed:
-    """A failpoint that waits for its moment.
+    """A failpoint that is armed and has not fired yet.
 
     Attributes:
-        instance: 0 for whichever comes first.
-        kind: of the input whose record or reply is meant, or for
-            ``BETWEEN_SENDS`` of the messages sent; empty for any.
-        power: it is a power loss, not a kill.
+        instance: the instance to fire in; 0 for any.
+        kind: the kind of input being handled or, for ``BETWEEN_SENDS``, the kind of
+            message being sent; empty for any.
+        power: whether to simulate a power loss instead of a kill.
     """
 
     failpoint: Failpoint
@@ -24,7 +24,7 @@ class Armed:
     power: bool = False
 
     def fits(self, failpoint: Failpoint, instance: int, kind: str) -> bool:
-        """Whether this is the moment."""
+        """Return whether the failpoint fires at this point."""
         return (
             self.failpoint is failpoint
             and self.instance in (0, instance)
@@ -32,13 +32,13 @@ class Armed:
         )
 
     def armed_line(self, words: Mapping[str, str] = WORDS) -> Line:
-        """The line that tells that it waits."""
+        """Return the ``failpoint_armed`` event."""
         line: Line = {"event": "failpoint_armed", "failpoint": words[self.failpoint.point]}
         more = {"instance": self.instance, "message_kind": self.kind, "power": self.power}
         return line | {name: value for name, value in more.items() if value}
 
     def hit_line(self, instance: int, words: Mapping[str, str] = WORDS) -> Line:
-        """The last line of the process that it ends."""
+        """Return the ``failpoint_hit`` event, which is the last that the process logs."""
         line: Line = {
             "event": "failpoint_hit",
             "failpoint": words[self.failpoint.point],
@@ -48,10 +48,10 @@ class Armed:
 
 
 def armed_at(point: str, instance: int = 0, kind: str = "", power: bool = False) -> Armed:
-    """An armed failpoint, by its name in a scenario."""
+    """Create an armed failpoint from its name in a scenario."""
     return Armed(Failpoint[point.upper()], instance, kind, power)
 
 
 def due(armed: Iterable[Armed], failpoint: Failpoint, instance: int, kind: str) -> Armed | None:
-    """The first that must end the process at this point, if there is one."""
+    """Return the first armed failpoint that fires at this point, or ``None``."""
     return next((one for one in armed if one.fits(failpoint, instance, kind)), None)

@@ -1,8 +1,8 @@
-"""What the rules of a gate make of a message: lost, held, delayed, repeated, overtaken.
+"""The message filter (gate): rules that drop, hold, delay, duplicate or reorder messages.
 
-All deciding is here. The waiting is done by ``node/rpc/message_filter.py`` in real time and
-by ``paxos/simulator/gate.py`` in virtual time. A seed's log depends on the
-order in which chance is asked.
+This module makes the decisions. ``node/rpc/message_filter.py`` executes them in real time
+and ``paxos/simulator/gate.py`` in virtual time. Keep the order of random draws unchanged,
+because the log of a given seed depends on it.
 """
 
 from collections.abc import Iterable
@@ -15,14 +15,14 @@ from paxos.events import Line
 from paxos.protocol import NodeId, kinds, node_name
 
 PROBE: Final = "probe"
-"""The kind of what is no message of the protocol: it asks whether a link carries."""
+"""The kind of a connectivity probe, which is not a protocol message."""
 
 KINDS: Final = frozenset({*kinds.KINDS, PROBE})
 """The kinds that a rule may name."""
 
 
 class Action(StrEnum):
-    """What a rule does to the messages that it fits."""
+    """What a rule does to the messages that it matches."""
 
     CUT = "cut"
     DROP = "drop"
@@ -38,20 +38,20 @@ _MEASURES: Final = {
     "delay_most_ms": {Action.DELAY, Action.REORDER},
     "copies": {Action.DUPLICATE},
 }
-"""The numbers of a rule, and the actions that go by each."""
+"""The numeric fields of a rule, each with the actions that use it."""
 
 SHARED: Final = frozenset(_MEASURES["percent"])
-"""What a rule does to a share of the messages that it fits."""
+"""The actions that apply to a percentage of the matching messages."""
 
 
 @dataclass(frozen=True, slots=True)
 class Passage:
-    """What the gate sees of a message.
+    """The properties of a message that the filter can match.
 
     Attributes:
-        kind: one of :data:`KINDS`, or ``propose`` for a wish that is passed on.
-        instance: 0 for a message of none.
-        message: the line that sent it; ``None`` for one without (a probe).
+        kind: one of :data:`KINDS`, or ``propose`` for a forwarded client request.
+        instance: 0 if the message belongs to no instance.
+        message: the ID of the event that sent it; ``None`` for a probe.
     """
 
     source: NodeId
@@ -61,7 +61,7 @@ class Passage:
     message: str | None
 
     def fields(self) -> Line:
-        """The fields that tell of this message on a line."""
+        """Return the event fields that identify this message."""
         fields: Line = {
             "message": self.message,
             "source": node_name(self.source),
@@ -73,26 +73,27 @@ class Passage:
         return fields
 
     def line(self, event: str, rule: str, **more: int | str | None) -> Line:
-        """The line that tells what a rule did to this message."""
+        """Return an event that records what a rule did to this message."""
         return {"event": event, **self.fields(), "rule": rule, **more}
 
 
 @dataclass(frozen=True, slots=True)
 class Rule:
-    """One rule of the gate.
+    """One rule of the message filter.
 
     Attributes:
-        action: what becomes of a message that it fits.
-        source: whose messages; 0 for anybody's.
-        to: messages for whom; 0 for anybody.
-        kinds: of which kinds; empty for all.
-        first_instance: 0 for every instance, and messages of none.
-        last_instance: the last of the range that ``first_instance`` begins.
-        percent: for ``DROP``, ``DUPLICATE`` and ``REORDER``: in how many cases
-            of 100.
-        delay_ms: for ``DELAY``: the least wait.
-        delay_most_ms: for ``DELAY`` and ``REORDER``: the longest wait.
-        copies: for ``DUPLICATE``: how many times more the message passes.
+        action: what to do with a matching message.
+        source: the sender to match; 0 for any.
+        to: the destination to match; 0 for any.
+        kinds: the message kinds to match; empty for all.
+        first_instance: the first instance to match; 0 for all, including
+            messages without an instance.
+        last_instance: the last instance to match.
+        percent: for ``DROP``, ``DUPLICATE`` and ``REORDER``: the percentage of
+            matching messages that are affected.
+        delay_ms: for ``DELAY``: the shortest delay.
+        delay_most_ms: for ``DELAY`` and ``REORDER``: the longest delay.
+        copies: for ``DUPLICATE``: the number of extra copies.
     """
 
     name: str
@@ -108,7 +109,7 @@ class Rule:
     copies: int = 0
 
     def fits(self, passage: Passage) -> bool:
-        """Whether the rule is about this message."""
+        """Return whether the rule matches this message."""
         return (
             self.source in (0, passage.source)
             and self.to in (0, passage.to)
@@ -120,7 +121,7 @@ class Rule:
         )
 
     def unplugs(self, one: NodeId, other: NodeId) -> bool:
-        """Whether it loses all that ``one`` sends to ``other``, as an unplugged cable does."""
+        """Return whether the rule drops everything that ``one`` sends to ``other``."""
         return (
             self.action is Action.CUT
             and self.source in (0, one)
@@ -130,9 +131,9 @@ class Rule:
         )
 
     def fields(self, *, simulated: bool = False) -> Line:
-        """The rule as it stands in ``gate_changed``.
+        """Return the rule as it is logged in ``gate_changed``.
 
-        A real node tells the numbers that the action goes by, a simulated one those that are not 0.
+        A real node logs the numbers that the action uses; a simulated node logs the nonzero ones.
         """
         fields: Line = {"name": self.name, "action": str(self.action)}
         if self.source:
@@ -153,14 +154,14 @@ class Rule:
 
 @dataclass(slots=True)
 class Fate:
-    """What the rules together want of one message, in the order in which it is done.
+    """The combined decision of all rules about one message, in the order of execution.
 
     Attributes:
-        lines: to be written at once.
-        count: how many times it goes on in the end; 0 if it is lost.
-        holder: the rule that holds it until it is released; then it waits for nothing else.
-        delay_ms: all delays together; ``None`` if no rule delays it.
-        mixer: the rule by which it meets :class:`Overtaking`.
+        lines: the events to log immediately.
+        count: the number of copies to deliver; 0 if the message is dropped.
+        holder: the rule that holds it until it is released. No delay applies then.
+        delay_ms: the sum of all delays; ``None`` if no rule delays it.
+        mixer: the rule that reorders it; see :class:`Overtaking`.
     """
 
     lines: list[Line] = field(default_factory=list)
@@ -171,11 +172,10 @@ class Fate:
 
 
 def fate_of(passage: Passage, rules: Iterable[Rule], chance: Chance) -> Fate:
-    """Ask every rule that fits, in order.
+    """Apply every matching rule, in order.
 
-    A message that one of them loses is lost; else it is held if one of them
-    holds it; else it waits for all delays together, and then for the one that
-    is to overtake it.
+    Dropping takes precedence over holding. A message that is neither dropped nor held
+    waits for the sum of its delays, and then for a later message to overtake it.
     """
     fate = Fate()
     delays: list[Line] = []
@@ -208,29 +208,29 @@ def fate_of(passage: Passage, rules: Iterable[Rule], chance: Chance) -> Fate:
 
 
 Waiter = TypeVar("Waiter")
-"""What a gate needs to let a waiting message go on."""
+"""The handle with which a filter releases a waiting message."""
 
 
 class Overtaking(Generic[Waiter]):
-    """Who waits to be overtaken: one message at most for each rule, source and addressee."""
+    """Messages that wait to be overtaken: at most one per rule, source and destination."""
 
     def __init__(self, chance: Chance) -> None:
         self._chance = chance
         self._waiting: dict[tuple[str, NodeId, NodeId], Waiter] = {}
 
     def overtaken_by(self, passage: Passage, rule: Rule) -> Waiter | None:
-        """Who has waited for this message, and is to go on behind it."""
+        """Remove and return the waiting message that this one overtakes, if any."""
         return self._waiting.pop((rule.name, passage.source, passage.to), None)
 
     def keeps(self, passage: Passage, rule: Rule, waiter: Waiter) -> bool:
-        """Whether a message that overtakes none is to wait, ``rule.delay_most_ms`` at most."""
+        """Decide at random whether this message waits, for up to ``rule.delay_most_ms``."""
         if not self._chance.percent(rule.percent):
             return False
         self._waiting[rule.name, passage.source, passage.to] = waiter
         return True
 
     def give_up(self, passage: Passage, rule: Rule, waiter: Waiter) -> bool:
-        """That time is over; whether the message was still waiting."""
+        """End a message's wait after its timeout; return whether it was still waiting."""
         way = rule.name, passage.source, passage.to
         if self._waiting.get(way) is not waiter:
             return False
@@ -238,5 +238,5 @@ class Overtaking(Generic[Waiter]):
         return True
 
     def clear(self) -> None:
-        """Forget who waits."""
+        """Forget all waiting messages."""
         self._waiting.clear()

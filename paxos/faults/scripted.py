@@ -1,4 +1,4 @@
-"""A scenario's rule as the rules of a gate. No node imports this: it knows no scenarios."""
+"""Conversion of a scenario's rule to filter rules. Nodes never import this module."""
 
 from itertools import product
 
@@ -9,7 +9,7 @@ from paxos.scenario.model import GateRule
 
 
 def rules_of(rule: GateRule, instance: int) -> list[Rule]:
-    """One rule for each source and addressee, each with its own name; ``instance`` 0 for all."""
+    """Return one uniquely named rule per source and destination. ``instance`` 0 means all."""
     sources = [node_key(node) for node in rule.sources] or [0]
     targets = [node_key(node) for node in rule.to] or [0]
     ways = list(product(sources, targets))
@@ -21,7 +21,7 @@ def rules_of(rule: GateRule, instance: int) -> list[Rule]:
 
 
 def rule_of(name: str, rule: GateRule, source: NodeId, to: NodeId, instance: int) -> Rule:
-    """The part of a scenario's rule for one source and one addressee; 0 for any."""
+    """Return the filter rule for one source and one destination, where 0 means any."""
     return Rule(
         name,
         Action(rule.action),
