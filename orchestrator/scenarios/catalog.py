@@ -74,12 +74,12 @@ def print_scenarios(*, as_json: bool) -> None:
         if entry["variant"] is None:
             print(f"{entry['name']:<20} {entry['title']}")
     if any(entry["variant"] for entry in entries):
-        print("\nBroken on purpose:\n")
+        print("\nScenarios for deliberately broken variants:\n")
     for entry in entries:
         if entry["variant"] is not None:
             # The title of a recorded counterexample says no more than its name.
             shortest = entry["name"].endswith("-shortest")
-            title = "the shortest way" if shortest else entry["title"]
+            title = "Shortest counterexample" if shortest else entry["title"]
             print(f"{entry['name']:<{width}}  {entry['breaks']}  {title}")
 
 

@@ -49,7 +49,7 @@ def read_with_data(path: Path) -> tuple[Scenario, dict[str, Any]]:
                 texts |= more
     except RecursionError as error:
         raise LabError(
-            f"{path}:1: this is nested too deeply, or holds itself by an alias"
+            f"{path}:1: the YAML is nested too deeply, or an alias refers to itself"
         ) from error
 
 
@@ -111,7 +111,7 @@ def find_scenario(name: str) -> Path:
     if advice := _meant(given):
         raise LabError(f"there is no scenario {name!r}{advice} `paxos-lab list` shows all")
     raise LabError(
-        f"there is no scenario {name!r}; there are: {', '.join(scenario_names())} "
+        f"there is no scenario {name!r}; choose from {', '.join(scenario_names())} "
         "(or give the path of a .yaml file)"
     )
 

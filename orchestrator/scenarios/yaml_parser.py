@@ -18,11 +18,11 @@ from orchestrator.utils.text_io import read_text
 from paxos.scenario import Path as DataPath
 
 _ADVICE: Final = {
-    "'\\t'": "use blanks, no tabs",
-    "mapping values are not allowed": "indent it as its like, or put a text with `: ` in quotes",
-    "expected <block end>": "indent it as its like, or put the whole text in quotes",
+    "'\\t'": "use spaces, not tabs",
+    "mapping values are not allowed": "check the indentation, or put text with `: ` in quotes",
+    "expected <block end>": "check the indentation, or put the whole text in quotes",
     "while scanning an alias": 'write a star in quotes, "*"',
-    "'`'": "remove the ``` of Markdown, or put the text in quotes",
+    "'`'": "remove the Markdown ``` fence, or put the text in quotes",
     "duplicate key": "give each field once, and begin each step with `- `",
 }
 
@@ -85,7 +85,7 @@ class Document:
             self._data = reader.load(text)
         except YAMLError as error:
             line, reason = _told(error, text)
-            raise LabError(f"{path}:{line}: this is no YAML: {reason}") from error
+            raise LabError(f"{path}:{line}: invalid YAML: {reason}") from error
 
     def plain(self, texts: Collection[DataPath]) -> Any:
         """Its data; at the places ``texts`` a number or truth is the text that spells it."""
@@ -126,7 +126,7 @@ def _told(error: YAMLError, text: str) -> tuple[int, str]:
         return line, f"remove the control character U+{error.character:04X}"
     if odd := re.search(r"^[ -]*(\w+:)?\xa0", text, re.MULTILINE):
         line = text.count("\n", 0, odd.start()) + 1
-        return line, "replace the no-break space (U+00A0) by a blank"
+        return line, "replace the no-break space (U+00A0) with a normal space"
     if not isinstance(error, MarkedYAMLError):
         return 1, " ".join(str(error).split())
     mark = error.problem_mark or error.context_mark
@@ -134,7 +134,7 @@ def _told(error: YAMLError, text: str) -> tuple[int, str]:
     parts = [" ".join(str(error.problem or error.context).split())]
     parts += [advice for sign, advice in _ADVICE.items() if sign in said]
     if error.context_mark and any(sign in said for sign in ("a flow", "quoted", "simple key")):
-        parts.append(f"look at what begins in line {error.context_mark.line + 1}")
+        parts.append(f"check the value that begins on line {error.context_mark.line + 1}")
     return 1 if mark is None else mark.line + 1, "; ".join(parts)
 
 

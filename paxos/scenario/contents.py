@@ -13,17 +13,19 @@ from paxos.scenario.shapes import BALLOT, MS, NODE, TEXT, TRUTH, Field, Shape, V
 
 SCHEMES: Final = ("rounds", "interleaved", "ranges")
 _SETTINGS: Final = record(
-    Field("number_scheme", shapes.choice(SCHEMES), "How a proposer makes its numbers.", None),
-    Field("backoff", TRUTH, "Whether a proposer waits by chance before it tries again.", None),
+    Field("number_scheme", shapes.choice(SCHEMES), "How a proposer numbers its ballots.", None),
+    Field("backoff", TRUTH, "Whether a proposer waits a random time before it retries.", None),
     Field(
         "backoff_base_ms",
         MS,
-        "The longest wait before its second attempt; it doubles with every further one.",
+        "The longest backoff before the first retry. It doubles with each retry.",
         None,
     ),
-    Field("backoff_most_ms", MS, "Where the doubling ends.", None),
-    Field("patience_ms", MS, "How long a proposer waits for a quorum in either phase.", None),
-    Field("own_ballots", TRUTH, "Whether a node may begin a ballot without a client.", None),
+    Field("backoff_most_ms", MS, "The upper limit of the backoff.", None),
+    Field("patience_ms", MS, "The phase timeout: how long a proposer waits for a majority.", None),
+    Field(
+        "own_ballots", TRUTH, "Whether a node may start a ballot without a client request.", None
+    ),
 )
 
 
@@ -44,7 +46,7 @@ _GROUPS: Final = shapes.listed(shapes.several(NODE), minItems=2)
 def _sides(node: DataNode, names: Names) -> Any:
     groups = _GROUPS.read(node, names)
     if len(groups) < 2:
-        raise node.error("a partition has at least two groups of nodes")
+        raise node.error("a partition needs at least two groups of nodes")
     return groups
 
 
@@ -74,19 +76,19 @@ ISOLATED: Final = replace(
 _KIND: Final = Field("kind", shapes.choice(do.CARRIED), "The kind of the message.")
 _ENVELOPE: Final = (
     _KIND,
-    Field("from", NODE, "Who sent it, maybe the addressee itself.", kept_as="source"),
-    Field("to", NODE, "Whom it is for."),
+    Field("from", NODE, "The sender, which may also be the receiver.", kept_as="source"),
+    Field("to", NODE, "The receiver."),
     shapes.IN_INSTANCE,
-    Field("again", TRUTH, "Take one that was delivered before.", False),
+    Field("again", TRUTH, "Deliver a duplicate of a message that was already delivered.", False),
 )
 _CARRIED: Final = (
-    Field("ballot", BALLOT, "Its ballot, where its kind has one."),
-    Field("value", TEXT, "The value of an accept, accepted or learn.", None),
-    Field("promised", BALLOT, "How high a nack says to go.", None),
+    Field("ballot", BALLOT, "The message's ballot, if its kind has one."),
+    Field("value", TEXT, "The value in an Accept, Accepted or Learn.", None),
+    Field("promised", BALLOT, "The promised ballot that a Nack reports.", None),
     Field(
         "accepted",
         shapes.or_word(BALLOT, do.NO_PAIR, do.NO_PAIR),
-        "The ballot of the pair that a promise reports, or none.",
+        "The accepted ballot that a Promise reports, or none.",
         None,
     ),
 )
@@ -122,8 +124,15 @@ MESSAGE: Final = replace(_ANY_MESSAGE, read=_message)
 
 # --- an exit: the node alone, where a failpoint has ended it --------------------------
 
-_CODE: Final = Field("code", shapes.whole(1, 255), "137: a failpoint; 4: its disk failed.", 137)
-_EXIT: Final = record(Field("node", NODE, "Which node; `exits: n1` says the same."), _CODE)
+_CODE: Final = Field(
+    "code",
+    shapes.whole(1, 255),
+    "The expected exit code: 137 for a failpoint, 4 for a disk error.",
+    137,
+)
+_EXIT: Final = record(
+    Field("node", NODE, "The node that must exit. Short form in a file: `exits: n1`."), _CODE
+)
 
 
 def _read_exit(node: DataNode, names: Names) -> Any:
@@ -146,7 +155,7 @@ CHOOSING: Final = ("kinds", "from", "to")
 def check_release(given: Fields) -> None:
     """Refuse a choice of messages that does not say how many."""
     if "first" not in given and any(name in given for name in CHOOSING):
-        raise given.error("`kinds`, `from` and `to` choose the `first` so many: give `first`, too")
+        raise given.error("`kinds`, `from` and `to` only work with a count: give `first`, too")
 
 
 def check_delay(given: Fields) -> None:

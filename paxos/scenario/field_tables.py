@@ -12,6 +12,7 @@ from paxos.scenario.verb import Verb
 _BEGIN: Final = "<!-- `make schema` writes what follows, from paxos/scenario/. -->"
 _END: Final = "<!-- End of what `make schema` writes. -->"
 _KINDS: Final = {
+    "text": "a string",
     "truth": "`true`, `false`",
     "ballot": "a ballot, as `2.n1`",
     "instance": "an instance",
@@ -31,34 +32,43 @@ def with_fields(document: str) -> str:
 
 
 def _paragraphs() -> Iterator[str]:
-    yield from ("### The file", _table(FILE.fields))
+    yield from ("### Top-level fields", _table(FILE.fields))
     yield from ("### Settings", _table(contents.SETTINGS.fields))
-    yield from ("### Steps", "A step has one verb, and beside it perhaps:")
+    yield from (
+        "### Steps",
+        "A step has exactly one action, such as `kill` or `propose`, and may have these fields:",
+    )
     yield _table((*steps.BESIDE, steps.NEW))
-    yield "Behind these verbs stands one thing, as in `kill: n1`:"
+    yield "These actions take a single argument, as in `kill: n1`:"
     bare = [verb for verb in steps.VERBS.values() if isinstance(verb.content, Field)]
     yield _rows(
-        ("Verb", "Takes", "Does"),
-        ((f"`{v.name}`", _takes(v.shape), _does(v, v.fields[0].help)) for v in bare),
+        ("Action", "Type", "Description", "Argument"),
+        ((f"`{v.name}`", _takes(v.shape), _does(v), v.fields[0].help) for v in bare),
     )
-    yield "Behind the others stand fields, as in `propose: {at: n1, value: apple}`."
+    yield "The other actions take named fields, as in `propose: {at: n1, value: apple}`."
     others = (verb for verb in steps.VERBS.values() if verb not in bare)
     for table, alike in groupby(others, lambda verb: _table(verb.fields)):
         yield from (*(f"**`{verb.name}`**: {_does(verb)}" for verb in alike), table)
     yield from _record(steps.REPEAT)
-    yield from ("### Expectations", "Each has one of these, and perhaps a `fact`:")
+    yield from (
+        "### Expectations",
+        "An expectation has exactly one of `answer`, `learned` and `measured`:",
+    )
     yield _table(EXPECTATION.fields)
     for one in EXPECTATION.fields:
         if one.shape.fields:
             yield from _record(one)
-    yield from ("### What must happen", _table(MUST_HAPPEN.fields))
+    yield from ("### Entries of must_happen", _table(MUST_HAPPEN.fields))
     yield from ("### Patterns", _table(patterns.OWN))
-    yield "Every other key is a field of the event, or a path into one (`accepted.value`):"
-    yield _rows(("Condition", "The field"), patterns.CONDITIONS.items())
+    yield (
+        "Any other key names a field of the event, or a nested field such as "
+        "`accepted.value`. Its value is a condition:"
+    )
+    yield _rows(("Condition", "Matches if the field"), patterns.CONDITIONS.items())
 
 
-def _does(verb: Verb, *more: str) -> str:
-    return " ".join([verb.help, *more]) + _MANUAL[verb.manual]
+def _does(verb: Verb) -> str:
+    return verb.help + _MANUAL[verb.manual]
 
 
 def _record(one: Field) -> tuple[str, str]:
@@ -67,7 +77,7 @@ def _record(one: Field) -> tuple[str, str]:
 
 def _table(fields: Iterable[Field]) -> str:
     rows = ((f"`{one.name}`", _takes(one.shape), _default(one), one.help) for one in fields)
-    return _rows(("Field", "Takes", "Default", "Means"), rows)
+    return _rows(("Field", "Type", "Default", "Description"), rows)
 
 
 def _rows(head: tuple[str, ...], rows: Iterable[tuple[str, ...]]) -> str:

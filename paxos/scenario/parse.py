@@ -27,7 +27,7 @@ def _node_counts(node: DataNode, _names: Names) -> tuple[int, ...]:
         if count not in NODE_COUNTS:
             raise entry.error(f"a cluster has 3, 4, 5, 7 or 9 nodes, not {count}")
     if not counts or len(set(counts)) != len(counts):
-        raise node.error("this must name one number of nodes, or several different ones")
+        raise node.error("give one cluster size, or a list of different ones")
     return counts
 
 
@@ -38,7 +38,7 @@ def _check_bounds(given: Fields) -> None:
 
 def _check_expectation(given: Fields) -> None:
     if sum(one.name in given for one in _EXPECTED) != 1:
-        raise given.error(f"an expectation is one of {', '.join(one.name for one in _EXPECTED)}")
+        raise given.error(f"give exactly one of {', '.join(one.name for one in _EXPECTED)}")
 
 
 def _check_file(top: Fields) -> None:
@@ -51,7 +51,7 @@ def _check_file(top: Fields) -> None:
 def _instances(node: DataNode, _names: Names) -> tuple[str, ...]:
     found = node.texts()
     if len(set(found)) != len(found):
-        raise node.error("two instances have one name")
+        raise node.error("two instances have the same name; rename one")
     return found
 
 
@@ -62,46 +62,46 @@ def _must_happen(node: DataNode, names: Names) -> tuple[do.MustHappen, ...]:
 
 
 _ANSWER: Final = record(
-    Field("of", OPERATION, "The name of the client's operation."),
+    Field("of", OPERATION, "The name of the proposal."),
     Field(
         "outcome",
         several(choice(do.OUTCOMES)),
-        "How it may end; unknown: its value may be chosen yet.",
+        "The allowed outcomes. With unknown, the value may still be chosen later.",
         kept_as="outcomes",
     ),
-    Field("value", TEXT, "The value that the client is told.", None),
-    Field("yours", TRUTH, "Whether that is its own.", None),
-    Field("reason", TEXT, "A part of the reason that it is given.", None),
+    Field("value", TEXT, "The chosen value in the reply.", None),
+    Field("yours", TRUTH, "Whether the chosen value is the one that this client proposed.", None),
+    Field("reason", TEXT, "A substring of the reason in the reply.", None),
 )
 _KNOWS: Final = record(
-    Field("by", shapes.NODES, "Which nodes; else all.", ()),
+    Field("by", shapes.NODES, "The nodes that must have learned it (default: all).", ()),
     Field("value", TEXT, "The chosen value."),
     shapes.IN_INSTANCE,
 )
 _MEASURED: Final = record(
-    Field("row", ROW, "A row that a step measures."),
+    Field("row", ROW, "The row name of a measure step."),
     Field(
-        "figure", choice(do.FIGURES), "Which of its figures, as the run's figures.json has them."
+        "figure", choice(do.FIGURES), "The statistic to check, as named in the run's figures.json."
     ),
-    Field("least", NUMBER, "It is at least this.", None),
-    Field("most", NUMBER, "It is at most this.", None),
+    Field("least", NUMBER, "The lower bound, inclusive.", None),
+    Field("most", NUMBER, "The upper bound, inclusive.", None),
     check=_check_bounds,
     anyOf=[{"required": ["least"]}, {"required": ["most"]}],
 )
 _EXPECTED: Final = (
-    Field("answer", _ANSWER, "What a client is told.", None),
-    Field("learned", _KNOWS, "What nodes know in the end.", None),
-    Field("measured", _MEASURED, "The bounds of a figure.", None),
+    Field("answer", _ANSWER, "The reply that a client must receive.", None),
+    Field("learned", _KNOWS, "The value that nodes must have learned by the end.", None),
+    Field("measured", _MEASURED, "Bounds on a measured statistic.", None),
 )
 EXPECTATION: Final = record(
     *_EXPECTED,
-    Field("fact", TEXT, "The same in words.", ""),
+    Field("fact", TEXT, "A description of the expectation, for the report.", ""),
     check=_check_expectation,
     oneOf=[{"required": [one.name]} for one in _EXPECTED],
 )
 MUST_HAPPEN: Final = record(
-    Field("fact", TEXT, "What happens, in words."),
-    Field("lines", SIGHT, "The lines that show it.", kept_as="sight"),
+    Field("fact", TEXT, "A description of the events, for the report."),
+    Field("lines", SIGHT, "The events that the log must contain, in order.", kept_as="sight"),
 )
 _COUNT: Final = shapes.Shape("whole", {"enum": list(NODE_COUNTS)}, _node_counts)
 _COUNTS: Final = replace(several(_COUNT, uniqueItems=True), read=_node_counts)
@@ -119,21 +119,23 @@ _NODES: Final = Field(
 _INSTANCES: Final = Field(
     "instances",
     replace(several(TEXT, uniqueItems=True), read=_instances),
-    "Names for the instances, each of which chooses one value; else one, fruit.",
+    "Names for the instances, each of which chooses one value (default: fruit).",
     ("fruit",),
 )
-_MANUAL: Final = Field("manual", TRUTH, "No message and no timer moves by itself.", False)
+_MANUAL: Final = Field(
+    "manual", TRUTH, "Manual delivery: messages and timers wait for deliver and fire steps.", False
+)
 FILE: Final = record(
     _VERSION,
-    Field("title", TEXT, "What it is about, in one line."),
-    Field("predict", TEXT, "What to ask oneself before it runs.", ""),
+    Field("title", TEXT, "A one-line description of the scenario."),
+    Field("predict", TEXT, "A question for the reader to answer before the run.", ""),
     _NODES,
     _INSTANCES,
-    Field("settings", contents.SETTINGS, "Of its instances, at every node.", ()),
+    Field("settings", contents.SETTINGS, "Protocol settings for the run, on every node.", ()),
     Field(
         "steps",
         replace(STEPS, schema={**STEPS.schema, "minItems": 1}),
-        "What is done, in order; one verb each.",
+        "The steps to run, in order.",
     ),
     Field("expectations", listed(EXPECTATION), "Conditions to check after the last step.", ()),
     Field(
@@ -143,12 +145,21 @@ FILE: Final = record(
         (),
     ),
     Field("notice", TEXT, "The lesson to print after the run.", ""),
-    Field("broken_by", several(TEXT), "Broken variants that break what it shows.", ()),
-    Field("variant", TEXT, "The broken variant that it runs with.", None),
-    Field("breaks", choice(RULES), "What that variant breaks first.", None),
+    Field("broken_by", several(TEXT), "The variants that break the property shown here.", ()),
+    Field("variant", TEXT, "The broken variant to run instead of the correct protocol.", None),
+    Field(
+        "breaks",
+        choice(RULES),
+        "The rule that the variant violates first. Required with variant.",
+        None,
+    ),
     _MANUAL,
     Field(
-        "show", listed(SIGHT), "Events that the terminal shows even when it shortens the run.", ()
+        "show",
+        listed(SIGHT),
+        "Event patterns. The terminal always shows the first events that match each entry, "
+        "even when it shortens a long run.",
+        (),
     ),
     check=_check_file,
     dependencies={"variant": ["breaks"], "breaks": ["variant"]},

@@ -10,21 +10,23 @@ from paxos.scenario.reading import DataNode, Errors, Names, ScenarioError, close
 
 OWN: Final = (
     shapes.Field(
-        "event", shapes.TEXT, "An event of the log, as docs/reference/log-format.md lists them."
+        "event", shapes.TEXT, "The event type. See docs/reference/log-format.md for the list."
     ),
-    shapes.Field("count", shapes.whole(1, 10_000), "So many such lines.", 1),
-    shapes.Field("each", shapes.TEXT, "They differ in this field, node say.", None),
+    shapes.Field("count", shapes.whole(1, 10_000), "The number of matching events needed.", 1),
+    shapes.Field(
+        "each", shapes.TEXT, "A field in which those events must differ, such as node.", None
+    ),
 )
 """The fields of a pattern that are no conditions."""
 _OWN: Final = tuple(one.name for one in OWN)
 CONDITIONS: Final = {
-    "`apple`, `3`, `true`": "is this",
-    "`[n1, n2]`": "is one of these",
-    "`null`": "is not there",
-    '`"*"`': "is there",
-    "`$name`": "is bound to the name by the first line, and equal to it in later ones",
-    "`{above: $name}`": "is a higher ballot or number",
-    "`{contains: text}`": "contains it",
+    "`apple`, `3`, `true`": "equals this value",
+    "`[n1, n2]`": "equals one of these values",
+    "`null`": "is null or missing",
+    '`"*"`': "is present and not null",
+    "`$name`": "equals the variable; the first match sets the variable",
+    "`{above: $name}`": "is a higher ballot or integer than the variable",
+    "`{contains: text}`": "is a string or list that contains this text",
 }
 """How a condition is written, and what it says of a field of the event."""
 
@@ -48,12 +50,14 @@ def read_sight(node: DataNode, instances: tuple[str, ...]) -> Sight:
         for path, condition in pattern.conditions:
             if isinstance(condition, fit.Above) and condition.name not in bound:
                 advice = hint(f"${condition.name}", (f"${name}" for name in bound))
-                errors.add(entry.at(path).error(f"no earlier line binds ${condition.name}{advice}"))
+                errors.add(
+                    entry.at(path).error(f"no earlier pattern sets ${condition.name}{advice}")
+                )
         bound |= {c.name for _, c in pattern.conditions if isinstance(c, fit.Named)}
         patterns.append(pattern)
     errors.raise_any()
     if all(pattern.absent for pattern in patterns):
-        raise node.error("this needs at least one line that is to be seen")
+        raise node.error("give at least one pattern that is not `absent`")
     return tuple(patterns)
 
 
@@ -67,8 +71,8 @@ def _read_entry(node: DataNode, instances: tuple[str, ...]) -> Pattern:
 def _read_pattern(node: DataNode, instances: tuple[str, ...], *, absent: bool) -> Pattern:
     if not isinstance(node.data, dict):
         raise node.error(
-            "a line is described by a mapping with `event` and its fields, "
-            "as {event: value_learned, node: n1}"
+            "a pattern must be a mapping with `event` and conditions, "
+            "such as {event: value_learned, node: n1}"
         )
     errors = Errors()
     slip = None if "event" in node.data else closest("event", map(str, node.data))
@@ -120,7 +124,7 @@ def _read_condition(node: DataNode) -> Condition:
     if isinstance(data, list):
         values = tuple(entry.data for entry in node.items())
         if not values or any(isinstance(value, dict) for value in values):
-            raise node.error("a list here names the values that fit")
+            raise node.error("this list must contain one or more plain values to match")
         return fit.Is(values)
     if data == "*":
         return fit.Given()
@@ -132,7 +136,7 @@ def _read_condition(node: DataNode) -> Condition:
 def _variable(node: DataNode) -> str:
     text = node.text()
     if not text.startswith("$") or not text[1:].isidentifier():
-        raise node.error(f"{text!r} is no $name")
+        raise node.error(f"{text!r} is not a variable; write it as $name")
     return text[1:]
 
 

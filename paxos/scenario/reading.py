@@ -97,7 +97,7 @@ def hint(word: object, known: Iterable[str], *, else_all: bool = False) -> str:
     words = list(known)
     if meant := closest(word, words):
         return f"; did you mean {meant}?"
-    return f"; there are {', '.join(words)}" if else_all and words else ""
+    return f"; choose from {', '.join(words)}" if else_all and words else ""
 
 
 def dotted(path: Path) -> str:
@@ -138,7 +138,7 @@ class DataNode:
         does not tell what was meant, ``guess`` may, from what stands behind the key.
         """
         if not isinstance(self.data, Mapping):
-            raise self.error(f"this must be a mapping of {', '.join(known)}")
+            raise self.error(f"this must be a mapping with fields from {', '.join(known)}")
         data = {key: entry for key, entry in self.data.items() if key in known}
         spelled = {}
         for key in (key for key in self.data if key not in known):
@@ -146,15 +146,15 @@ class DataNode:
             free = [name for name in known if name not in data]
             word, colon, rest = str(key).partition(":")
             meant = closest(word, free) or guess(place)
-            advice = f"there are {', '.join(known)}"
+            advice = f"valid fields: {', '.join(known)}"
             if place.data is None and data:
-                advice += " (within {braces}, a text with a comma needs quotes)"
+                advice += " (within {braces}, a string with a comma needs quotes)"
             if meant is not None and meant in free:
                 data[meant], spelled[meant] = place.data, str(key)
                 advice = f"did you mean {meant}?"
                 if colon and place.data is None:
                     data[meant] = int(rest) if re.fullmatch(r"\d{1,9}", rest) else rest
-                    advice = "a blank must follow the colon"
+                    advice = "add a space after the colon"
             errors.add(place.error(f"there is no field {key!r} here; {advice}"))
         return Fields(data, self.path, spelled)
 
@@ -183,25 +183,25 @@ class DataNode:
     def items(self) -> Iterator["DataNode"]:
         """The entries of a list."""
         if not isinstance(self.data, list):
-            raise self.error("this must be a list: [], [one, other], or lines that begin with `- `")
+            raise self.error("this must be a list: [a, b], or lines that begin with `- `")
         for position, entry in enumerate(self.data):
             yield DataNode(entry, (*self.path, position))
 
     def text(self, *, among: tuple[str, ...] = ()) -> str:
         """The data as a text that is not empty; one of ``among`` when that is given."""
         if not isinstance(self.data, str) or not self.data.strip():
-            found = "and here is nothing" if self.data is None else f"not {self.data!r}"
-            raise NoTextError(self.path, f"this must be a text, {found}")
+            found = "but it is empty" if self.data is None else f"not {self.data!r}"
+            raise NoTextError(self.path, f"this must be a string, {found}")
         if among and self.data not in among:
             advice = hint(self.data, among)
             if "," in self.data:
-                advice = "; a list stands in [brackets]"
-            raise self.error(f"{self.data!r} is none of {', '.join(among)}{advice}")
+                advice = "; put a list in [brackets]"
+            raise self.error(f"{self.data!r} is not one of {', '.join(among)}{advice}")
         try:
             self.data.encode()
         except UnicodeEncodeError as error:
             raise self.error(
-                f"{self.data!r} holds half of a character (a surrogate), which no log can hold"
+                f"{self.data!r} contains a lone Unicode surrogate, which cannot be logged"
             ) from error
         return self.data.strip()
 
@@ -210,7 +210,7 @@ class DataNode:
         if not isinstance(self.data, int) or isinstance(self.data, bool):
             raise self.error(f"this must be a whole number, not {self.data!r}")
         if not least <= self.data <= most:
-            raise self.error(f"{self.data} is not from {least} to {most}")
+            raise self.error(f"{self.data} is out of range ({least} to {most})")
         return self.data
 
     def truth(self) -> bool:

@@ -34,19 +34,18 @@ class FileNames(Names):
         match action:
             case do.Propose(name=name):
                 if name in self.operations:
-                    raise step.error(f"there is an operation {name!r} already: name each once")
+                    raise step.error(f"duplicate proposal name {name!r}: give each its own `name`")
                 self.operations.add(name)
             case do.GateRule(name=name) | do.Cut(name=name):
                 self.faults.add(name)
             case do.Measure(row=row):
                 self.rows.add(row)
             case do.Await(names=names):
-                self.need(step, self.operations, "before this one begins an operation", *names)
+                self.need(step, self.operations, "earlier proposal", *names)
             case do.Release(name=name):
-                self.need(step, self.faults, "before this one makes a rule", name)
+                self.need(step, self.faults, "earlier message filter", name)
             case do.Heal(names=names):
-                gives = "before this one makes a fault"
-                self.need(step, self.faults, gives, *names, words=(shapes.ALL,))
+                self.need(step, self.faults, "earlier network fault", *names, words=(shapes.ALL,))
             case _:
                 pass
 
@@ -60,19 +59,19 @@ class FileNames(Names):
                 advice = hint(
                     name, [*sorted(known), *(word for word in words if word != name)], else_all=True
                 )
-                errors.add(place.error(f"no step {gives} {name!r}{advice}"))
+                errors.add(place.error(f"there is no {gives} named {name!r}{advice}"))
         errors.raise_any()
 
 
 def _operation(node: DataNode, names: Names) -> str:
     file = FileNames.of(names)
-    file.need(node, file.operations, "begins an operation", node.text())
+    file.need(node, file.operations, "proposal", node.text())
     return node.text()
 
 
 def _row(node: DataNode, names: Names) -> str:
     file = FileNames.of(names)
-    file.need(node, file.rows, "measures a row", node.text())
+    file.need(node, file.rows, "measured row", node.text())
     return node.text()
 
 

@@ -19,7 +19,7 @@ def json_schema() -> dict[str, Any]:
     return {
         "$schema": "http://json-schema.org/draft-07/schema#",
         "$comment": "Written by `make schema` from paxos/scenario/.",
-        "title": "A scenario of Paxos Lab",
+        "title": "Paxos Lab scenario",
         **FILE.schema,
         "definitions": {"step": step_schema(), "pattern": pattern_schema(), "command": _command()},
     }

@@ -220,7 +220,7 @@ def _ballot(node: DataNode, _names: Names) -> str:
     try:
         ballot_key(text)
     except LogFormatError as error:
-        raise node.error(f"a ballot is a round and a node, 2.n1 say, and no {text!r}") from error
+        raise node.error(f"{text!r} is not a ballot; write ROUND.NODE, as in 2.n1") from error
     return text
 
 
@@ -244,5 +244,5 @@ INSTANCE: Final = Shape(
     "instance", TEXT.schema, lambda node, names: node.text(among=names.instances)
 )
 IN_INSTANCE: Final = Field(
-    "instance", INSTANCE, "In which instance; else the first.", lambda _, names: names.instances[0]
+    "instance", INSTANCE, "The instance (default: the first).", lambda _, names: names.instances[0]
 )

@@ -14,16 +14,16 @@ from paxos.scenario.verb import Place
 
 VERBS: Final = verbs.allowed(Place.FILE)
 SCHEMES: Final = contents.SCHEMES
-_SAY: Final = Field("say", shapes.TEXT, "A heading for those who watch.", "")
+_SAY: Final = Field("say", shapes.TEXT, "A heading to print before the step.", "")
 BESIDE: Final = (
     _SAY,
-    Field("limit_s", shapes.whole(1, 600), "It fails if it takes more seconds.", 15),
+    Field("limit_s", shapes.whole(1, 600), "The step's time limit in seconds.", 15),
 )
 """What may stand beside any verb."""
 NEW: Final = Field(
-    "new", shapes.TRUTH, "For a wait: among the lines since the last command.", False
+    "new", shapes.TRUTH, "For a wait: match only events since the last command began.", False
 )
-_TIMES: Final = Field("times", shapes.whole(1, 1_000), "How often.")
+_TIMES: Final = Field("times", shapes.whole(1, 1_000), "The number of repetitions.")
 _KEYS: Final = (*(one.name for one in (*BESIDE, NEW)), *VERBS)
 
 
@@ -36,16 +36,16 @@ def read_steps(node: DataNode, names: Names) -> tuple[Step, ...]:
     """
     steps = _read_list(node, FileNames.of(names))
     if not steps:
-        raise node.error("a scenario has at least one step")
+        raise node.error("a scenario needs at least one step")
     return steps
 
 
 STEPS: Final = shapes.Shape("steps", {"type": "array", "items": shapes.defined("step")}, read_steps)
 # Its steps are read once for each round, since a round may not give a name again.
 _ROUNDS: Final = shapes.record(
-    _TIMES, Field("steps", replace(STEPS, read=lambda node, _: node), "What is repeated.")
+    _TIMES, Field("steps", replace(STEPS, read=lambda node, _: node), "The steps to repeat.")
 )
-REPEAT: Final = Field("repeat", _ROUNDS, "The same steps, so many times.", None)
+REPEAT: Final = Field("repeat", _ROUNDS, "Repeat a list of steps.", None)
 
 
 def read_step(data: object, names: Names) -> Step:
@@ -119,42 +119,43 @@ def _read_step(node: DataNode, names: Names) -> Step:
 def _refuse_no_step(node: DataNode) -> None:
     """Name the mistakes of which a list of all verbs would say nothing."""
     if not isinstance(node.data, Mapping):
-        raise node.error("this must be a mapping with one verb, as `kill: n1` or `heal: all`")
+        raise node.error("a step must be a mapping, such as `kill: n1` or `heal: all`")
     for key, content in node.data.items():
         if key == "sleep" or (key == "wait" and str(content)[:1].isdigit()):
             raise node.at(key).error(
-                "a step waits for events, never for a time: `learned: {by: all}`, "
+                "a step cannot sleep; wait for an event with `learned: {by: all}`, "
                 "`await: NAME` or `wait: {event: ...}`"
             )
         if (verb := verbs.VERBS.get(key)) is None:
             continue
         if verb.stands_for:
             both = " and ".join(verb.stands_for)
-            raise node.at(key).error(f"in a file {key} is two steps: {both}")
+            raise node.at(key).error(f"in a file, write {key} as two steps: {both}")
         if content is None and any(one.name in node.data for one in verb.shape.fields):
-            raise node.at(key).error(f"the fields of {key} must be indented further than it is")
+            raise node.at(key).error(f"the fields of {key} must be indented further")
 
 
 def _read_action(fields: Fields, names: Names, errors: Errors) -> do.Action:
     given = [verb for verb in VERBS if verb in fields]
     if list(fields.data) == ["say"]:
-        raise fields.error("`say` is a heading: put one verb below it, without a `- ` of its own")
+        raise fields.error("`say` is a heading: put an action on the next line, without `- `")
     if not given:
-        raise fields.error(f"a step has one verb of {', '.join(VERBS)}, and here is none")
+        raise fields.error(f"this step has no action; add one of {', '.join(VERBS)}")
     if len(given) > 1:
-        raise fields.error(f"a step has one verb of its own, not {' and '.join(given)}")
+        raise fields.error(f"a step takes one action, not {' and '.join(given)}")
     verb, content = VERBS[given[0]], fields[given[0]]
     if verb.manual and not names.manual:
-        reason = f"only a scenario with `manual: true` can {verb.name} by hand"
+        reason = f"only a scenario with `manual: true` can use {verb.name}"
         errors.add(reading.NotManualError(content.path, reason))
     if verb.manual is False and names.manual:
         raise content.error(
-            f"with `manual: true` no message moves by itself, and {verb.name} has nothing to act on"
+            f"{verb.name} cannot be used with `manual: true`, because messages only move "
+            "when a deliver step names them"
         )
     action: do.Action = verb.read(content, names)
     if "new" in fields:
         if not isinstance(action, do.Wait):
-            raise fields["new"].error("only a `wait` can ask for new lines")
+            raise fields["new"].error("only a `wait` step can have `new`")
         action = replace(action, new=fields["new"].truth())
     return action
 

@@ -15,16 +15,21 @@ from paxos.scenario.patterns import SIGHT
 from paxos.scenario.shapes import IN_INSTANCE, MS, NODE, NODES, TEXT, TRUTH, Field, record, whole
 from paxos.scenario.verb import DOWN, PAUSED, RUNNING, UP, Button, Input, Option, Place, Role, Verb
 
-_NODE: Final = Field("node", NODE, "Which node.")
-_NODES: Final = Field("nodes", NODES, "Which nodes, or all.")
-_AT: Final = Field("at", NODE, "The node that is asked.")
-_FROM: Final = Field("from", NODES, "Messages from these nodes; else from any.", (), "sources")
-_TO: Final = Field("to", NODES, "Messages to these nodes; else to any.", ())
+_NODE: Final = Field("node", NODE, "The target node.")
+_NODES: Final = Field("nodes", NODES, "The target nodes, or all.")
+_AT: Final = Field("at", NODE, "The node that receives the client request.")
+_FROM: Final = Field("from", NODES, "Match only these senders (default: any).", (), "sources")
+_TO: Final = Field("to", NODES, "Match only these receivers (default: any).", ())
 _KINDS: Final = Field(
-    "kinds", shapes.several(shapes.choice(do.MESSAGE_KINDS)), "These kinds; else every kind.", ()
+    "kinds",
+    shapes.several(shapes.choice(do.MESSAGE_KINDS)),
+    "Match only these message kinds (default: any).",
+    (),
 )
-_PERCENT: Final = Field("percent", whole(1, 100), "The share of the messages that it hits.", 100)
-_MESSAGE: Final = Field("message", TEXT, "The line that sent it, n1/1/20 say.")
+_PERCENT: Final = Field(
+    "percent", whole(1, 100), "The percentage of matching messages to affect.", 100
+)
+_MESSAGE: Final = Field("message", TEXT, "The ID of the event that sent it, such as n1/1/20.")
 
 _WAY: Final = "[{kinds}|messages][ from {from}][ to {to}]"
 _WITH_BALLOT: Final = tuple(Option(kind, kind) for kind, has in do.CARRIED.items() if has)
@@ -36,12 +41,12 @@ _SCHEMES: Final = (
     Option("ranges", "a range for each"),
 )
 _DISK_FAULTS: Final = (
-    Option("fail_sync", "Fail its next sync", "The next fdatasync fails, and the node must end."),
-    Option("tear", "Tear its last write", "Of what its next power loss takes, a first part stays."),
+    Option("fail_sync", "Fail its next sync", "The next fdatasync fails, and the node exits."),
+    Option("tear", "Tear its last write", "The next power loss keeps part of the unsynced data."),
     Option(
-        "corrupt", "Corrupt a byte", "A byte of its last record is another. The node must be down."
+        "corrupt", "Corrupt a byte", "Changes a byte of the last record. The node must be down."
     ),
-    Option("lose", "Lose its disk", "Its directory is empty. The node must be down."),
+    Option("lose", "Lose its disk", "Empties the state directory. The node must be down."),
 )
 _FAILPOINTS: Final = (
     Option("before_write", "Before its next write"),
@@ -81,11 +86,11 @@ def _cut(name: str, does: str, content: Field, told: str, button: Button) -> Ver
 def _rule(name: str, does: str, told: str, *own: Field, ask: tuple[Input, ...] = ()) -> Verb:
     """A verb that puts a rule of the gates in force."""
     content = record(
-        Field("name", TEXT, "Names the rule for release and heal."),
+        Field("name", TEXT, "A name for this message filter, used by release and heal."),
         _FROM,
         _TO,
         _KINDS,
-        Field("instance", shapes.INSTANCE, "Messages of this instance; else of every one.", None),
+        Field("instance", shapes.INSTANCE, "Match only this instance (default: any).", None),
         *own,
         check=contents.check_delay,
     )
@@ -110,35 +115,40 @@ def _setting(name: str, label: str, options: tuple[Option, ...] = ()) -> Input:
 
 
 IN_FLIGHT: Final = (
-    _in_flight("drop_message", "Lose one message.", "drop the message {message}"),
+    _in_flight("drop_message", "Drop one message.", "drop the message {message}"),
     _in_flight(
         "delay_message",
-        "Let one message arrive later.",
+        "Delay one message.",
         "delay the message {message} by {delay_ms} ms",
-        record(_MESSAGE, Field("delay_ms", MS, "How much later.")),
+        record(_MESSAGE, Field("delay_ms", MS, "The delay in milliseconds.")),
     ),
-    _in_flight("duplicate_message", "Double one message.", "duplicate the message {message}"),
-    _in_flight("deliver_message", "Let one message arrive.", "deliver the message {message} now"),
+    _in_flight("duplicate_message", "Duplicate one message.", "duplicate the message {message}"),
+    _in_flight("deliver_message", "Deliver one message now.", "deliver the message {message} now"),
 )
 
 _TABLE: Final = (
     Verb(
         "propose",
         Role.COMMAND,
-        "A client asks a node to have a value chosen.",
+        "Propose a value at a node, as a client.",
         record(
-            Field("name", TEXT, "Names the operation; else its value.", lambda of, _: of["value"]),
+            Field(
+                "name",
+                TEXT,
+                "A name for the proposal (default: its value).",
+                lambda of, _: of["value"],
+            ),
             _AT,
-            Field("value", TEXT, "What the client wants."),
+            Field("value", TEXT, "The value to propose."),
             IN_INSTANCE,
             # By hand no answer comes before the steps that bring it about.
             Field(
                 "background",
                 TRUTH,
-                "Go on without the answer, as a manual scenario does unless this is false.",
+                "Do not wait for the reply (default: true only with manual delivery).",
                 lambda _, names: names.manual,
             ),
-            Field("timeout_ms", MS, "How long the client waits for its answer.", 30_000),
+            Field("timeout_ms", MS, "How long the client waits for the reply.", 30_000),
         ),
         do.Propose,
         told="ask {at} to have '{value}' chosen",
@@ -147,49 +157,49 @@ _TABLE: Final = (
     Verb(
         "await",
         Role.WAITS,
-        "Wait for the answers to clients in the background.",
-        Field("names", shapes.several(TEXT), "The names of their operations."),
+        "Wait for the replies to background proposals.",
+        Field("names", shapes.several(TEXT), "The names of the proposals."),
         do.Await,
     ),
     Verb(
         "wait",
         Role.WAITS,
-        "Wait until the log shows some lines.",
-        Field("lines", SIGHT, "A pattern, or several that follow one another.", kept_as="sight"),
+        "Wait until the log contains matching events.",
+        Field("lines", SIGHT, "A pattern, or several that must match in order.", kept_as="sight"),
         do.Wait,
     ),
     Verb(
         "learned",
         Role.WAITS,
-        "Wait until nodes know a chosen value.",
+        "Wait until nodes have learned the chosen value.",
         record(
-            Field("by", NODES, "Which nodes; else all.", ()),
-            Field("value", TEXT, "Which value; else any.", None),
+            Field("by", NODES, "The nodes to wait for (default: all).", ()),
+            Field("value", TEXT, "The value that they must learn (default: any).", None),
             IN_INSTANCE,
-            Field("row", TEXT, "In every instance of this measured row instead.", None),
+            Field("row", TEXT, "Wait for every instance of this measured row instead.", None),
         ),
         do.Learned,
     ),
     _process(
         "kill",
-        "End processes at once.",
+        "Kill nodes with SIGKILL. Their disks are kept.",
         UP,
-        hint="Its memory is lost, its disk stays.",
+        hint="The node loses its memory and keeps its disk.",
         confirmed=True,
     ),
     _process("start", "Start nodes that are down.", (DOWN,)),
     _process(
         "pause",
-        "Let processes stand still.",
+        "Freeze nodes without losing their memory.",
         (RUNNING,),
-        hint="It stands still and keeps its memory. This is no crash.",
+        hint="The node freezes and keeps its memory. This is not a crash.",
     ),
-    _process("resume", "End a pause.", (PAUSED,)),
+    _process("resume", "Resume paused nodes.", (PAUSED,)),
     _process(
         "stop",
-        "Ask processes to end.",
+        "Shut nodes down cleanly with SIGTERM.",
         (RUNNING,),
-        hint="It may finish what it does, then its memory is lost.",
+        hint="The node finishes its current work and exits, losing its memory.",
         shown=UP,
         confirmed=True,
     ),
@@ -202,7 +212,7 @@ _TABLE: Final = (
         button=Button(
             "node",
             "Restart",
-            "It is stopped and started again: its memory is lost.",
+            "The node stops and starts again, losing its memory.",
             shown=UP,
             confirmed=True,
         ),
@@ -211,41 +221,42 @@ _TABLE: Final = (
     ),
     _process(
         "power_loss",
-        "Undo what was not synced, and end the processes.",
+        "Kill nodes and discard their unsynced writes.",
         UP,
         told="cut the power of",
-        hint="Its memory is lost, and what was not synced to its disk.",
+        hint="The node loses its memory and its unsynced writes.",
         confirmed=True,
     ),
     _cut(
         "partition",
-        "Cut the links between groups of nodes.",
-        Field("groups", contents.SIDES, "Who can still talk; a node in two groups is a bridge."),
-        "part {groups}",
+        "Partition the network into groups of nodes.",
+        Field("groups", contents.SIDES, "The groups. A node in two groups can reach both."),
+        "partition {groups}",
         Button("network", "Partition…"),
     ),
     _cut(
         "isolate",
         "Cut every link of one node.",
-        Field("node", contents.ISOLATED, "Which node."),
+        Field("node", contents.ISOLATED, "The node to isolate."),
         "isolate {node}",
-        Button("node", "Isolate", "Every cable of it is cut."),
+        Button("node", "Isolate", "Cuts every link of this node."),
     ),
     _cut(
         "cut",
-        "Cut one link.",
-        Field("ends", contents.LINK, "The two nodes at its ends."),
-        "cut the cable between {ends}",
-        Button("network", "Cut a cable…"),
+        "Cut the link between two nodes.",
+        Field("ends", contents.LINK, "The two nodes."),
+        "cut the link between {ends}",
+        Button("network", "Cut a link…"),
     ),
     Verb(
         "heal",
         Role.REPAIR,
-        "End faults of the network.",
+        "Remove network faults.",
         Field(
             "names",
             shapes.or_word(shapes.several(TEXT), shapes.ALL, (), "the network"),
-            "Which faults, or all. A partition, isolate or cut is called as its verb is.",
+            "Fault names, or all. A message filter has the name that you gave it; the other "
+            "faults are named partition, isolate and cut.",
         ),
         do.Heal,
         told="heal {names}",
@@ -254,44 +265,55 @@ _TABLE: Final = (
     ),
     _rule(
         "drop",
-        "Lose a share of the messages.",
+        "Drop a percentage of messages.",
         "drop {percent} % of " + _WAY,
         replace(_PERCENT, default=shapes.REQUIRED),
         ask=(_ASK_PERCENT,),
     ),
     _rule(
         "delay",
-        "Let messages arrive later.",
+        "Delay messages.",
         "delay " + _WAY + " by {delay_ms} ms",
-        Field("delay_ms", MS, "The shortest delay."),
-        Field("delay_most_ms", MS, "The longest; else the same.", lambda of, _: of["delay_ms"]),
+        Field("delay_ms", MS, "The minimum delay in milliseconds."),
+        Field(
+            "delay_most_ms",
+            MS,
+            "The maximum delay (default: the minimum).",
+            lambda of, _: of["delay_ms"],
+        ),
         ask=(Input("delay_ms", "Milliseconds", first="50"),),
     ),
     _rule(
         "duplicate",
-        "Let messages arrive more than once.",
+        "Deliver messages more than once.",
         "duplicate {percent} % of " + _WAY,
         _PERCENT,
-        Field("copies", whole(1, 9), "How many times more.", 1),
+        Field("copies", whole(1, 9), "The number of extra copies.", 1),
         ask=(_ASK_PERCENT,),
     ),
     _rule(
         "reorder",
-        "Let a message wait for the next one on its way, which passes first.",
+        "Swap a message with the next one on the same link.",
         "reorder {percent} % of " + _WAY,
         _PERCENT,
-        Field("delay_most_ms", MS, "How long it waits at most."),
+        Field("delay_most_ms", MS, "How many milliseconds a message waits for the next one."),
         ask=(_ASK_PERCENT, Input("delay_most_ms", "Milliseconds", first="50", key="delay_ms")),
     ),
-    _rule("hold", "Keep messages back until they are released.", "hold " + _WAY),
-    _rule("cut_one_way", "Lose every message on a way, and none on the way back.", "lose " + _WAY),
+    _rule("hold", "Hold messages until they are released.", "hold " + _WAY),
+    _rule("cut_one_way", "Drop all messages in one direction only.", "lose " + _WAY),
     Verb(
         "release",
         Role.REPAIR,
-        "Let held messages go on.",
+        "Release held messages.",
         record(
-            Field("name", TEXT, "The rule that holds them."),
-            Field("first", whole(1, 10_000), "So many; else all, and the rule ends.", None),
+            Field("name", TEXT, "The name of the hold filter."),
+            Field(
+                "first",
+                whole(1, 10_000),
+                "Release only this many, oldest first, and keep the filter "
+                "(default: release all and remove it).",
+                None,
+            ),
             _KINDS,
             _FROM,
             _TO,
@@ -299,43 +321,51 @@ _TABLE: Final = (
             dependencies={name: ["first"] for name in contents.CHOOSING},
         ),
         do.Release,
-        told="[let {first} of {name} go|release {name}]",
+        told="[release {first} of {name}|release {name}]",
         button=Button("network", "Release…"),
         manual=False,
     ),
     Verb(
         "deliver",
         Role.BY_HAND,
-        "Give the oldest such message that waits to its addressee.",
+        "Deliver the oldest pending message that matches.",
         contents.MESSAGE,
         do.Deliver,
         told="deliver the {kind} from {from} to {to}[ again{again?}]",
         manual=True,
-        instead="hold messages, and release the first of them",
+        instead="hold messages and release them one at a time",
     ),
     Verb(
         "fire",
         Role.BY_HAND,
-        "Let the newest such timer run out.",
-        record(_NODE, Field("timer", shapes.choice(do.TIMERS), "Which timer."), IN_INSTANCE),
+        "Fire a node's most recently set timer of a kind.",
+        record(
+            _NODE,
+            Field(
+                "timer",
+                shapes.choice(do.TIMERS),
+                "The kind of timer; patience is the phase timeout.",
+            ),
+            IN_INSTANCE,
+        ),
         do.Fire,
-        told="let {node}'s timer '{timer}' run out",
+        told="fire {node}'s timer '{timer}'",
         manual=True,
-        instead="hold or drop messages until a node's patience runs out",
+        instead="hold or drop messages until a node's phase timeout expires",
     ),
     Verb(
         "disk_fault",
         Role.FAULT,
-        "Let a disk do what disks do.",
+        "Inject a disk fault: failed sync, torn write, corruption or loss.",
         record(
             _NODE,
             Field(
                 "fault",
                 shapes.choice(do.DISK_FAULTS),
-                "fail_sync: its next sync fails. tear: of what its next power loss takes, a first "
-                "part stays. At a node that is down, corrupt: a byte of its last record is another; "
-                "lose: its directory is empty; recover (simulator only): a corrupt or lost disk is "
-                "replaced by one without a vote.",
+                "fail_sync makes the next sync fail. tear makes the next power loss keep part of "
+                "the unsynced data. The others need a node that is down: corrupt changes a byte "
+                "of the last record, lose empties the state directory, and recover (simulator "
+                "only) replaces a corrupt or lost disk and makes the node non-voting.",
             ),
         ),
         do.DiskFault,
@@ -347,17 +377,25 @@ _TABLE: Final = (
     Verb(
         "failpoint",
         Role.FAULT,
-        "Let a node kill itself when it next comes to a point.",
+        "Make a node crash when it next reaches a given point.",
         record(
             _NODE,
             Field(
                 "point",
                 shapes.choice(do.FAILPOINTS),
-                "Where; after_reply: the last message of a step is out.",
+                "Where to crash. after_reply is after the last message that an input causes.",
             ),
-            Field("kind", TEXT, "At this kind of input, or of message sent; else at any.", ""),
+            Field(
+                "kind",
+                TEXT,
+                "Crash only on this kind of input or, for between_sends, "
+                "of outgoing message (default: any).",
+                "",
+            ),
             IN_INSTANCE,
-            Field("power", TRUTH, "It is a power loss that strikes, not a kill.", False),
+            Field(
+                "power", TRUTH, "Crash by power loss, which also discards unsynced writes.", False
+            ),
         ),
         do.Failpoint,
         told="[cut the power of{power?}|kill] {node} {point}[ of a {kind}]",
@@ -372,27 +410,33 @@ _TABLE: Final = (
         ),
         needs=UP,
     ),
-    Verb("exits", Role.WAITS, "Wait until a node has ended by itself.", contents.EXIT, do.Exits),
+    Verb(
+        "exits",
+        Role.WAITS,
+        "Wait until a node exits on a failpoint or disk error.",
+        contents.EXIT,
+        do.Exits,
+    ),
     Verb(
         "refuses",
         Role.WAITS,
-        "Start a node that must refuse its disk.",
+        "Start a node and expect it to reject its damaged disk.",
         _NODE,
         do.Refuses,
     ),
     Verb(
         "configure",
         Role.COMMAND,
-        "Change settings at every node that runs.",
-        Field("settings", contents.SETTINGS, "Those that change."),
+        "Change protocol settings on all running nodes.",
+        Field("settings", contents.SETTINGS, "The settings to change."),
         do.Configure,
         told="set {settings} at every node",
         button=Button(
             "all",
             "Settings…",
             inputs=(
-                _setting("number_scheme", "Numbers", _SCHEMES),
-                _setting("patience_ms", "Patience (ms)"),
+                _setting("number_scheme", "Ballot numbering", _SCHEMES),
+                _setting("patience_ms", "Phase timeout (ms)"),
                 _setting("backoff", "Back off", _YES_OR_NO),
                 _setting("backoff_base_ms", "First wait (ms)"),
                 _setting("backoff_most_ms", "Longest wait (ms)"),
@@ -403,13 +447,18 @@ _TABLE: Final = (
     Verb(
         "measure",
         Role.WAITS,
-        "Propose many values, each in an instance of its own, and measure.",
+        "Measure many proposals, each in its own instance.",
         record(
-            Field("row", TEXT, "Names the row of the table of figures."),
+            Field("row", TEXT, "A name for this row of the results table."),
             _AT,
-            Field("proposals", whole(1, 1_000), "How many values."),
-            Field("every_ms", whole(0, 10_000), "The clients' pace; 0: one after another.", 0),
-            Field("timeout_ms", MS, "How long each client waits.", 5_000),
+            Field("proposals", whole(1, 1_000), "The number of proposals."),
+            Field(
+                "every_ms",
+                whole(0, 10_000),
+                "The interval between proposals. With 0, each waits for the previous reply.",
+                0,
+            ),
+            Field("timeout_ms", MS, "How long each client waits for its reply.", 5_000),
         ),
         do.Measure,
         manual=False,
@@ -417,13 +466,13 @@ _TABLE: Final = (
     Verb(
         "by_hand",
         Role.BY_HAND,
-        "From now on nothing moves by itself.",
+        "Switch to manual delivery.",
         Field("on", TRUTH, "Always true."),
-        told="let every message and every timer wait for a hand",
+        told="switch to manual delivery",
         button=Button(
             "all",
-            "By hand",
-            "From here on every message and every timer waits until you let it go.",
+            "Manual delivery",
+            "From now on, messages wait until you deliver them and timers until you fire them.",
         ),
         manual=False,
         only=(Place.RECIPE,),

@@ -2,6 +2,7 @@
 
 from typing import Any
 
+from paxos.events.rules import rule_label
 from paxos.scenario import VERSION, Names
 from paxos.scenario.steps import write_step
 from paxos.simulator.fuzz import LIVENESS, Outcome
@@ -14,13 +15,13 @@ def as_scenario(outcome: Outcome, parts: Parts) -> dict[str, Any]:
     It is to be played with the seed of the plan, in virtual time: there each
     command comes at the very line that it came at.
     """
-    plan = outcome.plan
-    what = "decides too late" if outcome.rule == LIVENESS else f"breaks {outcome.rule}"
+    plan, rule = outcome.plan, rule_label(str(outcome.rule))
+    what = "decides too late" if outcome.rule == LIVENESS else f"violates {rule}"
     who = "The protocol" if parts.name is None else parts.name
     data: dict[str, Any] = {
         "version": VERSION,
-        "title": f"{who} {what} (found by fuzz with seed {plan.seed})",
-        "predict": "Which line is the first that should not be there?",
+        "title": f"{who} {what} (found by the fuzzer with seed {plan.seed})",
+        "predict": "Which event is the first that should not happen?",
         "nodes": plan.node_count,
         "instances": list(plan.instances),
     }
@@ -33,9 +34,9 @@ def as_scenario(outcome: Outcome, parts: Parts) -> dict[str, Any]:
     data["steps"] = [write_step(step, names) for step in outcome.steps]
     data["expectations"] = []
     data["must_happen"] = [
-        {"fact": "a client asked", "lines": {"event": "propose_invoked"}},
+        {"fact": "a client proposed a value", "lines": {"event": "propose_invoked"}},
     ]
     data["notice"] = (
-        f"Play it with --world sim --seed {plan.seed}: each command waits for one line."
+        f"Run it with --world sim --seed {plan.seed}: each command waits for an exact event."
     )
     return data

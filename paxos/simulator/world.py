@@ -94,7 +94,7 @@ class World:
     ) -> None:
         """A client asks ``node`` to have ``value`` chosen."""
         if not isinstance(value, str):
-            raise TypeError(f"a value is a text, not {value!r}")
+            raise TypeError(f"the value must be a string, not {value!r}")
         self._at(at_ms, self._propose, *self._known(node), value, instance, timeout_ms)
 
     def kill(self, at_ms: int, *nodes: NodeId) -> None:
@@ -197,7 +197,7 @@ class World:
                 if seen(line):
                     return line
             looked = len(self.lines)
-        raise TimeoutError(f"no such line within {until_ms} ms of virtual time")
+        raise TimeoutError(f"no matching event within {until_ms} ms of virtual time")
 
     def push(self, at_ns: int, action: Callable[..., None], args: tuple[Any, ...]) -> None:
         """Put something on the agenda. What has the same time happens in the order of its coming."""
@@ -256,9 +256,9 @@ class World:
         The log stays as it is, so a run is the same whether it is asked or not.
         """
         if not self.keeps_log:
-            raise ValueError("there are no lines to judge: make the World with keeps_log=True")
+            raise ValueError("there is no log to check: create the World with keeps_log=True")
         if not self.nodes:
-            raise ValueError("the disks of a closed World are gone: ask for the verdict first")
+            raise ValueError("this World is closed: call verdict() before close()")
         count, seq = len(self.lines), self._seq
         try:
             self.read_disks()

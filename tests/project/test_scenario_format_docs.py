@@ -2,14 +2,18 @@
 
 import re
 
+from ruamel.yaml import YAML
+
 from orchestrator.cli.commands.new import TEMPLATE
-from paxos.scenario import model
+from paxos.scenario import model, parse
 from paxos.scenario.field_tables import with_fields
 from paxos.scenario.steps import VERBS
+from paxos.simulator.player import play
 from tests.support.paths import ROOT
 
 DOCUMENT = (ROOT / "docs/reference/scenario-format.md").read_text(encoding="utf-8")
 HOW_TO = (ROOT / "docs/how-to/write-a-scenario.md").read_text(encoding="utf-8")
+EXAMPLES = re.findall(r"```yaml\n(.*?)```", HOW_TO, re.DOTALL)
 
 
 def test_every_verb_and_failpoint_is_explained() -> None:
@@ -24,6 +28,21 @@ def test_the_tables_of_fields_are_fresh() -> None:
     assert is_fresh, "run `make schema`"
 
 
-def test_the_example_is_what_new_writes() -> None:
-    """And that is run in ``test_own_scenario``."""
-    assert re.findall(r"```yaml\n(.*?)```", HOW_TO, re.DOTALL) == [TEMPLATE.read_text("utf-8")]
+def test_full_example_is_the_template_of_new() -> None:
+    """``test_new.py`` runs the template."""
+    _, full, _ = EXAMPLES
+    assert full == TEMPLATE.read_text("utf-8")
+
+
+def test_minimal_example_runs() -> None:
+    """It has only the required fields, and all of its steps complete."""
+    data = YAML(typ="safe").load(EXAMPLES[0])
+    assert list(data) == ["title", "steps"]
+    assert play(parse("two", data), 5, seed=1).failure is None
+
+
+def test_show_example_matches_an_event_of_the_full_example() -> None:
+    """A reader can append it to the template."""
+    scenario = parse("mine", YAML(typ="safe").load(EXAMPLES[1] + EXAMPLES[2]))
+    (entry,) = scenario.show
+    assert play(scenario, 5, seed=1).record.world.lines().find(entry)

@@ -1,16 +1,17 @@
+# Only `title` and `steps` are required.
 version: 1
-title: Two of five are cut off
-predict: n5 wants pear, and cannot hear that apple is chosen. What is it told?
+title: Two of five nodes are cut off
+predict: n5 proposes pear and cannot hear that apple is chosen. What is the reply?
 nodes: 5  # They are called n1 to n5.
 
-# One verb a step; `say` is a heading. A step waits for events, never for a time.
-# Try also `kill: n2`, `start: n2`, `drop: {name: lossy, percent: 30}`.
+# Each step has one action; `say` adds a heading. Steps wait for events and never sleep.
+# Also try `kill: n2`, `start: n2` and `drop: {name: lossy, percent: 30}`.
 steps:
-  - say: The network falls into three and two.
+  - say: The network splits into a majority and a minority.
     partition: [[n1, n2, n3], [n4, n5]]
-  - say: The three choose apple.
-    propose: {name: first, at: n1, value: apple}  # It ends with the answer.
-  - say: The two try pear.
+  - say: The majority chooses apple.
+    propose: {name: first, at: n1, value: apple}  # Waits for the reply.
+  - say: A client proposes pear to the minority.
     propose: {name: second, at: n5, value: pear, background: true}
   - wait: {event: promise_received, node: n5, source: n4}
   - say: The network heals.
@@ -18,18 +19,18 @@ steps:
   - await: second
   - learned: {by: all}
 
-# What holds in the end. Safety is judged in every run, without being asked for.
+# Checked after the last step. Safety is always checked, so you need not list it.
 expectations:
   - answer: {of: first, outcome: ok, value: apple}
   - answer: {of: second, outcome: ok, value: apple, yours: false}
-    fact: who wanted pear is told that apple is chosen
+    fact: the client that proposed pear is told that apple is chosen
   - learned: {by: all, value: apple}
 
-# Lines of the log, in this order. Without them the run has shown nothing.
+# The run fails unless the log contains these events in this order.
 must_happen:
   - fact: apple was on three disks before n5 learned it
     lines:
       - {event: state_persisted, accepted.value: apple, count: 3, each: node}
       - {event: value_learned, node: n5, value: apple}
 
-notice: Two promises are no majority, so n5 never asks anybody to accept pear.
+notice: Two Promises are not a majority, so n5 never sends an Accept for pear.

@@ -226,8 +226,8 @@ def test_in_the_sandbox_a_proposal_and_a_step_by_hand(shared: Page) -> None:
     opening = () if shared.locator(".form").count() else ("Propose…",)
     press(shared, (*opening, ("Value", "fig"), "Do it"), by_keys=True)
     done(shared, "ask n2 to have 'fig' chosen")
-    press(shared, ("By hand",), by_keys=True)
-    done(shared, "wait for a hand")
+    press(shared, ("Manual delivery",), by_keys=True)
+    done(shared, "switch to manual delivery")
     linked = unpacked(link_of(shared))
     wish = {"propose": {"at": "n2", "value": "fig", "background": True}}
     assert [command["do"] for command in linked["commands"]] == [wish, {"by_hand": True}]

@@ -140,7 +140,7 @@ class TestCommands:
             tab.keyboard.press(key)
         expect(tab.locator("#say")).to_contain_text("Press x to part n1 n2 from n3 n4 n5")
         tab.keyboard.press("x")
-        done(tab, "part n1 n2 | n3 n4 n5")
+        done(tab, "partition n1 n2 | n3 n4 n5")
         expect(tab.locator(".ring path.wall")).to_have_count(1)
         assert [fault["verb"] for fault in going.live()["faults"]] == ["partition"]
         do(tab, "Heal all")
@@ -156,7 +156,7 @@ class TestCommands:
         one, other = re.findall(r"((?:n\d ?)+)(?: from|\.)", tab.locator("#say").inner_text())
         expect(tab.locator(".ring .halo")).to_have_count(2)
         tab.mouse.up()
-        done(tab, f"part {one.strip()} | {other.strip()}")
+        done(tab, f"partition {one.strip()} | {other.strip()}")
         expect(tab.locator(".ring path.wall")).to_have_count(1)
         expect(tab.locator(".ring .split-line")).to_have_count(0)
         assert going.live()["faults"][0]["verb"] == "partition"
@@ -198,10 +198,10 @@ class TestCommands:
         """Those that were filled in; each node's own log says that it has taken them."""
         do(tab, "Settings…")
         expect(tab.locator(".form").get_by_role("button", name="Do it")).to_be_disabled()
-        tab.get_by_label("Patience").fill("1500")
+        tab.get_by_label("Phase timeout").fill("1500")
         tab.get_by_label("Back off").select_option("no")
         do(tab, "Do it")
-        done(tab, "set patience to 1500 ms and back off to no")
+        done(tab, "set phase timeout to 1500 ms and back off to no")
         tab.get_by_label("Show", exact=True).select_option("quiet")
         for name in going.live()["members"]:
             row = tab.locator(".event-rows li", has_text=re.compile(f"^{name}.*takes new settings"))
@@ -210,7 +210,7 @@ class TestCommands:
             ).to_be_visible()
         tab.get_by_label("Show", exact=True).select_option("detail")
         do(tab, "Settings…")
-        expect(tab.get_by_label("Patience")).to_have_value("")
+        expect(tab.get_by_label("Phase timeout")).to_have_value("")
 
     def test_a_refused_command_is_a_sentence(self, tab: Tab) -> None:
         """A disk can be damaged while its node is down only."""

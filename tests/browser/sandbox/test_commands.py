@@ -281,7 +281,7 @@ class TestFaults:
         page = open_recipe(sandbox, recipe(seed=43, nodes=5, commands=[propose("apple")]))
         for key in ("Shift+Digit4", "Shift+Digit5", "x"):
             page.keyboard.press(key)
-        expect(answer(page)).to_contain_text("part n4 n5 | n1 n2 n3")
+        expect(answer(page)).to_contain_text("partition n4 n5 | n1 n2 n3")
         expect(page.locator(".ring path.wall")).to_have_count(1)
         do(page, "Heal all")
         expect(page.locator(".ring path.wall")).to_have_count(0)

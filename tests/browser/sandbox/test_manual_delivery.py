@@ -24,7 +24,7 @@ class TestMessages:
         assert place(page) > before
         waiting.filter(has_text="timer").first.get_by_role("button", name="Let it run out").click()
         # What answered the command before speaks of timers that run out, too.
-        done(page, "let n1's timer")
+        done(page, "fire n1's timer")
         for _ in range(4):
             page.keyboard.press("ArrowLeft")
         page.get_by_role("button", name="Take another turn from here").click()
@@ -99,9 +99,9 @@ class TestMessages:
         page = open_recipe(sandbox, recipe(seed=74, nodes=3, commands=[propose("apple")]))
         page.keyboard.press("Home")
         page.keyboard.press("Shift+ArrowRight")
-        do(page, "By hand")
-        done(page, "wait for a hand")
+        do(page, "Manual delivery")
+        done(page, "switch to manual delivery")
         expect(branches(page)).to_have_count(2)
         page.keyboard.press("End")
         expect(page.locator(".held li").first).to_contain_text("Prepare n1")
-        expect(page.get_by_role("button", name="By hand")).to_have_count(0)
+        expect(page.get_by_role("button", name="Manual delivery")).to_have_count(0)

@@ -129,7 +129,7 @@ def test_a_line_drawn_across_the_ring_parts_the_network(shared: Page) -> None:
     expect(shared.locator(".ring .halo")).to_have_count(2)
     one, other = (side.split() for side in re.findall(r"((?:n\d ?)+)", hint.inner_text()))
     shared.mouse.up()
-    expect(answer(shared)).to_contain_text(f"part {' '.join(one)} | {' '.join(other)}")
+    expect(answer(shared)).to_contain_text(f"partition {' '.join(one)} | {' '.join(other)}")
     expect(answer(shared)).to_have_class("done")
     expect(shared.locator(".ring path.wall")).to_have_count(1)
     expect(shared.locator(".ring .split-line")).to_have_count(0)

@@ -244,7 +244,7 @@ def test_what_is_broken_on_purpose_leaves_logs_alone(
     ("words", "part"),
     [
         (("scenario", "partitoin"), "no scenario 'partitoin'; did you mean partition?"),
-        (("scenario", "moon"), "there is no scenario 'moon'; there are: basic, "),
+        (("scenario", "moon"), "there is no scenario 'moon'; choose from basic, "),
         (("scenario", "none.yaml"), "none.yaml cannot be read"),
         (("scenario", "basic", "--world", "local", "--nodes", "3"), "written for 5 nodes"),
         (("scenario", "basic", "--world", "moon"), "'moon' is not one of"),

@@ -86,12 +86,15 @@ def test_words_become_the_step_of_a_file(words, content):
             "deliver prepare n1 n2 --ballot 1.n1 --value a",
             "deliver --value: cannot be combined with",
         ),
-        ("propose value a", "propose AT: 'value' is none of n1"),
-        ("power_loss n1 n9", "power-loss: 'n9' is none of n1"),
-        ("hold x --to n1,n9", "hold --to: 'n9' is none of n1"),
-        ("delay x 9 --delay-most-ms 5", "delay --delay-most-ms: 5 is not from 9"),
-        ("release x --to n1", "release: --kinds, --from and --to choose the --first so many"),
-        ("learned --limit-s 0", "learned --limit-s: 0 is not from"),
+        ("propose value a", "propose AT: 'value' is not one of n1"),
+        ("power_loss n1 n9", "power-loss: 'n9' is not one of n1"),
+        ("hold x --to n1,n9", "hold --to: 'n9' is not one of n1"),
+        ("delay x 9 --delay-most-ms 5", "delay --delay-most-ms: 5 is out of range (9 to"),
+        (
+            "release x --to n1",
+            "release: --kinds, --from and --to only work with a count: give --first",
+        ),
+        ("learned --limit-s 0", "learned --limit-s: 0 is out of range"),
     ],
 )
 def test_a_refusal_names_arguments_and_flags(words, told):

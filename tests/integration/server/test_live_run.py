@@ -258,29 +258,29 @@ def test_a_value_is_chosen_in_an_instance_that_began_later(
 
 
 IMPOSSIBLE: Final[list[tuple[dict[str, Any], str]]] = [
-    ({"kill": "n9"}, "'n9' is none of n1, n2, n3, n4, n5"),
-    ({"kill": "postgres"}, "'postgres' is none of"),
+    ({"kill": "n9"}, "'n9' is not one of n1, n2, n3, n4, n5"),
+    ({"kill": "postgres"}, "'postgres' is not one of"),
     ({"dance": "n1"}, "There is no verb 'dance'"),
     ({}, "one verb"),
     ({"kill": "n1", "stop": "n2"}, "one verb"),
     ({"kill": []}, "this list is empty"),
-    ({"kill": {"node": "n1"}}, "this must be a text"),
+    ({"kill": {"node": "n1"}}, "this must be a string"),
     ({"start": "n1"}, "Cannot start n1: it runs."),
     ({"resume": "n1"}, "Cannot resume n1: it runs."),
     ({"resume": "all"}, "No node is paused."),
     ({"propose": {"at": "n1"}}, "'value' is missing"),
-    ({"propose": {"at": "n1", "value": 7}}, "this must be a text"),
+    ({"propose": {"at": "n1", "value": 7}}, "this must be a string"),
     ({"heal": "all"}, "No fault of the network is in force."),
     ({"heal": "wall"}, "No fault named 'wall' is in force."),
     ({"release": {"name": "wall"}}, "No rule named 'wall' is in force."),
     ({"partition": [["n1"]]}, "at least two groups"),
     ({"configure": {}}, "at least one"),
-    ({"propose": {"at": "n1", "value": "x", "name": {"a": 1}}}, "this must be a text"),
-    ({"propose": {"at": "n1", "value": "\ud800"}}, "half of a character"),
-    ({"hold": {"name": "\ud800"}}, "half of a character"),
+    ({"propose": {"at": "n1", "value": "x", "name": {"a": 1}}}, "this must be a string"),
+    ({"propose": {"at": "n1", "value": "\ud800"}}, "lone Unicode surrogate"),
+    ({"hold": {"name": "\ud800"}}, "lone Unicode surrogate"),
     ({"wait": {"event": "nack_sent"}}, "waits for nothing"),
-    ({"fire": {}}, "until a node's patience runs out"),
-    ({"deliver": {}}, "hold messages, and release the first"),
+    ({"fire": {}}, "until a node's phase timeout expires"),
+    ({"deliver": {}}, "hold messages and release them"),
 ]
 
 

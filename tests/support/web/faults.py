@@ -117,7 +117,7 @@ FAULTS: Final = (
     ),
     Fault(
         "cut a cable",
-        ("Cut a cable…", (MARK, "n1"), (MARK, "n3"), "Cut it"),
+        ("Cut a link…", (MARK, "n1"), (MARK, "n3"), "Cut it"),
         CUT,
         (
             applied("cut", "n1", "n3", pairs=[["n1", "n3"]]),
@@ -226,7 +226,7 @@ FAULTS: Final = (
     ),
     Fault(
         "configure",
-        ("Settings…", ("Patience (ms)", "900"), "Do it"),
+        ("Settings…", ("Phase timeout (ms)", "900"), "Do it"),
         {"configure": {"patience_ms": 900}},
         tuple({"event": "settings_changed", "node": node} for node in ("n1", "n2", "n3")),
     ),

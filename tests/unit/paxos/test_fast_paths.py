@@ -102,7 +102,7 @@ def test_a_closed_world_gives_no_verdict():
     """Without its disks it would be another."""
     world = World(1)
     world.close()
-    with pytest.raises(ValueError, match="ask for the verdict first"):
+    with pytest.raises(ValueError, match=r"call verdict\(\) before close"):
         world.verdict()
 
 

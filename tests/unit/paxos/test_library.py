@@ -95,7 +95,7 @@ def test_a_wrong_node_is_refused_where_it_is_named(wrong):
 def test_a_time_may_be_a_fraction_and_a_value_must_be_a_text():
     """Either would else fail far from the line that has it."""
     world = paxos.World(1, 3)
-    with pytest.raises(TypeError, match="a value is a text"):
+    with pytest.raises(TypeError, match="must be a string"):
         world.propose(0, 1, 5)
     world.propose(0.5, 1, "apple")
     world.run()

@@ -155,7 +155,7 @@ class TestTakingOver:
             (recipe((6, TAKE_OVER), manual=True), "waits for a hand already"),
             (recipe((6, TAKE_OVER), (9, TAKE_OVER)), "waits for a hand already"),
             (recipe((6, {"by_hand": False})), "it is written `by_hand: true`"),
-            (recipe((6, TAKE_OVER), (9, {"partition": [["n1"], ["n2"]]})), "nothing to act on"),
+            (recipe((6, TAKE_OVER), (9, {"partition": [["n1"], ["n2"]]})), "cannot be used with"),
             (recipe((6, {"fire": {"node": "n1", "timer": "patience"}}), (9, TAKE_OVER)), "by hand"),
             (recipe((6, TAKE_OVER), (9, {"drop_message": "n1/1/20"})), "waits for a hand"),
         ],

@@ -78,25 +78,33 @@ def test_a_small_scenario_becomes_its_model() -> None:
 @pytest.mark.parametrize(
     ("data", "place", "reason"),
     [
-        (changed(version=2), ("version",), "2 is not from 1 to 1"),
+        (changed(version=2), ("version",), "2 is out of range (1 to 1)"),
         (changed(version=True), ("version",), "whole number"),
         (changed(nodes=6), ("nodes",), "3, 4, 5, 7 or 9"),
         (changed(nodes=[5, 5]), ("nodes",), "different ones"),
         (changed(titel="x"), ("titel",), "no field 'titel'"),
         (changed(steps=[]), ("steps",), "at least one step"),
-        (changed(steps=[{}]), ("steps", 0), "here is none"),
+        (changed(steps=[{}]), ("steps", 0), "has no action"),
         (changed(must_happen=[]), ("must_happen",), "or leave this field out"),
-        (changed(instances=["a", "a"]), ("instances",), "one name"),
-        (changed(settings={"patience_ms": 0}), ("settings", "patience_ms"), "0 is not from 1"),
-        (changed(settings={"number_scheme": "odd"}), ("settings", "number_scheme"), "none of"),
+        (changed(instances=["a", "a"]), ("instances",), "the same name"),
+        (
+            changed(settings={"patience_ms": 0}),
+            ("settings", "patience_ms"),
+            "0 is out of range (1 to",
+        ),
+        (changed(settings={"number_scheme": "odd"}), ("settings", "number_scheme"), "not one of"),
         (changed(breaks="R1"), ("breaks",), "only a scenario with a `variant`"),
         (changed(variant="small-quorum"), (), "'breaks' is missing"),
-        (with_step({"kill": "n6"}), ("steps", 2, "kill"), "'n6' is none of n1"),
+        (with_step({"kill": "n6"}), ("steps", 2, "kill"), "'n6' is not one of n1"),
         (with_step({"kill": []}), ("steps", 2, "kill"), "empty"),
         (with_step({"kill": "n1", "start": "n1"}), ("steps", 2), "not kill and start"),
-        (with_step({"await": "pear"}), ("steps", 2), "begins an operation 'pear'"),
-        (with_step({"release": {"name": "x"}}), ("steps", 2), "makes a rule 'x'"),
-        (with_step({"heal": "x"}), ("steps", 2), "makes a fault 'x'"),
+        (with_step({"await": "pear"}), ("steps", 2), "no earlier proposal named 'pear'"),
+        (
+            with_step({"release": {"name": "x"}}),
+            ("steps", 2),
+            "no earlier message filter named 'x'",
+        ),
+        (with_step({"heal": "x"}), ("steps", 2), "no earlier network fault named 'x'"),
         (with_step({"wait": {"event": "voted"}}), ("steps", 2, "wait", "event"), "no such event"),
         (
             with_step({"wait": {"event": "nack_sent", "value": "x"}}),
@@ -106,18 +114,18 @@ def test_a_small_scenario_becomes_its_model() -> None:
         (
             with_step({"wait": {"event": "nack_sent", "promised": {"above": "$x"}}}),
             ("steps", 2, "wait", "promised"),
-            "no earlier line binds $x",
+            "no earlier pattern sets $x",
         ),
         (
             with_step({"wait": [{"absent": {"event": "nack_sent"}}]}),
             ("steps", 2, "wait"),
-            "at least one line",
+            "at least one pattern",
         ),
         (with_step({"kill": "n1", "new": True}), ("steps", 2, "new"), "only a `wait`"),
         (
             with_step({"repeat": {"times": 2, "steps": [{"kill": "n8"}]}}),
             ("steps", 2, "repeat", "steps", 0, "kill"),
-            "'n8' is none of n1",
+            "'n8' is not one of n1",
         ),
         (
             with_step({"release": {"name": "late", "to": "n2"}}),
@@ -130,32 +138,32 @@ def test_a_small_scenario_becomes_its_model() -> None:
             ("steps", 2, "fire"),
             "only a scenario with `manual: true`",
         ),
-        (changed(manual=True), ("steps", 1, "hold"), "no message moves by itself"),
-        (by_hand({"isolate": "n1"}), ("steps", 1, "isolate"), "no message moves by itself"),
-        (by_hand({"deliver": {}}), ("steps", 1, "deliver", "kind"), "must be a text"),
-        (by_hand(delivery(kind="probe")), ("steps", 1, "deliver", "kind"), "none of prepare"),
-        (by_hand(delivery(ballot=1)), ("steps", 1, "deliver", "ballot"), "must be a text"),
-        (by_hand(delivery(ballot="1")), ("steps", 1, "deliver", "ballot"), "2.n1 say"),
+        (changed(manual=True), ("steps", 1, "hold"), "cannot be used with `manual"),
+        (by_hand({"isolate": "n1"}), ("steps", 1, "isolate"), "cannot be used with `manual"),
+        (by_hand({"deliver": {}}), ("steps", 1, "deliver", "kind"), "must be a string"),
+        (by_hand(delivery(kind="probe")), ("steps", 1, "deliver", "kind"), "not one of prepare"),
+        (by_hand(delivery(ballot=1)), ("steps", 1, "deliver", "ballot"), "must be a string"),
+        (by_hand(delivery(ballot="1")), ("steps", 1, "deliver", "ballot"), "as in 2.n1"),
         (by_hand(delivery(value="x")), ("steps", 1, "deliver", "value"), "no field 'value'"),
         (
             by_hand(delivery(kind="promise", accepted="apple")),
             ("steps", 1, "deliver", "accepted"),
-            "2.n1 say",
+            "as in 2.n1",
         ),
         (
             by_hand({"fire": {"node": "n1", "timer": "alarm"}}),
             ("steps", 1, "fire", "timer"),
-            "none of patience",
+            "not one of patience",
         ),
         (
             with_step({"disk_fault": {"node": "n1", "fault": "slow"}}),
             ("steps", 2, "disk_fault", "fault"),
-            "none of fail_sync",
+            "not one of fail_sync",
         ),
         (
             with_step({"duplicate": {"name": "x", "copies": 0}}),
             ("steps", 2, "duplicate", "copies"),
-            "0 is not from 1",
+            "0 is out of range (1 to",
         ),
         (with_step({"reorder": {"name": "x"}}), ("steps", 2, "reorder"), "'delay_most_ms' is m"),
         (with_step({"cut": ["n1", "n1"]}), ("steps", 2, "cut"), "two different nodes"),
@@ -163,29 +171,37 @@ def test_a_small_scenario_becomes_its_model() -> None:
         (
             with_step({"propose": {"name": "p", "at": "n2", "value": "\ud800"}}),
             ("steps", 2, "propose", "value"),
-            "half of a character",
+            "lone Unicode surrogate",
         ),
-        (with_step({"hold": {"name": "a\udc00"}}), ("steps", 2, "hold", "name"), "half of a char"),
-        (with_step({"kill": "n1", "limit_s": 0}), ("steps", 2, "limit_s"), "0 is not from 1"),
+        (
+            with_step({"hold": {"name": "a\udc00"}}),
+            ("steps", 2, "hold", "name"),
+            "lone Unicode surrogate",
+        ),
+        (
+            with_step({"kill": "n1", "limit_s": 0}),
+            ("steps", 2, "limit_s"),
+            "0 is out of range (1 to",
+        ),
         (
             with_step({"propose": {"name": "apple", "at": "n2", "value": "x"}}),
             ("steps", 2),
-            "name each once",
+            "duplicate proposal name",
         ),
         (
             changed(expectations=[{"answer": {"of": "pear", "outcome": "ok"}}]),
             ("expectations", 0, "answer", "of"),
-            "no step begins",
+            "no proposal named",
         ),
         (
             changed(expectations=[{"answer": {"of": "apple", "outcome": "fine"}}]),
             ("expectations", 0, "answer", "outcome"),
-            "none of ok, failed, unknown",
+            "not one of ok, failed, unknown",
         ),
         (
             changed(expectations=[{"measured": {"row": "x", "figure": "ok", "least": 1}}]),
             ("expectations", 0, "measured", "row"),
-            "no step measures",
+            "no measured row named",
         ),
     ],
 )
@@ -345,7 +361,7 @@ def test_a_wrong_file_is_refused_with_file_line_and_reason(tmp_path: Path) -> No
     path.write_text(FILE, encoding="utf-8")
     with pytest.raises(LabError) as refused:
         read_scenario(path)
-    assert str(refused.value).startswith(f"{path}:9: steps[1].kill[1]: 'n8' is none of n1, n2")
+    assert str(refused.value).startswith(f"{path}:9: steps[1].kill[1]: 'n8' is not one of n1, n2")
 
 
 @pytest.mark.parametrize(
@@ -354,11 +370,11 @@ def test_a_wrong_file_is_refused_with_file_line_and_reason(tmp_path: Path) -> No
         (FILE.replace("notice:", "notise:").replace("n8", "n2"), 14, "no field 'notise'"),
         (FILE.replace("nodes: 5", "nodes: [5, 6]"), 4, "not 6"),
         (FILE.replace("kill: [n1, n8]", "kil: n1"), 9, "no field 'kil'"),
-        (FILE.replace("title: A file", "title: [A"), 3, "this is no YAML"),
-        (FILE + "nodes: 3\n", 15, "this is no YAML"),
+        (FILE.replace("title: A file", "title: [A"), 3, "invalid YAML"),
+        (FILE + "nodes: 3\n", 15, "invalid YAML"),
         ("- a\n- b\n", 1, "must be a mapping"),
         ("", 1, "must be a mapping"),
-        ("&all [*all]\n", 1, "holds itself"),
+        ("&all [*all]\n", 1, "refers to itself"),
         ("[" * 1000, 1, "nested too deeply"),
     ],
 )

@@ -83,16 +83,16 @@ TOLD = {
     "ask n1 to have '[a_b|{at}]' chosen": {"propose": {"at": "n1", "value": "[a_b|{at}]"}},
     "kill every node": {"kill": "all"},
     "cut the power of n1 and n2": {"power_loss": ["n1", "n2"]},
-    "part n1 n2 | n3": {"partition": [["n1", "n2"], ["n3"]]},
+    "partition n1 n2 | n3": {"partition": [["n1", "n2"], ["n3"]]},
     "heal the network": {"heal": "all"},
     "duplicate 100 % of messages": {"duplicate": {"name": "x"}},
     "hold accept, nack to n2": {"hold": {"name": "x", "kinds": ["accept", "nack"], "to": "n2"}},
     "release x": {"release": {"name": "x"}},
-    "let 1 of x go": {"release": {"name": "x", "first": 1}},
+    "release 1 of x": {"release": {"name": "x", "first": 1}},
     "lose its disk at n1": {"disk_fault": {"node": "n1", "fault": "lose"}},
     "deliver the prepare from n1 to n2 again": delivery(again=True),
-    "let n1's timer 'give up' run out": {"fire": {"node": "n1", "timer": "give_up"}},
-    "set back off to no and patience to 5 ms at every node": {
+    "fire n1's timer 'give up'": {"fire": {"node": "n1", "timer": "give_up"}},
+    "set back off to no and phase timeout to 5 ms at every node": {
         "configure": {"backoff": False, "patience_ms": 5}
     },
 }
