@@ -30,6 +30,12 @@ must_happen:
     lines:
       - {event: state_persisted, node: n2, record: acceptor, promised: $ballot}
       - {event: promise_sent, node: n2, ballot: $ballot}
+show:
+  - {event: prepare_sent, node: n1}
+  - {event: promise_received, count: 3}
+  - {event: accept_sent, value: apple}
+  - {event: accepted_received, count: 3}
+  - {event: propose_answered, value: apple}
 notice: >-
   Paxos has two phases: a majority promises, then a majority accepts. Each
   acceptor writes to disk before it replies. A value is chosen as soon as a

@@ -38,6 +38,10 @@ must_happen:
   - fact: n5 proposed apple instead of pear, because n3 reported apple
     lines:
       - {event: accept_sent, node: n5, value: apple, wanted: pear, reported_by: n3}
+show:
+  - {event: fault_applied, fault: partition}
+  - {event: promise_received, node: n5, source: n3, accepted.value: apple}
+  - {event: accept_sent, node: n5, value: apple}
 notice: >-
   Two majorities always share an acceptor. Here they share only n3, and that is
   enough: both proposers need its Promise, so it reports apple to the second.

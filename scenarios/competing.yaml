@@ -71,6 +71,11 @@ must_happen:
   - fact: both proposers with lower ballots received a Nack
     lines:
       - {event: nack_received, instance: three, node: [n1, n3], count: 2, each: node}
+show:
+  - {event: accept_sent, instance: two, node: n1, value: apple}
+  - {event: nack_received, instance: two, node: n1}
+  - {event: propose_answered, instance: two, node: n1, value: pear}
+  - {event: nack_received, instance: three, count: 2, each: node}
 notice: >-
   Promises from a majority do not reserve the decision: any higher ballot
   preempts them. Both proposers completed phase 1, but only the highest ballot

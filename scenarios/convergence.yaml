@@ -58,6 +58,10 @@ must_happen:
       - {event: run_started}
       - absent: {event: accept_sent, value: cherry}
       - {event: run_finished}
+show:
+  - {event: promise_received, node: n5, accepted.value: apple}
+  - {event: promise_received, node: n5, accepted.value: pear}
+  - {event: accept_sent, node: n5, value: pear}
 notice: >-
   Nothing was chosen yet, but a proposer hears from only a majority and must
   allow for a value that was chosen without its knowledge. The value of the

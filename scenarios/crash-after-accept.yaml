@@ -63,6 +63,10 @@ must_happen:
       - {event: failpoint_hit, node: n3, instance: unsynced}
       - {event: node_exited, of: n3, exit_code: 137}
       - {event: state_recovered, node: n3, instance: unsynced, accepted.value: kiwi}
+show:
+  - {event: failpoint_hit, count: 2}
+  - {event: state_recovered, instance: synced, accepted.value: apple}
+  - {event: accept_sent, instance: synced, node: n5, value: apple}
 notice: >-
   A value is chosen when a majority has it on disk, whether or not any node
   knows that. Only n3's disk carried apple to n5's majority. If n3 replied

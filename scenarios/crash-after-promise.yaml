@@ -66,6 +66,10 @@ must_happen:
       - {event: prepare_sent, instance: unsynced, node: n5, ballot: $second}
       - {event: node_exited, of: n3, exit_code: 137}
       - {event: state_recovered, node: n3, instance: unsynced, promised: $second}
+show:
+  - {event: failpoint_hit, count: 2}
+  - {event: state_recovered, instance: synced, node: n3}
+  - {event: nack_sent, instance: synced, node: n3, to: n1}
 notice: >-
   An acceptor that writes before it replies can be killed at any moment: its
   disk may hold more than it has sent, but never less. The unsynced record

@@ -45,6 +45,9 @@ must_happen:
     lines:
       - {event: node_started, node: n5}
       - {event: value_learned, node: n5, value: apple}
+show:
+  - {event: timeout_fired, node: n1, timer: patience, count: 2}
+  - {event: propose_answered, value: apple}
 notice: >-
   Two of five nodes cannot choose a value, but they lose nothing: their
   promises stay on disk. One more node is enough. N nodes tolerate F failures

@@ -33,6 +33,10 @@ must_happen:
     lines:
       - {event: node_started, node: n5}
       - {event: value_learned, node: n5, value: apple}
+show:
+  - {event: fault_applied, fault: kill, count: 2}
+  - {event: propose_answered, value: apple}
+  - {event: learn_received, node: [n4, n5], count: 2, each: node}
 notice: >-
   N nodes tolerate F failures if N is at least 2F + 1, so five tolerate two.
   The remaining three are a majority like any other, and every later majority

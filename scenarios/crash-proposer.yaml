@@ -46,6 +46,10 @@ must_happen:
     lines:
       - {event: node_started, node: n1}
       - {event: accept_sent, node: n1, value: apple, wanted: pear, reported_by: "*"}
+show:
+  - {event: failpoint_hit, node: n1}
+  - {event: prepare_sent, node: n1, count: 2, each: ballot}
+  - {event: accept_sent, node: n1, value: apple, wanted: pear}
 notice: >-
   After the restart, n1 has only its disk. The disk holds the last round that
   n1 may have used, so its next ballot is new. It also holds its own acceptor's

@@ -52,6 +52,8 @@ must_happen:
       - {event: node_exited, of: n3, exit_code: 137}
       - {event: propose_completed, outcome: [failed, unknown], count: 40}
       - {event: node_started, node: n2}
+show:
+  - {event: fault_applied, fault: kill, count: 4}
 notice: >-
   While a majority is up, every proposal succeeds and latency barely changes.
   With one node fewer, no proposal succeeds. Availability is the fraction of

@@ -53,6 +53,10 @@ must_happen:
       - {event: fault_applied, fault: disk_fault, targets: [[n5]]}
       - absent: {event: node_started, node: n5}
       - {event: node_exited, of: n5, exit_code: 3}
+show:
+  - {event: fault_applied, fault: disk_fault, count: 3}
+  - {event: node_exited, of: n3, exit_code: 4}
+  - {event: node_exited, exit_code: 3, count: 2, each: of}
 notice: >-
   An acceptor that has lost its promises is worse than one that is down,
   because it could break them. So n4 and n5 refuse to start, and the majority

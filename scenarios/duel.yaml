@@ -63,6 +63,10 @@ must_happen:
   - fact: every node learned the same value
     lines:
       - {event: value_learned, value: $value, count: 5, each: node}
+show:
+  - {event: nack_received, hopeless: true, count: 3, each: ballot}
+  - {event: timeout_fired, timer: retry}
+  - {event: propose_answered, count: 2}
 notice: >-
   The duel violated no rule, because safety does not depend on timing. Progress
   does: no protocol can guarantee it if messages may be delayed at will.

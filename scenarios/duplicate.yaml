@@ -45,6 +45,9 @@ must_happen:
     lines:
       - {event: message_released, kind: accept, to: n3, message: $held}
       - {event: accept_received, node: n3, cause: $held, count: 3}
+show:
+  - {event: accepted_received, node: n1, source: n2, count: 3}
+  - {event: message_released, kind: accept}
 notice: >-
   A quorum is a set of acceptors, not a number of messages. An acceptor answers
   a repeated request from its stored state, without writing again. So a sender

@@ -37,6 +37,10 @@ must_happen:
       - {event: value_learned, node: n2, value: pear}
       - absent: {event: value_learned, node: n1}
       - {event: step_started, say: {contains: come back}}
+show:
+  - {event: fault_applied, fault: isolate}
+  - {event: timeout_fired, node: n1, timer: patience}
+  - {event: propose_answered, node: n1, value: pear}
 notice: >-
   n1 cannot tell whether it is isolated or all other nodes are down, and it
   does not need to: without a majority it can only wait. Its client can wait

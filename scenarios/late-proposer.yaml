@@ -42,6 +42,10 @@ must_happen:
       - {event: run_started}
       - absent: {event: accept_sent, value: pear}
       - {event: run_finished}
+show:
+  - {event: propose_answered, node: n1, value: apple}
+  - {event: promise_received, node: n5, accepted.value: apple}
+  - {event: accept_sent, node: n5, value: apple}
 notice: >-
   n5's majority shares an acceptor with the majority that accepted apple, and
   that acceptor reports apple. So a higher ballot cannot override a decision: a

@@ -37,6 +37,9 @@ must_happen:
   - fact: every node learned the same value
     lines:
       - {event: value_learned, value: $value, count: 5, each: node}
+show:
+  - {event: message_dropped, kind: [prepare, promise, accept, accepted]}
+  - {event: propose_answered, count: 2}
 notice: >-
   A lost message costs time: the proposer times out and retries with a higher
   ballot. It never costs safety, because no node concludes anything from a

@@ -47,6 +47,12 @@ must_happen:
     lines:
       - {event: step_started, say: {contains: heals}}
       - {event: value_learned, node: [n4, n5], value: apple, count: 2, each: node}
+show:
+  - {event: fault_applied, fault: partition}
+  - {event: propose_answered, node: n1, value: apple}
+  - {event: timeout_fired, node: n5, timer: patience, count: 2}
+  - {event: fault_undone, fault: partition}
+  - {event: propose_answered, node: n5, value: apple}
 notice: >-
   At most one side of a partition has a majority, so at most one side can
   choose a value. The minority side can only wait. It loses nothing, and learns

@@ -61,6 +61,11 @@ must_happen:
       - absent: {event: message_released, node: n1, kind: accept}
       - {event: nack_sent, node: n2, to: n1, promised: $rival, request: accept}
       - {event: message_released, node: n1, kind: accept, to: n3}
+show:
+  - {event: fault_applied, fault: pause}
+  - {event: propose_answered, node: n5, value: pear}
+  - {event: fault_undone, fault: pause}
+  - {event: nack_received, node: n1, source: n2}
 notice: >-
   A pause is not a crash: n1 lost no state, and learned nothing. No clock or
   lease could have stopped the messages that it had already sent. The

@@ -68,6 +68,10 @@ must_happen:
     lines:
       - {event: power_lost, count: 5, each: node}
       - {event: accept_sent, node: n5, instance: synced, value: kiwi, wanted: lemon}
+show:
+  - {event: failpoint_hit, count: 3}
+  - {event: state_recovered, node: n3, instance: unsynced, accepted: null}
+  - {event: accept_sent, node: n5, instance: synced, value: kiwi}
 notice: >-
   Killing a process does not test durability; only a power loss does. An
   acceptor must sync before it replies. n3 may lose an acceptance that it has

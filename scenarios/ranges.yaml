@@ -76,6 +76,9 @@ must_happen:
       - {event: propose_completed, instance: starved, outcome: failed, count: 4}
       - absent: {event: value_learned, instance: starved}
       - {event: node_started, node: n5}
+show:
+  - {event: nack_received, instance: rivals, node: n1}
+  - {event: propose_answered, instance: starved, outcome: failed, count: 4}
 notice: >-
   Safety holds, but progress stops: a majority is up and cannot choose a value,
   because none of its nodes owns a ballot above the promised one. With the

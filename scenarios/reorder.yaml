@@ -56,6 +56,9 @@ must_happen:
   - fact: every node learned the same value in the second instance
     lines:
       - {event: value_learned, instance: rivals, value: $value, count: 5, each: node}
+show:
+  - {event: promise_received, instance: own, node: n1, source: n4, ignored: "*"}
+  - {event: message_reordered, instance: own, kind: prepare, to: n4}
 notice: >-
   Accepting a ballot also promises it, so an acceptor does not need to see the
   Prepare first. Every message carries its ballot, and the order of ballots is

@@ -42,6 +42,10 @@ must_happen:
     lines:
       - {event: node_started, node: n5}
       - {event: accept_sent, node: n5, value: apple, wanted: pear, reported_by: "*"}
+show:
+  - {event: fault_applied, fault: kill, count: 5}
+  - {event: state_recovered, accepted.value: apple, count: 4, each: node}
+  - {event: accept_sent, node: n5, value: apple}
 notice: >-
   Every process lost its memory, but a majority had apple on disk, and Paxos
   needs nothing more. A node that restarts with the same disk is the same

@@ -21,6 +21,8 @@ must_happen:
     lines:
       - {event: state_persisted, accepted: "*", count: 2, each: node}
       - {event: value_learned, node: n1, count: 10, each: instance}
+show:
+  - {event: propose_answered, node: n1}
 notice: >-
   With N nodes, a decision costs 2N + 1 syncs and about 6N messages, including
   those that a node sends to itself. The proposer waits for only a majority.

@@ -103,6 +103,12 @@ must_happen:
       - {event: fault_undone, fault: partition}
       - {event: prepare_sent, instance: fruit, node: n4}
       - {event: accept_sent, instance: fruit, node: n4, value: apple, wanted: cherry, reported_by: "*"}
+show:
+  - {event: nack_received, instance: fruit, node: n1}
+  - {event: fault_applied, fault: partition}
+  - {event: state_recovered, node: n3, instance: fruit}
+  - {event: accept_sent, instance: fruit, node: n5, value: apple}
+  - {event: accept_sent, instance: fruit, node: n4, value: apple}
 notice: >-
   apple was chosen when the third acceptor wrote it to disk, before any node
   knew. From then on, every majority included an acceptor that had accepted

@@ -26,14 +26,7 @@ from orchestrator.utils.wrapping import NO_READER, print_error, text_width, wrap
 # Nothing slow is imported here: --help, --version and a shell's TAB are waited for.
 # ruff: noqa: PLC0415
 
-DEMO: Final = (
-    "basic",
-    "competing",
-    "late-proposer",
-    "crash-after-promise",
-    "crash-majority",
-    "partition",
-)
+DEMO: Final = ("basic", "two-proposers", "restart-all", "partition")
 """The headline scenarios, in the order in which they are best watched."""
 
 _ESCAPED: Final = "paxos-lab"

@@ -9,6 +9,7 @@ from orchestrator.utils.wrapping import WIDTH, wrapped
 from paxos.checker import LogFormatError
 from paxos.checker.reader import load
 from paxos.checker.why import ALSO, explain_log
+from paxos.events.rules import rule_label
 
 ALL: Final = "all"
 _INDENT: Final = " " * 13
@@ -29,15 +30,17 @@ def why_text(paths: Sequence[str | Path], wanted: str, width: int = WIDTH) -> st
     except LogFormatError as error:
         raise LabError(str(error)) from error
     if log.is_mixed:
-        raise LabError("lines of several runs have the same names here: nobody can say why")
+        raise LabError("cannot explain this log: it mixes several runs; check each run separately")
     found = explain_log(log)
     whys = [why for why in found["whys"] if wanted in {ALL, why["line"], *why["also"]}]
     rows = [_row(why, width) for why in whys]
     if not whys and wanted != ALL:
         cited = [why for why in found["whys"] if wanted in why["events"]]
         if not cited:
-            raise LabError(f"there is nothing to be said of a line {wanted!r} (or `all`)")
-        rows = [f"{wanted} is evidence of this:", *(_row(why, width) for why in cited)]
+            raise LabError(
+                f"there is no explanation for the event {wanted!r}; `--why all` lists the events that have one"
+            )
+        rows = [f"{wanted} is evidence for:", *(_row(why, width) for why in cited)]
     left_out = sum(found["left_out"].values())
     if wanted == ALL and left_out:
         rows.append(f"and {left_out:,} more")
@@ -46,6 +49,6 @@ def why_text(paths: Sequence[str | Path], wanted: str, width: int = WIDTH) -> st
 
 def _row(why: dict[str, Any], width: int) -> str:
     sign = " " if why["ok"] else "!"
-    rule = f" ({why['rule']})" if why["rule"] else ""
+    rule = f" [{rule_label(why['rule'])}]" if why["rule"] else ""
     text = f"{why['line']:<10} {sign} {why['sentence']}{rule}"
     return "\n".join(wrapped(text, width, later=_INDENT))

@@ -19,6 +19,7 @@ from orchestrator.utils.paths import Places
 from orchestrator.utils.wrapping import wrapped
 from paxos.checker import OK, RULES, UNKNOWN, VIOLATED
 from paxos.events import line_id
+from paxos.events.rules import rule_label
 from paxos.scenario import Scenario
 
 _STYLES: Final = {OK: "green", VIOLATED: "bold red", UNKNOWN: "yellow"}
@@ -100,11 +101,13 @@ def show_opening(
         paragraph(
             console,
             f"UNSAFE: every node runs the broken variant {scenario.variant}, "
-            f"to see {scenario.breaks} broken.",
+            f"which should violate {rule_label(scenario.breaks or 'a rule')}.",
             "bold red",
         )
     if scenario.manual:
-        paragraph(console, "UNSAFE: every message and every timer is handed over.", "bold red")
+        paragraph(
+            console, "Manual delivery: the scenario delivers each message and fires each timer."
+        )
     if asks and scenario.predict:
         paragraph(console, "Predict: " + scenario.predict, "italic")
 
@@ -118,7 +121,7 @@ def show_digest(console: Console, digest: Digest, *, counts_rest: bool) -> None:
     if digest.left_out and counts_rest:
         whole(
             console,
-            f"    ... and {digest.left_out} more turning points: -v tells every line.",
+            f"    ... and {digest.left_out} more events; -v prints them all.",
             "dim",
         )
 
@@ -143,7 +146,7 @@ def show_closing(
             console.print(line, soft_wrap=True)
     if result.figures:
         show_table(console, figures_table(result.figures))
-    if with_notice:
+    if with_notice and scenario.notice:
         console.print()
         paragraph(console, "Notice: " + scenario.notice, "italic")
 
@@ -165,8 +168,8 @@ def show_verdict(
             whole(console, text + "\n", style)
         for doubt in verdict.unknown[:3] if with_proof else ():
             paragraph(console, f"- {doubt.reason}", "yellow")
-        told = f"{_met(result)} expectations were met. {verdict.sentence()}"
-        paragraph(console, told, "red" if result.unmet else style)
+        met = f"{_met(result)} expectations were met. " if result.findings else ""
+        paragraph(console, met + verdict.sentence(), "red" if result.unmet else style)
     if result.breaks is not None:
         paragraph(console, _caught(result), "bold")
 
@@ -177,22 +180,23 @@ def _met(result: Result) -> str:
 
 
 def _caught(result: Result) -> str:
-    first = result.first_broken or "no rule"
+    first = rule_label(result.first_broken or "no rule")
     if result.breaks not in RULES and result.first_broken:
-        return f"Caught: {first} was broken first."
+        return f"Caught: {first} was violated first."
     if result.caught:
-        return f"Caught: {first} was broken first, as it was to be."
-    if first == result.breaks:
-        return f"NOT caught as it was to be: {first} was broken first, but see NO above."
-    return f"NOT caught: {result.breaks} was to be broken first, and {first} was."
+        return f"Caught: {first} was violated first, as expected."
+    if result.first_broken == result.breaks:
+        return f"NOT as expected: {first} was violated first, but an expectation was not met."
+    expected = rule_label(result.breaks or "a rule")
+    return f"NOT caught: {expected} should have been violated first, but {first} was."
 
 
 def show_row(console: Console, result: Result, name_width: int) -> None:
     """What became of a run of many, in a row."""
     name = f"{f'{result.scenario}, {result.node_count} nodes':<{name_width}}"
     if result.breaks is not None:
-        caught = "caught" if result.caught else _caught(result)
-        whole(console, f"{name}  {result.breaks}  {caught}", "" if result.caught else "bold red")
+        caught = f"caught: {rule_label(result.breaks)}" if result.caught else _caught(result)
+        whole(console, f"{name}  {caught}", "" if result.caught else "bold red")
         return
     safety = SAFETY[result.verdict.verdict]
     met = f"{_met(result)} as expected"
@@ -237,7 +241,7 @@ def show_results(console: Console, results: Sequence[Result], *, with_table: boo
 
 def show_caught(console: Console, results: Sequence[Result], *, with_table: bool = True) -> None:
     """Which scenario of a broken variant broke which rule first."""
-    headings = "scenario", "to break", "broke first", "agreement", "caught"
+    headings = "scenario", "expected", "violated first", "agreement", "caught"
     table = new_table(*(Column(heading, no_wrap=True) for heading in headings))
     for result in results:
         agreement = result.verdict.rules["agreement"].verdict
@@ -250,6 +254,8 @@ def show_caught(console: Console, results: Sequence[Result], *, with_table: bool
         )
     if with_table:
         show_table(console, table)
+        rules = sorted({result.breaks for result in results if result.breaks})
+        paragraph(console, f"Rules: {', '.join(map(rule_label, rules))}.")
     caught = sum(result.caught for result in results)
     console.print(f"{caught} of {len(results)} caught.")
 
@@ -264,7 +270,8 @@ def show_sum(console: Console, results: Sequence[Result]) -> None:
     """The verdict over all runs, in a sentence; what else is wrong stands before it."""
     departed = [result.scenario for result in results if result.verdict.departed]
     if departed:
-        paragraph(console, f"The log DEPARTS from the core in {', '.join(departed)}.", "bold red")
+        text = f"The log DIFFERS from a replay of the protocol core in {', '.join(departed)}."
+        paragraph(console, text, "bold red")
     unmet = sum(len(result.unmet) for result in results)
     if unmet:
         paragraph(console, f"{unmet} expectations were NOT met.", "bold red")
@@ -276,9 +283,11 @@ def show_sum(console: Console, results: Sequence[Result]) -> None:
         paragraph(console, f"Safety was VIOLATED in {', '.join(broken)}.", "bold red")
     elif UNKNOWN in verdicts:
         unknown = [r.scenario for r in results if r.verdict.verdict == UNKNOWN]
-        paragraph(console, f"Whether safety held is unknown in {', '.join(unknown)}.", "yellow")
+        paragraph(console, f"The verdict is unknown for {', '.join(unknown)}.", "yellow")
     else:
-        paragraph(console, f"Safety held: {rules} rules over {events:,} events.", "bold green")
+        runs = f" in {len(results)} runs" if len(results) > 1 else ""
+        text = f"Safety held: {rules} rules checked over {events:,} events{runs}."
+        paragraph(console, text, "bold green")
 
 
 def figures_table(figures: Mapping[str, Figures]) -> Table:
@@ -308,7 +317,7 @@ def show_next(console: Console, results: Sequence[Result]) -> None:
     """One step that leads on: to the proof where something is wrong, else to the page."""
     wrong = next((result for result in results if result.exit_code), None)
     if wrong is None:
-        whole(console, typed("Next: `make web` shows every message of it on a page."))
+        whole(console, typed("Next: `make web` shows every message in your browser."))
     else:
         words = f"make check RUN={shlex.quote(Places.shown(wrong.folder))}"
         if wrong.verdict.violations:

@@ -25,6 +25,6 @@ def first_free(clients: Clients, nodes: Sequence[str], count: int) -> int:
             return highest + 1
         limit //= 2
     raise LabError(
-        f"the nodes have used instances up to {highest}, and no {count} together are free: "
-        "`make down`, then `make clean` makes a new cluster"
+        f"the nodes have used instances up to {highest}, and no {count} consecutive ones are free; "
+        "run `make down` and `make clean` to start a new cluster"
     )

@@ -65,7 +65,7 @@ class ManualNetwork:
             except NodeSilent as silent:
                 if self._ended(node):
                     return
-                raise LabError(f"{node} did not come to rest: {silent}") from silent
+                raise LabError(f"{node} did not become idle: {silent}") from silent
             self._timers[node] = list(reply.timers)
             for message in reply.messages:
                 self._waiting.append(_Waiting(message))
@@ -125,7 +125,7 @@ class ManualNetwork:
     def _check_up(self, node: str) -> None:
         condition = self._cluster.condition(node)
         if condition is not Condition.RUNNING:
-            raise LabError(f"{node} is {condition}: nothing can be handed to it")
+            raise LabError(f"{node} is {condition}, so nothing can be delivered to it")
 
     def _ended(self, node: str) -> bool:
         return self._cluster.wait_exit(node, _END_LIMIT_S) is not None

@@ -63,7 +63,7 @@ class Network:
         self._gates.set_at(nodes)
         for node, info in zip(nodes, at_once(self._clients.info, nodes), strict=True):
             if not self._gate_names(rule.name) <= {found.name for found in info.gate}:
-                raise LabError(f"{node} has taken no rule {rule.name} for its gate")
+                raise LabError(f"{node} did not install the message filter rule {rule.name}")
         return len(nodes)
 
     def end_rule(self, rule: GateRule) -> int:
@@ -105,7 +105,9 @@ class Network:
             if left and time.monotonic() > deadline:
                 named = ", ".join(f"{source} to {to}" for source, to in left)
                 state = "is still lost" if answered else "still passes"
-                raise LabError(f"the network is not as it should be: a probe {state} from {named}")
+                raise LabError(
+                    f"the network change could not be verified: a probe {state} from {named}"
+                )
         return len(ways)
 
     def bring_up_to_date(self, nodes: Iterable[str]) -> None:

@@ -12,7 +12,7 @@ from orchestrator.backends.membership import Membership
 from orchestrator.utils.errors import LabError
 from paxos.scenario import model as do
 
-ONLY_VIRTUAL: Final = "a node is recovered within a run in virtual time only (WORLD=sim)"
+ONLY_VIRTUAL: Final = "only the simulator can recover a node during a run; use WORLD=sim"
 _SEEDS: Final = range(3)
 
 
@@ -25,14 +25,14 @@ class NodesUnavailable(LabError):
 
     def __init__(self, scenario: do.Scenario, roster: Membership, needed: Iterable[str]) -> None:
         needs = ", and ".join(
-            f"{node}, which stays out"
+            f"{node}, which is unavailable"
             if node in roster.out
             else f"the vote of {node}, whose disk was replaced"
             for node in needed
         )
         self.lack = f"{scenario.name} needs {needs}."
-        self.way_out = f"Virtual time lacks no node (WORLD=sim). {roster.way_to_whole()}"
-        super().__init__(f"{self.lack} Nothing was played. {self.way_out}")
+        self.way_out = f"The simulator always has all nodes (WORLD=sim). {roster.way_to_whole()}"
+        super().__init__(f"{self.lack} Nothing was run. {self.way_out}")
 
 
 def cast(scenario: do.Scenario, roster: Membership) -> do.Scenario:

@@ -103,7 +103,7 @@ class Runner:
         except NodeSilent as silent:
             if played.is_interrupted:
                 raise KeyboardInterrupt from silent
-            raise LabError(f"the run broke off: {silent}{self._ends()}") from silent
+            raise LabError(f"the run was aborted: {silent}{self._ends()}") from silent
         finally:
             follower.close()
             self._restore_settings(played)

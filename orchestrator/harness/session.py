@@ -13,8 +13,8 @@ from orchestrator.backends.readiness import make_whole
 from orchestrator.backends.rpc import Clients
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
 from orchestrator.console import report
+from orchestrator.console._flow_text import account_of
 from orchestrator.console.narrator import Narrator, make_console
-from orchestrator.console.summary import digest
 from orchestrator.harness.preflight import ONLY_VIRTUAL, NodesUnavailable, cast, is_virtual
 from orchestrator.harness.runner import Runner
 from orchestrator.results.writer import Result, collect, new_run_name
@@ -30,11 +30,8 @@ VERDICT: Final = -1
 BRIEF: Final = 0
 """What decided the run is told, once it is done; above it every line, as it arrives."""
 
-SCREEN: Final = 19
-"""Rows for turning points, so that a scenario with all that belongs to it fits a screen."""
-_TABLE: Final = 10
-_PROOF: Final = 9
-_LEAST: Final = 7
+SCREEN: Final = 45
+"""The number of rows above which the message flow of a run leaves out whole ballots."""
 
 
 @dataclass(eq=False)
@@ -49,6 +46,7 @@ class Session:
             one row in all.
         alone: there is one run, and :func:`show_end` tells its verdict, as the last thing.
         seed: decides all chance in the world ``sim``; no other world takes one.
+        is_demo: each run has a numbered title and its own verdict, and no table follows.
         keeps_disks: whether those of local processes stay, to be looked at.
     """
 
@@ -61,9 +59,11 @@ class Session:
     alone: bool = False
     seed: int = 0
     keeps_disks: bool = True
+    is_demo: bool = False
 
     def __post_init__(self) -> None:
         self.name_width = 0
+        self._planned_count = 1
         self.console = make_console(stderr=self.silent)
         self.results: list[Result] = []
         self.state_places: list[str] = []
@@ -87,16 +87,17 @@ class Session:
             LabError: as :meth:`play`, or none could be played.
         """
         ways_out = []
+        self._planned_count = len(plays)
         for play in plays:
             try:
                 self.play(*play)
             except NodesUnavailable as miscast:
                 if len(plays) == 1:
                     raise
-                self._warn(f"Left out: {miscast.lack}")
+                self._warn(f"Skipped: {miscast.lack}")
                 ways_out.append(miscast.way_out)
         if ways_out:
-            told = f"{len(ways_out)} of {len(plays)} scenarios were left out. {ways_out[0]}"
+            told = f"{len(ways_out)} of {len(plays)} scenarios were skipped. {ways_out[0]}"
             if not self.results:
                 raise LabError(told)
             self._warn(told)
@@ -113,7 +114,12 @@ class Session:
             KeyboardInterrupt: it was interrupted; what had happened has a folder like any run.
         """
         is_shown = not self.silent and self.detail > (VERDICT if self.rows else BRIEF)
-        if is_shown:
+        is_brief_demo = self.is_demo and self.detail == BRIEF
+        if is_shown and is_brief_demo:
+            title = f"{len(self.results) + 1}/{self._planned_count}  {scenario.title}"
+            self.console.print()
+            self.console.rule(Text(title, "bold"), align="left")
+        elif is_shown:
             asks = self.alone or self.detail > BRIEF
             report.show_opening(self.console, scenario, world, node_count, asks=asks)
         with self._waiting(scenario):
@@ -122,9 +128,12 @@ class Session:
         if self._narrator is not None:
             self._narrator.flush()
         elif is_shown:
-            # A table or a proof takes its place on the screen.
-            taken = (_TABLE if result.figures else 0) + (_PROOF if result.verdict.violations else 0)
-            self._tell_briefly(played, max(self.rows - taken, _LEAST))
+            hidden = self._print_flow(played, result)
+            if is_brief_demo and not result.exit_code:
+                held = f"Safety held over {result.verdict.event_count:,} events."
+                report.paragraph(self.console, f"{held} {hidden}", "green")
+            elif hidden:
+                report.paragraph(self.console, hidden, "dim")
         if is_shown:
             report.show_closing(
                 self.console,
@@ -158,19 +167,30 @@ class Session:
             if self._narrator is not None:
                 self._narrator.flush()
             elif self.detail == BRIEF and not self.silent:
-                self._tell_briefly(played, SCREEN)
-            self.say(f"Interrupted. What had happened is in {Places.shown(result.folder)}.")
+                self._print_flow(played, result)
+            self.say(f"Interrupted. The run so far is saved in {Places.shown(result.folder)}.")
             raise KeyboardInterrupt(UNDONE)
         if self.alone or not unsafe:
             # Of many runs, what hurt its disks had some of its own, which no command reads.
             self.state_places.append(cluster.state_place + _reading(world, node_count, unsafe))
         return result, played
 
-    def _tell_briefly(self, played: RunRecord, room: int) -> None:
-        lines = [line for own in played.world.logs().values() for line in own]
-        named = [played.instances[name] for name in played.scenario.instances]
-        told = digest(lines, named, room, self.console.width)
-        report.show_digest(self.console, told, counts_rest=self.alone)
+    def _print_flow(self, played: RunRecord, result: Result) -> str:
+        """Print the message flow of a run, and return a sentence on what it leaves out."""
+        account = account_of(
+            played.scenario,
+            [line for own in played.world.logs().values() for line in own],
+            self.rows or SCREEN,
+            self.console.width,
+            evidence=[violation.at for violation in result.verdict.violations[:1]],
+            ascii_only=self.console.options.ascii_only,
+        )
+        if account.text and not self.is_demo:
+            self.console.print()
+        for row in account.text:
+            self.console.print(row, soft_wrap=True)
+        count = account.hidden_count
+        return f"Not shown: {count:,} more message{'s' * (count > 1)} (use -v)." if count else ""
 
     @contextlib.contextmanager
     def _waiting(self, scenario: Scenario) -> Iterator[None]:
@@ -234,7 +254,7 @@ class Session:
         assert self._cluster is not None, "a cluster was made above"
         assert self._clients is not None, "and so were its clients"
         for done in make_whole(self._cluster, self._clients):
-            self.say(f"Before it begins: {done}.")
+            self.say(f"Before the run: {done}.")
         lacks = self._cluster.roster.sentences()
         if lacks and lacks != self._warned:
             self._warned = lacks
@@ -254,7 +274,9 @@ class Session:
         if unsafe:
             from orchestrator.backends.docker.provision import UnsafeDockerCluster  # noqa: PLC0415
 
-            self.say(f"Starting {node_count} containers that are unfit for data, for this alone.")
+            self.say(
+                f"Starting {node_count} temporary containers with unsafe settings, for this run only."
+            )
             return UnsafeDockerCluster(self.places, node_count, unsafe, lambda _sentence: None)
         from orchestrator.backends.docker.cluster import DockerCluster  # noqa: PLC0415
 
@@ -281,9 +303,11 @@ def show_end(session: Session, again: str | None = None) -> int:
         if is_told:
             console.print()
             if len(results) > 1:
-                report.show_results(console, results, with_table=session.name_width == 0)
+                with_table = session.name_width == 0 and not session.is_demo
+                report.show_results(console, results, with_table=with_table)
             report.show_places(console, results, session.state_places)
-            console.print()
+            if not session.is_demo:
+                console.print()
         if session.alone:
             report.show_verdict(
                 console, results[0], in_full=session.in_full and is_told, with_proof=is_told

@@ -147,10 +147,10 @@ class RealWorld(WatchedWorld):
         self._clients.lose_power(node)
         exit_ = self._cluster.wait_exit(node, POWER_LIMIT_S)
         if exit_ is None:
-            raise LabError(f"{node} was to lose power and went on for {POWER_LIMIT_S:g} s")
+            raise LabError(f"{node} was still running {POWER_LIMIT_S:g} s after its power loss")
         if exit_.code != KILLED:
             raise LabError(
-                f"{node} was to lose power and ended with exit code {exit_.code} "
+                f"{node} should have lost power, but exited with code {exit_.code} "
                 f"({exit_.reason}): {self.complaint(node)}"
             )
         return replace(exit_, lost_power=True)
@@ -209,7 +209,7 @@ class RealWorld(WatchedWorld):
         client = threading.Thread(target=call, name=f"client {cause}", daemon=True)
         client.start()
         if self.manual and not self.until_lines(is_taken, self.deadline(SERVE_LIMIT_S)):
-            raise LabError(f"{wish.at} did not take the wish of {wish.name}")
+            raise LabError(f"{wish.at} did not receive the proposal {wish.name}")
 
     # --- control and disks --------------------------------------------------------------
 
@@ -251,7 +251,7 @@ class RealWorld(WatchedWorld):
             torn = "of what its next power loss takes, the first byte stays"
             return torn if fault.fault == "tear" else ""
         if self._cluster.condition(node) is not Condition.EXITED:
-            raise LabError(f"{node} runs: what is done to its disk is for a node that is down")
+            raise LabError(f"{node} is running; kill or stop it before this disk fault")
         # How the incarnation ended that was killed can't be read afterwards.
         write_disk_read(self._cluster, self.journal, node)
         return self._cluster.hurt_disk(node, _ON_DISK[fault.fault])

@@ -23,8 +23,11 @@ from orchestrator.utils.signals import interruptible
 from paxos.scenario import Scenario
 
 _FILES: Final = (".yaml", ".yml")
-_DEMO_ROWS: Final = 7
-"""Six scenarios on two screens."""
+_INTRODUCTION: Final = (
+    "Consensus means that several computers agree on one value, even if some crash or\n"
+    "messages are lost. Paxos does it in two phases, Prepare and Accept; each needs a\n"
+    "majority. Once a value is chosen, no other can be chosen in the same instance."
+)
 
 
 def run_demo(names: Sequence[str], node_count: int, detail: int) -> int:
@@ -41,10 +44,12 @@ def run_demo(names: Sequence[str], node_count: int, detail: int) -> int:
             raise LabError(
                 f"{error}; `make scenario-sizes` compares clusters of 3, 5, 7 and 9"
             ) from error
-    session = Session(Places.from_environment(), detail, rows=_DEMO_ROWS)
+    session = Session(Places.from_environment(), detail, is_demo=True)
+    session.say(_INTRODUCTION)
     session.say(
-        f"Paxos on {node_count} processes of this machine: gRPC on loopback, a disk each, "
-        "real signals. Each sentence below follows from a log."
+        f"Below, n1 to n{node_count} are real processes with disks. An instance is one independent "
+        "decision. A ballot (proposal number) such as 2.n5 is round 2 of proposer n5.",
+        "dim",
     )
     free = borrowed(session.places, [("local", node_count)])
     with interruptible(), free, contextlib.closing(session):
@@ -69,7 +74,7 @@ def run_scenarios(
             or its world is not as it must be.
     """
     if seed is not None and world != "sim":
-        raise LabError("only virtual time has a seed (WORLD=sim)")
+        raise LabError("a seed only applies to the simulator; add WORLD=sim or `--world sim`")
     places = Places.from_environment()
     if world == "sim" and seed is None:
         seed = new_seed()
@@ -108,7 +113,9 @@ def run_scenarios(
     for why in dict.fromkeys(whys):
         session.say(why)
     if left_out:
-        session.say(f"Left out, for they need another number of nodes: {', '.join(left_out)}.")
+        session.say(
+            f"Skipped, because they need a different number of nodes: {', '.join(left_out)}."
+        )
     free = borrowed(places, [(where, size) for one, where, size in plays if not Unsafe.of(one)])
     with interruptible(), free, contextlib.closing(session):
         session.play_all(plays)
@@ -138,7 +145,7 @@ def _replay(names: Sequence[str], counts: Sequence[int], variant: str | None, se
     """The command that plays the same bytes again."""
     settings = {"WORLD": "sim", "NODES": next(iter(counts), None), "VARIANT": variant, "SEED": seed}
     given = {name: value for name, value in settings.items() if value is not None}
-    if len(names) == 1 and names[0].endswith(_FILES):
+    if len(names) == 1 and names[0].lower().endswith(_FILES):
         # make plays none. And `logs/latest` is another folder after the next run.
         file = shlex.quote(os.path.relpath(os.path.realpath(names[0])))
         flags = (f"--{name.lower()} {value}" for name, value in given.items())

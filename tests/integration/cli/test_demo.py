@@ -3,6 +3,7 @@
 import functools
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -16,7 +17,7 @@ import pytest
 from orchestrator.__main__ import DEMO, app, main
 from orchestrator.cli.commands import scenario
 from orchestrator.scenarios import catalog
-from orchestrator.scenarios.files import read_scenario
+from orchestrator.scenarios.files import find_scenario, read_scenario
 from tests.support.paths import ROOT
 
 LIMIT_S: Final = 500
@@ -92,48 +93,55 @@ def instances_of(home: Path) -> list[int]:
     return [number for table in tables for number in table["instances"].values()]
 
 
-def test_the_demo_shows_every_headline_scenario_and_ends_with_the_verdict(
+def test_demo_explains_consensus_then_shows_each_scenario_with_its_verdict(
     first: "subprocess.CompletedProcess[str]", copy: Path
 ) -> None:
-    """In a path with blanks: exit code 0, one table, and where the logs and disks are."""
+    """It works in a path with spaces, and says where the logs and disks are."""
     assert first.returncode == 0, first.stdout + first.stderr
-    table = first.stdout.split("as expected", 1)[1]
-    for name in DEMO:
-        assert name in table
-        assert f"{name}, 5 nodes, local" in first.stdout
-    assert "Safety held: 9 rules over" in table
-    assert "Logs:" in table
-    assert "state/local/5" in table
     assert not first.stderr
+    introduction, *runs = re.split(r"(?m)^\d/\d  ", first.stdout)
+    assert introduction.startswith("Consensus means ")
+    assert "Paxos" in "".join(introduction.splitlines()[:3])
+    assert len(runs) == len(DEMO)
+    for number, (name, run) in enumerate(zip(DEMO, runs, strict=True), start=1):
+        assert run.startswith(read_scenario(find_scenario(name)).title)
+        assert re.findall(r"(?m)^Instance (\d+)", run) == [str(number)]
+        assert "On disk at the end" in run
+        assert "Safety held over " in run
+    assert "state/local/5" in runs[-1]
     assert (copy / "logs" / "latest" / "verdict.json").is_file()
 
 
-def test_the_demo_tells_who_lost_who_gave_up_and_what_is_lacking(
+def test_demo_shows_both_phases_competition_recovery_and_a_partition(
     first: "subprocess.CompletedProcess[str]",
 ) -> None:
-    """The sentences that the lesson is made of, in plain words."""
-    told = " ".join(first.stdout.split())
-    for sentence in (
-        "n5 must propose 'apple' instead of 'pear'",
-        "n5 replies to its client: 'apple' is chosen; your value 'pear' is not.",
-        "of five. They now reject 1.n1.",
-        "and needs 3; none came from n3, n4 and n5.",
-        "n3 reads from disk: promised 1.n5, accepted nothing.",
-        "n3, n4 and n5 killed: exit code 137 (SIGKILL).",
-        "The network is partitioned: n1, n2, n3 | n4, n5; verified with 12 probes, none got through.",
+    """These rows come from real processes, in this order."""
+    rest = " ".join(first.stdout.split())
+    for row in (
+        "n1 → all Prepare(1.n1)",
+        "n1 → all Accept(1.n1, 'apple')",
+        "n1 ← all Nack(1.n1), has promised 1.n5",
+        "n1 → client 'pear' is chosen; 'apple' is not",
+        "n1 n2 n3 n4 n5 killed with SIGKILL",
+        "restarted from disk: promised 1.n1, accepted (1.n1, 'apple')",
+        "n5 must propose 'apple'",
+        "n5 times out in ballot",
+        "The partition heals.",
+        "n5 → client 'apple' is chosen; 'pear' is not",
     ):
-        assert sentence in told, sentence
+        assert row in rest, row
+        rest = rest.partition(row)[2]
 
 
-def test_the_demo_fits_two_screens_and_ends_with_verdict_and_next_step(
+def test_demo_is_short_and_ends_with_the_verdict_and_a_next_step(
     first: "subprocess.CompletedProcess[str]",
 ) -> None:
-    """Of 44 rows each: who reads it is to see what decided, and then how it ended."""
+    """A slow machine adds a few timeouts and retries to the usual 110 to 115 rows."""
     rows = first.stdout.splitlines()
-    assert len(rows) <= 2 * 44
-    assert rows[-2].startswith("Safety held: 9 rules over ")
+    assert len(rows) <= 135
+    assert rows[-2].startswith("Safety held: 9 rules checked over ")
     assert rows[-1].startswith("Next: ")
-    # With containers up, the same command without the world shows those.
+    # Without WORLD=local, `make state` would show the containers if they are up.
     assert "`make state WORLD=local` reads them." in first.stdout
 
 
@@ -212,14 +220,14 @@ def test_a_violation_ends_with_1_and_quotes_its_evidence(tmp_path: Path, call: C
     code, told, _ = call("scenario", "basic", "--variant", "reply-before-write")
     assert code == 1
     assert "UNSAFE" in told
-    assert "R6 (a) durable before reply" in told
+    assert "R6 (durable before reply), part a" in told
     assert [path.name for path in (tmp_path / "state" / "local").iterdir()] == [
         "5-reply-before-write"
     ]
     # Its own scenario says which rule it is to break.
     code, told, _ = call("scenario", "reply-before-write", "--world", "sim")
     assert code == 1
-    assert "Caught: R6 was broken first" in told
+    assert "Caught: R6 (durable before reply) was violated first" in told
 
 
 def test_what_is_broken_on_purpose_leaves_logs_alone(
@@ -268,7 +276,7 @@ def test_of_many_scenarios_those_that_fit_are_played(call: Called) -> None:
     """Most are written for five nodes; that is said, and no reason to end."""
     code, told, _ = call("scenarios", "--world", "sim", "--nodes", "9")
     assert code == 0
-    assert "Left out, for they need another number of nodes: basic, " in told
+    assert "Skipped, because they need a different number of nodes: basic, " in told
     assert "Safety held" in told
 
 

@@ -95,7 +95,7 @@ class TestEnds:
         result = call("explore", "--variant", "small-quorum")
         assert result.exit_code == 1, result.output
         assert re.search(r"R5 .*broken +after 7 steps", result.output)
-        assert "Caught: R5 was broken first" in result.output
+        assert "Caught: R5 (justified learning) was violated first" in result.output
         assert "disagree" not in result.output
 
     def test_1_when_what_must_happen_never_does(self, call: Call) -> None:
@@ -211,7 +211,7 @@ class TestPlayedAgain:
         words = ["scenario", found["scenario"], "--world", "sim", "--seed", "1"]
         result = call(*words)
         assert result.exit_code == 1, result.output
-        assert "Caught: R2 was broken first" in result.output
+        assert "Caught: R2 (honest promise) was violated first" in result.output
 
 
 class TestTerminal:

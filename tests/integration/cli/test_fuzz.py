@@ -78,7 +78,7 @@ def test_a_finding_is_told_kept_and_can_be_played_again(runner: CliRunner) -> No
     assert command.startswith("Again: .venv/bin/paxos-lab scenario ")
     again = runner.invoke(app, command.split()[2:])
     assert again.exit_code == 1, again.output
-    assert "Caught: R4 was broken first" in again.output
+    assert "Caught: R4 (justified accept) was violated first" in again.output
 
 
 def test_a_program_gets_one_object(runner: CliRunner) -> None:

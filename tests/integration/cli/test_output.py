@@ -136,7 +136,8 @@ def test_what_is_waited_for_loads_little(tmp_path: Path, words: tuple[str, ...])
         "try:\n"
         f"    main({words!r})\n"
         "finally:\n"
-        "    heavy = {'numpy', 'grpc', 'docker', 'rich', 'paxos', 'starlette'} & set(sys.modules)\n"
+        "    heavy = {'numpy', 'grpc', 'docker', 'rich', 'starlette'} & set(sys.modules)\n"
+        "    heavy |= {m for m in sys.modules if m.startswith('paxos.') and m[6] != '_'}\n"
         "    print(sorted(heavy), file=sys.stderr)\n"
     )
     done = subprocess.run(

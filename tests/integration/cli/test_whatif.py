@@ -74,7 +74,7 @@ def test_what_can_go_wrong_is_told_step_by_step(home: Path, tmp_path: Path) -> N
     # What is saved is a scenario like any other, and caught.
     again = call(home, "scenario", str(way), "--world", "sim", "--seed", "3")
     assert again.exit_code == 1
-    assert "Caught: R4 was broken first" in again.output
+    assert "Caught: R4 (justified accept) was violated first" in again.output
 
 
 def cut_within_a_line(home: Path, name: str = "events.jsonl") -> Path:
@@ -221,9 +221,9 @@ def test_check_says_why(home: Path) -> None:
     told_of = {one["line"] for one in explain_path(folder)["whys"]}
     quoted = next(line for line in why["events"] if line not in told_of)
     cited = why_text([folder], quoted).splitlines()
-    assert cited[0] == f"{quoted} is evidence of this:"
+    assert cited[0] == f"{quoted} is evidence for:"
     assert any(row.startswith(f"{name}    ! n5 sent Accept(1.n5, 'pear')") for row in cited)
-    with pytest.raises(LabError, match="nothing to be said of a line 'n1/9/9'"):
+    with pytest.raises(LabError, match="no explanation for the event 'n1/9/9'"):
         why_text([folder], "n1/9/9")
     # The rest of the broadcast has the same answer.
     assert why_text([folder], f"n5/1/{accept['seq'] + 1}") == why_text([folder], name)

@@ -490,7 +490,7 @@ def test_an_interrupt_undoes_the_faults_and_ends_the_nodes(
     (doubt,) = check_path(folder).unknown
     assert check_path(alone).unknown == (doubt,)
     assert doubt.reason.startswith("the log has no event of any instance")
-    assert folder.name in "".join(out[out.index("What had happened is in") :].split())
+    assert folder.name in "".join(out[out.index("The run so far is saved in") :].split())
 
 
 def test_line_headers_count_the_lines_of_the_lab(faults: Faults, told: Told) -> None:

@@ -114,7 +114,7 @@ def test_fewer_voters_than_a_quorum_is_said_and_nothing_is_waited_for(lab, disks
     said = lab("status")
     assert "so no new value can be chosen" in said
     assert "make recover" not in said
-    assert "needs n2, which stays out, and the vote of n3" in lab("scenario", "sizes", code=2)
+    assert "needs n2, which is unavailable, and the vote of n3" in lab("scenario", "sizes", code=2)
     assert "cannot recover n2" in lab("recover", "n2", code=2)
     _flip(disks / "n1")
     assert "needs 2 healthy disks" in lab("scenario", "sizes", code=2)
@@ -185,8 +185,8 @@ def test_a_series_leaves_out_what_it_cannot_play_and_says_so(lab, tmp_path, monk
         "orchestrator.scenarios.catalog.scenario_names", lambda: ["partition", "basic"]
     )
     said = lab("scenarios", "--json", nodes="5")
-    assert "Left out: partition needs n3" in said
-    assert "1 of 2 scenarios were left out" in said
+    assert "Skipped: partition needs n3" in said
+    assert "1 of 2 scenarios were skipped" in said
     assert "(without n3)" in said
 
 
@@ -214,7 +214,7 @@ def test_a_step_that_recovers_is_sent_to_the_simulator(lab, tmp_path):
     text = find_scenario("disk-faults").read_text(encoding="utf-8")
     file = tmp_path / "own.yaml"
     file.write_text(text.replace("fault: lose", "fault: recover"), encoding="utf-8")
-    assert "in virtual time only" in lab("scenario", str(file), code=2, nodes="5")
+    assert "only the simulator can recover" in lab("scenario", str(file), code=2, nodes="5")
 
 
 def test_without_a_clone_the_node_is_an_argument():

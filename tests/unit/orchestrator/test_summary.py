@@ -15,7 +15,7 @@ from orchestrator.web.assets.stories import story_files
 from paxos.events import Line
 from tests.support.web.server import recorded
 
-SCREEN = 40
+SCREEN = 50
 
 
 def line(node: str, seq: int, event: str, **fields: object) -> Line:
@@ -52,18 +52,19 @@ def told(*lines: Line, room: int = 20) -> str:
 @pytest.mark.parametrize(
     "name", ["competing", "tour", "duel", "ranges", "power-loss", "promise-forgotten"]
 )
-def test_a_scenario_fits_a_screen_with_the_verdict_and_a_next_step_last(
+def test_scenario_prints_its_question_its_flow_and_then_the_verdict(
     tmp_path: Path, name: str
 ) -> None:
-    """However much happens in it, and also where it breaks a rule on purpose."""
+    """The output stays within two screens, also for a scenario that violates a rule."""
     runner = CliRunner(env={HOME_VARIABLE: str(tmp_path)})
     rows = runner.invoke(
         app, ["scenario", name, "--world", "sim", "--seed", "7"]
     ).output.splitlines()
-    assert len(rows) <= SCREEN
+    assert len(rows) <= 2 * SCREEN
     assert any(row.startswith("Predict: ") for row in rows)
     assert any(" is chosen" in row for row in rows)
-    assert any("Safety " in row for row in rows[-4:-1])
+    assert any(row.startswith("On disk at the end") for row in rows)
+    assert any("Safety " in row for row in rows[-5:-1])
     assert rows[-1] == f"Again: make scenario-{name} WORLD=sim SEED=7"
 
 
@@ -72,7 +73,7 @@ def test_quiet_is_the_verdict_alone(tmp_path: Path) -> None:
     runner = CliRunner(env={HOME_VARIABLE: str(tmp_path)})
     words = ["scenario", "basic", "--world", "sim", "--seed", "7", "--quiet"]
     (row,) = runner.invoke(app, words).output.splitlines()
-    assert row.startswith("6 of 6 expectations were met. Safety held: 9 rules over ")
+    assert row.startswith("6 of 6 expectations were met. Safety held: 9 rules ")
 
 
 def story(name: str) -> list[Line]:

@@ -191,7 +191,7 @@ def test_two_runs_in_one_file_are_called_so(tmp_path: Path) -> None:
     assert "check each run separately" in said
     assert "Conformance: not checked: the log mixes several runs that use the same event" in said
     asked = CliRunner().invoke(app, ["check", str(path), "--why", "all"])
-    assert "nobody can say why" in str(asked.exception)
+    assert "it mixes several runs" in str(asked.exception)
     assert explain_path(path)["whys"] == []
 
 

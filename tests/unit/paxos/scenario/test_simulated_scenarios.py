@@ -157,7 +157,7 @@ def test_only_virtual_time_has_a_seed() -> None:
     """A seed decides nothing about real processes."""
     result = CliRunner().invoke(app, ["scenario", "basic", "--world", "local", "--seed", "1"])
     assert result.exit_code != 0
-    assert "only virtual time has a seed" in str(result.exception)
+    assert "a seed only applies to the simulator" in str(result.exception)
 
 
 WAITS = """\

@@ -1,0 +1,435 @@
+"""The message flow of a run: its log events as rows, with equal messages grouped.
+
+A request is listed when it is sent, and a reply when it is received, because a proposer
+acts only on the replies that reach it. :mod:`._flow_text` shortens and prints the rows.
+"""
+
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import dataclass, field
+from enum import Enum, auto
+from operator import attrgetter
+from typing import Final
+
+from paxos.events import Line, line_id, narrate
+from paxos.events.fold import empty, fold, quorum
+from paxos.events.lines import NO_BALLOT
+from paxos.events.narration import show
+
+_REQUESTS: Final = frozenset({"prepare", "accept", "learn"})
+_REPLIES: Final = frozenset({"promise", "accepted", "nack"})
+_FATES: Final = {"message_held": "held", "message_dropped": "lost", "message_released": "released"}
+_CRASHES: Final = {"kill": "killed with SIGKILL", "stop": "stopped", "power_loss": "lost power"}
+_EFFECTS: Final = frozenset(
+    {"state_persisted", "value_learned", "propose_answered", "timer_set", "timer_cancelled"}
+    | {"message_held", "message_dropped", "message_delayed", "message_duplicated"}
+)
+"""Besides the ``*_sent`` events, the events that result from a node's latest input."""
+_DISK_EVENTS: Final = frozenset(
+    {"run_started", "node_started", "node_ready", "disk_read"}
+    | {"state_recovered", "state_persisted", "accepted_sent"}
+)
+_GROUP_KEY: Final = attrgetter("text", "instance", "hub", "fate")
+_LOST_DISKS: Final = {"lose": "disk lost", "corrupt": "disk damaged"}
+
+
+class Kind(Enum):
+    """What a row describes."""
+
+    STEP = auto()
+    FAULT = auto()
+    MESSAGE = auto()
+    NOTE = auto()
+    CHOSEN = auto()
+
+
+@dataclass(eq=False, slots=True)
+class Row:
+    """One row of the flow.
+
+    Attributes:
+        hub: the sender of a request or the receiver of a reply; empty if the row is a sentence.
+        peers: the other ends of the grouped messages, or the subjects of a sentence.
+        ballot: the ballot that the row belongs to. A row without one is never left out.
+        fate: ``held``, ``lost`` or ``released``, if the row is only about such messages.
+        remarks: what to print beside the row, each with the peers that it concerns.
+        events: the IDs of the log events that the row shows.
+        messages: the IDs of the ``*_sent`` events among them.
+    """
+
+    kind: Kind
+    text: str
+    instance: int | None = None
+    hub: str = ""
+    is_reply: bool = False
+    ballot: str | None = None
+    peers: set[str] = field(default_factory=set)
+    fate: str = ""
+    remarks: dict[str, set[str]] = field(default_factory=dict)
+    events: set[str] = field(default_factory=set)
+    messages: set[str] = field(default_factory=set)
+
+
+def names(nodes: Collection[str]) -> str:
+    """Return node names in order, separated by spaces."""
+    return " ".join(sorted(nodes, key=lambda name: (len(name), name)))
+
+
+class Flow:
+    """The rows of a run, and what its acceptors have on disk at the end.
+
+    Args:
+        events: the run's events in merged order.
+        instances: the instances to show.
+        required: the IDs of events that must have a row, even if their kind is usually hidden.
+        is_manual: whether messages are delivered only by steps of the scenario.
+    """
+
+    def __init__(
+        self,
+        events: Sequence[Line],
+        instances: Collection[int],
+        required: Collection[str] = (),
+        *,
+        is_manual: bool = False,
+    ) -> None:
+        self.required = required
+        self.instances = sorted(instances)
+        events = [one for one in events if one.get("instance", 0) in {0, *instances}]
+        self._sent = {line_id(one): one for one in events if _kind_of(one, "_sent")}
+        self._received = {one.get("cause") for one in events if _kind_of(one, "_received")}
+        self._fated = {one["message"] for one in events if one["event"] in _FATES}
+        self._is_manual = self._may_lose = is_manual
+        self._state = empty()
+        self._lost_disks: dict[str, str] = {}
+        self._recovered: set[str] = set()
+        # Each step and each fault starts a section. Rows are grouped only within a section.
+        self._sections: list[list[Row]] = [[]]
+        self._last_fault = 0
+        # By event ID, and by node and instance: the section of the (latest) event.
+        self._section_of: dict[object, int] = {}
+        self._input_section: dict[str, int] = {}
+        self._latest_instance: int | None = None
+        self._first_stuck_learn: dict[int | None, object] = {}
+        self._step_just_started = False
+        self._section = self._sections[0]
+        for event in events:
+            self._add(event)
+
+    @property
+    def members(self) -> list[str]:
+        """The nodes of the cluster."""
+        return list(self._state["members"])
+
+    @property
+    def message_count(self) -> int:
+        """The number of protocol messages that were sent in the shown instances."""
+        return len(self._sent)
+
+    def rows(self) -> Iterator[Row]:
+        """Yield the rows. Instances are independent, so each section lists them one by one."""
+        for section in self._sections:
+            # A row that has no instance stays behind the row before it.
+            places, instance = {}, 0
+            for row in section:
+                places[row] = instance = row.instance or instance
+            yield from sorted(section, key=places.__getitem__)
+
+    def disks(self, instance: int) -> dict[str, list[str]]:
+        """Return each final acceptor state of an instance, with the nodes that have it on disk."""
+        acceptors = self._state["instances"].get(str(instance), {}).get("acceptors", {})
+        found: dict[str, list[str]] = {}
+        for node in self.members:
+            disk = acceptors.get(node, {}).get("disk")
+            found.setdefault(self._lost_disks.get(node) or _disk_text(disk), []).append(node)
+        return found
+
+    def _add(self, event: Line) -> None:
+        self._section = self._sections[self._place(event)]
+        row = self._row_for(event)
+        if row is None and line_id(event) in self.required:
+            row = self._append(Row(Kind.NOTE, narrate(event), event.get("instance")))
+        if row is not None:
+            row.events.add(line_id(event))
+        if event["event"] in _DISK_EVENTS:
+            self._follow_disks(event)
+        if event["node"] == "orchestrator":
+            self._step_just_started = event["event"] == "step_started"
+
+    def _place(self, event: Line) -> int:
+        """Return the section of an event.
+
+        The scenario may start its next step while a proposal of the last one is still running.
+        A message then stays with the step that caused it, unless a fault came in between.
+        The events of one node in one instance always keep their order.
+        """
+        name, node, latest = event["event"], event["node"], len(self._sections) - 1
+        own = (node, event.get("instance"))
+        if self._is_manual:
+            section = latest
+        elif name.endswith("_sent") or name in _EFFECTS:
+            section = self._input_section.get(node, latest)
+        else:
+            section = self._section_of.get(event.get("cause"), latest)
+        section = max(section, self._section_of.get(own, 0), self._last_fault)
+        if not name.endswith("_sent") and name not in _EFFECTS:
+            self._input_section[node] = section
+        if name == "node_started":
+            self._last_fault = latest
+        self._section_of[own] = self._section_of[line_id(event)] = section
+        return section
+
+    def _row_for(self, event: Line) -> Row | None:
+        name, node, instance = event["event"], event["node"], event.get("instance")
+        if _kind_of(event, "_sent") in {"prepare", "accept"}:
+            return self._request(event)
+        if _kind_of(event, "_received") in {*_REPLIES, "learn"}:
+            return self._receipt(event)
+        if name in _FATES and event["message"] in self._sent:
+            return self._fate(event)
+        match name:
+            case "step_started":
+                return self._start_section(Row(Kind.STEP, narrate(event)))
+            case "fault_applied" | "fault_undone" | "failpoint_hit":
+                return self._fault(event)
+            case "state_recovered" | "node_ready":
+                return self._restart(event)
+            case "propose_invoked":
+                self._latest_instance = instance
+                text = f"propose {show('value', event['value'])}"
+                return self._append(
+                    Row(Kind.MESSAGE, text, instance, "client", peers={event["to"]})
+                )
+            case "propose_answered":
+                row = Row(Kind.MESSAGE, _answer_text(event), instance, node, peers={"client"})
+                return self._append(row)
+            case "timeout_fired" if event["timer"] == "patience" and "have" in event:
+                text = _timeout_text(event)
+                return self._append(Row(Kind.NOTE, text, instance, ballot=event["ballot"]))
+            case "wish_passed":
+                return self._append(Row(Kind.NOTE, narrate(event), instance))
+            case _:
+                return None
+
+    def _append(self, row: Row) -> Row:
+        self._section.append(row)
+        return row
+
+    def _start_section(self, row: Row) -> Row:
+        self._sections.append([row])
+        return row
+
+    def _group(self, row: Row, *, moves: bool = False) -> Row:
+        """Return the row of this section that says the same, after adding the new peers to it.
+
+        Args:
+            moves: whether the group moves to the end, because its last message is what counts.
+        """
+        for other in self._section:
+            if _GROUP_KEY(other) == _GROUP_KEY(row):
+                other.peers |= row.peers
+                if moves:
+                    self._section.remove(other)
+                    self._section.append(other)
+                return other
+        return self._append(row)
+
+    def _request(self, sent: Line) -> Row:
+        row = self._group(_message_row(sent, sent["node"], sent["to"]))
+        if "wanted" in sent and not row.messages:
+            # The key moment of Paxos: the proposer gives up its own value.
+            note = Row(Kind.NOTE, _adoption_text(sent), row.instance, ballot=row.ballot)
+            self._section.insert(self._section.index(row), note)
+        name = line_id(sent)
+        row.messages.add(name)
+        if self._may_lose and name not in self._received and name not in self._fated:
+            row.remarks.setdefault("never reached", set()).add(sent["to"])
+        return row
+
+    def _receipt(self, event: Line) -> Row | None:
+        kind, is_ignored = _kind_of(event, "_received"), "ignored" in event
+        is_required = line_id(event) in self.required
+        if is_ignored and kind != "nack" and not is_required:
+            return None
+        new = _message_row(event, event["source"], event["node"])
+        if is_ignored and kind != "nack":
+            new.text += ", ignored"
+        row = self._group(new, moves=new.is_reply and not is_ignored)
+        row.messages |= {event["cause"]} if "cause" in event else set()
+        if kind in {"promise", "accepted"} and not is_ignored:
+            self._count_towards_majority(event, row)
+        return row
+
+    def _count_towards_majority(self, reply: Line, row: Row) -> None:
+        count = len(set(reply.get("have", ())))
+        if count != reply.get("quorum"):
+            return
+        share = f"{count} of {len(self.members)}"
+        if count < quorum(self._state):
+            row.remarks[f"{share}: not a majority"] = set()
+            return
+        if reply["event"] == "promise_received":
+            row.remarks[f"{share}: a majority"] = set()
+            return
+        if all(one["value"] != reply["value"] for one in self._chosen(row.instance)):
+            # A broken learner has counted replies that do not add up to a choice.
+            return
+        for note in self._section:
+            if note.kind is Kind.CHOSEN and (note.instance, note.ballot) == (
+                row.instance,
+                row.ballot,
+            ):
+                # The proposer learned of the choice at once, so one row can say both.
+                self._section.remove(note)
+                row.events |= note.events
+                row.kind = Kind.CHOSEN
+                break
+        row.remarks[f"{share}: {self._chosen_text(row.instance, reply['value'])}"] = set()
+
+    def _fate(self, event: Line) -> Row | None:
+        """Record that a message filter held, dropped or released a message."""
+        name, fate = event["message"], _FATES[event["event"]]
+        sent = self._sent[name]
+        new = _message_row(sent, sent["node"], sent["to"])
+        peers = set(new.peers)
+        row = None
+        if fate == "released":
+            # Its effects belong to the step that released it, not to the one that sent it.
+            self._section_of[name] = self._section_of[line_id(event)]
+        else:
+            earlier = (row for section in reversed(self._sections) for row in section)
+            row = next((row for row in earlier if name in row.messages), None)
+        if row is None:
+            new.fate = fate
+            if sent["event"] == "learn_sent" and line_id(event) not in self.required:
+                # Learn is sent again and again until it arrives. One row makes the point.
+                this = (id(self._section), _GROUP_KEY(new))
+                if self._first_stuck_learn.setdefault(new.instance, this) != this:
+                    return None
+            row = self._group(new)
+        row.remarks.setdefault(fate, set()).update(peers)
+        row.messages.add(name)
+        return row
+
+    def _fault(self, event: Line) -> Row | None:
+        self._may_lose = True
+        fault, is_applied = event.get("fault", ""), event["event"] == "fault_applied"
+        if is_applied and (lost := _LOST_DISKS.get(event["detail"].get("fault"))):
+            self._lost_disks |= dict.fromkeys(event["targets"], lost)
+        # Other rows show these: held messages, a restart, or the failpoint that killed a node.
+        is_shown_elsewhere = (
+            fault == "hold"
+            or (fault in _CRASHES and not is_applied)
+            or event.get("mechanism") == "failpoint"
+        )
+        if is_shown_elsewhere:
+            return None
+        if fault in _CRASHES:
+            row = Row(Kind.FAULT, _CRASHES[fault], peers=set(event["targets"]))
+            last = self._sections[-1]
+            if [one.text for one in last] == [row.text]:
+                last[0].peers |= row.peers
+                return last[0]
+        else:
+            row = Row(Kind.FAULT, narrate(event))
+        if event["event"] == "fault_undone" and self._step_just_started:
+            # A repair is logged once it is verified, which can be after its first effects.
+            self._last_fault = len(self._sections) - 1
+            self._sections[-1].insert(1, row)
+            return row
+        self._last_fault = len(self._sections)
+        return self._start_section(row)
+
+    def _restart(self, event: Line) -> Row | None:
+        node = event["node"]
+        self._lost_disks.pop(node, None)
+        if event["event"] == "state_recovered":
+            if event["instance"] != self._latest_instance and line_id(event) not in self.required:
+                # The scenario has moved on from this instance.
+                return None
+            self._recovered.add(node)
+            text = f"restarted from disk: {_disk_text(event)}"
+            return self._group(Row(Kind.NOTE, text, event["instance"], peers={node}))
+        if node in self._recovered:
+            self._recovered.remove(node)
+            return None
+        return self._group(Row(Kind.NOTE, "restarted", peers={node}))
+
+    def _chosen(self, instance: int | None) -> list[Line]:
+        return list(self._state["instances"].get(str(instance), {}).get("chosen", []))
+
+    def _chosen_text(self, instance: int | None, value: object) -> str:
+        is_first = self._chosen(instance)[0]["value"] == value
+        return f"{show('value', value)} is {'' if is_first else 'ALSO '}chosen"
+
+    def _follow_disks(self, event: Line) -> None:
+        """Track the disks, and add a row when a majority has accepted a value."""
+        known = {instance: len(self._chosen(instance)) for instance in self.instances}
+        self._state = fold(self._state, event)
+        for instance, count in known.items():
+            for choice in self._chosen(instance)[count:]:
+                text = (
+                    f"{self._chosen_text(instance, choice['value'])}: {names(choice['acceptors'])} "
+                    f"({quorum(self._state)} of {len(self.members)}) have accepted it "
+                    f"in ballot {choice['ballot']}."
+                )
+                row = Row(Kind.CHOSEN, text, instance, ballot=choice["ballot"])
+                row.events.add(line_id(event))
+                latest = max(
+                    self._section_of.get((node, instance), 0) for node in choice["acceptors"]
+                )
+                self._sections[max(latest, self._section_of[line_id(event)])].append(row)
+
+
+def _kind_of(event: Line, suffix: str) -> str | None:
+    """Return the protocol message that an event sends or receives, such as ``prepare``."""
+    kind = event["event"].removesuffix(suffix)
+    return kind if kind in _REQUESTS | _REPLIES else None
+
+
+def _message_row(event: Line, source: str, to: str) -> Row:
+    kind, ballot = event["event"].partition("_")[0], event["ballot"]
+    if kind == "promise":
+        report = "nothing accepted" if event["accepted"] is None else "reports "
+        text = f"Promise({ballot}), {report}{_pair_text(event['accepted'])}"
+    elif kind == "nack":
+        text = f"Nack({ballot}), has promised {event['promised']}"
+    elif kind in {"accept", "learn"}:
+        text = kind.title() + _pair_text(event)
+    else:
+        text = f"{kind.title()}({ballot})"
+    is_reply = kind in _REPLIES
+    hub, peer = (to, source) if is_reply else (source, to)
+    return Row(Kind.MESSAGE, text, event["instance"], hub, is_reply, ballot, {peer})
+
+
+def _pair_text(pair: Line | None) -> str:
+    return "" if pair is None else f"({pair['ballot']}, {show('value', pair['value'])})"
+
+
+def _disk_text(disk: Line | None) -> str:
+    disk = disk or {"promised": NO_BALLOT, "accepted": None}
+    promised = "nothing" if disk["promised"] == NO_BALLOT else disk["promised"]
+    return f"promised {promised}, accepted {_pair_text(disk['accepted']) or 'nothing'}"
+
+
+def _adoption_text(sent: Line) -> str:
+    value = show("value", sent["value"])
+    return f"{sent['node']} must propose {value}, the value of the highest ballot reported."
+
+
+def _timeout_text(event: Line) -> str:
+    replies = "Promises" if event["phase"] == "preparing" else "Accepted replies"
+    return (
+        f"{event['node']} times out in ballot {event['ballot']}: "
+        f"it needs {event['quorum']} {replies} and has {len(event['have'])}."
+    )
+
+
+def _answer_text(event: Line) -> str:
+    wanted = show("value", event["wanted"])
+    if event["outcome"] == "failed":
+        return f"failed: this request will not get {wanted} chosen"
+    if event["outcome"] == "unknown":
+        return f"outcome unknown: {wanted} may still be chosen"
+    chosen = f"{show('value', event['value'])} is chosen"
+    return chosen if event["yours"] else f"{chosen}; {wanted} is not"
