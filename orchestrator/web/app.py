@@ -1,4 +1,4 @@
-"""The application: its addresses, and what stands before each of them."""
+"""The Starlette application: its routes and their middleware."""
 
 import asyncio
 import json
@@ -41,18 +41,18 @@ def create_app(
     shared: SharedWorld | None = None,
     relay: Relay | None = None,
 ) -> Starlette:
-    """The application: the page, the runs, stories, the sandbox's files, the live run.
+    """Create the application, which serves the web UI, runs, stories and the live run.
 
     Args:
-        logs: the folder with the folders of the runs. It need not exist yet.
-        desk: where the live run is; without one nothing can be live.
-        token: what a command must bring; made up when it is empty.
-        host_names: other names than its own by which it may be asked.
-        shared: answers terminals.
-        relay: answers for a keeper's live run.
+        logs: the directory that contains the run directories. It need not exist yet.
+        desk: the controller of the live run. Without it, live runs are unavailable.
+        token: the token that every POST must carry. If empty, a random one is generated.
+        host_names: host names to accept in addition to the loopback names.
+        shared: handles the ``terminal/`` routes, which the CLI uses.
+        relay: forwards live-run requests to a daemon.
 
     Raises:
-        PageError: the page's files are missing.
+        PageError: the web UI's files are missing.
     """
     desk = desk or LiveController(NoWorld("This server has no cluster to show."))
     token = token or secrets.token_urlsafe()
@@ -69,7 +69,7 @@ def create_app(
             Middleware(_LastWords, desk=desk),
             Middleware(security.KnownHostsOnly, hosts=(*security.HOSTS, *host_names)),
             Middleware(security.OwnSiteOnly),
-            # Of a range it leaves the bytes as they are.
+            # The middleware does not compress responses to range requests.
             Middleware(
                 GZipMiddleware,
                 minimum_size=1000,
@@ -85,7 +85,7 @@ def create_app(
 
 
 class _LastWords:
-    """Answers who still waits when the server ends, where the server would call it an error."""
+    """Middleware that answers pending requests with 503 at shutdown, instead of an error."""
 
     def __init__(self, app: ASGIApp, desk: LiveController) -> None:
         self._app = app
@@ -113,7 +113,7 @@ def _page_routes() -> list[Route]:
     catalogue = json.dumps(CATALOGUE, ensure_ascii=False).encode()
 
     async def page_file(request: Request) -> Response:
-        # Only what was listed at the start is served, so no path can lead elsewhere.
+        # Only files that were listed at start-up are served, which prevents path traversal.
         path = listed.get(request.path_params["path"] or "index.html")
         return files.missing() if path is None else files.small_file(path)
 
@@ -197,7 +197,7 @@ def _live_routes(
 async def _apart(
     do: Callable[[Mapping[str, Any]], dict[str, Any]], data: Mapping[str, Any]
 ) -> dict[str, Any]:
-    """On a thread of its own: a pool that is full of waits would keep off what ends them."""
+    """Run a handler on its own thread: waits could fill a pool and block what ends them."""
     return await asyncio.wrap_future(on_thread(partial(do, data)))
 
 
@@ -207,17 +207,17 @@ def _run_now(desk: LiveController) -> dict[str, str]:
 
 
 def _stream(desk: LiveController, request: Request) -> EventStream:
-    """The stream from a client's cursor on.
+    """Return the event stream, starting at the client's cursor.
 
     Raises:
-        Refusal: there is no run, or its cursor is none of this run's.
+        Refusal: there is no live run, the cursor is invalid, or there are too many streams.
     """
     live = desk.live
     if live is None:
         raise security.Refusal(409, "No live run goes on.")
     if request.query_params.get("epoch", live.feed.epoch) != live.feed.epoch:
         raise security.Refusal(409, "Another live run has begun meanwhile: open it from its start.")
-    # The browser's own word for where it was cut off wins over the address.
+    # A reconnecting browser sends Last-Event-ID, which takes precedence over the URL.
     given = request.headers.get("last-event-id") or request.query_params.get("after", "0")
     known = given.isascii() and given.isdigit() and len(given) <= _CURSOR_DIGITS
     if not known or int(given) > live.feed.count:

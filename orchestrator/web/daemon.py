@@ -1,6 +1,6 @@
-"""The keeper: a page's server in the background, which holds one live run and ends with it.
+"""The daemon: a background server that holds one live run and exits when the run ends.
 
-``python -m orchestrator.web.daemon PLAN`` is the process; :mod:`orchestrator.admin.live_client` starts it.
+:mod:`orchestrator.admin.live_client` starts it as ``python -m orchestrator.web.daemon PLAN``.
 """
 
 import contextlib
@@ -22,11 +22,11 @@ from orchestrator.web.serve import serve
 
 
 def main(plan: KeeperPlan) -> None:
-    """Hold a live run until it is ended, or SIGTERM; standard output says how it began."""
-    # It was for this Python alone: Compose 1 is another, and breaks on the lab's libraries.
+    """Hold a live run until it ends or SIGTERM arrives; report start-up on standard output."""
+    # PYTHONPATH was set for this process. Compose 1 is Python too, and breaks on our libraries.
     os.environ.pop("PYTHONPATH", None)
     places = Places.from_environment()
-    # Who started it reads until the pipe is closed, so no child may have it.
+    # The parent reads until the pipe is closed, so no child process may inherit it.
     starter = os.dup(1)
     os.dup2(2, 1)
     clear_leftovers(places.logs)

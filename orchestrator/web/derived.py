@@ -1,8 +1,7 @@
-"""What is made of a run's log when the page asks for it: ``why.json`` and ``columns.bin``.
+"""Files that are computed from a run's log on demand: ``why.json`` and ``columns.bin``.
 
-Made once, on a thread of the server's, and kept beside the log; made again
-when the log is newer. A folder that cannot be written to costs only that it is
-made again each time.
+Each is computed on a server thread, cached in the run directory, and computed again when the
+log is newer. If the directory is read-only, ``why.json`` is computed for every request.
 """
 
 import os
@@ -17,38 +16,37 @@ from paxos.checker import LogFormatError
 
 NAMES: Final = ("why.json", "columns.bin")
 _WHY_LIMIT_BYTES: Final = 100_000_000
-"""Of longer logs no reasons are given: they would take minutes."""
+"""The largest log that is explained. A larger one would take minutes."""
 _COLUMNS_LIMIT_BYTES: Final = 1_000_000_000
-"""Of longer logs, four million lines, no index is made: it is made in memory."""
+"""The largest log that is indexed (about four million events). The index is built in memory."""
 
 
 class CannotMake(Exception):
-    """The log gives no such file; the text says why."""
+    """The file cannot be computed from this log. The message gives the reason."""
 
 
 class Derived:
-    """Makes files of runs, each one once at a time. Safe to use from any thread."""
+    """Computes derived files, with one computation per file at a time. Thread-safe."""
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
-        # A file's lock lives as long as somebody makes the file, or waits for that.
+        # A file's lock exists only while a thread holds it or waits for it.
         self._making: WeakValueDictionary[Path, threading.Lock] = WeakValueDictionary()
 
     def find(self, folder: Path, name: str) -> Path | bytes:
-        """One of :data:`NAMES` of a run, made when it is missing or older than the log.
+        """Return one of a run's :data:`NAMES`, computing it if it is missing or out of date.
 
         Returns:
-            Its path, or its content where it cannot be kept.
+            Its path, or its content if it cannot be saved.
 
         Raises:
-            CannotMake: the folder holds no log that can be read, too long a one,
-                or what is no plain file.
+            CannotMake: the log is unreadable or too large, or a file is not a regular file.
         """
         path = folder / name
         for used in (path, folder / "run.json", *folder.glob("*.jsonl")):
             if used.is_symlink():
                 raise CannotMake(f"{used.name} of this run is a link, and links are not followed")
-            # Whoever opens a pipe waits for ever.
+            # Opening a named pipe would block forever.
             if used.exists() and not used.is_file():
                 raise CannotMake(f"{used.name} of this run is no plain file")
         with self._lock:
@@ -61,7 +59,7 @@ class Derived:
 
 
 def _told(error: Exception, folder: Path) -> str:
-    """An error in words for the page, which need not learn where on this machine the run lies."""
+    """Describe an error without revealing the run's path on this machine."""
     if isinstance(error, OSError):
         return error.strerror or "a file of it cannot be read"
     if isinstance(error, RecursionError):
@@ -105,7 +103,7 @@ def _why(path: Path) -> Path | bytes:
 
 
 def _is_fresh(path: Path) -> bool:
-    """Whether a file is there and no log beside it is newer."""
+    """Return whether the file exists and no log in its directory is newer."""
     try:
         made = path.stat().st_mtime_ns
         logs = [log.stat().st_mtime_ns for log in path.parent.glob("*.jsonl")]
@@ -115,7 +113,7 @@ def _is_fresh(path: Path) -> bool:
 
 
 def _keep(path: Path, content: bytes) -> Path | bytes:
-    """Write a file beside and rename it, so that a reader finds a whole one or none."""
+    """Write a file atomically and return its path, or return the content if that fails."""
     fresh = path.with_name(f".{path.name}.{os.getpid()}.{threading.get_ident()}")
     try:
         fresh.write_bytes(content)

@@ -1,8 +1,7 @@
-"""The page's files, the list of runs, and the files of one run.
+"""Read-only access to the web UI's static files, the list of runs, and the files of a run.
 
-Read-only. Names are matched against what such names look like, links are not
-followed, and of the page only what was listed at the start is served: no
-request leads anywhere else on this machine.
+No request can reach other files on this machine: names must match a pattern, symbolic links
+are not followed, and only the static files that were listed at start-up are served.
 """
 
 import re
@@ -34,26 +33,25 @@ TYPES: Final = {
     ".woff2": "font/woff2",
 }
 PACKED: Final = ("application/octet-stream", "application/wasm", "font/woff2")
-"""Types that are sent as they are: on one machine it takes longer to pack them than to send them."""
+"""Content types that are not compressed, because over loopback that costs more than it saves."""
 
 _PAGE_TYPES: Final = {".html", ".js", ".css", ".svg", ".woff2"}
 _RUN: Final = re.compile(r"[A-Za-z0-9][A-Za-z0-9._+-]{0,127}")
 _FILE: Final = re.compile(r"[a-z0-9_-]{1,64}\.jsonl?|scenario\.yaml")
 _SUMMARY_LIMIT_BYTES: Final = 10_000_000
 _RUN_LIMIT_COUNT: Final = 500
-"""How many runs are offered; the newest."""
+"""The maximum number of runs to list. The newest are listed."""
 
 
 class PageError(Exception):
-    """The page cannot be served; the text says why and what to do."""
+    """The web UI cannot be served. The message says why and what to do."""
 
 
 def list_runs(logs: Path) -> list[dict[str, Any]]:
-    """The runs in a folder, the newest first, with what the page shows of each.
+    """List the runs in a directory, newest first, with the fields that the web UI shows.
 
-    A run is a folder with at least one log in it. Links such as ``latest``
-    name a run that is listed under its own name already. What a run says of
-    itself is shown as far as it can be read.
+    A run is a directory that contains at least one log. Symbolic links such as ``latest`` are
+    skipped, because their target is listed already. Unreadable metadata is left empty.
     """
     if not logs.is_dir():
         return []
@@ -64,7 +62,7 @@ def list_runs(logs: Path) -> list[dict[str, Any]]:
         try:
             changed, files = _contents(folder)
         except OSError:
-            # Not a folder, or cleaned away while we looked.
+            # Not a directory, or removed in the meantime.
             continue
         if any(name.endswith(".jsonl") and name != "history.jsonl" for name in files):
             found.append((changed, folder, files))
@@ -73,7 +71,7 @@ def list_runs(logs: Path) -> list[dict[str, Any]]:
 
 
 def find_run(logs: Path, run: str) -> Path | None:
-    """The folder of a run, or ``None`` unless it is a plain folder in ``logs``."""
+    """Return a run's directory, or ``None`` if it is not a real directory in ``logs``."""
     folder = logs / run
     if not _RUN.fullmatch(run) or folder.is_symlink() or not folder.is_dir():
         return None
@@ -81,7 +79,7 @@ def find_run(logs: Path, run: str) -> Path | None:
 
 
 def find_file(logs: Path, run: str, file: str) -> Path | None:
-    """A run's file, or ``None`` unless it is a plain file of a plain folder in ``logs``."""
+    """Return a run's file, or ``None`` if it is not a regular file in a run directory."""
     folder = find_run(logs, run)
     if folder is None or not _FILE.fullmatch(file):
         return None
@@ -90,10 +88,10 @@ def find_file(logs: Path, run: str, file: str) -> Path | None:
 
 
 def page_files() -> dict[str, Path]:
-    """What of ``web/`` is the page: its address within the site, and its path.
+    """Map the URL path of each static file in ``web/`` to its path on disk.
 
     Raises:
-        PageError: there is no page.
+        PageError: ``index.html`` is missing.
     """
     files = {
         path.relative_to(PAGE).as_posix(): path
@@ -108,11 +106,11 @@ def page_files() -> dict[str, Path]:
 
 
 def file_response(path: Path) -> Response:
-    """A file as it is; parts of it where a range is asked for."""
+    """Return a response that sends a file, with support for range requests."""
     try:
         status = path.stat()
     except OSError:
-        # Gone since it was found.
+        # The file was removed in the meantime.
         return missing()
     if not stat.S_ISREG(status.st_mode):
         return missing()
@@ -120,27 +118,27 @@ def file_response(path: Path) -> Response:
 
 
 def small_file(path: Path) -> Response:
-    """A file of the page, read at once: a page has some 170, and a thread for each costs more."""
+    """Read a static file synchronously: there are about 170, and a thread each costs more."""
     try:
         return Response(path.read_bytes(), media_type=TYPES[path.suffix])
     except OSError:
-        # Gone since it was found.
+        # The file was removed in the meantime.
         return missing()
 
 
 def missing(sentence: str = "There is no such file here.") -> Response:
-    """The answer to what is not there."""
+    """Return a 404 response."""
     return PlainTextResponse(f"{sentence}\n", status_code=404)
 
 
 def _contents(folder: Path) -> tuple[int, list[str]]:
-    """When a folder's files changed last, in nanoseconds, and those that may be served."""
+    """Return a directory's latest modification time in nanoseconds, and its servable files."""
     paths = [
         path
         for path in folder.iterdir()
         if _FILE.fullmatch(path.name) and path.is_file() and not path.is_symlink()
     ]
-    # What the page makes of a run for itself does not make the run newer.
+    # why.json is written when a run is viewed, which must not make the run look newer.
     changed = max((p.stat().st_mtime_ns for p in paths if p.name != "why.json"), default=0)
     return changed, sorted(path.name for path in paths)
 
@@ -169,12 +167,12 @@ def _size(path: Path) -> int:
 
 
 def _summary(path: Path) -> Mapping[str, Any]:
-    """A small JSON object, or an empty one where there is none that can be read."""
-    # Of a run that is being written, or damaged, the list shows the name; opening it says more.
+    """Read a small JSON object, or return an empty one if the file is unreadable."""
+    # An unfinished or damaged run is listed by name only. Opening it shows the error.
     return json_io.object_in(path) if _size(path) <= _SUMMARY_LIMIT_BYTES else {}
 
 
 def _text(fields: Mapping[str, Any], name: str) -> str:
     value = fields.get(name)
-    # JSON may hold half of a surrogate pair, which is no text that can be sent.
+    # JSON may contain a lone surrogate, which cannot be encoded as UTF-8.
     return value.encode(errors="replace").decode() if isinstance(value, str) else ""

@@ -1,8 +1,7 @@
-"""What is made and not recorded: stories in virtual time, the variants, what the sandbox loads.
+"""Routes for generated content: stories, variants, and the files that the sandbox loads.
 
-All of it is made when it is first asked for, on a thread of the server's, and
-kept. What cannot be had (Pyodide was not fetched) is answered with a sentence,
-and the rest of the page works without.
+Content is generated on a server thread at the first request, and then cached. If something is
+unavailable (Pyodide was not fetched), the response says so and the rest of the web UI works.
 """
 
 import asyncio
@@ -20,21 +19,21 @@ from starlette.routing import Route
 from orchestrator.utils import json_io
 from orchestrator.web.files import TYPES, file_response, missing
 
-# Loaded when they are first asked for: the page's address is told sooner.
+# Modules are imported on first use, so that the server prints its URL sooner.
 # ruff: noqa: PLC0415
 
 _Got = TypeVar("_Got")
 
 
 def on_thread(work: Callable[[], _Got]) -> Future[_Got]:
-    """Begin work on a thread of its own, which a server that is ended does not wait for."""
+    """Start work on a daemon thread, so that shutdown does not wait for it."""
     done: Future[_Got] = Future()
     done.set_running_or_notify_cancel()
 
     def run() -> None:
         try:
             done.set_result(work())
-        except BaseException as error:  # The root of a thread: who waits is told.
+        except BaseException as error:  # Top of the thread: pass the error to the caller.
             done.set_exception(error)
 
     threading.Thread(target=run, daemon=True).start()
@@ -42,7 +41,7 @@ def on_thread(work: Callable[[], _Got]) -> Future[_Got]:
 
 
 class Kept:
-    """Something that takes seconds to make: made once, and again only where that failed."""
+    """A value that takes seconds to compute. It is cached, and computed again after a failure."""
 
     def __init__(self, make: Callable[[], Any]) -> None:
         self._make = make
@@ -50,14 +49,14 @@ class Kept:
         self._made: Future[Any] | None = None
 
     def begin(self) -> "Future[Any]":
-        """Have it made, unless it is; becomes what was made."""
+        """Start computing the value if necessary, and return its future."""
         with self._lock:
             if self._made is None or (self._made.done() and self._made.exception() is not None):
                 self._made = on_thread(self._make)
             return self._made
 
     async def get(self) -> Any:
-        """Wait for it; whoever goes away meanwhile spoils it for nobody."""
+        """Wait for the value. Cancelling one caller does not cancel the computation."""
         return await asyncio.shield(asyncio.wrap_future(self.begin()))
 
 
@@ -97,13 +96,13 @@ def _pyodide(request: Request) -> Response:
     files = pyodide_files()
     if isinstance(files, str):
         return missing(files)
-    # Only what is listed there is served, so no path can lead elsewhere.
+    # Only listed files are served, which prevents path traversal.
     path = files.get(request.path_params["file"])
     return missing() if path is None or path.suffix not in TYPES else file_response(path)
 
 
 def _started(_request: Request) -> Response:
-    """What is empty is none: a browser would complain of a file that is missing."""
+    """Send the snapshot, or an empty body if there is none: a browser would log a 404."""
     from orchestrator.web.assets.pyodide import FOLDER
     from orchestrator.web.assets.pyodide_snapshot import started_python
 
@@ -118,14 +117,14 @@ def _start_ahead() -> None:
 
 
 def sandbox_state() -> dict[str, Any]:
-    """The content of ``sandbox.json``."""
+    """Return the content of ``sandbox.json``."""
     from orchestrator.web.assets.pyodide import sandbox_json
 
     return sandbox_json()
 
 
 class Made:
-    """The addresses of all that."""
+    """The routes and caches of the generated content."""
 
     def __init__(self) -> None:
         self._kept = {
@@ -137,13 +136,13 @@ class Made:
         self._started = Kept(_start_ahead)
 
     def warm(self) -> None:
-        """Begin to make what every visitor asks for, so that the first one need not wait."""
+        """Start generating what every visitor requests, so that the first need not wait."""
         self._kept["/stories.json"].begin()
         self._kept["/variants.json"].begin()
         self._started.begin()
 
     def routes(self) -> list[Route]:
-        """What the application answers."""
+        """Return the routes for the generated content."""
         return [
             *(Route(path, partial(_kept_file, path, kept)) for path, kept in self._kept.items()),
             Route("/stories/{story}/{file}", _story_file),

@@ -1,23 +1,19 @@
-"""Who may ask the page's server, and the headers of every answer.
+"""Access control for the server, and the security headers of every response.
 
-The page can kill containers, so a page of another site, open in the same
-browser, must be able to do nothing here. What stands in its way, each by
-itself enough for most attacks:
+The web UI can kill containers, so another site that is open in the same browser must not be
+able to use the server. Each of these defences stops most attacks on its own:
 
-- the server listens on loopback, and answers to loopback's names only: a
-  stranger's name that leads here is refused (``Host``), unless who started the
-  server has named it;
-- nothing but POST touches a cluster (a GET at most keeps what it had made of a
-  run's log beside it), and a POST must come from this very page:
-  ``Origin`` is there and is the address that was asked, ``Sec-Fetch-Site``
-  where a browser sends it says the same;
-- it carries the token of this start, which only who was given the address has,
-  in a header that no form and no plain link can send;
-- its body is JSON, small, and says so;
-- no answer carries a header that would let another origin read it, and what
-  another site asks for is refused where the browser says that it is another;
-- the policy of the page lets it load its own files alone, and turns no text
-  into markup.
+- The server listens on loopback and accepts only loopback names in ``Host``, plus those given
+  with ``--host-name``. This prevents DNS rebinding.
+- Only a POST changes a cluster (a GET may cache files derived from a log). A POST must be
+  same-origin, according to ``Origin`` and, if the browser sends it, ``Sec-Fetch-Site``.
+- A POST must carry this server's token, which is in the printed URL, in a custom header that
+  a form or link cannot send.
+- The body of a POST must be a small JSON object with the JSON content type.
+- No response has CORS headers, and requests that the browser marks as cross-site are rejected.
+- The content security policy allows only the web UI's own files, and requires Trusted Types.
+
+See ``docs/explanation/security.md``.
 """
 
 import hmac
@@ -41,7 +37,7 @@ HOSTS: Final = ("127.0.0.1", "localhost")
 TOKEN_HEADER: Final = live_client.TOKEN_HEADER
 BODY_LIMIT_BYTES: Final = 65_536
 WORKER: Final = "sandbox/worker.js"
-"""The one script of the page that runs in a worker, and may compile WebAssembly."""
+"""The only script that may compile WebAssembly. It runs in a web worker."""
 
 _POLICY: Final = {
     "default-src": "'none'",
@@ -49,7 +45,7 @@ _POLICY: Final = {
     "worker-src": "'self'",
     "style-src": "'self'",
     "font-src": "'self'",
-    # Pictures that the page makes of itself, to be saved.
+    # Images that the web UI generates for download.
     "img-src": "'self' blob: data:",
     "connect-src": "'self'",
     "base-uri": "'none'",
@@ -58,8 +54,8 @@ _POLICY: Final = {
     "require-trusted-types-for": "'script'",
     "trusted-types": "lit-html paxos-lab-worker",
 }
-# A worker obeys the policy of its own script's answer, not the page's. It has
-# no document; it fetches and compiles what is served here.
+# A worker obeys the policy that was sent with its own script, not the page's. It has no
+# document, and only fetches and compiles files from this server.
 _WORKER_POLICY: Final = {
     "default-src": "'none'",
     "script-src": "'self' 'wasm-unsafe-eval'",
@@ -70,12 +66,12 @@ _HEADERS: Final = {
     "Cross-Origin-Resource-Policy": "same-origin",
     "Referrer-Policy": "no-referrer",
     "X-Content-Type-Options": "nosniff",
-    # A run may grow, and the page may be edited, between two visits.
+    # A run may grow, and the web UI's files may be edited, between two visits.
     "Cache-Control": "no-cache",
 }
 
 _HOST_NAME: Final = re.compile(r"[a-z0-9]([a-z0-9._-]*[a-z0-9])?", re.IGNORECASE)
-"""One host: no pattern that would let in others."""
+"""A single host name, without wildcards that would admit other hosts."""
 _FOREIGN: Final = (
     "This is for the page itself: no other page may ask for it, or show it inside of itself, as "
     "the browser that is built into VS Code does. Open its address in a tab of its own.\n"
@@ -83,20 +79,20 @@ _FOREIGN: Final = (
 
 
 def policy_of(path: str) -> str:
-    """The content security policy of what is answered at a path."""
+    """Return the content security policy for a URL path."""
     policy = _WORKER_POLICY if path == f"/{WORKER}" else _POLICY
     return "; ".join(f"{name} {value}" for name, value in policy.items())
 
 
 def safe_headers(path: str) -> dict[str, str]:
-    """The headers that every answer carries, errors included."""
+    """Return the security headers that every response carries, including errors."""
     return {**_HEADERS, "Content-Security-Policy": policy_of(path)}
 
 
 async def broken_down(request: Request, _error: Exception) -> Response:
-    """The answer where the application fails; the server's own terminal says how.
+    """Return the response for an unhandled exception, whose traceback goes to the terminal.
 
-    It is given outside of every other layer, so it brings its headers itself.
+    This handler runs outside all middleware, so it adds the security headers itself.
     """
     return PlainTextResponse(
         "The server failed at this, which is a bug of the lab: its terminal says where.\n",
@@ -106,13 +102,13 @@ async def broken_down(request: Request, _error: Exception) -> Response:
 
 
 class SafeHeaders:
-    """Adds the headers that every answer carries; a failure's answer brings its own."""
+    """Middleware that adds the security headers to every response except a 500."""
 
     def __init__(self, app: ASGIApp) -> None:
         self._app = app
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
-        """Answer as the application does, and safely."""
+        """Call the application, and add the headers to its response."""
 
         async def send_with_headers(message: Message) -> None:
             if message["type"] == "http.response.start":
@@ -123,14 +119,14 @@ class SafeHeaders:
 
 
 class KnownHostsOnly:
-    """Refuses who asks for another host than these, and says what helps."""
+    """Middleware that rejects an unknown ``Host`` header and explains the alternatives."""
 
     def __init__(self, app: ASGIApp, hosts: Sequence[str]) -> None:
         self._app = app
         self._hosts = hosts
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
-        """Answer as the application does, or refuse."""
+        """Call the application, or reject the request."""
         is_known = False
 
         async def note(_scope: Scope, _receive: Receive, _send: Send) -> None:
@@ -138,7 +134,7 @@ class KnownHostsOnly:
             is_known = True
 
         async def unsaid(_message: Message) -> None:
-            """Its own refusal does not say what to do."""
+            """Discard Starlette's own rejection, which does not say what to do."""
 
         guard = TrustedHostMiddleware(note, self._hosts, www_redirect=False)
         await guard(scope, receive, unsaid)
@@ -162,10 +158,10 @@ def _other_host(hosts: Sequence[str], scope: Scope) -> str:
 
 
 def host_name(given: str) -> str:
-    """A name by which the server may be asked, beside its own.
+    """Validate and normalise a ``--host-name`` argument.
 
     Raises:
-        PageError: it is no plain name.
+        PageError: it is not a plain host name.
     """
     if _HOST_NAME.fullmatch(given) is None:
         raise PageError(
@@ -176,16 +172,16 @@ def host_name(given: str) -> str:
 
 
 class OwnSiteOnly:
-    """Refuses what a page of another site asks for, where the browser says that it is one.
+    """Middleware that rejects requests that the browser marks as cross-site.
 
-    A link from elsewhere to the page is followed: only its address bar moves.
+    Following a link from another site is allowed, because that site cannot read the response.
     """
 
     def __init__(self, app: ASGIApp) -> None:
         self._app = app
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
-        """Answer as the application does, or refuse."""
+        """Call the application, or reject the request."""
         if scope["type"] == "http" and _is_foreign(Headers(scope=scope), scope["method"]):
             refused = PlainTextResponse(_FOREIGN, status_code=403)
             await refused(scope, receive, send)
@@ -205,19 +201,19 @@ def _is_foreign(headers: Headers, method: str) -> bool:
 
 @dataclass(frozen=True, slots=True)
 class Refusal(Exception):
-    """A POST that is not carried out: the status, and a sentence for the person."""
+    """A rejected request: the HTTP status and a message for the user."""
 
     status: int
     sentence: str
 
 
 def sentence(text: str) -> str:
-    """A text with one full stop behind it, whoever wrote it."""
+    """Return the text with exactly one full stop at its end."""
     return f"{text.rstrip('. ')}."
 
 
 def said(status: int, *, sentence: str, **more: Any) -> Response:
-    """The answer to a POST: whether it was done, a sentence, and what else there is to say."""
+    """Build the JSON response to a POST: ``ok``, ``sentence`` and any further fields."""
     told = {"ok": status < 400, "sentence": typed(sentence), **more}
     return JSONResponse(told, status_code=status)
 
@@ -225,13 +221,13 @@ def said(status: int, *, sentence: str, **more: Any) -> Response:
 async def read_command(
     request: Request, token: str, host_names: Sequence[str] = ()
 ) -> Mapping[str, Any]:
-    """The JSON object that a POST of this very page brings.
+    """Authorise a POST and return the JSON object in its body.
 
     Args:
-        host_names: names that were given to the server beside its own.
+        host_names: the names given with ``--host-name``.
 
     Raises:
-        Refusal: it is not this page's, lacks the token, or brings no such object.
+        Refusal: the request is cross-origin, lacks the token, or has an invalid body.
     """
     _check_origin(request.headers, host_names)
     _check_token(request.headers, token)
@@ -248,11 +244,11 @@ async def read_command(
 
 
 def _check_origin(headers: Headers, host_names: Sequence[str]) -> None:
-    # The address that was asked: Host has passed the allow-list, whatever its port.
+    # The Host header has already passed the allow list, which ignores the port.
     host = headers.get("host", "")
     own = [f"http://{host}"]
     if host.partition(":")[0] in host_names:
-        # A proxy that speaks https may stand before a name that was given.
+        # A name given with --host-name may belong to an HTTPS reverse proxy.
         own.append(f"https://{host}")
     if headers.get("origin") not in own:
         raise Refusal(403, "Only this very page may command: the Origin is missing or another.")

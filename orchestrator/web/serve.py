@@ -1,4 +1,4 @@
-"""The process: the server on a thread of its own, the lab on the main one."""
+"""The server process: HTTP on a background thread, the live run on the main thread."""
 
 import contextlib
 import secrets
@@ -20,7 +20,7 @@ from orchestrator.web.live.terminal_api import SharedWorld
 
 _END_LIMIT_S: Final = 10.0
 _TOKEN_BYTES: Final = 24
-"""Enough, and the address still fits a row of a terminal."""
+"""Long enough to be unguessable, and short enough that the URL fits on one terminal line."""
 
 
 def serve(
@@ -33,37 +33,37 @@ def serve(
     shared: SharedWorld | None = None,
     relay: Relay | None = None,
 ) -> None:
-    """Serve the page on 127.0.0.1 until Ctrl-C, and print its address first.
+    """Print the URL, and serve the web UI on 127.0.0.1 until Ctrl-C.
 
-    A live run that goes on is ended then: its faults are undone, and its
-    folder is written. The other arguments are those of :func:`create_app`.
+    On Ctrl-C, an active live run is ended: its faults are undone and its run directory is
+    written. The other arguments are those of :func:`create_app`.
 
     Args:
-        port: where to listen; 0 lets the system choose.
-        tell: prints the address, which holds the token of this start.
+        port: the port to listen on; 0 lets the system choose.
+        tell: prints the URL, which contains the token.
 
     Raises:
-        PageError: the port cannot be had, or the page's files are missing.
-        LabError: a live run could not be ended as it should.
+        PageError: the port is unavailable, or the web UI's files are missing.
+        LabError: a live run could not be ended cleanly.
     """
     token = secrets.token_urlsafe(_TOKEN_BYTES)
     app = create_app(logs, desk, token, host_names, shared=shared, relay=relay)
     desk = app.state.desk
-    # Ctrl-C is the way to end it, so it is no error.
+    # Ctrl-C is the normal way to stop the server, so it is not an error.
     ctrl_c = contextlib.suppress(KeyboardInterrupt)
     with listening(port) as (listener, address), ctrl_c, undisturbed():
         if shared is not None:
             shared.address = listener.getsockname()[1], token
         server = Server(configuration(app))
-        # A daemon, and its workers with it: a long answer does not keep the process.
+        # A daemon thread, like its workers, so that a slow response does not delay the exit.
         thread = threading.Thread(target=server.run, args=([listener],), name="server", daemon=True)
         thread.start()
         try:
             with contextlib.suppress(KeyboardInterrupt), interruptible_once():
-                # The socket listens already, so the address can be told.
+                # The socket is already listening, so the URL can be printed.
                 (tell or _tell)(f"{address}#token={token}", desk)
                 if shared is None or shared.plan is None:
-                    # Nobody asks a keeper for stories.
+                    # The daemon is never asked for stories.
                     app.state.made.warm()
                 desk.work()
         finally:
@@ -82,13 +82,13 @@ def _tell(address: str, _desk: LiveController) -> None:
 
 @contextlib.contextmanager
 def listening(port: int) -> Iterator[tuple[socket.socket, str]]:
-    """A socket that listens on 127.0.0.1, and its address.
+    """Listen on 127.0.0.1, and yield the socket and its URL.
 
     Raises:
-        PageError: the port cannot be had.
+        PageError: the port is unavailable.
     """
-    # Only where the protocol is named does asyncio send small answers at once;
-    # else each waits 40 ms for the one before it to be acknowledged.
+    # asyncio sets TCP_NODELAY only if the protocol is given explicitly. Without it, each small
+    # response waits 40 ms for the previous one to be acknowledged.
     listener = socket.socket(socket.AF_INET, socket.SOCK_STREAM, socket.IPPROTO_TCP)
     with listener:
         listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
@@ -105,10 +105,10 @@ def listening(port: int) -> Iterator[tuple[socket.socket, str]]:
 
 
 class Server(uvicorn.Server):
-    """Sends its listeners away before it waits for its connections to end."""
+    """A uvicorn server that closes the event streams before it waits for its connections."""
 
     async def shutdown(self, sockets: list[socket.socket] | None = None) -> None:
-        """End every stream, then the server."""
+        """End every event stream, then shut down."""
         app = self.config.app
         assert isinstance(app, Starlette), "the configuration holds the application itself"
         app.state.desk.send_away()
@@ -116,13 +116,13 @@ class Server(uvicorn.Server):
 
 
 def configuration(app: Starlette) -> uvicorn.Config:
-    """How uvicorn runs the application: quietly, and without what is not used."""
+    """Return the uvicorn configuration: quiet, and without unused features."""
     return uvicorn.Config(
         app,
         log_level="warning",
         access_log=False,
         server_header=False,
-        # The other one, where it is installed, answers HTTP/1.0 in chunks.
+        # httptools, if installed, would send chunked responses to HTTP/1.0 clients.
         http="h11",
         ws="none",
         lifespan="off",

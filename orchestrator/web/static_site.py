@@ -1,9 +1,8 @@
-"""``paxos-lab site``: the page as one folder that any plain web server can serve.
+"""``paxos-lab site``: the web UI as a directory that any static web server can serve.
 
-Everything that the page's own server makes on demand is made once and written
-out: stories, variants, the core's archive, Pyodide, the chosen runs. What
-needs a server of its own, the live cluster, is not there, and ``live.json``
-says so.
+Everything that the server normally generates on demand is written to files: stories, variants,
+the core archive, Pyodide and the selected runs. Live runs need the server, so ``live.json``
+reports them as unavailable.
 """
 
 import re
@@ -29,7 +28,7 @@ from paxos.events import CATALOGUE
 from paxos.scenario import verbs
 
 MARK: Final = ".paxos-lab-site"
-"""Lies in every folder that was made here: only such a one is emptied."""
+"""The marker file of a generated site. Only a directory that contains it is ever emptied."""
 
 _NOT_LIVE: Final[Mapping[str, Any]] = {
     "v": 1,
@@ -50,7 +49,7 @@ _NOT_LIVE: Final[Mapping[str, Any]] = {
     "commands": [],
 }
 _HEADER_ONLY: Final = frozenset({"frame-ancestors"})
-"""What a browser heeds in a header only, and complains about elsewhere."""
+"""Policy directives that browsers accept only in a header, and warn about in a meta tag."""
 
 _README: Final = """\
 # Paxos Lab, to be published
@@ -79,11 +78,11 @@ License 2.0, with Python's standard library under the PSF License."""
 
 @dataclass(frozen=True, slots=True)
 class Site:
-    """What was made.
+    """A generated site.
 
     Attributes:
-        core_byte_count: how large the core's archive is.
-        sandbox: what ``sandbox.json`` says.
+        core_byte_count: the size of the core archive.
+        sandbox: the content of ``sandbox.json``.
     """
 
     folder: Path
@@ -94,14 +93,14 @@ class Site:
 
 
 def make_site(out: Path, logs: Path, runs: Sequence[str] = ()) -> Site:
-    """Make the folder; one that was made before is replaced.
+    """Write the site to ``out``, replacing a site that was generated there before.
 
     Args:
-        logs: the folder with the folders of the runs.
-        runs: the names of those that go along.
+        logs: the directory that contains the run directories.
+        runs: the names of the runs to include.
 
     Raises:
-        LabError: the folder holds something else, or there is no such run.
+        LabError: ``out`` contains other files, or a run does not exist.
     """
     chosen = [_chosen(logs, run) for run in runs]
     _empty(out)
@@ -129,7 +128,7 @@ def _chosen(logs: Path, run: str) -> Path:
 
 
 def _empty(out: Path) -> None:
-    """Make a folder of our own empty, or a new one."""
+    """Create the output directory, or empty it if it contains a generated site."""
     if out.is_dir() and any(out.iterdir()):
         if not (out / MARK).is_file():
             raise LabError(f"{out} is not empty, and was not made by this command: choose another")
@@ -141,17 +140,17 @@ def _empty(out: Path) -> None:
 
 
 def _place(out: Path, name: str) -> Path:
-    """Where a file of the site is to be; its folder is made."""
+    """Return the path of a file in the site, and create its directory."""
     path = out / name
     path.parent.mkdir(parents=True, exist_ok=True)
     return path
 
 
 def policy() -> str:
-    """The page's policy as it may stand in the page itself.
+    """Return the content security policy in the form that a meta tag may contain.
 
-    A worker is bound by the headers of its own script alone, and here are
-    none: it compiles WebAssembly, and the page does not.
+    A worker obeys only the headers of its own script, and a static site sends none. So the
+    worker can compile WebAssembly, while the page cannot.
     """
     parts = [part.strip() for part in policy_of("/").split(";")]
     return "; ".join(part for part in parts if part.split(" ", 1)[0] not in _HEADER_ONLY)
@@ -172,7 +171,7 @@ def _write_page(out: Path) -> None:
 
 
 def with_policy(html: str) -> str:
-    """The page with its policy in it, before anything that it governs."""
+    """Insert the content security policy into the HTML, before anything that it applies to."""
     meta = f'<meta http-equiv="Content-Security-Policy" content="{policy()}" />'
     written, count = re.subn(r"(<meta charset=[^>]*>)", rf"\1\n    {meta}", html, count=1)
     assert count == 1, "index.html begins with its character set"
@@ -214,7 +213,7 @@ def _write_sandbox(out: Path) -> Mapping[str, Any]:
         _place(out, "core.zip").write_bytes(core_zip())
         for name, path in files.items():
             shutil.copyfile(path, _place(out, f"pyodide/{name}"))
-        # By a network its bytes take longer than to start anew; what is empty is none.
+        # Downloading the snapshot takes longer than starting Python. An empty file means none.
         _place(out, f"pyodide/{STARTED}").write_bytes(b"")
     return state
 
@@ -233,5 +232,5 @@ def _write_readme(out: Path, story_count: int, runs: int, sandbox: Mapping[str, 
         sandbox=held,
         licence=_LICENCE if sandbox["available"] else "",
     )
-    # A folder may be called what no letters say.
+    # A directory name may contain bytes that are not valid UTF-8.
     _place(out, "README.md").write_bytes(text.encode("utf-8", "replace"))

@@ -1,4 +1,4 @@
-"""The Python core as one archive, for the page's sandbox: the same files, the same bytes."""
+"""A reproducible zip archive of the Python core, which the web UI's sandbox loads."""
 
 import zipfile
 from functools import cache
@@ -13,17 +13,17 @@ _CORE: Final = PROJECT / "paxos"
 _SCENARIOS: Final = "paxos/sandbox/scenarios.json"
 _SUFFIXES: Final = frozenset({".py", ".json"})
 _LEFT_OUT: Final = frozenset({"paxos/explorer/arrays.py"})
-"""What no tab can run: it needs numpy."""
+"""Files that cannot run in the browser, because they need numpy."""
 _EPOCH: Final = (1980, 1, 1, 0, 0, 0)
-"""The time of every entry, the earliest that the format knows: no clock is in the bytes."""
+"""The timestamp of every entry: the earliest that zip allows, so that builds are reproducible."""
 
 
 @cache
 def scenario_data() -> dict[str, Any]:
-    """Every scenario as plain data, by name: ``partition``, ``broken/number-reused-shortest``.
+    """Return every scenario as plain data, keyed by name, such as ``broken/number-reused``.
 
     Raises:
-        LabError: a file of ours is no YAML.
+        LabError: a shipped scenario is not valid YAML.
     """
     found: dict[str, Any] = scenarios_json()["scenarios"]
     return found
@@ -31,9 +31,9 @@ def scenario_data() -> dict[str, Any]:
 
 @cache
 def core_zip() -> bytes:
-    """The archive that the worker unpacks: ``paxos/`` and the scenarios as JSON.
+    """Build the archive that the web worker unpacks: ``paxos/`` and the scenarios as JSON.
 
-    Times, order and modes are fixed, so equal sources give equal bytes.
+    Timestamps, order and modes are fixed, so the same sources give the same bytes.
     """
     entries = {_SCENARIOS: compact(scenario_data())}
     for path in _CORE.rglob("*"):
@@ -46,7 +46,7 @@ def core_zip() -> bytes:
             info = zipfile.ZipInfo(name, _EPOCH)
             info.compress_type = zipfile.ZIP_DEFLATED
             info.external_attr = 0o644 << 16
-            # The same on every system, whatever it calls itself.
+            # Always record Unix as the creating system, so that the bytes are the same everywhere.
             info.create_system = 3
             archive.writestr(info, entries[name])
     return buffer.getvalue()

@@ -1,8 +1,7 @@
-"""Pyodide, the Python that runs the sandbox in a browser tab: pinned, fetched, checked.
+"""Download and verification of Pyodide, the Python build that runs the sandbox in a browser.
 
-``web/pyodide/package-lock.json`` pins it, ``make pyodide`` fetches it with
-npm, and ``web/pyodide/SHA256SUMS`` says what each file must be. A file that
-is another one is never served.
+``web/pyodide/package-lock.json`` pins the version, ``make pyodide`` fetches it with npm, and
+``web/pyodide/SHA256SUMS`` lists the checksums. A file with a wrong checksum is never served.
 """
 
 import hashlib
@@ -28,24 +27,23 @@ _TO_DO: Final = typed("`make pyodide` fetches it (it needs npm)")
 
 
 def version(folder: Path = FOLDER) -> str:
-    """The version that is pinned."""
+    """Return the pinned Pyodide version."""
     pinned = json.loads((folder / "package.json").read_text(encoding="utf-8"))
     found: str = pinned["dependencies"]["pyodide"]
     return found
 
 
 def sums(folder: Path = FOLDER) -> dict[str, str]:
-    """What the SHA-256 of each file must be, by the file's name."""
+    """Return the expected SHA-256 of each file, keyed by file name."""
     lines = (folder / _SUMS).read_text(encoding="utf-8").splitlines()
     return {name: digest for digest, name in (line.split() for line in lines)}
 
 
 def pyodide_files(folder: Path = FOLDER) -> dict[str, Path] | str:
-    """The files that the worker loads, by name.
+    """Find and verify the files that the web worker loads.
 
     Returns:
-        Their paths; or, where they are not there or not the right ones, a
-        sentence that says so and what to do.
+        Their paths by name, or an error message if a file is missing or has a wrong checksum.
     """
     found: dict[str, Path] = {}
     for name, digest in sums(folder).items():
@@ -64,7 +62,7 @@ def pyodide_files(folder: Path = FOLDER) -> dict[str, Path] | str:
 
 
 def sandbox_json(folder: Path = FOLDER) -> dict[str, Any]:
-    """The content of ``sandbox.json``: whether the page has a sandbox, and why not."""
+    """Return the content of ``sandbox.json``: whether the sandbox is available, and why."""
     found = pyodide_files(folder)
     if isinstance(found, str):
         return {"available": False, "why": found, "pyodide": version(folder)}
@@ -74,14 +72,14 @@ def sandbox_json(folder: Path = FOLDER) -> dict[str, Any]:
 
 
 def fetch(folder: Path = FOLDER) -> str | None:
-    """Fetch the pinned files with npm, unless they are there; what went wrong, if anything did."""
+    """Fetch the pinned files with npm unless they are present; return an error or ``None``."""
     found = pyodide_files(folder)
     if not isinstance(found, str):
         return None
     npm = shutil.which("npm")
     if npm is None:
         return "npm is not installed, so Pyodide cannot be fetched; all but the sandbox works"
-    # A file that is another one is not repaired by npm, which believes its own notes.
+    # npm trusts its own metadata and would not replace a modified file.
     shutil.rmtree(folder / "node_modules", ignore_errors=True)
     options = (
         "--no-audit",
@@ -98,14 +96,14 @@ def fetch(folder: Path = FOLDER) -> str | None:
 
 
 def start_ahead(folder: Path = FOLDER) -> None:
-    """Keep a started Python for the tabs; only files that are the pinned ones are run."""
+    """Build the memory snapshot for browser tabs, but only from verified Pyodide files."""
     if not isinstance(pyodide_files(folder), str):
         pyodide_snapshot.make(folder)
 
 
 @lru_cache(maxsize=32)
 def _digest(path: Path, _size: int, _mtime_ns: int) -> str:
-    """The SHA-256 of a file; read again only when size or time have changed."""
+    """Return a file's SHA-256, cached until its size or modification time changes."""
     with path.open("rb") as file:
         return hashlib.file_digest(file, "sha256").hexdigest()
 
@@ -117,7 +115,7 @@ def pyodide_command() -> None:
 
 
 def main() -> None:
-    """Fetch and check, and say what is there: ``make pyodide``."""
+    """Fetch and verify Pyodide, and print the result. This is ``make pyodide``."""
     trouble = fetch()
     if trouble is not None:
         print_error(trouble)

@@ -1,9 +1,8 @@
-"""The memory of a Python that has started and holds the core, for the page's sandbox.
+"""A memory snapshot of Pyodide with the core loaded, so that the sandbox starts faster.
 
-Python needs seconds to start in a tab, and comes to the same memory each time.
-So Node.js, which came with npm, starts it once for each version of the core,
-and a tab that loads what is kept here goes on from there. Where there is none,
-the tab starts Python itself.
+Python takes seconds to start in a browser tab and always reaches the same state. So Node.js,
+which is installed with npm, starts it once per version of the core, and tabs resume from the
+snapshot. If there is no snapshot, the tab starts Python itself.
 """
 
 import contextlib
@@ -17,24 +16,24 @@ from typing import Final
 from orchestrator.web.assets.core_archive import core_zip
 
 NAME: Final = "started.bin"
-"""Its address beside Pyodide's own files."""
+"""The snapshot's file name under ``pyodide/`` in URLs."""
 _SCRIPT: Final = "started.mjs"
 _LIMIT_S: Final = 120.0
 
 
 def started_python(folder: Path) -> Path | None:
-    """The file that belongs to today's core and Pyodide, if there is one."""
+    """Return the snapshot for the current core and Pyodide, or ``None`` if there is none."""
     path = _place(folder)
     return path if path.is_file() else None
 
 
 def make(folder: Path) -> None:
-    """Make that file, unless it is there or cannot be had."""
+    """Build the snapshot, unless it exists or cannot be built."""
     node = shutil.which("node")
     path = _place(folder)
     if path.is_file() or node is None:
         return
-    # A folder that cannot be written to, a Node.js that is too old: then tabs start it.
+    # If the directory is read-only or Node.js is too old, tabs start Python themselves.
     with contextlib.suppress(OSError, subprocess.SubprocessError):
         path.parent.mkdir(exist_ok=True)
         with tempfile.TemporaryDirectory(dir=path.parent) as beside:

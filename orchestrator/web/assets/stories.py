@@ -1,9 +1,8 @@
-"""Stories: the scenarios in virtual time, ready to be watched, each always the same bytes.
+"""Stories: reproducible simulator runs of the shipped scenarios, for playback in the web UI.
 
-A story is a run whose world needs nothing but this process: every scenario,
-every recorded counterexample, and some scenarios with one broken variant in
-them. The page's server makes them on demand and a site holds them as files;
-all of them together take a few seconds, and what was made once is kept.
+There is a story for every scenario, for every recorded counterexample, and for some scenarios
+combined with a broken variant. The server generates them on demand and caches them, and a
+static site contains them as files. Generating all of them takes a few seconds.
 """
 
 import inspect
@@ -35,12 +34,12 @@ from paxos.scenario import Scenario
 from paxos.variants import GROUPS, LIVENESS, VARIANTS, Variant
 
 SEED: Final = 7
-"""Of every story; that each shows what it is to show with it is tested."""
+"""The seed of every story. A test checks that each story shows its lesson with this seed."""
 
 FILES: Final = ("events.jsonl", "run.json", "verdict.json", "why.json", "scenario.json")
-"""What a story consists of."""
+"""The files of a story."""
 
-# A size that a scenario allows, where it allows several.
+# The cluster size to use for a scenario that allows several.
 _NODES: Final = 5
 
 _VARIED: Final = (
@@ -50,14 +49,14 @@ _VARIED: Final = (
     ("crash-majority", "never-retries"),
     ("disk-faults", "promises-copied"),
 )
-"""Scenarios of the correct protocol that are told with a broken one, too."""
+"""Scenarios of the correct protocol that also have a story with a broken variant."""
 
 _SHOWN_BY_SETTINGS: Final = {"no-backoff": ("duel",), "ranges-starve": ("ranges",)}
-"""Scenarios that set themselves what these variants are made of."""
+"""Variants that only change settings, and the scenarios that use the same settings."""
 
 
 class UnknownStory(KeyError):
-    """There is no story of this name; the text is a sentence."""
+    """There is no story with the given name. The message is meant for the user."""
 
     def __str__(self) -> str:
         return str(self.args[0])
@@ -65,12 +64,12 @@ class UnknownStory(KeyError):
 
 @dataclass(frozen=True, slots=True)
 class _Story:
-    """Where a story comes from.
+    """The source of a story.
 
     Attributes:
-        name: as in an address: ``broken--number-reused-shortest``.
+        name: the name used in URLs, such as ``broken--number-reused-shortest``.
         kind: ``scenario``, ``counterexample`` or ``exhibit``.
-        variant: what runs instead, where the file itself names none.
+        variant: the variant to run, for a scenario file that names none.
     """
 
     name: str
@@ -80,7 +79,7 @@ class _Story:
 
     @property
     def scenario(self) -> str:
-        """The scenario's name, as the list of scenarios has it."""
+        """The scenario's name, as in ``scenarios.json``."""
         return self.path.relative_to(FOLDER).with_suffix("").as_posix()
 
 
@@ -90,24 +89,24 @@ _TELLING: Final = threading.Lock()
 
 
 def stories_json() -> dict[str, Any]:
-    """The content of ``stories.json``; plays none of them, for a visitor waits for it."""
+    """Return the content of ``stories.json``. It runs no story, so it returns quickly."""
     return {"v": 1, "stories": list_stories()}
 
 
 def list_stories() -> list[dict[str, Any]]:
-    """All stories, in the order in which they teach; see ``docs/reference/scenario-format.md``."""
+    """List all stories in teaching order; see ``docs/tutorial/experiments.md``."""
     return [_entry(story) for story in _names().values()]
 
 
 def story_files(name: str) -> dict[str, bytes]:
-    """The files of one story.
+    """Return the files of one story, running it if necessary.
 
     Raises:
-        UnknownStory: there is none of this name.
+        UnknownStory: there is no story with this name.
     """
     if name not in _names():
         raise UnknownStory(f"there is no story {name!r}")
-    # One plays, whoever asks meanwhile waits: to play the same twice helps nobody.
+    # Concurrent callers wait for the first one, so that no story runs twice.
     with _PLAYING:
         return dict(_played(name))
 
@@ -154,8 +153,8 @@ def _scenario(story: _Story) -> Scenario:
 
 
 def _read(path: Path) -> tuple[Scenario, dict[str, Any]]:
-    # To read YAML takes longer than to play most of them: once for all that is made of it,
-    # also where the page's server makes several things at once.
+    # Parsing the YAML takes longer than running most stories, so each file is parsed once,
+    # even if several server threads ask for it at the same time.
     with _READING:
         return _read_once(path)
 
@@ -192,7 +191,7 @@ def _entry(story: _Story) -> dict[str, Any]:
         "manual": scenario.manual,
         "predict": scenario.predict,
         "notice": scenario.notice,
-        # What the scenario says to expect; a test holds it equal to what is played.
+        # The verdict that the scenario expects. A test compares it with the actual verdict.
         "verdict": "ok" if safe else "violated",
         "files": list(FILES),
     }
@@ -202,9 +201,9 @@ def _entry(story: _Story) -> dict[str, Any]:
 
 
 def scenarios_json() -> dict[str, Any]:
-    """Every scenario as plain data: what ``paxos.scenario.parse`` takes.
+    """Return every scenario as the plain data that ``paxos.scenario.parse`` takes.
 
-    Those that break the protocol on purpose are named ``broken/…``.
+    Scenarios that break the protocol on purpose are named ``broken/…``.
     """
     plain = [story for story in _names().values() if story.variant is None]
     return {"v": 1, "scenarios": {story.scenario: _read(story.path)[1] for story in plain}}
@@ -214,8 +213,8 @@ def scenarios_json() -> dict[str, Any]:
 
 
 def variants_json() -> dict[str, Any]:
-    """The content of ``variants.json``: the gallery with its changes as source."""
-    # Older Pythons fail where two threads parse at once.
+    """Return the content of ``variants.json``: every variant, with its changed source code."""
+    # Older Python versions fail if two threads parse source code at the same time.
     with _TELLING:
         return {"v": 1, "variants": [*_variants()]}
 
@@ -272,11 +271,11 @@ def _handler(change: Change) -> dict[str, Any]:
 
 
 def _correct(change: Change) -> dict[str, Any] | None:
-    """What stands in the correct protocol, where something does."""
+    """Describe the correct protocol's counterpart of a change, or return ``None``."""
     if change.correct is None:
         if change.name not in Roles.__dataclass_fields__:
             return None
-        # A field of the roles that by default does nothing.
+        # A field of ``Roles`` whose default does nothing.
         where, owner, source = _where(Roles), Roles, "\n".join(change.rows[0]) + "\n"
         return {"name": change.name, "class": owner.__name__, "where": where, "source": source}
     owners = change.owner.__mro__[1:] if change.owner is not None else ()
@@ -290,7 +289,7 @@ def _correct(change: Change) -> dict[str, Any] | None:
 
 
 def _for_the_editor(variant: Variant, found: list[Change]) -> tuple[str, str]:
-    """What is broken, and what repairs it under the same name."""
+    """Return the broken source and the source that repairs it under the same name."""
     if variant.shown is None:
         was, now = found[0].rows
         return "\n".join(now), "\n".join(was) + "\n"
@@ -313,7 +312,7 @@ def _where(handler: Handler | type) -> str:
 
 
 def _source(handler: Handler) -> str:
-    """A function as it stands in its file, but for the indentation that all of it has."""
+    """Return a function's source code, dedented."""
     return inspect.cleandoc("\n" + inspect.getsource(_function(handler))) + "\n"
 
 

@@ -1,7 +1,7 @@
-"""What a live run is played on.
+"""The cluster that a live run uses.
 
-The containers of ``make up``; or local processes, or containers, that are made
-for it: these have disks that may be hurt.
+It is either the containers of ``make up``, or local processes or containers that are created
+for the run. Disk faults are allowed only on a cluster that was created for the run.
 """
 
 from typing import TYPE_CHECKING, Final
@@ -19,7 +19,7 @@ from orchestrator.web.live.feed import Bells
 if TYPE_CHECKING:
     from orchestrator.web.live.run import LiveRun
 
-# What is slow to load is loaded when a run begins.
+# Slow imports are deferred until a run starts.
 # ruff: noqa: PLC0415
 
 _INSTEAD: Final = typed("`make up` starts one, `make web WORLD=local` takes local processes")
@@ -27,15 +27,15 @@ _NO_ENGINE: Final = f"No Docker engine answers: start it ({_INSTEAD})"
 
 
 class LabWorld:
-    """Containers that are up, or local processes where these are asked for. Implements ``World``.
+    """Running containers, or local processes if requested. Implements ``World``.
 
     Args:
-        world: ``docker``, ``local``, or ``None`` for containers where there are some.
-        node_count: how many nodes; ``None`` for 5, or as many as are up.
-        disk_faults: containers are made for each run, so that their disks may be
-            hurt. Those of local processes always may.
-        port_base: local processes listen above it instead, and have the disks that stay.
-        unsafe: as a keeper's plan has it.
+        world: ``docker``, ``local``, or ``None`` to use containers if any are up.
+        node_count: the cluster size; ``None`` for 5, or the size of the cluster that is up.
+        disk_faults: create containers for each run, so that disk faults are allowed.
+            Temporary local processes always allow them.
+        port_base: local processes listen on ports above this one, and keep their disks.
+        unsafe: the value of ``KeeperPlan.unsafe``.
     """
 
     def __init__(
@@ -57,20 +57,20 @@ class LabWorld:
         self._port_base = port_base
 
     def means(self, holder: LiveClient) -> bool:
-        """Whether another's live run is on a cluster such as was asked for."""
+        """Return whether another process's live run is on the kind of cluster requested."""
         fits = self._world in {None, holder.world} and self._count in {None, holder.node_count}
         return fits and not self._disk_faults
 
     def containers_up(self) -> int | None:
-        """How many of those of ``make up`` a run would be on; ``None``: it makes its own nodes.
+        """Return the size of the ``make up`` cluster, or ``None`` if a run creates its own nodes.
 
         Raises:
-            LabError: none are up.
+            LabError: no cluster is up.
         """
         return None if self._world == "local" or self._disk_faults else self._up()
 
     def offer(self) -> Offer:
-        """What there is."""
+        """Describe the cluster that a live run would use."""
         count = self._count or DEFAULT_NODE_COUNT
         if self._world == "local":
             why = f"A live run starts {count} local processes, and ends them."
@@ -91,7 +91,7 @@ class LabWorld:
         return Offer(True, why, "local" if self._world == "local" else "docker", members)
 
     def begin(self, bells: Bells) -> "LiveRun":
-        """Begin a live run."""
+        """Start a live run."""
         from orchestrator.backends.rpc import Clients
         from orchestrator.web.live.run import LiveRun
 
@@ -100,10 +100,10 @@ class LabWorld:
         return LiveRun(self._places, cluster, Clients(cluster), bells, **kind)
 
     def _up(self) -> int:
-        """How many nodes the cluster has that is up.
+        """Return the size of the cluster that is up.
 
         Raises:
-            LabError: none is, or none of the size that is wanted.
+            LabError: no cluster of the requested size is up.
         """
         if not engine_answers():
             raise LabError(_NO_ENGINE)

@@ -1,8 +1,8 @@
-"""A step from the page: read by the scenario's own reader, and checked against what is.
+"""Parsing and validation of the commands of a live run.
 
-A live run is a scenario that is made up as it goes. So a command is a step of
-a scenario; what a scenario's author knows by having written it (is there such
-a fault? is the node down?) is looked up here, and answered in a sentence.
+A command is one scenario step, and the scenario parser reads it. A scenario's author knows which
+faults are active and which nodes are down at each step. Here those preconditions are checked
+against the current state, and a failed check becomes a message for the user.
 """
 
 import itertools
@@ -22,7 +22,7 @@ from paxos.scenario.obstacles import NOT_IN_FORCE, ClusterState, Obstacle, able_
 from paxos.scenario.verb import DOWN, PAUSED, RUNNING, Place
 
 BESIDE: Final = frozenset(one.name for one in steps.BESIDE)
-"""What may stand beside the verb of a step."""
+"""The keys that a step may have in addition to its action, such as ``say``."""
 _NEW: Final = "new"
 _INSTANCE: Final = re.compile(r"[a-z][a-z0-9-]{0,30}")
 _STATUS: Final = {Condition.RUNNING: RUNNING, Condition.PAUSED: PAUSED, Condition.EXITED: DOWN}
@@ -41,18 +41,18 @@ _DOING: Final = {"failpoint": "arm a failpoint at", "disk_fault": "hurt the disk
 
 @dataclass(frozen=True, slots=True)
 class InForce:
-    """A fault of the network that is in force.
+    """An active network fault.
 
     Attributes:
-        file_names: what a scenario file calls it: several where a file can say
-            it by several rules only.
+        file_names: its names in the exported scenario. There are several if a scenario
+            needs several message filter rules to express it.
     """
 
     action: do.Cut | do.GateRule
     file_names: tuple[str, ...]
 
     def as_json(self) -> dict[str, str]:
-        """How the page is told."""
+        """Return the fault as it is listed in ``live.json``."""
         action = self.action
         if isinstance(action, do.Cut):
             shape = " | ".join(", ".join(group) for group in action.groups)
@@ -65,14 +65,14 @@ class InForce:
 
 @dataclass(slots=True)
 class Situation:
-    """What a command is checked against; the live run keeps it up to date.
+    """The state that commands are checked against. The live run keeps it up to date.
 
     Attributes:
-        instances: names and numbers; the last one is the current.
-        hurts_disks: whether disks may be hurt: they are made for this run alone.
-        operations: the names of the clients' wishes so far.
-        in_force: faults of the network, by name.
-        roster: who stays out, and who votes; ``None``: nobody, and all.
+        instances: instance names and numbers. The last one is the current instance.
+        hurts_disks: whether disk faults are allowed, because the disks are temporary.
+        operations: the names of the client requests so far.
+        in_force: the active network faults, by name.
+        roster: which nodes are unavailable or non-voting; ``None`` if all nodes vote.
     """
 
     members: tuple[str, ...]
@@ -85,7 +85,7 @@ class Situation:
 
     @property
     def verbs(self) -> tuple[str, ...]:
-        """What can be commanded."""
+        """The commands that this run accepts."""
         live = tuple(verbs.allowed(Place.LIVE))
         if self.manual:
             live = tuple(
@@ -97,11 +97,11 @@ class Situation:
 
     @property
     def current(self) -> str:
-        """The instance that a wish goes to which names none."""
+        """The instance for a client request that names none."""
         return next(reversed(self.instances))
 
     def new_instance(self) -> str:
-        """A name that no instance has."""
+        """Return an unused instance name."""
         number = len(self.instances) + 1
         while f"live-{number}" in self.instances:
             number += 1
@@ -110,11 +110,11 @@ class Situation:
 
 @dataclass(frozen=True, slots=True)
 class Order:
-    """A command that is read and checked.
+    """A parsed and validated command.
 
     Attributes:
-        file: the same as steps of a scenario file, as plain data.
-        new_instance: has to be made first; empty: none.
+        file: the equivalent scenario steps, as plain data.
+        new_instance: the name of an instance to create first, or empty.
     """
 
     step: Step
@@ -125,10 +125,10 @@ class Order:
 def read_orders(
     data: Mapping[str, Any], situation: Situation, conditions: Mapping[str, Condition]
 ) -> list[Order]:
-    """What a command asks for, in order; most ask for one thing.
+    """Parse a command into the orders to carry out. Most commands give exactly one.
 
     Raises:
-        Refusal: it is none, or not possible now.
+        Refusal: the command is invalid, or not possible now.
     """
     verb = _verb(data, situation)
     if verbs.VERBS[verb].stands_for:
@@ -162,10 +162,10 @@ def read_orders(
 
 
 def read_wait(data: Mapping[str, Any], situation: Situation) -> Step:
-    """A step that waits, which a terminal may give.
+    """Parse a step that waits. Only the CLI may send these.
 
     Raises:
-        Refusal: it is none, or speaks of what this run does not have.
+        Refusal: the step is invalid, or refers to something that this run does not have.
     """
     step = _read(data, situation, tuple(situation.instances))
     match step.action:
@@ -179,7 +179,7 @@ def read_wait(data: Mapping[str, Any], situation: Situation) -> Step:
 
 def _read(data: Mapping[str, Any], situation: Situation, instances: Sequence[str]) -> Step:
     try:
-        # The last one first: a step that names none means the current one.
+        # The first name is the default for a step, so the current instance goes first.
         return read_step(
             data, Names(situation.members, tuple(reversed(instances)), situation.manual)
         )
@@ -188,7 +188,7 @@ def _read(data: Mapping[str, Any], situation: Situation, instances: Sequence[str
 
 
 def said_of(action: do.Action) -> str:
-    """What was done, where no line of the log says it."""
+    """Describe a completed action for which the log has no fault event."""
     match action:
         case do.Propose(at=at, value=value, instance=instance):
             return f"A client asked {at} for {value!r} in {instance}."
@@ -205,7 +205,7 @@ def said_of(action: do.Action) -> str:
 
 
 def _need_possible(action: do.Action, roster: Membership | None) -> None:
-    """Refuse what no command of this run could make possible."""
+    """Reject an action that no other command in this run could make possible."""
     if is_virtual(action):
         raise Refusal(400, sentence(ONLY_VIRTUAL))
     if roster is None:
@@ -250,7 +250,7 @@ def _verb(data: Mapping[str, Any], situation: Situation) -> str:
 def _completed(
     data: Mapping[str, Any], verb: str, situation: Situation
 ) -> tuple[dict[str, Any], str]:
-    """The step with what a live run adds, and the instance that has to be made for it."""
+    """Fill in a live run's defaults; return the step and any instance to create for it."""
     found = {name: content for name, content in data.items() if name not in BESIDE}
     content = found[verb]
     if not isinstance(content, Mapping) or verb not in {"propose", "failpoint", "deliver", "fire"}:
@@ -265,10 +265,10 @@ def _completed(
         new = name
     content["instance"] = name
     if verb == "propose":
-        # The next command must not wait for this one's answer.
+        # The next command must not wait for the reply to this request.
         content["background"] = True
         wish = content.get("name", content.get("value"))
-        # What is no text the reader refuses.
+        # The parser rejects a name that is not a string.
         if isinstance(wish, str) and wish in situation.operations:
             if "name" in content:
                 raise Refusal(409, f"There is a wish named {wish!r} already: name each once.")
@@ -303,11 +303,11 @@ def _sentence(verb: str, obstacle: Obstacle) -> str:
 
 
 def _cut(order: Order, cut: do.Cut, situation: Situation) -> list[Order]:
-    """A cut under a name of its own, so that several can be in force."""
+    """Give a link cut a unique name, so that several can be active at once."""
     if cut.fault == "partition":
         if cut.name not in situation.in_force:
             return [order]
-        # A new wall takes the place of the old one.
+        # A new partition replaces the old one.
         healed = Step(do.Heal((cut.name,)))
         return [_heal(Order(healed, ()), do.Heal((cut.name,)), situation), order]
     ends = cut.groups[0] if cut.fault == "isolate" else cut.pairs(situation.members)[0]
@@ -316,7 +316,7 @@ def _cut(order: Order, cut: do.Cut, situation: Situation) -> list[Order]:
         told = "is isolated" if cut.fault == "isolate" else "is cut"
         raise Refusal(409, f"{'-'.join(ends)} {told} already.")
     step = replace(order.step, action=replace(cut, name=name))
-    # A file can have one such cut at a time; a second one is said by rules of the gates.
+    # A scenario allows one such cut at a time, so a second is exported as filter rules.
     alone = all(cut.fault not in fault.file_names for fault in situation.in_force.values())
     return [Order(step, order.file if alone else _as_rules(name, ends))]
 

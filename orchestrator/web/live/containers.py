@@ -1,11 +1,9 @@
-"""The containers of a live run, held to what they were when it began.
+"""The containers of a live run, pinned by ID when the run starts.
 
-Whoever works on containers names them, and a name may pass to another one: a
-live run goes on for hours, and meanwhile its containers may be removed and
-somebody else's take their names. So here the names are looked up once, among
-what carries the lab's label, and from then on each container is called by its
-id, which is never given twice. What is done to one that is gone fails; no
-other one is ever touched.
+A live run can last for hours. Meanwhile its containers may be removed, and unrelated ones may
+take their names. So the names are resolved once, among the containers with the Paxos Lab label,
+and from then on only the IDs are used, which Docker never reuses. An operation on a removed
+container fails, and never affects another container.
 """
 
 from collections.abc import Collection, Mapping
@@ -25,17 +23,17 @@ from orchestrator.utils.paths import Places
 
 @dataclass(frozen=True)
 class _Pinned(Layout):
-    """A layout that calls its containers by their ids."""
+    """A layout that refers to its containers by ID."""
 
     ids: Mapping[int, str] = field(default_factory=dict)
 
     def container_name(self, node_id: int) -> str:
-        """The id of a node's container, which Docker takes for its name."""
+        """Return the ID of a node's container, which Docker accepts in place of a name."""
         return self.ids[node_id]
 
 
 class OwnContainers(DockerCluster):
-    """A cluster whose containers are the labelled ones that were there at first.
+    """The labelled containers that were up when the run started.
 
     Raises:
         LabError: there is no such cluster, or another run uses it.
@@ -52,11 +50,11 @@ class OwnContainers(DockerCluster):
 
 
 class MadeContainers(UnsafeDockerCluster):
-    """Containers that are made for one live run, unfit for data, and removed with their disks.
+    """Unsafe containers that are created for one live run, and removed with their disks.
 
     Raises:
-        LabError: there is no engine or no image, or a node does not come up;
-            what was made is removed.
+        LabError: Docker or the image is missing, or a node does not start. Anything that was
+            already created is removed.
     """
 
     def __init__(self, places: Places, node_count: int, unsafe: Unsafe) -> None:
@@ -71,16 +69,16 @@ class MadeContainers(UnsafeDockerCluster):
 
     def close(self) -> None:
         """Remove containers, networks and volumes."""
-        # What is left of them is found by their names and their label.
+        # Clean-up finds the remaining objects by name and label.
         self._layout = self._made
         super().close()
 
 
 def _pinned(api: docker.APIClient, layout: Layout, removed: Collection[str] = ()) -> Layout:
-    """A layout that calls its containers by the ids that they have now.
+    """Return a layout that refers to its containers by their current IDs.
 
     Raises:
-        LabError: one is not there that was not known to be removed.
+        LabError: a container is missing and is not listed in ``removed``.
     """
     try:
         found = containers_of(api, layout)

@@ -1,10 +1,9 @@
-"""The live run: at most one, and what the page may do to it, one thing after another.
+"""The controller, which owns at most one live run and serialises the commands to it.
 
-Requests come on the server's threads; whatever touches a cluster is done on
-one thread, the lab's (:meth:`LiveController.work`), in the order in which it was asked
-for. Local processes live only as long as the thread that started them, and
-faults are undone by the thread that an interrupt reaches: so that thread is
-the process's main one (see ``serve``).
+Requests arrive on server threads. Everything that touches a cluster is queued and runs in order
+on the controller thread (:meth:`LiveController.work`). That must be the main thread (see
+``serve``), because local processes live only as long as the thread that started them, and
+because the thread that receives Ctrl-C undoes the faults.
 """
 
 import queue
@@ -24,7 +23,7 @@ from orchestrator.web.live.feed import Bell, Bells, Feed
 from orchestrator.web.security import Refusal, sentence
 
 STREAM_LIMIT_COUNT: Final = 12
-"""How many clients may listen at once; a browser has one for each tab."""
+"""The maximum number of open event streams. A browser opens one per tab."""
 
 _QUEUE_LIMIT_COUNT: Final = 16
 _LOOK_EVERY_S: Final = 1.0
@@ -34,12 +33,12 @@ _CLOSING: Final = "The server is ending."
 
 @dataclass(slots=True)
 class Live:
-    """What listeners see of one live run.
+    """The part of a live run that event streams read.
 
     Attributes:
-        judged: the newest ``verdict`` and ``why``, as JSON, by those names.
-        progress: what its end is about, in a sentence; empty before.
-        ended: what it became, once it has ended.
+        judged: the latest ``verdict`` and ``why``, as JSON, under those keys.
+        progress: a progress message while the run is ending; empty until then.
+        ended: the result, once the run has ended.
     """
 
     run: str
@@ -51,12 +50,12 @@ class Live:
 
 @dataclass(frozen=True, slots=True)
 class Offer:
-    """What there is to attach to.
+    """The cluster that is available for a live run.
 
     Attributes:
-        available: whether a live run can be begun.
-        why: a sentence: what is there, or what is missing and what to do.
-        world: ``docker`` or ``local``; ``None`` where there is neither.
+        available: whether a live run can be started.
+        why: a message that describes the cluster, or says what is missing and what to do.
+        world: ``docker`` or ``local``; ``None`` if neither is available.
     """
 
     available: bool
@@ -66,58 +65,58 @@ class Offer:
 
 
 class AtWork(Protocol):
-    """A live run in the lab's hands. Used by the lab's thread alone."""
+    """An active live run. Only the controller thread uses it."""
 
     live: Live
 
     def state(self) -> dict[str, Any]:
-        """The part of ``live.json`` that is this run's own."""
+        """Return the fields of ``live.json`` that describe this run."""
 
     def command(self, data: Mapping[str, Any]) -> str:
-        """Carry out one step; what was done, in a sentence.
+        """Carry out one step, and return a sentence that describes what was done.
 
         Raises:
-            Refusal: it was not, or not wholly; the text says why.
+            Refusal: the step was not carried out, or only in part.
         """
 
     def look(self) -> bool:
-        """Notice what happened by itself; whether anything did."""
+        """Poll for changes that no command caused; return whether there were any."""
 
     def end(self) -> dict[str, Any]:
-        """Undo every fault, write the run's folder.
+        """Undo every fault, and write the run directory.
 
         Returns:
-            ``run``, ``verdict`` and ``sentence``; ``is_undone``, whether nothing
-            that outlives the run is hurt still.
+            ``run``, ``verdict``, ``sentence``, and ``is_undone``, which is true if no fault
+            remains on anything that outlives the run.
         """
 
 
 class World(Protocol):
-    """Where live runs are."""
+    """A source of live runs."""
 
     def offer(self) -> Offer:
-        """What there is; may take a moment. Safe to use from any thread."""
+        """Describe the available cluster. May block briefly. Thread-safe."""
 
     def begin(self, bells: Bells) -> AtWork:
-        """Begin a live run.
+        """Start a live run.
 
         Raises:
-            LabError: the cluster is not as it must be.
+            LabError: the cluster is not usable.
         """
 
 
 class NoWorld:
-    """Where nothing can be live."""
+    """A ``World`` in which live runs are unavailable."""
 
     def __init__(self, why: str) -> None:
         self._why = why
 
     def offer(self) -> Offer:
-        """Nothing."""
+        """Report that no cluster is available."""
         return Offer(available=False, why=self._why)
 
     def begin(self, _bells: Bells) -> AtWork:
-        """There is nothing to begin."""
+        """Raise ``LabError``, because there is no cluster."""
         raise LabError(self._why)
 
 
@@ -128,7 +127,7 @@ class _Job:
 
 
 class LiveController:
-    """One live run at most, its listeners, and the queue of what is to be done to it."""
+    """The owner of at most one live run, its event streams and its command queue."""
 
     def __init__(self, world: World) -> None:
         self._world = world
@@ -143,12 +142,12 @@ class LiveController:
         self._stopped = False
         self.bells = Bells()
         self.live: Live | None = None
-        """The run that goes on, or the one that ended last."""
+        """The active run, or the one that ended last."""
 
-    # --- for the server's threads -------------------------------------------
+    # --- called on server threads -------------------------------------------
 
     def state(self) -> dict[str, Any]:
-        """The content of ``live.json``. May ask an engine, so it may take a moment."""
+        """Return the content of ``live.json``. May query Docker, and so block briefly."""
         if self._phase != "none" and self.live is not None and self.live.ended is None:
             return self.state_of(self.live)
         offer = self._offered()
@@ -171,7 +170,7 @@ class LiveController:
         }
 
     def state_of(self, live: Live) -> dict[str, Any]:
-        """The content of ``live.json`` while a run goes on; asks nobody."""
+        """Return the content of ``live.json`` for an active run, without blocking."""
         return {
             **self._state,
             **({"why": live.progress} if live.progress else {}),
@@ -182,19 +181,19 @@ class LiveController:
         }
 
     def ask(self, verb: str, data: Mapping[str, Any]) -> "Future[dict[str, Any]]":
-        """Have something done on the lab's thread: ``begin``, ``commands`` or ``end``.
+        """Queue ``begin``, ``commands`` or ``end`` for the controller thread.
 
         Returns:
-            Becomes the answer to the page, or raises :class:`Refusal`.
+            A future for the response, which may raise :class:`Refusal`.
 
         Raises:
-            Refusal: it cannot be taken on.
+            Refusal: the queue is full, or the server is shutting down.
         """
         do = {"begin": self._begin, "commands": lambda: self.command(data), "end": self._end}
         return self._queue(_Job(do[verb]))
 
     def do(self, work: Callable[[], dict[str, Any]]) -> "Future[dict[str, Any]]":
-        """As :meth:`ask`, for any work that needs the run that goes on."""
+        """Queue any work that needs an active run. Otherwise like :meth:`ask`."""
 
         def with_run() -> dict[str, Any]:
             self._need_run()
@@ -212,7 +211,7 @@ class LiveController:
         return job.answer
 
     async def stopping(self) -> None:
-        """Wait until listeners are to go."""
+        """Wait until the server shuts down and event streams must end."""
         bell = Bell()
         self._stop_bells.add(bell)
         try:
@@ -223,11 +222,11 @@ class LiveController:
 
     @property
     def is_stopping(self) -> bool:
-        """Whether the server stops."""
+        """Whether the server is shutting down."""
         return self._stopped
 
     def send_away(self) -> None:
-        """End every stream: the server stops."""
+        """End every event stream, because the server is shutting down."""
         self._stopped = True
         self._stop_bells.ring()
 
@@ -238,11 +237,11 @@ class LiveController:
                 self._offer = (now + _ASK_AGAIN_S, self._world.offer())
             return self._offer[1]
 
-    # --- for the lab's thread -----------------------------------------------
+    # --- called on the controller thread ------------------------------------
 
     def work(self) -> None:
-        """Do what is asked for until :meth:`stop`, or an interrupt."""
-        # A full queue has no room for the word to stop.
+        """Run queued jobs until :meth:`stop` or an interrupt."""
+        # If the queue was full, stop() could not add its sentinel, so check the flag too.
         while not (self._closing and self._jobs.empty()):
             try:
                 job = self._jobs.get(timeout=_LOOK_EVERY_S)
@@ -254,13 +253,13 @@ class LiveController:
                 self._carry_out(job)
 
     def stop(self) -> None:
-        """Let :meth:`work` return once it has done what it is doing."""
+        """Make :meth:`work` return after the jobs that are already queued."""
         self._closing = True
         with suppress(queue.Full):
             self._jobs.put_nowait(None)
 
     def close(self) -> None:
-        """End the live run, if one goes on, and refuse whatever waits."""
+        """Reject the queued jobs, and end the live run if there is one."""
         self._closing = True
         while True:
             try:
@@ -274,7 +273,7 @@ class LiveController:
                 self._end()
         except Refusal as refused:
             raise LabError(refused.sentence) from refused
-        except Exception as error:  # The root of a task: the server must still end.
+        except Exception as error:  # Top-level handler: the server must still exit.
             traceback.print_exc(file=sys.stderr)
             raise LabError(f"the run broke off, by our own fault: {error!r}") from error
         finally:
@@ -288,7 +287,7 @@ class LiveController:
             answer = job.do()
         except Refusal as refused:
             job.answer.set_exception(refused)
-        except Exception as error:  # The root of a task: the desk goes on.
+        except Exception as error:  # Top-level handler: the controller keeps running.
             traceback.print_exc(file=sys.stderr)
             job.answer.set_exception(Refusal(500, f"That broke off, by our own fault: {error}"))
         except BaseException:
@@ -318,12 +317,12 @@ class LiveController:
         return {"sentence": told, "run": self.live.run, "live": self.state()}
 
     def command(self, data: Mapping[str, Any]) -> dict[str, Any]:
-        """Carry out one step, and tell all who listen."""
+        """Carry out one step, and notify all event streams."""
         at_work = self._need_run()
         try:
             told = at_work.command(data)
         finally:
-            # Also what was done in part has changed it.
+            # A step that failed part-way may also have changed the state.
             self._state = at_work.state()
             self.bells.ring()
         return {"sentence": told, "live": self.state()}
@@ -335,13 +334,13 @@ class LiveController:
 
     def _end(self) -> dict[str, Any]:
         at_work = self._need_run()
-        # Between letting go of it and its end no interrupt may drop it.
+        # An interrupt after the run is detached and before it has ended would lose it.
         with undisturbed():
             return self._end_of(at_work)
 
     def _end_of(self, at_work: AtWork) -> dict[str, Any]:
         self._move("ending")
-        # Whatever happens, it is over: a run that cannot be collected is not begun on.
+        # Detach the run first, so that it is over even if collecting it fails.
         self._at_work = None
         run = at_work.live.run
         told: dict[str, Any] = {"run": run, "sentence": "The run broke off."}
@@ -365,9 +364,9 @@ class LiveController:
                 self._state = self._at_work.state()
                 self.bells.ring()
         except LabError as error:
-            # The engine is gone, say: whoever commands is told, and the run can be ended.
+            # For example, Docker is gone. Commands report that, and the run can still be ended.
             print(f"The live run cannot be looked at: {error}", file=sys.stderr)
-        except Exception:  # The root of a task: the desk goes on.
+        except Exception:  # Top-level handler: the controller keeps running.
             traceback.print_exc(file=sys.stderr)
 
     def _move(self, phase: str) -> None:

@@ -1,9 +1,8 @@
-"""The log of a live run: the file is the queue, and a reader is a cursor.
+"""The feed: a live run's append-only log file, which each reader follows with a cursor.
 
-Lines are only ever appended, whole, and counted; a cursor is the number of
-lines that its reader has had. So a reader that was cut off goes on exactly
-where it was, a slow one delays nobody and costs no memory, and whoever comes
-late reads from the start.
+A cursor is the number of complete lines that a reader has received. So a disconnected reader
+resumes exactly where it was, a slow reader delays no other and uses no memory, and a late
+reader starts from the beginning.
 """
 
 import asyncio
@@ -17,13 +16,13 @@ from pathlib import Path
 from typing import Final
 
 BATCH_BYTES: Final = 262_144
-"""How much of the log is handed out at once, at most, but for one longer line."""
+"""The maximum size of one read, unless a single line is longer."""
 
 _FLAGS: Final = os.O_RDWR | os.O_APPEND | os.O_CLOEXEC
 
 
 class Bell:
-    """Wakes one reader, which lives on an event loop, from any thread."""
+    """A signal that any thread can use to wake one reader on an event loop."""
 
     def __init__(self) -> None:
         self._loop = asyncio.get_running_loop()
@@ -31,7 +30,7 @@ class Bell:
         self._rung = False
 
     def ring(self) -> None:
-        """Wake the reader; rung again before it looked, this does nothing more."""
+        """Wake the reader. Further calls do nothing until the reader has woken."""
         if not self._rung:
             self._rung = True
             try:
@@ -41,38 +40,38 @@ class Bell:
                 self._rung = False
 
     async def wait(self, limit_s: float) -> bool:
-        """Wait until it rings; whether it did in time."""
-        # Not ``wait_for``: before Python 3.12 it goes on when it is cancelled just as it rings.
+        """Wait until the bell rings; return ``False`` on timeout."""
+        # Not ``wait_for``: before Python 3.12, it ignores a cancellation that races with a ring.
         try:
             async with asyncio.timeout(limit_s):
                 await self._event.wait()
         except TimeoutError:
             return False
-        # Before the reader looks: what comes from now on rings again.
+        # Reset before the reader reads, so that anything newer rings again.
         self._event.clear()
         self._rung = False
         return True
 
 
 class Bells:
-    """All who are to be woken when there is something new. Safe to use from any thread."""
+    """The bells of all readers. Thread-safe."""
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
         self._all: list[Bell] = []
 
     def add(self, bell: Bell) -> None:
-        """Wake this one, too, from now on."""
+        """Add a reader's bell."""
         with self._lock:
             self._all.append(bell)
 
     def remove(self, bell: Bell) -> None:
-        """Wake this one no more."""
+        """Remove a reader's bell."""
         with self._lock:
             self._all.remove(bell)
 
     def ring(self) -> None:
-        """Wake everybody."""
+        """Wake every reader."""
         with self._lock:
             for bell in self._all:
                 bell.ring()
@@ -83,11 +82,11 @@ class Bells:
 
 
 class Feed:
-    """One live run's lines: appended by the lab, read from any place. Safe to use from any thread.
+    """The log file of one live run, readable from any position. Thread-safe.
 
     Attributes:
-        epoch: names this feed: a cursor of another one means nothing here.
-        failure: why no more lines can be kept; empty while they can.
+        epoch: a random ID of this feed. A cursor is valid only within its epoch.
+        failure: the error that stopped writing, or empty.
     """
 
     def __init__(self, path: Path, bells: Bells) -> None:
@@ -95,7 +94,7 @@ class Feed:
         self._lock = threading.Lock()
         self._path = path
         self._file: int | None = os.open(path, _FLAGS | os.O_CREAT | os.O_EXCL, 0o644)
-        # The offset behind each line.
+        # The file offset of the end of each line.
         self._ends = array("Q")
         self.epoch = secrets.token_urlsafe(6)
         self.count = 0
@@ -103,12 +102,12 @@ class Feed:
 
     @property
     def size(self) -> int:
-        """How many bytes the published lines take in the file."""
+        """The size of the published lines, in bytes."""
         with self._lock:
             return self._ends[-1] if self._ends else 0
 
     def append(self, lines: Sequence[bytes]) -> None:
-        """Add whole lines, each with its newline; readers see them once they are in the file."""
+        """Append complete lines, each with its newline, and then publish them to readers."""
         with self._lock:
             if self._file is None or self.failure or not lines:
                 return
@@ -116,7 +115,7 @@ class Feed:
             try:
                 _write_all(self._file, b"".join(lines))
             except OSError as error:
-                # Part of a line may be there: nothing behind it is ever published.
+                # The file may end in a partial line, so nothing more is ever published.
                 self.failure = f"the log cannot be written: {error.strerror}"
             else:
                 for line in lines:
@@ -126,11 +125,11 @@ class Feed:
         self._bells.ring()
 
     def read(self, after: int, limit_bytes: int = BATCH_BYTES) -> tuple[bytes, int]:
-        """The lines behind a cursor, and the cursor behind those.
+        """Return the lines after a cursor, and the new cursor.
 
         Args:
-            after: how many lines the reader has had.
-            limit_bytes: no more than this, but always one line where there is one.
+            after: the number of lines that the reader has received.
+            limit_bytes: the maximum size, but one line is returned even if it is longer.
         """
         with self._lock:
             if self._file is None or after >= self.count:
@@ -141,14 +140,14 @@ class Feed:
             return os.pread(self._file, self._ends[last - 1] - start, start), last
 
     def rename_folder(self, folder: Path) -> None:
-        """Give the folder of its file another name; who reads or writes meanwhile waits.
+        """Rename the directory that contains the file. Readers and writers wait meanwhile.
 
         Raises:
-            OSError: it has the name that it had.
+            OSError: the rename failed, and the directory has its old name.
         """
         with self._lock:
             assert self._file is not None, "it is renamed before it is closed"
-            # A disk of Windows refuses to WSL to rename a folder that holds an open file.
+            # Under WSL, a Windows drive cannot rename a directory that contains an open file.
             file, self._file = self._file, None
             os.close(file)
             try:
@@ -157,7 +156,7 @@ class Feed:
                 self._file = os.open(self._path, _FLAGS)
 
     def close(self) -> None:
-        """Keep and hand out no more lines."""
+        """Close the file. Later appends and reads do nothing."""
         with self._lock:
             if self._file is not None:
                 os.close(self._file)

@@ -1,6 +1,6 @@
-"""A keeper's live run on the page: the page's server passes on what is asked about it.
+"""A reverse proxy from the web UI's server to the daemon that holds a live run.
 
-The page knows its own server alone, whose guards stand before this as before all else.
+The browser talks only to its own server, so proxied requests pass the same security checks.
 """
 
 import asyncio
@@ -24,7 +24,7 @@ from orchestrator.web.security import Refusal, said, sentence
 
 
 class Relay:
-    """Passes requests on to the keeper of a cluster that this server's world could mean."""
+    """Forwards live-run requests to a daemon whose cluster matches this server's options."""
 
     def __init__(self, shared: SharedWorld) -> None:
         self._shared = shared
@@ -32,17 +32,17 @@ class Relay:
         self.last_words = ""
 
     def keeper(self) -> LiveClient | None:
-        """Whose run the page shows; none while the server has one of its own."""
+        """Return the daemon to forward to, or ``None``. The server's own live run comes first."""
         live = self._shared.desk.live
         if live is not None and live.ended is None:
             return None
         return next((one for one in self._keepers() if self._shared.world.means(one)), None)
 
     async def answer(self, request: Request, data: Mapping[str, Any] | None) -> Response | None:
-        """What the keeper answers; ``None`` where it is for the server's own desk.
+        """Return the daemon's response, or ``None`` if this server should handle the request.
 
         Raises:
-            Refusal: no keeper could be started, or it has ended before it answered a command.
+            Refusal: no daemon could be started, or it exited before it answered a command.
         """
         keeper, path = self.keeper(), request.url.path
         if keeper is None:
@@ -58,10 +58,10 @@ class Relay:
             raise Refusal(503, "The live run ended before it answered.") from error
 
     def let_go(self) -> None:
-        """End the run that the page began, unless a terminal has commanded it.
+        """End the run that the web UI started, unless the CLI has sent it a command.
 
         Raises:
-            LabError: it could not be ended as it should.
+            LabError: the run could not be ended cleanly.
         """
         if self._begun is not None and self._begun in self._keepers():
             told = self._begun.ask("/terminal/let-go")
@@ -75,11 +75,11 @@ class Relay:
         try:
             return [one for one in holders(self._shared.places, tidies=False) if one.is_keeper]
         except LabError:
-            # Another user's run is not for this page.
+            # Do not show another user's run.
             return []
 
     def _begin(self) -> Response | None:
-        """Containers that are up outlive the server, and so may what is ordered there."""
+        """Start a daemon for the ``make up`` cluster, whose faults may outlive this server."""
         try:
             count = self._shared.world.containers_up()
             if count is None:

@@ -1,8 +1,8 @@
-"""A cluster under the page's commands: one run, from make-whole to its folder.
+"""One live run, from repairing the cluster at the start to writing the run directory.
 
-It is played by what plays scenarios (:class:`~orchestrator.harness.runner.Runner`,
-:class:`~paxos.lab.run.Player`): the same faults, confirmed and undone the
-same way, and in the end the same folder. Used by the lab's thread alone, but for waits.
+It uses the same classes as a scenario (:class:`~orchestrator.harness.runner.Runner` and
+:class:`~paxos.lab.run.Player`), so faults are confirmed and undone in the same way, and the run
+directory has the same format. Only the controller thread uses it, except for steps that wait.
 """
 
 import contextlib
@@ -68,12 +68,12 @@ _ARMED: Final = frozenset({"fail_sync", "tear"})
 
 
 class _Watch(Watch):
-    """A watch whose run may begin further instances."""
+    """A ``Watch`` for a run that can add instances."""
 
     def grow(self) -> None:
-        """Take in the instances that the mapping holds now."""
+        """Start watching the instances that were added to the mapping."""
         with self._changed:
-            # No line of theirs can have come: their numbers are above all that nodes know of.
+            # No event was missed: their numbers are above all that the nodes have seen.
             self.lines._numbers = frozenset(self.lines.instances.values())
 
 
@@ -81,11 +81,11 @@ class LiveRun(Runner):
     """One live run. Implements ``AtWork``.
 
     Args:
-        cluster: where; closed in the end, with ``clients``.
-        bells: rung when there is something new.
+        cluster: the cluster to use. It is closed at the end, and so is ``clients``.
+        bells: notified when there is something new to stream.
 
     Raises:
-        LabError: the cluster is not as it must be; it is let go of.
+        LabError: the cluster is not usable. It is closed.
     """
 
     def __init__(
@@ -110,7 +110,7 @@ class LiveRun(Runner):
             opened.callback(clients.close)
             try:
                 make_whole(cluster, clients)
-                # It gets its number when the run begins.
+                # The real instance number is assigned when the run starts.
                 self._situation = Situation(
                     cluster.members, {FIRST: 1}, hurts_disks, roster=cluster.roster, manual=manual
                 )
@@ -122,11 +122,11 @@ class LiveRun(Runner):
             self._open = opened.pop_all()
 
     def _set_up(self, run: str, opened: contextlib.ExitStack, made: contextlib.ExitStack) -> None:
-        """Begin the run.
+        """Start the run.
 
         Args:
-            opened: closes in the end what is opened here.
-            made: takes back what is made here, if it does not come to a run.
+            opened: closes the resources opened here when the run ends.
+            made: removes the files created here if the run fails to start.
         """
         self._folder = self._places.logs / run
         self._folder.mkdir(parents=True)
@@ -151,10 +151,10 @@ class LiveRun(Runner):
         self._begin(self._played)
         self._write_table()
 
-    # --- what the desk asks ---------------------------------------------------
+    # --- called by the controller ---------------------------------------------
 
     def state(self) -> dict[str, Any]:
-        """The part of ``live.json`` that is this run's own."""
+        """Return the fields of ``live.json`` that describe this run."""
         with contextlib.suppress(LabError):
             self._conditions()
         conditions = self._known
@@ -181,9 +181,9 @@ class LiveRun(Runner):
         }
 
     def command(self, data: Mapping[str, Any]) -> str:
-        """Carry out one step; what was done, in a sentence."""
+        """Carry out one step, and return a sentence that describes what was done."""
         try:
-            # One that has just ended by itself is to be known as down.
+            # Poll first, so that a node that has just exited counts as down.
             self.look()
         except LabError as error:
             raise Refusal(503, sentence(f"Nothing was done: {error}")) from error
@@ -193,7 +193,7 @@ class LiveRun(Runner):
         return " ".join(sentences)
 
     def look(self) -> bool:
-        """Notice nodes that ended by themselves, or by another's hand."""
+        """Log nodes that exited on their own or were stopped from outside; return if any did."""
         noticed = False
         for node, condition in self._conditions().items():
             if condition is not Condition.EXITED or node in self._faults.down:
@@ -211,20 +211,20 @@ class LiveRun(Runner):
         return noticed
 
     def end(self) -> dict[str, Any]:
-        """Undo every fault, write the run's folder."""
+        """Undo every fault, and write the run directory."""
         with undisturbed(), self._open:
             self._tell_progress("Every fault is undone, and every node names its last line.")
             with contextlib.suppress(LabError, NodeSilent):
-                # One that has just ended by itself is to be started, too.
+                # Poll first, so that a node that has just exited is restarted too.
                 self.look()
             try:
                 self._notes.end(self._seen())
-            except Exception:  # Whatever is wrong with the notes, the faults are undone.
+            except Exception:  # A bug in the export must not keep the faults from being undone.
                 traceback.print_exc(file=sys.stderr)
             down = self._faults.down
             self._played.failure = self._undo()
             self._played.left = self._left()
-            # Where the file is played on such a cluster, nothing else would start them.
+            # On a cluster that ends with its run, the exported scenario must start them itself.
             started = [node for node in down if node not in self._faults.down]
             if started:
                 self._notes.steps.append({"start": started})
@@ -237,14 +237,14 @@ class LiveRun(Runner):
             except NodeSilent as silent:
                 raise LabError(f"the run broke off: {silent}") from silent
             self._follower.close()
-            # What it would say is said of the whole run now, with all of the machine.
+            # The final check covers the whole run, and should have all the CPU.
             self._judge.close()
             return self._collect()
 
-    # --- what a terminal asks besides -------------------------------------------
+    # --- called for the CLI ---------------------------------------------------
 
     def inside(self) -> dict[str, Any]:
-        """How the nodes are, and which orders stand, each in a clause."""
+        """Return each node's condition and exit code, and a description of each active fault."""
         conditions = self._conditions()
         down = [node for node, found in conditions.items() if found is Condition.EXITED]
         exits = {node: self._cluster.wait_exit(node, _NOTICE_LIMIT_S) for node in down}
@@ -268,12 +268,12 @@ class LiveRun(Runner):
 
     @property
     def last_wish(self) -> str:
-        """The name of the newest wish; empty before the first."""
+        """The name of the latest client request, or empty if there is none."""
         wishes = self._played.operations.all
         return wishes[-1].name if wishes else ""
 
     def answer_to(self, name: str) -> dict[str, Any]:
-        """What the client of a wish that has ended was told."""
+        """Return the reply to a client request that has completed."""
         wish = self._played.operations.named(name)
         assert wish.outcome, "it was waited for"
         answer = ClientAnswer(wish.outcome, wish.told, wish.yours, wish.reason)
@@ -281,35 +281,35 @@ class LiveRun(Runner):
 
     @property
     def manual(self) -> bool:
-        """Whether every message and timer waits for a hand."""
+        """Whether the run uses manual delivery."""
         return self._world.manual
 
     def read_wait(self, data: Mapping[str, Any]) -> do.Step:
-        """A step that waits, checked against this run."""
+        """Parse a step that waits, and validate it against this run."""
         return read_wait(data, self._situation)
 
     def figures_of(self, wishes: Sequence[str]) -> Figures:
-        """Those of some wishes, by their names."""
+        """Compute the measurements of the named client requests."""
         operations = [self._played.operations.named(name) for name in wishes]
         return figures(operations, list(self._watch.lines.all))
 
     def see_refusal(self, step: do.Step, node: str) -> str:
-        """Start a node that must refuse its disk; what it said."""
+        """Start a node that must refuse its damaged disk, and return its error message."""
         if self._hurt_disks().get(node) not in _KEEPS_DOWN:
             raise Refusal(409, f"{node} has nothing to refuse: corrupt or lose its disk first.")
         self._carry_out(Order(step, ({"refuses": node},)))
         return sentence(f"{node} refuses its disk: {self._cluster.complaint(node)}")
 
     def wait(self, data: Mapping[str, Any]) -> do.Action:
-        """Carry out a step that waits; its action. Safe to use from any thread.
+        """Carry out a step that waits, and return its action. Thread-safe.
 
         Raises:
-            Refusal: it is no such step.
-            TimeoutError: it was in vain; the text says what is so instead.
+            Refusal: the step is invalid.
+            TimeoutError: the condition was not met. The message describes the actual state.
         """
         step = self.read_wait(data)
         if isinstance(step.action, do.Exits):
-            # The stage would write it down, which is left to `look`, on the lab's thread.
+            # The stage would log the exit, but only `look`, on the controller thread, may do that.
             node, code = step.action.node, step.action.code
             is_present = node in self._present
             exit_ = self._cluster.wait_exit(node, step.limit_s) if is_present else None
@@ -337,7 +337,7 @@ class LiveRun(Runner):
             self._mend(action)
             raise Refusal(500, sentence(f"Not done: {failed.__cause__ or failed}")) from failed
         except Exception:
-            # Our own fault: it may be in force in part, and nothing would say so.
+            # A bug of ours: the fault may be partly active, with no record of it.
             self._mend(action)
             raise
         self._remember(order)
@@ -350,7 +350,7 @@ class LiveRun(Runner):
         return said
 
     def _remember(self, order: Order) -> None:
-        """What the next command is checked against."""
+        """Update the state that the next command is checked against."""
         in_force = self._situation.in_force
         match order.step.action:
             case do.Propose(name=name):
@@ -373,7 +373,7 @@ class LiveRun(Runner):
                 pass
 
     def _mend(self, action: do.Action) -> None:
-        """Take back a fault of the network that could not be confirmed."""
+        """Undo a network fault that could not be confirmed."""
         if isinstance(action, do.Cut | do.GateRule):
             with contextlib.suppress(LabError, NodeSilent):
                 self._faults.heal([action.name])
@@ -383,7 +383,7 @@ class LiveRun(Runner):
         first = 0
         with contextlib.suppress(NodeSilent):
             first = first_free(self._clients, up, 1)
-        # The last one may be the run's own though no node has heard of it.
+        # No node may have seen this run's latest instance yet.
         own = max(self._situation.instances.values())
         self._situation.instances[name] = max(first, own + 1)
         self._watch.grow()
@@ -391,7 +391,7 @@ class LiveRun(Runner):
         self._write_table()
 
     def _read_disks(self, nodes: Sequence[str]) -> None:
-        """Say what is on the disks of nodes that are down: how their last batch ended."""
+        """Log the disk contents of nodes that are down, to show how their last write ended."""
         for node in nodes:
             with contextlib.suppress(LabError):
                 if self._follower.drain(node, _DRAIN_LIMIT_S):
@@ -404,7 +404,7 @@ class LiveRun(Runner):
         return self._known
 
     def _seen(self) -> Seen:
-        """What there is to be seen now, as far as a scenario could wait for it."""
+        """Take a snapshot of the progress that an exported scenario could wait for."""
         faults = [fault.action for fault in self._situation.in_force.values()]
         cuts = [fault for fault in faults if isinstance(fault, do.Cut)]
         alone = cut_off(self._cluster.members, self._known, cuts)
@@ -418,14 +418,14 @@ class LiveRun(Runner):
         assert seen is not None, "one looks before one waits"
         return seen
 
-    # --- lines ----------------------------------------------------------------
+    # --- events ---------------------------------------------------------------
 
     def _take(self, lines: list[Line]) -> None:
         self.live.feed.append([encode(line) for line in lines])
         self._judge.notice()
 
     def _publish(self, found: dict[str, bytes]) -> None:
-        # Another one, for a listener may be going through what was said before.
+        # Replace the dict, because an event stream may be iterating over the old one.
         self.live.judged = {**self.live.judged, **found}
         self._bells.ring()
 
@@ -440,14 +440,14 @@ class LiveRun(Runner):
             "members": list(self._cluster.members),
             "guests": [],
             "instances": dict(played.instances),
-            # A copy: the run's beginning and its end enter them, and the judge asks meanwhile.
+            # Copy, because the live checker reads this while the run's start or end writes it.
             "pieces": {node: list(own) for node, own in dict(played.pieces).items()},
             "settings": played.settings,
             "variant": None,
         }
 
     def _write_table(self) -> None:
-        """So that the folder of a lab that is killed can be opened, too."""
+        """Write ``run.json`` now, so that the run can be opened even if the server is killed."""
         table = json_io.indented(self._table()) + "\n"
         fresh = self._folder / ".run.json"
         with contextlib.suppress(OSError):
@@ -457,26 +457,26 @@ class LiveRun(Runner):
     # --- the end ----------------------------------------------------------------
 
     def _undo(self) -> str | None:
-        """Undo every fault; what could not be undone."""
+        """Undo every fault; return an error message if some could not be undone."""
         try:
             self._faults.undo_all()
-            # A cluster that ends with its run gets no node back by that.
+            # undo_all() does not restart nodes on a cluster that ends with its run.
             self._start_those_down()
         except (LabError, NodeSilent) as error:
             return str(error)
-        except Exception as error:  # Whatever it was, what has been logged makes a run.
+        except Exception as error:  # Whatever failed, the log so far is still saved as a run.
             traceback.print_exc(file=sys.stderr)
             return f"the faults could not be undone: {error!r}"
         return None
 
     def _start_those_down(self) -> None:
-        """Start the nodes that are down, but for those whose disk was changed while they were.
+        """Start the nodes that are down, except those whose disk was corrupted or lost.
 
-        They would refuse: an acceptor that forgets what it has promised may let two values be
-        chosen.
+        Those would refuse to start, because an acceptor that forgets its promises could let two
+        values be chosen.
 
         Raises:
-            LabError: some could not be started; all others are.
+            LabError: some nodes could not be started. All the others were.
         """
         failures = []
         changed = self._hurt_disks()
@@ -491,12 +491,12 @@ class LiveRun(Runner):
             raise LabError("not everything could be undone: " + "; ".join(failures))
 
     def _hurt_disks(self) -> dict[str, str]:
-        """The nodes whose disk is not as it was, or is to fail; and what was done to it."""
+        """Return the nodes with an applied or armed disk fault, and the kind of each fault."""
         found: dict[str, str] = {}
         for line in self._watch.of_node(LAB):
             match line:
                 case {"event": "node_exited", "of": node} if found.get(node) in _ARMED:
-                    # What a process was told to do ends with it.
+                    # An armed fault ends with the process that it was armed in.
                     del found[node]
                 case {"event": "fault_applied", "fault": "disk_fault", "targets": [node]}:
                     found[node] = line["detail"]["fault"]
@@ -505,7 +505,7 @@ class LiveRun(Runner):
         return found
 
     def _left(self) -> tuple[str, ...]:
-        """What is in force still, whatever has been undone: each in a clause."""
+        """Describe each fault that is still active after undoing."""
         changed = self._hurt_disks()
         left = []
         try:
@@ -523,7 +523,7 @@ class LiveRun(Runner):
         return tuple(left)
 
     def _collect(self) -> dict[str, Any]:
-        """Turn the feed's folder into a run's; readers of the feed go on reading it."""
+        """Turn the feed's directory into a run directory, without interrupting its readers."""
         run = self.live.run
         aside = aside_of(self._places.logs, run)
         try:
@@ -555,16 +555,16 @@ class LiveRun(Runner):
             "verdict": result.verdict.verdict,
             "sentence": told,
             "exit_code": result.exit_code,
-            # The disks of a cluster that ends with its run are gone with it.
+            # Temporary disks are removed with their cluster, so their faults do not count.
             "is_undone": left is None and not (stays and self._cluster.outlives_run),
         }
 
     def _set_aside(self, aside: Path) -> contextlib.ExitStack:
-        """Give the feed's folder another name; it is held until what is returned is closed."""
+        """Rename the feed's directory, and lock it until the returned stack is closed."""
         with contextlib.ExitStack() as holding:
             holding.enter_context(held(self._folder))
             rename_held(lambda: self.live.feed.rename_folder(aside), holding)
-            # Once more, for it may have been let go of.
+            # Lock it again, because the rename may have released the lock.
             holding.enter_context(held(aside))
             return holding.pop_all()
 

@@ -1,8 +1,8 @@
-"""What was commanded in a live run, as a scenario file that does it again.
+"""Export of a live run's commands as a scenario file that repeats them.
 
-A scenario waits for events, a person just looks. What a person had seen before
-a command was given is known (:mod:`orchestrator.web.live.wait_conditions`): so the file waits
-for the same before the same command, and at its end for what the run came to.
+A user watches the cluster before giving a command, but a scenario must wait explicitly. So
+before each command, and at the end, the file waits for the progress that was visible at that
+point (see :mod:`orchestrator.web.live.wait_conditions`).
 """
 
 import io
@@ -15,11 +15,11 @@ from paxos.scenario import Scenario, Step
 from paxos.scenario import model as do
 
 _TOLD_COUNT: Final = 3
-"""How many commands a title names."""
+"""The number of commands that a title lists."""
 
 
 class Notes:
-    """Takes down commands in their order."""
+    """A record of a live run's commands, in order."""
 
     def __init__(self, members: tuple[str, ...], *, manual: bool = False) -> None:
         self._manual = manual
@@ -29,29 +29,29 @@ class Notes:
         self._waits = Waits(members)
 
     def add(self, steps: Iterable[Mapping[str, Any]], seen: Seen) -> None:
-        """Note the steps of a command that was carried out, and what had been seen before."""
+        """Record a completed command's steps, preceded by waits for the progress before it."""
         own = [dict(step) for step in steps]
         self.steps.extend(self._waits.before(own, seen))
         self.steps.extend(own)
         self._waits.commanded(own, seen)
 
     def name(self, command: Mapping[str, Any]) -> None:
-        """Remember a command as it was given, which may be several steps, for the title."""
+        """Record a command for the title, as it was given. It may consist of several steps."""
         self._commands.append(_told(command))
 
     def end(self, seen: Seen) -> None:
-        """Note what had been seen when the run was ended."""
+        """Record waits for the progress at the end of the run."""
         if self.steps:
             self.steps.extend(self._waits.before((), seen))
 
     @property
     def command_count(self) -> int:
-        """How many commands were given."""
+        """The number of commands given."""
         return len(self._commands)
 
     @property
     def title(self) -> str:
-        """What was commanded, in a line; the file's title goes on from it."""
+        """A one-line summary of the commands."""
         named = self._commands[:_TOLD_COUNT]
         more = len(self._commands) - len(named)
         if more == 1:
@@ -60,7 +60,7 @@ class Notes:
         return f"Live: {told}" if told else "A live run"
 
     def data(self, run: str, instances: Iterable[str]) -> dict[str, Any]:
-        """The whole scenario, as plain data."""
+        """Return the exported scenario as plain data."""
         wished = any("propose" in step for step in self.steps)
         fact, event = (
             ("a client asked", "propose_invoked") if wished else ("the run began", "run_started")
@@ -85,7 +85,7 @@ class Notes:
         }
 
     def played(self, instances: Iterable[str]) -> Scenario:
-        """The live run itself, as a scenario that was played: with the disks that it hurt."""
+        """Return a ``Scenario`` that stands for the live run, with its disk faults as steps."""
         hurt = (step["disk_fault"] for step in self.steps if "disk_fault" in step)
         return Scenario(
             name="live",
@@ -102,7 +102,7 @@ class Notes:
 
 
 def _told(step: Mapping[str, Any]) -> str:
-    """A command in a few words."""
+    """Summarise a command in a few words."""
     verb, content = next((verb, step[verb]) for verb in step if verb not in BESIDE)
     what = verb.replace("_", " ")
     match verb, content:
@@ -124,23 +124,23 @@ def _told(step: Mapping[str, Any]) -> str:
 
 
 def as_yaml(data: Mapping[str, Any]) -> str:
-    """Plain data as the text of a file; a reader of YAML finds every text in it unchanged."""
-    # Slow to load, and seldom needed.
+    """Format plain data as YAML, so that every string is read back unchanged."""
+    # These imports are slow and rarely needed.
     from ruamel.yaml import YAML  # noqa: PLC0415
     from ruamel.yaml.emitter import Emitter  # noqa: PLC0415
     from ruamel.yaml.nodes import ScalarNode  # noqa: PLC0415
     from ruamel.yaml.representer import SafeRepresenter  # noqa: PLC0415
 
     class Representer(SafeRepresenter):
-        """Has what no eye can see written as escapes."""
+        """A representer that escapes non-printable characters."""
 
         def represent_str(self, data: str) -> ScalarNode:
-            # Bare, some of them count as ends of lines, and come back as blanks.
+            # Unquoted, some of them count as line breaks and are read back as spaces.
             style = None if data.isprintable() else '"'
             return self.represent_scalar("tag:yaml.org,2002:str", data, style=style)
 
     class OneRow(Emitter):
-        """Leaves a text with escapes in one row: folded behind one, it comes back with a blank."""
+        """An emitter that never folds quoted strings: a fold after an escape adds a space."""
 
         def write_double_quoted(self, text: str, split: bool = True) -> None:  # noqa: ARG002
             super().write_double_quoted(text, split=False)
@@ -152,7 +152,7 @@ def as_yaml(data: Mapping[str, Any]) -> str:
     writer.default_flow_style = False
     writer.allow_unicode = True
     writer.width = 100
-    # In the order in which a reader wants it, not the alphabet's.
+    # Keep the keys in reading order instead of sorting them.
     writer.sort_base_mapping_type_on_output = False  # type: ignore[assignment]
     text = io.StringIO()
     writer.dump(dict(data), text)

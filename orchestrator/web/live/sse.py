@@ -1,8 +1,8 @@
-"""Server-sent events: what is new on the desk, from a cursor on.
+"""The server-sent event stream of a live run.
 
-One batch of lines every 16 ms at most, so that a page draws a frame's worth at
-a time. The connection itself is the back-pressure: while a client doesn't
-read, its cursor stands still and nothing is kept for it.
+It sends at most one batch of log events every 16 ms, which is one frame in the browser. TCP
+provides the back-pressure: while a client does not read, its cursor stays put and nothing is
+buffered for it.
 """
 
 import asyncio
@@ -23,11 +23,11 @@ _LAST_WORDS_S: Final = 0.5
 
 
 class EventStream(Response):
-    """The answer to ``live/events``; it ends with its client, the run or the server.
+    """The response to ``live/events``. It ends when the client, the run or the server does.
 
     Args:
-        live: the run as it was when the client came; another one is not told of.
-        after: how many lines the client has had.
+        live: the run that was active when the client connected. Later runs are not streamed.
+        after: the number of log events that the client has received.
     """
 
     def __init__(self, desk: LiveController, live: Live, after: int) -> None:
@@ -38,19 +38,19 @@ class EventStream(Response):
         self._told: dict[str, bytes] = {}
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
-        """Send what comes until the run has ended, the client has gone, or the server stops."""
+        """Stream until the run ends, the client disconnects, or the server stops."""
         del scope
         bell = Bell()
         self._desk.bells.add(bell)
-        # The writer may wait for a client that reads nothing, so it cannot be
-        # the one who finds out that there is nobody left to write for.
+        # The writer may be blocked on a client that does not read, so a separate task
+        # detects a disconnect.
         writer = asyncio.create_task(self._write(send, bell))
         gone = asyncio.create_task(_gone(receive))
         others = [gone, asyncio.create_task(self._desk.stopping())]
         try:
             await asyncio.wait({writer, *others}, return_when=asyncio.FIRST_COMPLETED)
             if self._live.ended is not None:
-                # The server stops, and ended the run first: its last words may be on their way.
+                # The server ended the run before it stopped, so let the final messages go out.
                 await asyncio.wait(
                     {writer, gone}, timeout=_LAST_WORDS_S, return_when=asyncio.FIRST_COMPLETED
                 )
@@ -74,7 +74,7 @@ class EventStream(Response):
         clock = asyncio.get_running_loop().time
         while True:
             began = clock()
-            # Asked for before the rest is sent: all that came before the end is sent, too.
+            # Read this before sending, so that everything from before the end is sent too.
             ended = self._live.ended
             while data := self._news():
                 await send({"type": "http.response.body", "body": data, "more_body": True})
@@ -85,15 +85,15 @@ class EventStream(Response):
                 await send({"type": "http.response.body", "body": last, "more_body": True})
                 return
             if not await bell.wait(HEARTBEAT_S):
-                # Also how a connection that is dead is found out.
+                # The heartbeat also detects a dead connection.
                 beat = b": heartbeat\n\n"
                 await send({"type": "http.response.body", "body": beat, "more_body": True})
 
     def _news(self) -> bytes:
-        """What this client has not had yet, as far as one batch goes."""
+        """Return the next batch of messages that this client has not received."""
         parts: list[bytes] = []
         state = self._desk.state_of(self._live)
-        # Counts change with every line: they are no news by themselves.
+        # line_count changes with every event, so it alone does not trigger a message.
         if self._is_news("live", json_io.compact({**state, "line_count": 0})):
             parts.append(message("live", json_io.compact(state)))
         lines, self._after = self._live.feed.read(self._after)
@@ -110,11 +110,11 @@ class EventStream(Response):
 
 
 def message(event: str, data: bytes, cursor: int | None = None) -> bytes:
-    """One message as it goes over the wire.
+    """Encode one server-sent event.
 
     Args:
-        data: rows of text that hold no carriage return, without the last newline.
-        cursor: where a client goes on that was cut off behind this message.
+        data: lines of text, without carriage returns and without a final newline.
+        cursor: the position at which a client resumes if it disconnects after this message.
     """
     numbered = b"" if cursor is None else b"id: %d\n" % cursor
     rows = data.replace(b"\n", b"\ndata: ")
@@ -122,6 +122,6 @@ def message(event: str, data: bytes, cursor: int | None = None) -> bytes:
 
 
 async def _gone(receive: Receive) -> None:
-    """Wait until the client has gone."""
+    """Wait until the client disconnects."""
     while (await receive())["type"] != "http.disconnect":
         pass

@@ -1,8 +1,8 @@
-"""A live run that terminals find and command, too: the side of who holds it.
+"""The server side of the ``terminal/`` routes, through which the CLI controls a live run.
 
-What changes something goes through the desk's queue, as the page's commands do. What waits
-does so on a thread of the server: else a wish without a majority would keep off the ``heal``
-that answers it.
+Commands that change something go through the controller's queue, like those of the web UI. Steps
+that wait run on their own server thread. Otherwise a proposal without a majority would block the
+``heal`` that lets it finish.
 """
 
 import contextlib
@@ -37,10 +37,11 @@ _TOO_FEW_PROMISES: Final = re.compile(
 
 
 class SharedWorld:
-    """A world whose live run has a note while it goes on. Implements ``World`` and ``AtWork``.
+    """A world that advertises its live run to the CLI. Implements ``World`` and ``AtWork``.
 
     Args:
-        plan: of a keeper, whose desk stops with its run; ``None`` in a page's server.
+        plan: the daemon's plan, or ``None`` in the web UI's server. A daemon's controller
+            stops when its run ends.
     """
 
     _run: "LiveRun"
@@ -54,14 +55,14 @@ class SharedWorld:
         self._noting = contextlib.ExitStack()
         self._lender = plan.lender if plan else 0
 
-    # --- for the desk ---------------------------------------------------------
+    # --- called by the controller ---------------------------------------------
 
     def offer(self) -> Offer:
-        """What there is."""
+        """Describe the available cluster."""
         return self.world.offer()
 
     def begin(self, bells: Bells) -> AtWork:
-        """Begin a live run, and let it be found."""
+        """Start a live run, and write the file by which the CLI finds it."""
         self._run = self.world.begin(bells)
         self.live = self._run.live
         try:
@@ -82,7 +83,7 @@ class SharedWorld:
         return self
 
     def state(self) -> Answer:
-        """The part of ``live.json`` that is this run's own."""
+        """Return the fields of ``live.json`` that describe this run."""
         return self._run.state()
 
     def command(self, data: Mapping[str, Any]) -> str:
@@ -90,29 +91,29 @@ class SharedWorld:
         return self._run.command(data)
 
     def look(self) -> bool:
-        """Notice what happened by itself; a keeper ends that nobody can find, or wants."""
+        """Poll for changes. Stop a daemon whose discovery file or owning server is gone."""
         if self.plan and (not self._note.exists() or self._lender not in {0, os.getppid()}):
             self.desk.stop()
         return self._run.look()
 
     def end(self) -> Answer:
-        """Undo every fault, write the run's folder."""
+        """Undo every fault, and write the run directory."""
         if self.plan:
             self.desk.stop()
         with self._noting:
             return self._run.end()
 
-    # --- for the server's threads -----------------------------------------------
+    # --- called on server threads ---------------------------------------------
 
     def answers(self) -> dict[str, Callable[[Mapping[str, Any]], Answer]]:
-        """What answers a POST below ``terminal/``; each may raise :class:`Refusal`."""
+        """Return the handlers for POSTs under ``terminal/``. Each may raise :class:`Refusal`."""
         return {"order": self._order, "look": self._look_inside, "let-go": self._let_go}
 
     def _look_inside(self, _data: Mapping[str, Any]) -> Answer:
         return self.desk.do(lambda: {"sentence": "", **self._run.inside()}).result()
 
     def _let_go(self, _data: Mapping[str, Any]) -> Answer:
-        """The page's server that began the run ends."""
+        """Handle the shutdown of the web UI's server that started this run."""
         if self._lender:
             return self.desk.ask("end", {}).result()
         return {"sentence": "A terminal has commanded the live run: it stands until `make down`."}
@@ -146,7 +147,7 @@ class SharedWorld:
                 return _wait(run, data)
 
     def _measure(self, run: "LiveRun", measure: do.Measure) -> Answer:
-        """Each wish is an order of its own, so that another terminal can hurt nodes meanwhile."""
+        """Send each request as its own command, so that another terminal can inject faults."""
         wish = {"at": measure.at, "instance": "new", "timeout_ms": measure.timeout_ms}
         names, began = [], time.monotonic()
         for number, value in enumerate(row_names(measure)):

@@ -1,10 +1,9 @@
-"""What a person had seen of a live run, and what a scenario waits for in its place.
+"""The progress of a live run, and the wait steps that reproduce it in an exported scenario.
 
-Only what is bound to come again is waited for: answers, what nodes learned,
-wishes that arrived, messages that a rule held, and the tries of a proposer
-that could not reach a majority. What chance decided (a rival's next ballot, a
-message that was lost) may be otherwise in the next run, and a step that waits
-for it would fail.
+The scenario waits only for things that are certain to happen again: replies to clients, learned
+values, the arrival of client requests, held messages, and the timeouts of a proposer that cannot
+reach a majority. Random outcomes, such as a competing ballot or a lost message, may differ in
+the next run, so a step that waited for them could fail.
 """
 
 from collections import Counter
@@ -21,9 +20,9 @@ from paxos.scenario import model as do
 
 _SLOW_MS: Final = 5_000.0
 _LIMIT_S: Final = 60
-"""How long the file waits for what was slow, or comes through a network that loses and delays."""
+"""The timeout for something that was slow, or that must cross a lossy or delayed network."""
 _MOST_TRIES: Final = 3
-"""A proposer that cannot succeed has shown it by then."""
+"""The most timeouts to wait for. Three are enough to show that a proposer is stuck."""
 
 Place = tuple[str, str]
 """A node and the name of an instance."""
@@ -31,17 +30,17 @@ Place = tuple[str, str]
 
 @dataclass(frozen=True, slots=True)
 class Seen:
-    """What there was at some moment of a live run.
+    """A snapshot of a live run's progress.
 
     Attributes:
-        answered: clients' wishes that had been answered, by name; how long that took, in ms.
-        waiting: those that had not: whom they asked, and of which instance.
-        learned: by instance, the nodes that knew a value.
-        received: how many wishes each node had taken in, by node and instance.
-        held: how many messages each rule had held, by its name.
-        tries: how often a proposer's patience had run out, by node and instance.
-        cut_off: the nodes that reach no majority, whatever the network does with messages.
-        has_rules: whether rules of the gates were in force.
+        answered: the latency in ms of each completed client request, by name.
+        waiting: the node and instance of each pending client request, by name.
+        learned: the nodes that have learned a value, by instance.
+        received: the number of client requests received, by node and instance.
+        held: the number of messages held, by filter rule.
+        tries: the number of phase timeouts, by node and instance.
+        cut_off: the nodes that cannot reach a majority, even if no message is lost.
+        has_rules: whether any message filter rule was active.
     """
 
     answered: Mapping[str, float] = field(default_factory=dict)
@@ -55,7 +54,7 @@ class Seen:
 
 
 class Sight:
-    """Looks at the lines of a run that goes on: at each once, however often one looks."""
+    """An incremental reader of a live run's log, which processes each event once."""
 
     def __init__(self) -> None:
         self._line_count = 0
@@ -72,7 +71,7 @@ class Sight:
         *,
         has_rules: bool,
     ) -> Seen:
-        """What there is to be seen now; ``lines`` are always those of the same run."""
+        """Return the current progress. ``lines`` must belong to the same run in every call."""
         names = {number: name for name, number in lines.instances.items()}
         for line in islice(lines.all, self._line_count, None):
             self._take(line, names)
@@ -101,7 +100,7 @@ class Sight:
             case "message_held":
                 self._held[line["rule"]] += 1
             case "value_learned" | "state_recovered":
-                # What ``paxos.scenario.learners`` says, of all instances at once.
+                # The same logic as ``paxos.scenario.learners``, for all instances at once.
                 name, node = names[line["instance"]], {line["node"]}
                 knows = line["event"] == "value_learned" or line.get("learned") is not None
                 known = self._learned.get(name, frozenset())
@@ -113,7 +112,7 @@ class Sight:
 def cut_off(
     members: tuple[str, ...], conditions: Mapping[str, Condition], cuts: Sequence[do.Cut]
 ) -> frozenset[str]:
-    """The nodes that reach no majority: others are down, paused, or behind a cut."""
+    """Return the nodes that cannot reach a majority because of crashes, pauses or cuts."""
     up = [node for node in members if conditions.get(node) is Condition.RUNNING]
     severed = {frozenset(pair) for cut in cuts for pair in cut.pairs(members)}
     return frozenset(
@@ -124,7 +123,7 @@ def cut_off(
 
 
 class Waits:
-    """Turns what was seen into steps that wait for it, each once."""
+    """Turns progress into wait steps, without waiting for the same thing twice."""
 
     def __init__(self, members: tuple[str, ...]) -> None:
         self._members = members
@@ -133,10 +132,10 @@ class Waits:
         self._tries_before = 0
 
     def before(self, steps: Sequence[Mapping[str, Any]], seen: Seen) -> Iterator[dict[str, Any]]:
-        """The steps that wait for what had been seen before others were commanded.
+        """Yield the steps that wait for the progress since the previous command.
 
         Args:
-            steps: what was commanded then; none at the end of the run.
+            steps: the steps of the next command; empty at the end of the run.
         """
         had, self._had = self._had, seen
         yield from self._answers(had, seen)
@@ -146,7 +145,7 @@ class Waits:
         yield from self._learned(had, seen)
 
     def commanded(self, steps: Sequence[Mapping[str, Any]], seen: Seen) -> None:
-        """Remember a wish: until the next command its proposer's tries are waited for."""
+        """Record a proposal, so that the scenario waits for its timeouts before the next step."""
         self._last = None
         for step in steps:
             wish = step.get("propose")
@@ -162,7 +161,7 @@ class Waits:
             yield _patient(step, is_slow=max(fresh.values()) > _SLOW_MS or seen.has_rules)
 
     def _wishes(self, had: Seen, seen: Seen) -> Iterator[dict[str, Any]]:
-        """That a wish has arrived: a node that is killed before is another story."""
+        """Wait for pending requests to arrive: killing the node earlier would change the run."""
         for place in dict.fromkeys(seen.waiting.values()):
             count = seen.received.get(place, 0)
             if count > had.received.get(place, 0):
@@ -186,7 +185,7 @@ class Waits:
 
 
 def _held(had: Seen, seen: Seen, steps: Sequence[Mapping[str, Any]]) -> Iterator[dict[str, Any]]:
-    """That a rule has held something; all that is held, where some of that is let go."""
+    """Wait for each rule's first held message, or for all of them before a partial release."""
     if any("first" in step.get("release", {}) for step in steps):
         count = sum(seen.held.values())
         if count:
