@@ -1,18 +1,25 @@
-"""The sandbox: a recipe in, a run out, in a browser tab or anywhere else.
+"""The sandbox: runs a recipe on the simulator, in a browser tab or in CPython.
 
-A *recipe* is a seed, a number of nodes, maybe a scenario or a broken variant,
-and commands that each come when the log has so many lines. It is small enough
-for a link, and the same recipe gives the same bytes on every Python. A fork is
-another recipe: the commands up to some line, and then one thing more; so the
-first lines of both runs are the same, byte for byte.
+A *recipe* is a seed, a cluster size, an optional scenario or broken variant, and a list of
+commands, each given once the log has a certain number of events. It is small enough for a link,
+and it gives the same log on every Python. A *fork* is a recipe with the same commands up to some
+event and then a new one, so both logs have the same prefix, byte for byte.
 
-``recipe`` reading one, with its bounds · ``world`` a world that can be cut at
-a line · ``takeover`` from a moment on by hand · ``play`` the run · ``possible``
-whether a command is · ``held`` what waits for a hand · ``export`` the recipe as
-a scenario · ``logs`` table and verdict · ``running`` all that the page shows ·
-``whatif`` what can still happen · ``ways`` the way there as a recipe ·
-``repair`` a broken variant with an edited handler · ``border`` JSON in, JSON
-and bytes out, for the worker.
+In reading order:
+
+``recipe``    parsing and validation of a recipe;
+``world``     a simulated world that can be interrupted at an event;
+``takeover``  the switch to manual delivery in the middle of a run;
+``play``      execution of a recipe;
+``possible``  precondition checks for commands;
+``held``      messages and timers that wait for manual delivery;
+``export``    a recipe as a scenario;
+``logs``      a run's metadata, and checking of an imported log;
+``running``   the full result of a run, as the web UI shows it;
+``whatif``    model checking from a point in a run;
+``ways``      a counterexample as a recipe;
+``repair``    checking of a user's fix for a broken variant, which ``handler`` loads;
+``border``    the JSON interface for the web worker.
 """
 
 from collections.abc import Mapping
@@ -46,29 +53,27 @@ def fork(
     step: Mapping[str, Any],
     stories: Stories | None = None,
 ) -> dict[str, Any]:
-    """The recipe of a fork: what a run shows up to a line, then one thing more.
+    """Return a recipe that repeats a run up to an event, and then takes one new step.
 
     Args:
-        recipe: whose run is forked, in plain data. It is played, to see what it shows.
-        at: how many lines of its log stay.
-        stories: the scenarios that it may begin with; those of the archive
-            where none are given.
+        recipe: the recipe to fork, as plain data. It is run to find the commands to keep.
+        at: the number of events to keep.
+        stories: the scenarios that a recipe may start with. Defaults to the bundled ones.
 
     Raises:
-        SandboxError: the recipe cannot be read; the text is a sentence.
+        SandboxError: the recipe is invalid.
     """
     return fork_among(recipe, at, step, bundled_stories() if stories is None else stories)
 
 
 def run(recipe: object, stories: Stories | None = None) -> dict[str, Any]:
-    """Play a recipe, and judge what happened.
+    """Run a recipe, and check the resulting log.
 
     Args:
-        stories: the scenarios that it may begin with; those of the archive
-            where none are given.
+        stories: the scenarios that a recipe may start with. Defaults to the bundled ones.
 
     Raises:
-        SandboxError: the recipe cannot be read; the text is a sentence.
+        SandboxError: the recipe is invalid.
     """
     told, data = run_to_bytes(recipe, bundled_stories() if stories is None else stories)
     return {"lines": data.decode("utf-8"), **told}

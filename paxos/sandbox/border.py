@@ -1,8 +1,8 @@
-"""JSON in, JSON and bytes out: what the worker calls, and nothing else.
+"""The sandbox's JSON interface, which is the only code that the web worker calls.
 
-A request is an object with ``do`` and the arguments by name. An answer is
-``{"ok": true, "result": ...}`` or ``{"ok": false, "error": sentence}``. The
-lines of a run, which may be many, go beside it as bytes, once and uncopied.
+A request is an object with ``do`` and named arguments. A response is
+``{"ok": true, "result": ...}`` or ``{"ok": false, "error": message}``. A run's log can be large,
+so it is returned separately as bytes, which avoids copying it.
 """
 
 import json
@@ -20,13 +20,13 @@ Answered = tuple[dict[str, Any], bytes]
 
 
 def answer(request: str, stories: Stories | None = None) -> tuple[str, bytes]:
-    """Answer one request.
+    """Handle one request.
 
     Args:
-        stories: the scenarios; those of the archive where none are given.
+        stories: the available scenarios. Defaults to the bundled ones.
 
     Returns:
-        The answer in JSON, and the lines of the run, if it is one.
+        The response as JSON, and the log if the request was ``run``.
     """
     known = bundled_stories() if stories is None else stories
     lines = b""
@@ -38,7 +38,7 @@ def answer(request: str, stories: Stories | None = None) -> tuple[str, bytes]:
     except RecursionError:
         told = {"ok": False, "error": "The request is nested too deeply."}
     except Exception as error:
-        # The root of a request: the tab goes on, and says what it can.
+        # Top-level handler: report the error, and keep the worker running.
         told = {"ok": False, "error": f"The sandbox failed: {type(error).__name__}: {error}"}
     return json.dumps(told, ensure_ascii=False, separators=(",", ":")), lines
 

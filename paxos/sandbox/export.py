@@ -1,7 +1,7 @@
-"""A played recipe as a scenario, in plain data: what ``paxos-lab scenario`` plays.
+"""Export of a recipe's run as a scenario for ``paxos-lab scenario``.
 
-Each command waits for the very line behind which it was given, so that the
-scenario, played in virtual time with the recipe's seed, gives the same bytes.
+Each command is preceded by a wait for the exact event that it followed. So the scenario gives the
+same log on the simulator, with the recipe's seed.
 """
 
 from collections.abc import Iterator, Mapping
@@ -15,15 +15,15 @@ from paxos.scenario.parse import NODE_COUNTS
 from paxos.variants import load
 
 _LINES_ONLY: Final = (do.Wait, do.Await, do.Learned, do.Exits)
-"""Steps that do nothing but wait: where one is cut, a wait for a line takes its place."""
+"""Steps that only wait. If one was interrupted, a wait for the last event replaces it."""
 
 
 def as_scenario(play: Play, stories: Stories) -> tuple[dict[str, Any] | None, str]:
-    """The recipe of a run as a scenario.
+    """Convert a finished run's recipe to a scenario.
 
     Returns:
-        The scenario's plain data, or ``None`` where none can do this; and a
-        sentence that says why there is none, or why it is not exact.
+        The scenario as plain data, or ``None`` if a scenario cannot express the recipe. Also
+        the reason why there is none or why it is inexact, or an empty string.
     """
     recipe, told = play.recipe, play.told
     if recipe.node_count not in NODE_COUNTS:
@@ -50,7 +50,7 @@ def as_scenario(play: Play, stories: Stories) -> tuple[dict[str, Any] | None, st
             )
     done = list(told.done)
     if told.said and done:
-        # It was said, and then the step did not begin any more.
+        # The step's `say` was logged, but the scenario was interrupted before its action.
         done[0] = {"say": told.said, **done[0]}
     return _written(play, begun, [*steps, *done], why), why
 
@@ -62,7 +62,7 @@ def _written(
     data: dict[str, Any] = {
         "version": VERSION,
         "title": f"{play.title}, played on in the sandbox" if begun else play.title,
-        # A question is of a run that somebody thought about: of any other nothing is asked.
+        # Only a recipe that starts with a scenario has a `predict` question.
         **({"predict": begun["predict"]} if "predict" in begun else {}),
         "nodes": recipe.node_count,
         "instances": list(recipe.instances),
@@ -84,7 +84,7 @@ def _written(
 
 
 def _flat(steps: list[Mapping[str, Any]]) -> Iterator[Mapping[str, Any]]:
-    """The steps of a file with what is repeated written out, as they are played."""
+    """Yield a scenario's steps in execution order, with every ``repeat`` expanded."""
     for step in steps:
         if "repeat" not in step:
             yield step
@@ -97,7 +97,7 @@ def _flat(steps: list[Mapping[str, Any]]) -> Iterator[Mapping[str, Any]]:
 
 
 def _cut_step(play: Play, begun: Mapping[str, Any]) -> list[Mapping[str, Any]] | None:
-    """What is left of the step that was cut; ``None`` where that cannot be said."""
+    """Return the completed part of the interrupted step, or ``None`` if no step expresses it."""
     number = play.told.cut_step
     if number is None:
         return []
@@ -113,6 +113,6 @@ def _cut_step(play: Play, begun: Mapping[str, Any]) -> list[Mapping[str, Any]] |
         asked = {**data, "propose": {**data["propose"], "background": True}}
         return [asked] if wait is None else [asked, wait]
     if isinstance(action, _LINES_ONLY):
-        # It came only as far as the line at which it was cut.
+        # The step waited only until the event at which it was interrupted.
         return [{**say, **(wait or play.told.done[0])}]
     return None

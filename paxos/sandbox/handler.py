@@ -1,10 +1,8 @@
-"""A broken variant with a person's edits in it.
+"""Loading of a broken variant with the user's edits applied.
 
-The variant's file is loaded once more, and the edit is run in that copy: what it
-defines takes the place of what had that name. It is parsed only to be refused in words.
-
-Only the person's own tab runs this, on what that person typed: a handler never
-comes out of a link.
+The variant's module is loaded again, and the edit is executed in that copy, where its definitions
+replace those with the same names. The edit is parsed only to give helpful errors, not to restrict
+it. It runs in the user's own tab, on code that the user typed; a link never contains a handler.
 """
 
 import __future__
@@ -28,19 +26,19 @@ from paxos.storage import KEEPING
 from paxos.variants import Variant
 
 FILE: Final = "<your handler>"
-"""Stands for a file's name where an error says its line."""
+"""The file name that tracebacks show for the user's code."""
 MOST_SOURCE: Final = 50_000
 
 
 def repaired_parts(variant: Variant, source: str) -> Parts:
-    """What a variant runs, with edited functions in place of its own.
+    """Return a variant's parts, with the edited functions in place of its own.
 
     Args:
-        source: functions, or a whole class, as they stand in the variant's file; of
-            a variant that changes settings alone, those settings (``backoff = True``).
+        source: functions or a whole class, as in the variant's file. For a variant that only
+            changes settings, assignments such as ``backoff = True``.
 
     Raises:
-        SandboxError: it cannot be compiled, or replaces nothing; with the line.
+        SandboxError: the source does not compile or replaces nothing. The message has the line.
     """
     if not _pieces(variant):
         return replace(parts_of(variant.name), settings=_edited_settings(variant, source))
@@ -51,12 +49,12 @@ def repaired_parts(variant: Variant, source: str) -> Parts:
     home = None if owner is None else names[owner]
     try:
         code = compile(tree, FILE, "exec", __future__.annotations.compiler_flag, dont_inherit=True)
-        exec(code, names)  # noqa: S102 - the person's own code, in the person's own tab
+        exec(code, names)  # noqa: S102 - the user's own code, in the user's own tab
     except BaseException as error:
-        # What ends a program elsewhere, such as SystemExit, must not end the tab's Python.
+        # Exceptions such as SystemExit must not stop the tab's Python.
         raise SandboxError(told(error)) from error
     for node in tree.body:
-        # A function that stands alone in the file stays alone; any other is one of the class.
+        # A module-level function stays one. Any other function becomes a method of the class.
         if home and isinstance(node, ast.FunctionDef) and node.name not in _own(module):
             setattr(home, node.name, names[node.name])
     pieces = {name: names.get(piece.__name__, piece) for name, piece in _pieces(variant).items()}
@@ -71,7 +69,7 @@ def repaired_parts(variant: Variant, source: str) -> Parts:
 
 
 def told(error: BaseException) -> str:
-    """What went wrong in an edited handler, with its line there."""
+    """Describe an exception from an edited handler, with its line number in the edit."""
     frames = traceback.walk_tb(error.__traceback__)
     lines = [line for frame, line in frames if frame.f_code.co_filename == FILE]
     where = f"line {lines[-1]} of your handler fails" if lines else "Your handler fails"
@@ -80,7 +78,7 @@ def told(error: BaseException) -> str:
 
 
 def _pieces(variant: Variant) -> dict[str, Any]:
-    """The classes and functions that the variant puts in place of the correct ones, by field."""
+    """Return the classes and functions that the variant replaces, keyed by field name."""
     found: dict[str, Any] = {}
     for field in fields(variant.roles):
         piece = getattr(variant.roles, field.name)
@@ -94,7 +92,7 @@ def _pieces(variant: Variant) -> dict[str, Any]:
 
 
 def _home(variant: Variant) -> tuple[ModuleType, str | None]:
-    """The module of what is broken, and the class in it, if it is one."""
+    """Return the module of the broken code, and the name of its class if it has one."""
     broken = next(iter(_pieces(variant).values()))
     if isinstance(broken, type):
         return sys.modules[broken.__module__], broken.__name__
@@ -104,7 +102,7 @@ def _home(variant: Variant) -> tuple[ModuleType, str | None]:
 
 
 def _own(module: ModuleType) -> set[str]:
-    """The classes and functions of a variant's file, with those that it has from another's."""
+    """Return the names of a variant's callables, including those from other variants."""
     homes = (module.__name__, "paxos.variants.")
     return {
         name
@@ -114,9 +112,10 @@ def _own(module: ModuleType) -> set[str]:
 
 
 def _loaded_again(module: ModuleType, owner: str | None) -> dict[str, Any]:
-    """The names of a fresh copy of a variant's file, and the others that an edit may use.
+    """Return the namespace of a fresh copy of a variant's module.
 
-    Those are the protocol's, the correct class's, and those of the files beside it.
+    It also has the other names that an edit may use: those of the protocol package, of the
+    correct class's module, and of the sibling modules.
     """
     above = [] if owner is None else [base.__module__ for base in getattr(module, owner).__mro__]
     beside = [name for name in list(sys.modules) if name.startswith(f"{module.__package__}.")]
@@ -130,7 +129,7 @@ def _loaded_again(module: ModuleType, owner: str | None) -> dict[str, Any]:
 
 
 def _super_within(owner: type) -> Callable[..., object]:
-    """``super`` for a method that is typed without its class, where Python's own finds none."""
+    """Return a ``super`` for methods written outside their class, where the built-in fails."""
 
     def above(*given: Any) -> object:
         if not given:
@@ -148,7 +147,7 @@ def _parsed(source: str) -> ast.Module:
     try:
         tree = ast.parse(inspect.cleandoc("\n" + source) + "\n", FILE)
     except SyntaxError as error:
-        # Of some, such as one that holds a NUL, Python names no line.
+        # Some errors, such as a NUL byte in the source, have no line number.
         where = "" if error.lineno is None else f"line {error.lineno}: "
         raise SandboxError(f"{where}this is no Python: {error.msg}") from error
     except (ValueError, RecursionError, MemoryError) as error:
@@ -165,7 +164,7 @@ def _parsed(source: str) -> ast.Module:
 
 
 def _edited_settings(variant: Variant, source: str) -> dict[str, Any]:
-    """The settings of a variant with a person's values in place of its own."""
+    """Return a variant's settings with the user's values applied."""
     found = dict(variant.settings)
     names = " and ".join(found)
     try:
@@ -187,7 +186,7 @@ def _edited_settings(variant: Variant, source: str) -> dict[str, Any]:
 
 
 def _setting(name: str, value: object, line: int) -> object:
-    """A value for a setting of the core; that of an enumeration by its text."""
+    """Validate a setting's value. An enumeration member is given by its text."""
     kind = type(getattr(Settings(), name))
     if issubclass(kind, StrEnum):
         if value in list(kind):
@@ -199,7 +198,7 @@ def _setting(name: str, value: object, line: int) -> object:
 
 
 def _check_names(tree: ast.Module, variant: Variant, module: ModuleType, owner: str | None) -> None:
-    """Whether any of the functions is one that the core calls; the others help that one."""
+    """Check that the core calls at least one edited function. The others may be helpers."""
     named = [node for node in tree.body if isinstance(node, ast.ClassDef | ast.FunctionDef)]
     called = _own(module) - {repair.__name__ for repair in variant.repairs.values()}
     broken = [piece.__name__ for piece in _pieces(variant).values()]

@@ -1,4 +1,4 @@
-"""What waits for a hand: messages and timers, each ready as a step."""
+"""Messages and timers that are waiting, each with the step that lets it proceed."""
 
 from typing import Any
 
@@ -12,11 +12,11 @@ from paxos.simulator.node import Node
 
 
 def waiting(play: Play) -> list[dict[str, Any]]:
-    """What waits at the end of a run, oldest first: messages, then timers.
+    """List what is waiting at the end of a run: messages, oldest first, and then timers.
 
-    By hand, every message that was not delivered, and every timer that is set.
-    Else what gates hold, each with the ``release`` that lets it go, though a
-    release takes the oldest that fits.
+    With manual delivery, these are all undelivered messages and all pending timers. Otherwise
+    they are the messages that filters hold, each with a ``release`` step. That step releases
+    the oldest matching message, which may be a different one.
     """
     names = {number: name for name, number in play.instances.items()}
     nodes = play.world.nodes.values()
@@ -90,7 +90,7 @@ def _held(play: Play, held: Held, names: dict[int, str]) -> dict[str, Any]:
 
 
 def _rule_name(play: Play, part: str) -> str:
-    """The name of the rule as it was given; a gate's parts of one bear numbers behind it."""
+    """Return a rule's original name. A node's filter stores it in parts with numbered names."""
     for name, parts in play.world.network.rules.items():
         if any(one.name == part for one in parts):
             return name

@@ -1,4 +1,4 @@
-"""Released names of what stands in ``paxos.sandbox.logs``."""
+"""Aliases of names in ``paxos.sandbox.logs``, kept for compatibility."""
 
 from paxos.sandbox.logs import judge, read_lines, table_of
 

@@ -1,4 +1,4 @@
-"""Logs in the tab: the table of a run that was played, and a log that somebody brought."""
+"""The metadata of a sandbox run, and checking of a log that the user has opened."""
 
 from collections.abc import Mapping
 from typing import Any
@@ -15,7 +15,7 @@ _SCHEMA_VERSION = 1
 
 
 def table_of(play: Play) -> dict[str, Any]:
-    """The content of ``run.json``."""
+    """Return the content of ``run.json``."""
     pieces: dict[str, list[dict[str, int | None]]] = {}
     for name, (incarnation, number) in play.starts.items():
         pieces[name] = [{"incarnation": incarnation, "first": number, "last": None}]
@@ -44,17 +44,17 @@ def table_of(play: Play) -> dict[str, Any]:
 
 
 def judge(jsonl: str, table: Mapping[str, Any] | None = None) -> dict[str, Any]:
-    """Judge a log that somebody brought.
+    """Check a log that the user has opened.
 
     Args:
-        jsonl: its lines, of all nodes, in any order.
-        table: the content of its ``run.json``, if it came with one.
+        jsonl: the events of all nodes, in any order.
+        table: the content of its ``run.json``, if available.
 
     Returns:
-        ``verdict`` and ``why`` as their files hold them, and ``line_count``.
+        ``verdict`` and ``why``, as in the files of those names, and ``line_count``.
 
     Raises:
-        SandboxError: it is no log; the sentence says which line, and why.
+        SandboxError: the log is malformed. The message gives the line and the reason.
     """
     lines = read_lines(jsonl)
     merged = merge(lines)
@@ -65,10 +65,10 @@ def judge(jsonl: str, table: Mapping[str, Any] | None = None) -> dict[str, Any]:
 
 
 def read_lines(jsonl: str) -> list[Line]:
-    """The lines of a log, in the order in which they stand; blank ones are passed over.
+    """Parse a log's events in file order, skipping blank lines.
 
     Raises:
-        SandboxError: one is no line of this format; the sentence says which.
+        SandboxError: a line is not a valid event. The message gives its number.
     """
     lines: list[Line] = []
     for number, raw in enumerate(jsonl.split("\n"), 1):
@@ -77,7 +77,7 @@ def read_lines(jsonl: str) -> list[Line]:
         try:
             line = decode(raw.encode("utf-8", errors="surrogatepass"))
             if "\\u" in raw or not raw.isascii():
-                # Half of a character, which no log can hold.
+                # Encoding fails on a lone surrogate, which a valid log cannot contain.
                 encode(line)
             lines.append(line)
         except (LogFormatError, UnicodeEncodeError) as error:

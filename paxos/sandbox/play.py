@@ -1,7 +1,7 @@
-"""A recipe, played: the scenario up to the first command, the commands, then time until rest.
+"""Execution of a recipe: its scenario, then its commands, then time until the cluster is idle.
 
-The order of ticks is that of a scenario's player, so that the recipe written
-as a scenario (:mod:`paxos.sandbox.export`) gives the same bytes again.
+The clock ticks in the same order as for a scenario, so the exported scenario
+(:mod:`paxos.sandbox.export`) gives the same log.
 """
 
 from collections.abc import Mapping
@@ -23,7 +23,7 @@ from paxos.simulator.node import EXIT_STATE_REFUSED, Node
 
 PARTITION: Final = "partition"
 NAME: Final = "sandbox"
-"""What a run without a scenario is called."""
+"""The name of a run that has no scenario."""
 
 REST: Final = "rest"
 LINES: Final = "lines"
@@ -32,11 +32,11 @@ TIME: Final = "time"
 
 @dataclass(frozen=True, slots=True)
 class Refused:
-    """A command that was not possible as things were.
+    """A command that was not possible in the state that it met.
 
     Attributes:
-        command: which one, from 0.
-        after: how many lines there were.
+        command: the command's index, from 0.
+        after: the number of events in the log at that point.
     """
 
     command: int
@@ -46,18 +46,18 @@ class Refused:
 
 @dataclass(slots=True)
 class Transcript:
-    """What was done, for :mod:`paxos.sandbox.export`.
+    """A record of what a run did, for :mod:`paxos.sandbox.export`.
 
     Attributes:
-        step_count: how many steps of the scenario came to their end.
-        cut_step: the number of the step that was cut, from 0; ``None`` if none was.
-        cut_wait: a wait for the line at which it was cut, when time had passed in it.
-        cut_nodes: the nodes to which a step that was cut had been done.
-        said: what was said of a step that did not begin any more; empty if nothing was.
-        is_closed: whether the scenario came to its end and put everything right.
-        done: the waits for lines and the steps behind the scenario, as plain data.
-        inexact: why playing those gives other bytes; empty if it does not.
-        link_only: why no scenario can do what was done; empty if one can.
+        step_count: the number of scenario steps that completed.
+        cut_step: the index of the interrupted step, from 0, or ``None``.
+        cut_wait: a wait for the event at which that step was interrupted, if it had waited.
+        cut_nodes: the nodes that the interrupted step had already been applied to.
+        said: the ``say`` of a step that was announced but never started, or empty.
+        is_closed: whether the scenario finished and undid its faults.
+        done: the waits and steps that followed the scenario, as plain data.
+        inexact: why running those steps gives a different log, or empty.
+        link_only: why no scenario can express this run, or empty.
     """
 
     step_count: int = 0
@@ -71,23 +71,24 @@ class Transcript:
     link_only: str = ""
 
 
-Told = Transcript  # Its released name.
+Told = Transcript  # Alias kept for compatibility.
 
 
 class Play(Player):
     """One run of a recipe.
 
     Attributes:
-        stage: who carries out steps, with what is in force.
-        instances: the names of instances, and their numbers.
-        stopped: why it ended: ``rest``, ``lines`` or ``time``.
+        stage: carries out steps, and tracks the active faults.
+        instances: the instance numbers, by name.
+        stopped: why the run ended: ``rest``, ``lines`` or ``time``.
         refused: the commands that were not possible.
-        given: for each command, how many lines there were when it was given.
-        acted: and how many when it began to do something: what was due came in between.
-        closing: how many of the last lines only close the log.
-        is_early: whether a command came before the log had as many lines as it wanted.
+        given: for each command, the number of events when it was given.
+        acted: for each command, the number of events when it first had an effect. Work that
+            was already due runs between the two.
+        closing: the number of events at the end that only close the log.
+        is_early: whether a command was given before the log reached its ``after``.
         failure: why the scenario stopped early, if it did.
-        told: what was done.
+        told: the record of what was done.
     """
 
     def __init__(self, recipe: Recipe) -> None:
@@ -115,7 +116,7 @@ class Play(Player):
 
     @property
     def title(self) -> str:
-        """What the run is called in a sentence."""
+        """The run's title."""
         scenario = self.recipe.scenario
         if scenario is not None:
             return scenario.title
@@ -124,26 +125,26 @@ class Play(Player):
 
     @property
     def name(self) -> str:
-        """The name of what is played."""
+        """The scenario's name, or ``sandbox``."""
         return NAME if self.recipe.scenario is None else self.recipe.scenario.name
 
     @property
     def run_name(self) -> str:
-        """The name of the run; no clock is in it."""
+        """The run's name. It contains no timestamp, so it is reproducible."""
         return f"{self.name}-{self.recipe.node_count}-seed-{self.recipe.seed}"
 
     @property
     def lines(self) -> list[Line]:
-        """The run's lines, in the order in which they were written."""
+        """The run's events, in the order in which they were logged."""
         return self.world.lines[self.world.first :]
 
     def perform(self, *, is_last: bool = True) -> None:
-        """Play all of it; once.
+        """Run the recipe. Call this only once.
 
         Args:
-            is_last: whether this is the run that is shown, even if a command
-                came early. Else such a run ends with its commands, for what
-                follows them costs most and is not looked at.
+            is_last: whether this run will be shown even if a command was given early. If
+                not, such a run stops after its commands, because the rest is the most
+                expensive part and would be discarded.
         """
         self._tell_start()
         try:
@@ -166,10 +167,10 @@ class Play(Player):
     # --- the scenario -----------------------------------------------------------------
 
     def _play_scenario(self) -> None:
-        """Play the scenario, up to the first command if there is one.
+        """Run the scenario, up to the first command if there is one.
 
-        It is cut behind the moment of the last line that the command waits for:
-        what happens in that very moment still happens, and no step begins behind it.
+        The scenario is interrupted after the timestamp of the event that the command waits for.
+        Other events with that timestamp still happen, but no later step starts.
         """
         world, scenario = self.world, self.recipe.scenario
         assert scenario is not None, "there is one to be played"
@@ -227,19 +228,19 @@ class Play(Player):
         return True
 
     def _note_act(self, number: int) -> None:
-        """Note that a command does something now, if it has not begun already."""
+        """Record the point at which a command first has an effect."""
         if not self._acts:
             self._acts = True
             self.acted[number] = self.world.log_count
 
     def _note_link_only(self, lack: str) -> None:
-        """Note the first thing that no scenario can say."""
+        """Record the first feature used that a scenario cannot express."""
         if not self.told.link_only:
             self.told.link_only = f"A scenario {lack}, so this recipe is a link only."
 
     def _take_over(self, number: int) -> None:
         if self.world.manual:
-            # The scenario before it was by hand, and has come to its end with this.
+            # The scenario already used manual delivery, so this command only ends it.
             return
         self.world.tick()
         self._look()
@@ -255,7 +256,7 @@ class Play(Player):
         try:
             self.world.on_message(on_message)
         except NotPossible:
-            # A player's clock must go the same, and a step that waits lets as much pass.
+            # The exported scenario needs the same clock, and a wait step takes the same time.
             self._note_wait()
             raise
         self._note_link_only("has no word for one message in flight")
@@ -265,7 +266,7 @@ class Play(Player):
         if isinstance(action, do.Command):
             data = {action.verb: list(action.nodes)}
             if action.verb == "start" and len(action.nodes) > 1:
-                # One by one, for one of them may refuse its disk.
+                # Start them one by one, because one of them may refuse its disk.
                 for name in action.nodes:
                     one = do.Command("start", (name,))
                     self._do(number, replace(step, action=one), data)
@@ -277,7 +278,7 @@ class Play(Player):
         self._note_act(number)
         try:
             action = self._possible.checked(action)
-            # A delivery waits for nothing here: what is not there now does not come.
+            # A delivery does not wait: a message that has not been sent yet never will be.
             limit_s = 0.0 if isinstance(action, do.Deliver) else step.limit_s
             self.stage.carry_out(number + 1, replace(step, action=action, limit_s=limit_s))
         except (NotPossible, StepFailed) as failed:
@@ -285,7 +286,7 @@ class Play(Player):
             raise
         self.told.done.append(data)
         if isinstance(action, do.Command):
-            # What was commanded is told already; a node that serves again may end by itself.
+            # The command logged these exits already. A restarted node may exit again on its own.
             self._known_down -= set(action.nodes)
             self._known_down |= self._down() & set(action.nodes)
         if getattr(action, "instance", None) in self._of_rows:
@@ -294,12 +295,12 @@ class Play(Player):
             self._note_link_only(f"has no name for a second {action.fault} beside the first")
 
     def _end_partition(self, number: int) -> None:
-        """A new wall is instead of the one before it."""
+        """Heal the active partition, because a new one replaces it."""
         if PARTITION in self.stage.faults.in_force:
             self._do(number, Step(do.Heal((PARTITION,))), {"heal": [PARTITION]})
 
     def _note_failure(self, action: do.Action, failed: Exception) -> None:
-        """Note what a player must do, for its clock to go the same: wait, or see a start refused."""
+        """Record a step that advances the exported scenario's clock as the failure did."""
         if isinstance(failed, StepFailed) and isinstance(action, do.Command):
             node = self._node(action.nodes[0])
             if action.verb == "start" and node.exit and node.exit[0] == EXIT_STATE_REFUSED:
@@ -310,7 +311,7 @@ class Play(Player):
     # --- time -------------------------------------------------------------------------
 
     def _rest(self) -> None:
-        """Let time pass until nothing is left to happen, or for as long as it may."""
+        """Advance time until nothing is left to happen, or until the time limit."""
         scenario_only = self.recipe.scenario is not None and not self.recipe.commands
         if scenario_only:
             return
@@ -326,7 +327,7 @@ class Play(Player):
         self._note_wait(began_ns)
 
     def _look(self) -> None:
-        """Tell of nodes that ended without a command: by a failpoint, or a sync that failed."""
+        """Log nodes that exited without a command, because of a failpoint or a failed sync."""
         if self.world.end_count == self._noticed:
             return
         self._noticed = self.world.end_count
@@ -353,10 +354,10 @@ class Play(Player):
         return {"wait": place, "limit_s": LONGEST_WAIT_S}
 
     def _close(self) -> None:
-        """Tell what the disks of nodes that are down hold, and that the log is complete."""
+        """Log the disk contents of the nodes that are down, and mark the log as complete."""
         before = self.world.log_count
         if self.recipe.scenario is None or self.recipe.commands:
-            # Behind every other line, whatever happened in the same microsecond.
+            # Advance a microsecond, so that these events sort after all others.
             self.world.now_ns += 1_000
             self._read_disks_left()
         else:
@@ -365,7 +366,7 @@ class Play(Player):
         self.closing = self.world.log_count - before
 
     def _read_disks_left(self) -> None:
-        """Tell what the disks hold that nobody has read since their nodes went down."""
+        """Log the contents of disks that have not been read since their nodes went down."""
         read = {line["of"]: line for line in self.lines if line["event"] == "disk_read"}
         for node in self.world.nodes.values():
             known = read.get(node.name)
@@ -373,7 +374,7 @@ class Play(Player):
                 self.world.read_disk(node)
 
     def _told_down(self) -> set[str]:
-        """The nodes that are down, and of which a line says so."""
+        """Return the nodes that are down and whose exit has been logged."""
         told: set[str] = set()
         for line in self.lines:
             if line["event"] == "node_exited":

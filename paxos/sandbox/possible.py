@@ -1,7 +1,7 @@
-"""Whether a command is possible as things are, and if not, why, in a sentence.
+"""Precondition checks for sandbox commands.
 
-A person clicks on what was so a moment ago, and a fork may take away what a
-later command relied on: neither is an error, and neither leaves a line.
+A user may click on an outdated state, and a fork may remove something that a later command relied
+on. So a command that is not possible is not an error: it is skipped, and logs no event.
 """
 
 from dataclasses import replace
@@ -16,7 +16,7 @@ from paxos.simulator.virtual import VirtualWorld
 
 
 class Possible:
-    """Looks at commands before they are carried out."""
+    """Checks commands before they are carried out."""
 
     def __init__(self, world: VirtualWorld, faults: Faults) -> None:
         self._world = world
@@ -24,10 +24,10 @@ class Possible:
         self._cut_counts: dict[str, int] = {}
 
     def spelt_out(self, action: do.Action) -> do.Action:
-        """A command to ``all`` nodes is one to those that it makes sense for.
+        """Expand a command for ``all`` to the nodes that it can apply to.
 
         Raises:
-            NotPossible: there is none.
+            NotPossible: it applies to no node.
         """
         if not isinstance(action, do.Command) or action.nodes:
             return action
@@ -37,14 +37,14 @@ class Possible:
         return replace(action, nodes=able)
 
     def checked(self, action: do.Action) -> do.Action:
-        """The same action; a cut under a name of its own.
+        """Check an action's preconditions and return it, with a unique name if it is a cut.
 
         Raises:
-            NotPossible: things are not as they must be for it.
+            NotPossible: a precondition does not hold.
         """
         faults = self._faults
         if isinstance(action, do.DiskFault):
-            # Whatever else is against it, the disk says when it is tried.
+            # The simulated disk reports any other problem when the fault is applied.
             is_up = self._world.condition(action.node) != DOWN
             if action.fault == "corrupt" and not is_up and not self._world.allows(action, faults):
                 raise NotPossible(f"the disk of {action.node} holds no sound record to be damaged")
@@ -60,7 +60,7 @@ class Possible:
         return self._beside_others(action) if isinstance(action, do.Cut) else action
 
     def _beside_others(self, cut: do.Cut) -> do.Cut:
-        """A cut under a name of its own: one of the same name would end the one before it."""
+        """Give a cut a unique name, because it would replace an active cut of the same name."""
         if cut.name not in self._faults.in_force:
             return cut
         count = self._cut_counts.get(cut.name, 1) + 1

@@ -1,7 +1,7 @@
-"""A recipe: all that a sandbox run is made of, in plain data, small enough for a link.
+"""Recipes: the complete input of a sandbox run, as plain data that fits in a link.
 
-A recipe may come from a stranger's link, so everything in it has a bound and
-is checked before anything runs; whatever is wrong is said in a sentence.
+A recipe may come from an untrusted link, so every size is bounded and the whole recipe is
+validated before anything runs.
 """
 
 from collections.abc import Mapping
@@ -26,55 +26,55 @@ MOST_SEED: Final = 2**53 - 1
 """The largest integer that JavaScript and Python both hold exactly."""
 MOST_MS: Final = 3_600_000
 MOST_TEXT: Final = 200
-"""How many characters a value, or any other text of a recipe, may have."""
+"""The maximum number of characters in a value or any other string of a recipe."""
 MOST_PARTS: Final = 60_000
-"""How many texts, numbers, lists and mappings a recipe may hold in all."""
+"""The maximum total number of strings, numbers, lists and mappings in a recipe."""
 _MOST_DEPTH: Final = 12
 _LONGEST_QUOTE: Final = 60
 
 DEFAULT_LINES: Final = 20_000
 DEFAULT_MS: Final = 120_000
 INSTANCE: Final = "fruit"
-"""The name of the instance where a recipe names none, as in a scenario."""
+"""The default instance name, as in a scenario."""
 
 WAITS: Final = verbs.WAITS
-"""Steps that command nothing, or that take time: a recipe's time passes by itself."""
+"""Steps that wait. A recipe cannot use them, because its time advances automatically."""
 MESSAGE_VERBS: Final = tuple(verb.name for verb in verbs.IN_FLIGHT)
-"""What the sandbox alone can do to one message in flight, named by the line that sent it."""
+"""Sandbox-only commands for one message in flight, named by the ID of its send event."""
 RESTART: Final = "restart"
-"""The verb that stops nodes and starts them again. Released under this name."""
+"""The command that stops nodes and starts them again. Kept for compatibility."""
 BY_HAND: Final = "by_hand"
-"""From this command on every message and every timer waits for a hand.
+"""The command that switches to manual delivery of every message and timer.
 
-Where a scenario is by hand from its beginning it only ends that scenario.
+If the recipe's scenario already uses manual delivery, the command only ends the scenario.
 """
 
 Stories = Mapping[str, Any]
-"""What a recipe may begin with: scenarios as plain data, by name (``broken/number-reused``)."""
+"""The scenarios that a recipe may start with, as plain data, by name (``broken/number-reused``)."""
 
 RunReport = Mapping[str, Any]
-"""What :func:`paxos.sandbox.running.run` tells of a run."""
-Told = RunReport  # Its released name.
+"""The result that :func:`paxos.sandbox.running.run` returns."""
+Told = RunReport  # Alias kept for compatibility.
 
 
 class SandboxError(Exception):
-    """What is asked for cannot be done; the text is a sentence for a person."""
+    """The request cannot be carried out. The message is meant for the user."""
 
 
 def quoted(value: object) -> str:
-    """A value as a sentence quotes it, however long it is."""
+    """Return a value's ``repr`` for an error message, shortened if it is long."""
     text = repr(value)
     return text if len(text) <= _LONGEST_QUOTE else f"{text[:_LONGEST_QUOTE]}…"
 
 
 @dataclass(frozen=True, slots=True)
 class OnMessage:
-    """Do something to one message in flight.
+    """A command for one message in flight.
 
     Attributes:
         verb: one of :data:`MESSAGE_VERBS`.
-        message: the name of the line that sent it, ``n1/1/20``.
-        delay_ms: how much later it is to arrive, for ``delay_message``.
+        message: the ID of the event that sent it, such as ``n1/1/20``.
+        delay_ms: the extra delay, for ``delay_message``.
     """
 
     verb: str
@@ -84,13 +84,12 @@ class OnMessage:
 
 @dataclass(frozen=True, slots=True)
 class RecipeCommand:
-    """Something to do once the log has so many lines.
+    """A command to give once the log has ``after`` events.
 
     Attributes:
-        steps: what it comes to, each with its plain data: one step, or two
-            where it restarts a node.
-        on_message: instead of steps, what is to happen to a message.
-        takes_over: instead of steps, from now on everything waits for a hand.
+        steps: its steps, each with its plain data. There is one step, or two for a restart.
+        on_message: a command for one message, instead of steps.
+        takes_over: switch to manual delivery, instead of steps.
     """
 
     after: int
@@ -99,20 +98,20 @@ class RecipeCommand:
     takes_over: bool = False
 
 
-Command = RecipeCommand  # Its released name.
+Command = RecipeCommand  # Alias kept for compatibility.
 
 
 @dataclass(frozen=True, slots=True)
 class Recipe:
-    """A checked recipe.
+    """A validated recipe.
 
     Attributes:
-        manual: whether every message and timer waits for a hand, from the beginning.
-        instances: their names; their numbers count from 1 in this order.
-        settings: of the instances, by name.
-        story: the name of the scenario that is played first; ``None`` for none.
-        most_lines: how long the log may get.
-        most_ms: how much virtual time may pass behind the last command.
+        manual: whether the run uses manual delivery from the start.
+        instances: the instance names. They are numbered from 1 in this order.
+        settings: the nodes' settings, as name and value.
+        story: the name of the scenario that runs first, or ``None``.
+        most_lines: the maximum number of events in the log.
+        most_ms: the maximum virtual time after the last command.
     """
 
     seed: int
@@ -129,24 +128,24 @@ class Recipe:
 
     @property
     def members(self) -> tuple[str, ...]:
-        """The nodes, by name."""
+        """The node names."""
         return tuple(f"n{number}" for number in range(1, self.node_count + 1))
 
     @property
     def rows(self) -> dict[str, list[str]]:
-        """The names of the instances of each row that the scenario measures."""
+        """The instance names of each of the scenario's ``measure`` rows."""
         return rows_of(self.scenario)
 
     def script(self) -> list[Cue[RecipeCommand]]:
-        """Its commands, each at its line."""
+        """Return the commands, each with the event count that triggers it."""
         return [Cue(one, AtLine(one.after, self.most_ms)) for one in self.commands]
 
 
 def read_recipe(data: object, stories: Stories) -> Recipe:
-    """Read and check a recipe in plain data, as ``docs/reference/recipes.md`` describes it.
+    """Parse and validate a recipe. ``docs/reference/recipes.md`` describes the format.
 
     Raises:
-        SandboxError: the first thing that is wrong, with its place.
+        SandboxError: the recipe is invalid. The message has the first problem and its path.
     """
     _measure(data)
     try:
@@ -157,17 +156,16 @@ def read_recipe(data: object, stories: Stories) -> Recipe:
 
 
 def kept(recipe: Mapping[str, Any], told: RunReport, at: int) -> list[dict[str, Any]]:
-    """The commands of which the first lines of a log show something, in plain data.
+    """Return the commands that affect the first ``at`` events of a run, as plain data.
 
     Args:
-        recipe: whose log it is, in plain data.
-        told: what its run tells: ``given`` and ``stood``, each with a number for
-            each command that was given.
-        at: how many lines of the log are looked at.
+        recipe: the run's recipe, as plain data.
+        told: the run's result, of which ``given`` and ``stood`` are used.
+        at: the length of the prefix, in events.
 
     Returns:
-        Each where it was given, whatever it waited for in vain. Played again, they
-        give the same first lines, whatever comes behind those.
+        The commands, each with ``after`` lowered to where it was actually given. They
+        reproduce the same prefix, whichever commands follow them.
     """
     commands = zip(recipe.get("commands", ()), told["given"], told["stood"], strict=False)
     return [
@@ -180,7 +178,7 @@ def kept(recipe: Mapping[str, Any], told: RunReport, at: int) -> list[dict[str, 
 def forked(
     recipe: Mapping[str, Any], told: RunReport, at: int, step: Mapping[str, Any]
 ) -> dict[str, Any]:
-    """The recipe of a fork: what is :func:`kept` up to a line, then one thing more."""
+    """Return a fork's recipe: the commands :func:`kept` up to an event, and one new step."""
     commands = [*kept(recipe, told, at), {"after": at, "do": dict(step)}]
     return {**recipe, "commands": commands}
 
@@ -188,13 +186,13 @@ def forked(
 def rewound(
     recipe: Mapping[str, Any], told: RunReport, at: int, *, is_manual: bool
 ) -> dict[str, Any]:
-    """The recipe that is :func:`kept` up to a line; from there on everything waits for a hand.
+    """Return the recipe :func:`kept` up to an event, with manual delivery from there on.
 
     Args:
-        is_manual: whether everything waits from the beginning.
+        is_manual: whether the run uses manual delivery from the start.
     """
     commands = kept(recipe, told, at)
-    # By hand nothing moves behind the line but a scenario, which the first command ends.
+    # With manual delivery, only a scenario could still run on, and any command ends it.
     goes_on = recipe.get("scenario") is not None and not commands
     waits = is_manual or any(command["do"].get(BY_HAND) is True for command in commands)
     if goes_on or not waits:
@@ -203,7 +201,7 @@ def rewound(
 
 
 def _measure(data: object) -> None:
-    """Refuse what is too large or too deep, before anything reads it."""
+    """Reject data that is too large or too deeply nested, before it is parsed."""
     count = 0
     level = [data]
     for _ in range(_MOST_DEPTH):
@@ -340,7 +338,7 @@ def _commands(fields: Fields, names: Names, scenario: Scenario | None) -> tuple[
 def _named(
     step: Step, data: Mapping[str, Any], operations: set[str]
 ) -> tuple[Step, Mapping[str, Any]]:
-    """A client's wish under a name that no other has; the page need not think of one."""
+    """Give a client request a unique name, so that the web UI need not choose one."""
     action = step.action
     if not isinstance(action, do.Propose):
         return step, data
@@ -349,7 +347,7 @@ def _named(
         count += 1
         name = f"{action.name}-{count}"
     operations.add(name)
-    # The page waits for nothing: whatever the answer brings is a later line.
+    # The web UI does not wait for the reply, which appears as a later event.
     told = {**data["propose"], "name": name, "background": True}
     return replace(step, action=replace(action, name=name, background=True)), {"propose": told}
 

@@ -1,9 +1,8 @@
-"""Try to repair a broken variant: the edited handler before three judges.
+"""Checking of a user's fix for a broken variant.
 
-The variant's recorded counterexample is played again; the small model in which
-the variant is caught is explored; and the seeds that catch it are run. A
-handler that merely refuses everything breaks no rule, so each judge is also
-asked whether a value can still be chosen.
+There are three checks: the variant's recorded counterexample is run again, the model checker
+searches the small model that exposes the variant, and the fuzzer runs the seeds that expose it.
+A handler that rejects everything violates no rule, so a value must also still be chosen.
 """
 
 from collections.abc import Mapping
@@ -27,15 +26,15 @@ from paxos.storage import KEEPING
 from paxos.variants import VARIANTS, UnknownVariant, Variant, load
 
 STATES: Final = 100_000
-"""The search ends with the level in which it has passed so many states of the model."""
+"""The state limit. The search finishes the depth at which it passes this many states."""
 SEED: Final = 7
-"""The seed of the recorded counterexamples, as of every story."""
+"""The seed of the recorded counterexamples, which is the same as for every story."""
 _SUFFIXES: Final = ("-shortest", "-by-hand", "")
 _CHOSEN: Final = "a value was chosen"
 
 
 def variants() -> dict[str, Any]:
-    """The broken variants, in the order in which they are told."""
+    """List the broken variants in teaching order."""
     return {
         "variants": [
             {
@@ -50,18 +49,19 @@ def variants() -> dict[str, Any]:
 
 
 def repair(name: str, source: str, stories: Stories | None = None) -> dict[str, Any]:
-    """Put an edited handler in the place of a variant's broken one, and judge it.
+    """Replace a variant's broken handler with an edited one, and check the result.
 
     Args:
-        source: functions, or a whole class, as they stand in the variant's file.
-        stories: the recorded counterexamples; those of the archive where none are given.
+        source: functions or a whole class, as in the variant's file.
+        stories: the recorded counterexamples. Defaults to the bundled ones.
 
     Returns:
-        What ``docs/reference/recipes.md`` lists.
+        ``repaired``, a ``sentence`` for the user, and the result of each check. The checks
+        are described in ``docs/reference/recipes.md``.
 
     Raises:
-        SandboxError: there is no such variant, or the source cannot be used;
-            the sentence names its line.
+        SandboxError: the variant is unknown, or the source is unusable. The message has the
+            line number.
     """
     try:
         variant = load(name)
@@ -72,15 +72,15 @@ def repair(name: str, source: str, stories: Stories | None = None) -> dict[str, 
         counterexample = _replayed(
             variant, parts, bundled_stories() if stories is None else stories
         )
-        # Each judge is asked only when the one before it has found nothing.
+        # Each check runs only if the previous one found no violation.
         model = seeds = None
         if counterexample is None or counterexample["violation"] is None:
             model = _explored(variant, parts)
             if model is None or not model["broken"]:
                 seeds = _sown(variant, parts)
     except BaseException as error:
-        # Whatever the person's handler raises comes through the core, and it is no fault of
-        # ours. What ends a program elsewhere, such as SystemExit, must not end the tab's Python.
+        # Exceptions from the user's handler propagate through the core. Even SystemExit must
+        # not stop the tab's Python.
         raise SandboxError(told(error)) from error
     return _judged(name, counterexample, model, seeds)
 
@@ -111,7 +111,7 @@ def _replayed(variant: Variant, parts: Parts, stories: Stories) -> dict[str, Any
 def _explored(variant: Variant, parts: Parts) -> dict[str, Any] | None:
     size = variant.exposed_by
     if size is None or variant.keeping is not KEEPING:
-        # The explorer's disk is a model of its own, in which no edit of real storage shows.
+        # The model checker has its own disk model, which does not run edited storage code.
         return None
     model = Model(**asdict(size), whole_steps=True)
     found = explore(model, accused_of(parts), engine="plain", limit=STATES)

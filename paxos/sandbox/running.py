@@ -1,4 +1,4 @@
-"""One recipe in, everything that the page shows of its run out."""
+"""The full result of running a recipe, as the web UI shows it."""
 
 import hashlib
 from collections.abc import Mapping, Sequence
@@ -29,14 +29,14 @@ _STOPPED: Final = {
 
 
 def run(recipe: object, stories: Stories) -> tuple[dict[str, Any], bytes]:
-    """Play a recipe, and judge what happened.
+    """Run a recipe, and check the resulting log.
 
     Returns:
-        What ``docs/reference/recipes.md`` lists, but for the lines; and those, merged, in
-        their canonical bytes.
+        The fields that ``docs/reference/recipes.md`` lists, except ``lines``, and the merged
+        log in its canonical encoding.
 
     Raises:
-        SandboxError: the recipe cannot be read.
+        SandboxError: the recipe is invalid.
     """
     checked = read_recipe(recipe, stories)
     play = played(checked)
@@ -77,16 +77,16 @@ def run(recipe: object, stories: Stories) -> tuple[dict[str, Any], bytes]:
 def fork(
     recipe: Mapping[str, Any], at: int, step: Mapping[str, Any], stories: Stories
 ) -> dict[str, Any]:
-    """As :func:`paxos.sandbox.fork`, among these stories."""
+    """Return a fork's recipe, like :func:`paxos.sandbox.fork` but with explicit stories."""
     play = played(read_recipe(recipe, stories))
     return forked(recipe, commanded(play, merge(play.lines)), at, step)
 
 
 def played(recipe: Recipe) -> Play:
-    """Play a recipe; a command that wants more lines than come is given behind the last one.
+    """Run a recipe. A command whose ``after`` is never reached is given after the last event.
 
-    That can only be known once nothing is left to happen, at a later time; so
-    such a recipe is played again, from its beginning.
+    That is known only once the cluster is idle and the clock has moved on, so such a recipe is
+    run again from the start with the corrected ``after``.
     """
     for count in range(1, _MOST_PLAYS + 1):
         play = Play(recipe)
@@ -102,17 +102,17 @@ def played(recipe: Recipe) -> Play:
 
 
 def commanded(play: Play, merged: Sequence[Line]) -> dict[str, list[int]]:
-    """Where the commands of a run stand in its log.
+    """Locate a run's commands in its log.
 
     Args:
-        merged: its lines as the page counts them.
+        merged: the merged log, in the order that the web UI shows.
 
     Returns:
-        ``given``: for each command, how many lines there were when it was given;
-        ``stood``: how many lines stand before the first that it may have changed.
+        ``given``: for each command, the number of events when it was given.
+        ``stood``: for each command, the number of events before the first it may have changed.
     """
     places = {line_id(line): place for place, line in enumerate(merged)}
-    # The first place of all lines that were written from one on, the last one first.
+    # For each suffix of the events as logged, find its lowest position in the merged log.
     first = len(merged) - play.closing
     firsts = [first]
     for line in reversed(play.lines):
@@ -123,7 +123,7 @@ def commanded(play: Play, merged: Sequence[Line]) -> dict[str, list[int]]:
 
 
 def _faults(play: Play) -> list[Mapping[str, str]]:
-    """The faults of the network in force at the end; ``name`` is what heals each."""
+    """List the network faults that are active at the end. ``heal`` takes the ``name``."""
     faults = play.stage.faults
     cuts = [
         {"name": name, "verb": cut.fault, "text": _shape(cut)} for name, cut in faults.cuts.items()
@@ -137,6 +137,6 @@ def _faults(play: Play) -> list[Mapping[str, str]]:
 
 def _shape(cut: do.Cut) -> str:
     if cut.fault == "cut":
-        # Each group is one end of the cable and all whom both still reach.
+        # Each group is one end of the link, followed by the nodes that both ends still reach.
         return "-".join(group[0] for group in cut.groups)
     return " | ".join(", ".join(group) for group in cut.groups)

@@ -1,4 +1,4 @@
-"""The scenarios that a recipe may begin with, where the core came as one archive."""
+"""The scenarios that are bundled in the core archive, for recipes to start with."""
 
 import json
 from functools import cache
@@ -7,12 +7,12 @@ from importlib.resources import files
 from paxos.sandbox.recipe import Stories
 
 FILE = "scenarios.json"
-"""Lies beside this module in the archive: ``{"partition": {...}, "broken/...": {...}}``."""
+"""The archive's file next to this module: ``{"partition": {...}, "broken/...": {...}}``."""
 
 
 @cache
 def bundled_stories() -> Stories:
-    """Every scenario as plain data, by name; none where the file is not there."""
+    """Return every bundled scenario as plain data, by name; empty outside the archive."""
     try:
         found: Stories = json.loads((files("paxos.sandbox") / FILE).read_bytes())
     except FileNotFoundError:

@@ -1,7 +1,7 @@
-"""From a moment on by hand: what moved by itself until then waits for a person.
+"""The switch from automatic to manual delivery in the middle of a run.
 
-The run up to the moment stays as it was. A step under way is carried out to
-its end, as a process would; nothing else happens of its own accord.
+The log up to the switch is unchanged. A node finishes the step that it has started, as a real
+process would, and after that nothing happens without a command.
 """
 
 import heapq
@@ -18,42 +18,41 @@ from paxos.simulator.steps import Given
 from paxos.simulator.world import World
 
 Entry = tuple[int, int, Callable[..., None], tuple[Any, ...]]
-"""Something on a world's agenda: when, its number, what, and with what."""
+"""An entry in the simulator's event queue: time, sequence number, function and arguments."""
 
 
 class RememberingNetwork(Network):
-    """A network that remembers what was sent, so that it can be handed over later."""
+    """A network that records every message, so that it can be delivered manually later."""
 
     def __init__(self, world: World) -> None:
         super().__init__(world)
         self._all: list[Sent] = []
 
     def transmit(self, sender: Node, given: Given, to: int, name: str) -> None:
-        """Take a message for its addressee; nothing is promised."""
+        """Record a message and send it. Delivery is not guaranteed."""
         if not self._world.manual:
             self._all.append(Sent(given, to, name))
         super().transmit(sender, given, to, name)
 
     def remembered(self, arrived: set[str]) -> list[Sent]:
-        """Every message that was sent; those whose names have ``arrived`` are delivered."""
+        """Return every message that was sent, marking those in ``arrived`` as delivered."""
         return [Sent(one.given, one.to, one.name, one.name in arrived) for one in self._all]
 
 
 def take_over(world: World, network: RememberingNetwork, faults: Faults) -> None:
-    """Let every message and every timer wait for a hand from now on.
+    """Switch to manual delivery of every message and timer.
 
-    Every message that was ever sent can be delivered then: what is under way,
-    what was lost, and again what has arrived. Cuts and rules of gates end,
-    for they have nothing left to act on.
+    Any message that was ever sent can then be delivered, whether it is in flight, was lost, or
+    has already arrived. Cuts and filter rules are healed, because they no longer have any effect.
 
     Raises:
-        NotPossible: it is so already.
+        NotPossible: the run already uses manual delivery.
     """
     if world.manual:
         raise NotPossible("every message and every timer waits for a hand already")
     world.manual = True
     for name in list(network.awaited):
-        # A process that was to end once a message has arrived ends behind it, as by hand.
+        # A failpoint that waits for a message to arrive fires now, as with manual delivery.
         network.received(name)
     arrived = {
         line["cause"]
@@ -63,7 +62,7 @@ def take_over(world: World, network: RememberingNetwork, faults: Faults) -> None
     network.sent = network.remembered(arrived)
     for node in world.nodes.values():
         _put_back(node)
-    # What is left: writes whose sync is still running.
+    # Keep only the syncs that are in progress.
     world._agenda[:] = [
         (max(entry[0], world.now_ns), *entry[1:]) for entry in world._agenda if _is_sync(entry)
     ]
@@ -72,8 +71,8 @@ def take_over(world: World, network: RememberingNetwork, faults: Faults) -> None
 
 
 def _put_back(node: Node) -> None:
-    """Take out of a node's queue what has come to it and was not looked at."""
-    # A message may still arrive; a timer may still run out; a client has asked.
+    """Remove the unprocessed messages and timeouts from a node's inbox."""
+    # Messages can be delivered again and timers are set again. Client requests stay queued.
     kept: deque[tuple[Given, str | None]] = deque()
     for given, cause in node._inbox:
         match given.input:
@@ -94,5 +93,5 @@ def _is_sync(entry: Entry) -> bool:
 
 
 def _syncs(args: tuple[Any, ...]) -> bool:
-    """Whether this is what a process does once its disk has answered."""
+    """Return whether a queued call is the completion of a disk sync."""
     return getattr(args[1], "__func__", None) is Node._synced

@@ -1,8 +1,8 @@
-"""The shortest way to what goes wrong, as a recipe: one that was played, and went wrong.
+"""Conversion of a model checker counterexample to a recipe, which is verified by running it.
 
-A run whose messages move by themselves goes on by hand from the moment in
-question, so its lines up to there stay as they were. A log without a recipe
-is handed over message by message from its beginning, and becomes a recipe.
+A run with automatic delivery switches to manual delivery at the event that the search started
+from, so the log up to there is unchanged. A log without a recipe is replayed from its start with
+manual delivery, and so becomes a recipe.
 """
 
 from collections.abc import Iterator, Mapping, Sequence
@@ -19,7 +19,7 @@ from paxos.sandbox.recipe import SandboxError, Stories, read_recipe
 from paxos.sandbox.running import played
 
 SEED: Final = 7
-"""Of a run that is made from a log: by hand, chance decides how long a sync takes, and little else."""
+"""The seed of a recipe built from a log. With manual delivery, it mainly sets sync durations."""
 
 _UNPLAYABLE: Final = (
     "the way holds a step that the explorer's model can take and no cluster can be made to "
@@ -53,13 +53,12 @@ _OF_AN_INSTANCE: Final = frozenset({"propose", "deliver", "fire", "failpoint"})
 
 @dataclass(frozen=True, slots=True)
 class Way:
-    """A way that was gone.
+    """A counterexample that was run as a recipe.
 
     Attributes:
-        after: how many lines it shares with the run that was asked about.
-        breaks: whether what was promised is broken in it, behind the shared lines and
-            with every step done.
-        refused: why a step of it was not possible, if one was not.
+        after: the number of events that it shares with the original run.
+        breaks: whether every step ran and the predicted violation occurred after those events.
+        refused: why a step was not possible, or ``None``.
     """
 
     recipe: dict[str, Any]
@@ -72,15 +71,15 @@ class Way:
 def as_branch(
     found: Mapping[str, Any], begun: Mapping[str, Any] | None, after: int, stories: Stories
 ) -> tuple[Way | None, str | None]:
-    """The way of an answer as a recipe.
+    """Convert the counterexample in a what-if result to a recipe.
 
     Args:
-        begun: the recipe of the run that was asked about, up to the moment and by hand
-            from there on; ``None`` for a log.
-        after: up to how many lines it is that run.
+        begun: the original run's recipe up to the starting event, with manual delivery from
+            there on; ``None`` for a log without a recipe.
+        after: the number of events to share with the original run.
 
     Returns:
-        The way, or ``None`` and a sentence that says why there is none.
+        The counterexample and ``None``, or ``None`` and the reason why there is no recipe.
     """
     if found["not_playable"] is not None:
         return None, _UNPLAYABLE.format(found["not_playable"])
@@ -99,7 +98,7 @@ def as_branch(
     try:
         way = _gone(asked, first, after, rule, found["instance"], stories)
     except SandboxError as error:
-        # A log may hold longer texts than a recipe, which anyone may write.
+        # A log may contain longer strings than a recipe allows.
         return None, _NO_RECIPE.format(error)
     if way.breaks:
         return way, None
@@ -109,7 +108,7 @@ def as_branch(
 
 
 def _of_its_own(scenario: Mapping[str, Any]) -> dict[str, Any]:
-    """A scenario that is played by hand, as a recipe."""
+    """Convert a scenario with manual delivery to a recipe."""
     return {
         "v": recipes.VERSION,
         "seed": SEED,
@@ -126,7 +125,7 @@ def _of_its_own(scenario: Mapping[str, Any]) -> dict[str, Any]:
 def _gone_on(
     found: Mapping[str, Any], begun: Mapping[str, Any], stories: Stories
 ) -> dict[str, Any]:
-    """A recipe that waits for a hand, and the steps of the way."""
+    """Append the counterexample's steps to a recipe that ends in manual delivery."""
     numbers = Play(read_recipe(begun, stories)).instances
     name = next((name for name, number in numbers.items() if number == found["instance"]), None)
     paused = [node["node"] for node in found["nodes"] if node["status"] == "paused"]
@@ -135,7 +134,7 @@ def _gone_on(
 
 
 def _commands(steps: Sequence[Mapping[str, Any]], instance: str | None) -> Iterator[dict[str, Any]]:
-    """Steps as commands, each once all has happened that the ones before it brought about."""
+    """Convert steps to commands, each given after the previous one has had all its effects."""
     for step in steps:
         verb, content = next(iter(step.items()))
         if verb in recipes.WAITS:
@@ -148,12 +147,12 @@ def _commands(steps: Sequence[Mapping[str, Any]], instance: str | None) -> Itera
 def _gone(
     asked: dict[str, Any], first: int, after: int, rule: str, instance: int, stories: Stories
 ) -> Way:
-    """Play a way; its commands then name the lines behind which they came.
+    """Run a counterexample, and set each command's ``after`` to where it was actually given.
 
     Args:
-        first: the number of the way's first command.
-        after: how many lines it shares with the run that was asked about.
-        instance: the number of the instance in which it is to break ``rule``.
+        first: the index of the counterexample's first command.
+        after: the number of events that it shares with the original run.
+        instance: the number of the instance in which it should violate ``rule``.
     """
     play = played(read_recipe(asked, stories))
     commands = [
@@ -162,9 +161,9 @@ def _gone(
     ]
     recipe = {**asked, "commands": [*commands, *asked["commands"][len(commands) :]]}
     verdict = check_lines(play.lines, table_of(play), trusted=True)
-    # A command of the run itself was refused there as well.
+    # Ignore the original run's commands: they were refused in that run too.
     refused = next((one.sentence for one in play.refused if one.command >= first), None)
-    # What was broken before, or by what the run did anyway, is not the way's doing.
+    # Violations in the shared prefix were not caused by the counterexample.
     behind = {line_id(line) for line in play.lines[after:]}
     breaks = refused is None and any(
         (one.rule, one.instance) == (rule, instance) and line_id(one.at) in behind
@@ -173,4 +172,4 @@ def _gone(
     return Way(recipe, after, play, breaks, refused)
 
 
-Step = Mapping[str, Any]  # Released under this name.
+Step = Mapping[str, Any]  # Alias kept for compatibility.

@@ -1,4 +1,4 @@
-"""Whether a run, as it stands at some line, can still go wrong: handed to the explorer."""
+"""Model checking from a point in a run, to find out whether safety can still be violated."""
 
 from collections.abc import Mapping, Sequence
 from typing import Any, Final
@@ -18,26 +18,25 @@ from paxos.whatif import whatif as explore_from
 from paxos.whatif.bounds import ALREADY, WRONG
 
 _BOUNDS: Final = {**MOST, "limit": 500_000}
-"""The most that may be asked for: in a tab there is also an end to how many states."""
+"""The largest bounds that a request may use. In the browser, states are limited too."""
 SETTLES: Final = "what is under way is carried out to its end"
 
 
 def whatif(request: Mapping[str, Any], stories: Stories | None = None) -> dict[str, Any]:
-    """Explore from a line of a run.
+    """Run the model checker from an event of a run.
 
     Args:
-        request: ``recipe``, or ``jsonl`` and maybe ``run`` (the content of its
-            ``run.json``); ``at``, a line's name or number; maybe ``instance``,
-            ``ballots``, ``crashes``, ``disk_faults`` and ``limit``.
+        request: either ``recipe``, or ``jsonl`` with an optional ``run`` (the content of its
+            ``run.json``). ``at`` is an event ID or number. ``instance``, ``ballots``,
+            ``crashes``, ``disk_faults`` and ``limit`` are optional.
 
     Returns:
-        As ``paxos.whatif.whatif``; and where it can go wrong, ``branch``: the
-        way as a ``recipe`` that was played and broke what was promised, and that
-        shares its first ``after`` lines with the run that was asked about; null
-        where there is none, and ``no_branch`` says why.
+        The result of ``paxos.whatif.whatif``. If a violation is reachable, ``branch`` has a
+        verified ``recipe`` that reaches it and shares its first ``after`` events with the
+        original run. If there is no such recipe, ``branch`` is null and ``no_branch`` says why.
 
     Raises:
-        SandboxError: that cannot be explored; the sentence says why.
+        SandboxError: the request is invalid, or the run cannot be explored.
     """
     known = bundled_stories() if stories is None else stories
     play, lines, table = _log(request, known)
@@ -52,7 +51,7 @@ def whatif(request: Mapping[str, Any], stories: Stories | None = None) -> dict[s
 
 
 def _bounds(request: Mapping[str, Any]) -> dict[str, Any]:
-    """How far to look, and in which instance."""
+    """Validate and return the request's search bounds and instance."""
     bounds = {name: request[name] for name in _BOUNDS if request.get(name) is not None}
     for name, number in bounds.items():
         least = int(name == "limit")
@@ -83,11 +82,11 @@ def _branch(
     bounds: Mapping[str, Any],
     stories: Stories,
 ) -> dict[str, Any]:
-    """The way of an answer as a recipe that was played, or why there is none.
+    """Convert the counterexample to a verified recipe, or explain why that is not possible.
 
     Returns:
-        ``branch`` and ``no_branch``; and ``way`` and ``steps``, where the branch goes
-        another way.
+        ``branch`` and ``no_branch``, and also ``way`` and ``steps`` if the branch follows a
+        different counterexample.
     """
     if play is None:
         return _told(*as_branch(found, None, 0, stories))
@@ -99,8 +98,8 @@ def _branch(
     way, why = as_branch(found, begun, count, stories)
     if way is not None or found["not_playable"] is not None:
         return _told(way, why)
-    # A hand comes between two steps, and the line may lie within one: then the way
-    # is looked for from where that step has ended.
+    # Manual delivery can start only between two steps of a node, and the event may be inside
+    # one. In that case, search again from the end of that step.
     there = played(read_recipe(begun, stories))
     later = _explored(there.lines, table_of(there), "end", bounds)
     if later["verdict"] != WRONG:
@@ -112,7 +111,7 @@ def _branch(
 
 
 def _told(way: Way | None, why: str | None) -> dict[str, Any]:
-    """A way as the answer has it."""
+    """Return the ``branch`` and ``no_branch`` fields of the result."""
     branch = None if way is None else {"recipe": way.recipe, "after": way.after}
     return {"branch": branch, "no_branch": why}
 

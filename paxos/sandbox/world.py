@@ -1,4 +1,4 @@
-"""A world that can be stopped at a line, and whose messages in flight can be reached."""
+"""A simulated world that can be interrupted at an event, with access to messages in flight."""
 
 import heapq
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -20,31 +20,31 @@ from paxos.simulator.world import World
 
 _TICK_NS: Final = 1_000
 _EVENTS_A_LINE: Final = 20
-"""An event that writes no line costs time, too: so many of them count as one line."""
+"""Simulator steps allowed per log event. This also bounds a run that logs nothing."""
 
 _SETTLE_S: Final = 15.0
 
 BY_HAND: Final = "by hand"
-"""Stands where a line of a gate names its rule, when it was the sandbox's own doing."""
+"""The ``rule`` of a message filter event that a sandbox command caused."""
 
 
 class ScenarioCut(Exception):
-    """The scenario goes no further: the log has as many lines as the first command wants."""
+    """The scenario is interrupted, because the log has reached the first command's ``after``."""
 
 
 class Full(Exception):
-    """The log has as many lines as it may have."""
+    """The log has reached its size limit."""
 
 
 class SandboxWorld(World):
-    """A world with a limit, which a scenario's waiting can be cut at a line.
+    """A world with a size limit, in which a waiting scenario can be interrupted at an event.
 
     Attributes:
-        first: how many lines there were before the run's first.
-        cut_at: at how many lines of the run a scenario that waits is cut.
+        first: the number of start-up events before the run's first event.
+        cut_at: the number of events at which a waiting scenario is interrupted.
         remembering: the network.
-        wait_count: how often something was let happen by who waited for it.
-        end_count: how often a process has ended.
+        wait_count: the number of simulator steps taken on behalf of a wait.
+        end_count: the number of process exits.
     """
 
     def __init__(self, recipe: Recipe) -> None:
@@ -58,7 +58,7 @@ class SandboxWorld(World):
             variant=parts.name,
             manual=recipe.manual,
         )
-        # None of the nodes, which are only about to start, has seen the other one.
+        # Replacing the network is safe, because no node has started yet.
         self.network = self.remembering = RememberingNetwork(self)
         self.first = 0
         self.cut_at: int | None = None
@@ -68,29 +68,29 @@ class SandboxWorld(World):
         self._owed_ns: int | None = None
         self._left = recipe.most_lines * _EVENTS_A_LINE
         self._most_lines = recipe.most_lines
-        # The run begins when every node serves and every link is ready, as in any world.
+        # As in every world, the run starts once all nodes and links are ready.
         self.run()
         self.first = len(self.lines)
 
     @property
     def log_count(self) -> int:
-        """How many lines the run has so far."""
+        """The number of events in the run so far."""
         return len(self.lines) - self.first
 
     @property
     def is_cut(self) -> bool:
-        """Whether the scenario is to go no further."""
+        """Whether the scenario must be interrupted now."""
         return self.cut_at is not None and self._uncut == 0 and self.log_count >= self.cut_at
 
     def advance(self, until_ns: int) -> bool:
-        """Let the next thing happen; ``False`` if there is none until then.
+        """Take the next simulator step; return ``False`` if none is due by ``until_ns``.
 
-        Where that time is now, it is not cut: what a scenario does at this very moment
-        may come first in the merged log.
+        If ``until_ns`` is the current time, the scenario is not interrupted, because its events
+        with this timestamp may sort earlier in the merged log.
 
         Raises:
-            ScenarioCut: the scenario that waits for it goes no further.
-            Full: the log may have no more lines.
+            ScenarioCut: the waiting scenario is interrupted.
+            Full: the log has reached its size limit.
         """
         if self.is_cut and self.now_ns < until_ns:
             raise ScenarioCut
@@ -101,16 +101,16 @@ class SandboxWorld(World):
         return super().advance(until_ns)
 
     def ended(self, node: Node) -> None:
-        """A node's process is gone."""
+        """Record that a node's process has exited."""
         self.end_count += 1
         super().ended(node)
 
     @property
     def is_cut_between(self) -> bool:
-        """Whether what is done to several nodes at once is to go no further than to those so far.
+        """Whether a step for several nodes must stop before the next node.
 
-        Not where a node has written at this very moment: in the merged log such a
-        line stands behind what is still to be said of the other nodes.
+        It must not if a node has logged an event at the current time, because in the merged log
+        that event sorts after the orchestrator's events for the remaining nodes.
         """
         if not self.is_cut:
             return False
@@ -118,11 +118,11 @@ class SandboxWorld(World):
         return all(line["node"] == "orchestrator" for line in now)
 
     def begin_step(self) -> None:
-        """Let the microsecond pass that lies before every step of a scenario.
+        """Advance by the microsecond that precedes every scenario step.
 
         Raises:
-            ScenarioCut: the scenario goes no further. What is left of the microsecond passes
-                with the next :meth:`tick`, as it would with the step.
+            ScenarioCut: the scenario is interrupted. The next :meth:`tick` completes the
+                microsecond, as the step would have.
         """
         until_ns = self._owed_ns = self.now_ns + _TICK_NS
         waited = self.wait_count
@@ -132,14 +132,14 @@ class SandboxWorld(World):
         self.wait_count = waited
 
     def tick(self) -> None:
-        """Let a microsecond pass. It belongs to what a command says, so it is never cut."""
+        """Advance by a microsecond. This is part of a command, so it is never interrupted."""
         until_ns = self.now_ns + _TICK_NS if self._owed_ns is None else self._owed_ns
         self._owed_ns = None
         while self.uncut(self.advance, until_ns):
             pass
 
     def uncut(self, action: Callable[..., Any], *args: object) -> Any:
-        """Do something to its end, wherever the scenario is to be cut."""
+        """Call a function with interruption disabled."""
         self._uncut += 1
         try:
             return action(*args)
@@ -149,10 +149,10 @@ class SandboxWorld(World):
     # --- messages in flight ---------------------------------------------------------
 
     def on_message(self, command: OnMessage) -> None:
-        """Do something to a message in flight.
+        """Drop, delay, duplicate or deliver a message in flight.
 
         Raises:
-            NotPossible: it is not in flight.
+            NotPossible: the message is not in flight.
         """
         flights = [entry for entry in self._agenda if _carries(entry, command.message)]
         if not flights:
@@ -174,11 +174,11 @@ class SandboxWorld(World):
                 self._note("message_duplicated", node, given, name, copies=1)
                 self.push(first[0] + self.latency_ns(), first[2], first[3])
             case _:
-                # Now, but behind the command: its line comes as that of any message that arrives.
+                # Deliver it right after this command, by the normal path, so that it is logged.
                 self.push(self.now_ns, first[2], first[3])
 
     def _note(self, event: str, node: Node, given: Given, name: str, **more: Any) -> None:
-        """Say at the addressee, whose message it is now, what became of it."""
+        """Log what happened to a message, as an event of its recipient."""
         if not node.up:
             raise NotPossible(f"{node.name} is down, and {name} is lost anyway")
         passage = Passage(given.source, node.node_id, given.kind, given.instance, name)
@@ -186,7 +186,7 @@ class SandboxWorld(World):
 
 
 def _carries(entry: Entry, name: str) -> bool:
-    """Whether this is the arrival of the message of that name."""
+    """Return whether a queue entry is the arrival of the named message."""
     action = entry[2]
     if getattr(action, "__func__", None) is not Network._arrive:
         return False
@@ -195,10 +195,10 @@ def _carries(entry: Entry, name: str) -> bool:
 
 
 class CutWorld(VirtualWorld):
-    """The sandbox as a world of the lab: its waiting can be cut, and its commands cannot.
+    """A ``VirtualWorld`` whose waits can be interrupted, while its commands always finish.
 
     Attributes:
-        done_to: the nodes to which the last command was done.
+        done_to: the nodes that the last command was applied to.
     """
 
     def __init__(self, world: SandboxWorld, instances: Mapping[str, int]) -> None:
@@ -207,11 +207,11 @@ class CutWorld(VirtualWorld):
         self.done_to: tuple[str, ...] = ()
 
     def begin_step(self) -> None:
-        """No step begins behind the cut."""
+        """Start a step, unless the scenario is interrupted."""
         self._sandbox.begin_step()
 
     def together(self, nodes: Sequence[str]) -> Iterator[Sequence[str]]:
-        """One after the other, as far as the cut."""
+        """Yield the nodes one at a time, until the scenario is interrupted."""
         self.done_to = ()
         for name in nodes:
             if self.done_to and self._sandbox.is_cut_between:
@@ -220,14 +220,14 @@ class CutWorld(VirtualWorld):
             self.done_to += (name,)
 
     def end(self, verb: str, nodes: Sequence[str]) -> list[Exit]:
-        """A node that was asked to stop is waited for."""
+        """End nodes, and wait for them to exit without interruption."""
         return list(self._sandbox.uncut(super().end, verb, nodes))
 
     def settle(self, node: str, limit_s: float) -> None:
-        """A delivery that waits for nothing still lets its effects be carried out."""
+        """Let a delivery take effect, even if its own time limit is zero."""
         self._sandbox.uncut(super().settle, node, max(limit_s, _SETTLE_S))
 
 
-# Their released names.
+# Aliases kept for compatibility.
 Cut = ScenarioCut
 SandboxStage = Stage
