@@ -104,7 +104,7 @@ class _LastWords:
         except asyncio.CancelledError:
             if began or not self._desk.is_stopping:
                 raise
-            last = PlainTextResponse("The server is ending.\n", status_code=503)
+            last = PlainTextResponse("The server is shutting down.\n", status_code=503)
             await last(scope, receive, send)
 
 
@@ -214,18 +214,18 @@ def _stream(desk: LiveController, request: Request) -> EventStream:
     """
     live = desk.live
     if live is None:
-        raise security.Refusal(409, "No live run goes on.")
+        raise security.Refusal(409, "No live run is active.")
     if request.query_params.get("epoch", live.feed.epoch) != live.feed.epoch:
-        raise security.Refusal(409, "Another live run has begun meanwhile: open it from its start.")
+        raise security.Refusal(409, "Another live run has started: open it from the beginning.")
     # A reconnecting browser sends Last-Event-ID, which takes precedence over the URL.
     given = request.headers.get("last-event-id") or request.query_params.get("after", "0")
     known = given.isascii() and given.isdigit() and len(given) <= _CURSOR_DIGITS
     if not known or int(given) > live.feed.count:
         raise security.Refusal(
-            409, f"The cursor must be a number of lines up to {live.feed.count}."
+            409, f"The cursor must be a number of events from 0 to {live.feed.count}."
         )
     if len(desk.bells) >= STREAM_LIMIT_COUNT:
         raise security.Refusal(
-            503, f"{STREAM_LIMIT_COUNT} pages listen already: close one of them."
+            503, f"{STREAM_LIMIT_COUNT} tabs are already watching this run: close one of them."
         )
     return EventStream(desk, live, int(given))

@@ -45,25 +45,27 @@ class Derived:
         path = folder / name
         for used in (path, folder / "run.json", *folder.glob("*.jsonl")):
             if used.is_symlink():
-                raise CannotMake(f"{used.name} of this run is a link, and links are not followed")
+                raise CannotMake(
+                    f"{used.name} of this run is a symbolic link, which is not followed"
+                )
             # Opening a named pipe would block forever.
             if used.exists() and not used.is_file():
-                raise CannotMake(f"{used.name} of this run is no plain file")
+                raise CannotMake(f"{used.name} of this run is not a regular file")
         with self._lock:
             making = self._making.setdefault(path, threading.Lock())
         try:
             with making:
                 return _columns(folder) if name == "columns.bin" else _why(path)
         except (LogFormatError, OSError, RecursionError) as error:
-            raise CannotMake(f"there is no {name} of this run: {_told(error, folder)}") from error
+            raise CannotMake(f"cannot build {name} for this run: {_told(error, folder)}") from error
 
 
 def _told(error: Exception, folder: Path) -> str:
     """Describe an error without revealing the run's path on this machine."""
     if isinstance(error, OSError):
-        return error.strerror or "a file of it cannot be read"
+        return error.strerror or "one of its files cannot be read"
     if isinstance(error, RecursionError):
-        return "something in it is nested too deeply"
+        return "its JSON is nested too deeply"
     return str(error).replace(f"{folder}/", "").replace(str(folder), "this folder")
 
 
@@ -76,7 +78,7 @@ def _columns(folder: Path) -> Path:
     size = log.stat().st_size if log.exists() else 0
     if size > _COLUMNS_LIMIT_BYTES:
         raise CannotMake(
-            f"the log has {size // 1_000_000} MB, and an index is made of up to "
+            f"cannot index a log of {size // 1_000_000} MB: the limit is "
             f"{_COLUMNS_LIMIT_BYTES // 1_000_000} MB"
         )
     try:
@@ -96,8 +98,8 @@ def _why(path: Path) -> Path | bytes:
     size = sum(log.stat().st_size for log in folder.glob("*.jsonl"))
     if size > 2 * _WHY_LIMIT_BYTES:
         raise CannotMake(
-            f"the log has {size // 2_000_000} MB, and reasons are given up to "
-            f"{_WHY_LIMIT_BYTES // 1_000_000} MB: ask a shorter run"
+            f"cannot explain a log of {size // 2_000_000} MB: the limit is "
+            f"{_WHY_LIMIT_BYTES // 1_000_000} MB, so use a shorter run"
         )
     return _keep(path, json_io.compact(explain_path(*logs)))
 

@@ -99,9 +99,7 @@ def page_files() -> dict[str, Path]:
         if path.suffix in _PAGE_TYPES and path.is_file() and "node_modules" not in path.parts
     }
     if "index.html" not in files:
-        raise PageError(
-            f"{PAGE} holds no index.html: the page is served from a clone of the project"
-        )
+        raise PageError(f"{PAGE} has no index.html: reinstall Paxos Lab, or run it from a clone")
     return files
 
 

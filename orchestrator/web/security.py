@@ -73,8 +73,8 @@ _HEADERS: Final = {
 _HOST_NAME: Final = re.compile(r"[a-z0-9]([a-z0-9._-]*[a-z0-9])?", re.IGNORECASE)
 """A single host name, without wildcards that would admit other hosts."""
 _FOREIGN: Final = (
-    "This is for the page itself: no other page may ask for it, or show it inside of itself, as "
-    "the browser that is built into VS Code does. Open its address in a tab of its own.\n"
+    "Cross-site request rejected: other sites may not fetch or embed the web UI, and neither may "
+    "the browser that is built into VS Code. Open its URL in a browser tab of its own.\n"
 )
 
 
@@ -95,7 +95,7 @@ async def broken_down(request: Request, _error: Exception) -> Response:
     This handler runs outside all middleware, so it adds the security headers itself.
     """
     return PlainTextResponse(
-        "The server failed at this, which is a bug of the lab: its terminal says where.\n",
+        "Internal server error. This is a bug in Paxos Lab; see the server's terminal.\n",
         status_code=500,
         headers=safe_headers(request.url.path),
     )
@@ -148,12 +148,11 @@ class KnownHostsOnly:
 def _other_host(hosts: Sequence[str], scope: Scope) -> str:
     port = (scope.get("server") or ("", 8642))[1]
     return typed(
-        f"This server answers to {' and '.join(hosts)} only, and was asked by another name. "
-        "What helps:\n"
-        f"- a tunnel from your machine, `ssh -L {port}:127.0.0.1:{port} THIS-MACHINE`, "
-        "and there the address that `make web` has printed;\n"
-        "- `paxos-lab web --host-name NAME`, which lets it answer to that name, too;\n"
-        "- `make site`, which makes a copy to look at that any web server can publish.\n"
+        f"Unknown host name: this server accepts only {' and '.join(hosts)}. You can:\n"
+        f"- open a tunnel from your machine, `ssh -L {port}:127.0.0.1:{port} THIS-MACHINE`, "
+        "and use the URL that `make web` printed;\n"
+        "- run `paxos-lab web --host-name NAME` to accept that name too;\n"
+        "- run `make site` to build a static copy that any web server can publish.\n"
     )
 
 
@@ -165,8 +164,8 @@ def host_name(given: str) -> str:
     """
     if _HOST_NAME.fullmatch(given) is None:
         raise PageError(
-            f"--host-name takes a name such as lab.example.org, without http:// and without a "
-            f"port, and not {given!r}"
+            f"--host-name takes a name such as lab.example.org, without http:// or a port, "
+            f"not {given!r}"
         )
     return given.lower()
 
@@ -233,11 +232,11 @@ async def read_command(
     _check_token(request.headers, token)
     kind = request.headers.get("content-type", "").partition(";")[0].strip().lower()
     if kind != "application/json":
-        raise Refusal(415, "A command is JSON: the Content-Type must be application/json.")
+        raise Refusal(415, "The Content-Type of a command must be application/json.")
     try:
         found = json.loads(await _body(request))
     except (ValueError, RecursionError) as error:
-        raise Refusal(400, "The body is no JSON.") from error
+        raise Refusal(400, "The body is not valid JSON.") from error
     if not isinstance(found, dict):
         raise Refusal(400, "The body must be a JSON object.")
     return found
@@ -251,16 +250,16 @@ def _check_origin(headers: Headers, host_names: Sequence[str]) -> None:
         # A name given with --host-name may belong to an HTTPS reverse proxy.
         own.append(f"https://{host}")
     if headers.get("origin") not in own:
-        raise Refusal(403, "Only this very page may command: the Origin is missing or another.")
+        raise Refusal(403, "Only the web UI may send commands: the Origin is missing or wrong.")
     if headers.get("sec-fetch-site", "same-origin") != "same-origin":
-        raise Refusal(403, "Only this very page may command, and another one asked.")
+        raise Refusal(403, "Only the web UI may send commands: this one came from another site.")
 
 
 def _check_token(headers: Headers, token: str) -> None:
     given = headers.get(TOKEN_HEADER, "")
     if not token or not hmac.compare_digest(given.encode(), token.encode()):
         raise Refusal(
-            403, "The token is missing or old: open the address that `make web` has printed."
+            403, "The token is missing or out of date: open the URL that `make web` printed."
         )
 
 
@@ -270,7 +269,7 @@ async def _body(request: Request) -> bytes:
         async for chunk in request.stream():
             body += chunk
             if len(body) > BODY_LIMIT_BYTES:
-                raise Refusal(413, f"A command has at most {BODY_LIMIT_BYTES} bytes.")
+                raise Refusal(413, f"A command may have at most {BODY_LIMIT_BYTES} bytes.")
     except ClientDisconnect as gone:
         raise Refusal(400, "The body ended early.") from gone
     return body

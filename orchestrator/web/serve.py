@@ -77,7 +77,7 @@ def serve(
 
 
 def _tell(address: str, _desk: LiveController) -> None:
-    print(f"The page is at {address} (Ctrl-C ends it).", flush=True)
+    print(f"The web UI is at {address} (Ctrl-C stops it).", flush=True)
 
 
 @contextlib.contextmanager
@@ -97,7 +97,7 @@ def listening(port: int) -> Iterator[tuple[socket.socket, str]]:
             listener.listen()
         except (OSError, OverflowError) as error:
             raise PageError(
-                f"port {port} of 127.0.0.1 cannot be had ({error}): choose another with --port, "
+                f"cannot listen on 127.0.0.1:{port} ({error}): choose another port with --port, "
                 f"or --port 0 to let the system choose"
             ) from error
         host, bound = listener.getsockname()

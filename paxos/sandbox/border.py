@@ -53,7 +53,7 @@ def _done(asked: Any, stories: Stories) -> Answered:
     }
     verb = asked.get("do") if isinstance(asked, dict) else None
     if not isinstance(verb, str) or verb not in verbs:
-        raise SandboxError(f"the sandbox does {', '.join(verbs)}, not {quoted(verb)}")
+        raise SandboxError(f"unknown request {quoted(verb)}; use one of {', '.join(verbs)}")
     return verbs[verb]()
 
 
@@ -65,5 +65,5 @@ def _sentence(text: str) -> str:
 def _text(asked: Mapping[str, Any], name: str) -> str:
     text = asked.get(name)
     if not isinstance(text, str):
-        raise SandboxError(f"{name} must be a text")
+        raise SandboxError(f"{name} must be a string")
     return text

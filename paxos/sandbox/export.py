@@ -41,12 +41,15 @@ def as_scenario(play: Play, stories: Stories) -> tuple[dict[str, Any] | None, st
         steps = list(_flat(begun["steps"]))[: told.step_count]
         cut = _cut_step(play, begun)
         if cut is None:
-            return None, "A scenario cannot measure a part of a row, where this recipe begins."
+            return (
+                None,
+                "A scenario cannot stop in the middle of a measure step, as this recipe does.",
+            )
         steps += cut
         if told.is_closed:
             why = why or (
-                "It is not exact: the recipe goes on where its scenario had put everything right, "
-                "and a scenario does that at its end."
+                "The export is not exact: the recipe continues after its scenario has undone all "
+                "faults, but a scenario undoes them only at its end."
             )
     done = list(told.done)
     if told.said and done:
@@ -61,7 +64,7 @@ def _written(
     recipe = play.recipe
     data: dict[str, Any] = {
         "version": VERSION,
-        "title": f"{play.title}, played on in the sandbox" if begun else play.title,
+        "title": f"{play.title}, continued in the sandbox" if begun else play.title,
         # Only a recipe that starts with a scenario has a `predict` question.
         **({"predict": begun["predict"]} if "predict" in begun else {}),
         "nodes": recipe.node_count,
@@ -77,9 +80,9 @@ def _written(
         data["settings"] = dict(settings)
     data["steps"] = [dict(step) for step in steps]
     data["expectations"] = []
-    data["must_happen"] = [{"fact": "the nodes serve", "lines": {"event": "gate_changed"}}]
-    exact = why or "each command waits for one line."
-    data["notice"] = f"Play it with --world sim --seed {recipe.seed}: {exact}"
+    data["must_happen"] = [{"fact": "the nodes started", "lines": {"event": "gate_changed"}}]
+    exact = why or "each command waits for one specific event."
+    data["notice"] = f"Run it with --world sim --seed {recipe.seed}: {exact}"
     return data
 
 

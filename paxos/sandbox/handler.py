@@ -143,23 +143,23 @@ def _super_within(owner: type) -> Callable[..., object]:
 
 def _parsed(source: str) -> ast.Module:
     if len(source) > MOST_SOURCE:
-        raise SandboxError(f"a handler has at most {MOST_SOURCE:,} characters")
+        raise SandboxError(f"a handler may have at most {MOST_SOURCE:,} characters")
     try:
         tree = ast.parse(inspect.cleandoc("\n" + source) + "\n", FILE)
     except SyntaxError as error:
         # Some errors, such as a NUL byte in the source, have no line number.
         where = "" if error.lineno is None else f"line {error.lineno}: "
-        raise SandboxError(f"{where}this is no Python: {error.msg}") from error
+        raise SandboxError(f"{where}this is not valid Python: {error.msg}") from error
     except (ValueError, RecursionError, MemoryError) as error:
-        raise SandboxError(f"this is no Python: {error}") from error
+        raise SandboxError(f"this is not valid Python: {error}") from error
     allowed = (ast.FunctionDef, ast.ClassDef, ast.Import, ast.ImportFrom, ast.Assign, ast.AnnAssign)
     for node in tree.body:
         if isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant):
             continue
         if not isinstance(node, allowed):
-            raise SandboxError(f"line {node.lineno}: a handler is made of functions or a class")
+            raise SandboxError(f"line {node.lineno}: put this statement inside a function or class")
     if not any(isinstance(node, ast.FunctionDef | ast.ClassDef) for node in tree.body):
-        raise SandboxError("there is no function here, and so nothing is repaired")
+        raise SandboxError("the code defines no function or class, so it repairs nothing")
     return tree
 
 
@@ -170,7 +170,7 @@ def _edited_settings(variant: Variant, source: str) -> dict[str, Any]:
     try:
         tree = ast.parse(source[:MOST_SOURCE])
     except (SyntaxError, ValueError, RecursionError, MemoryError) as error:
-        raise SandboxError(f"write {names} as it stands there, a setting a line") from error
+        raise SandboxError(f"write {names} as `name = value`, one setting per line") from error
     for node in tree.body:
         match node:
             case ast.Assign([ast.Name(name)], ast.Constant(value) | ast.Name(value)) if (
@@ -179,8 +179,8 @@ def _edited_settings(variant: Variant, source: str) -> dict[str, Any]:
                 found[name] = _setting(name, value, node.lineno)
             case _:
                 raise SandboxError(
-                    f"line {node.lineno}: {variant.name} changes {names} and nothing else; "
-                    "write it as it stands there"
+                    f"line {node.lineno}: {variant.name} changes only {names}; "
+                    "write it as `name = value`"
                 )
     return found
 
@@ -191,9 +191,9 @@ def _setting(name: str, value: object, line: int) -> object:
     if issubclass(kind, StrEnum):
         if value in list(kind):
             return kind(str(value))
-        raise SandboxError(f"line {line}: {name} is {' or '.join(kind)}, not {value}")
+        raise SandboxError(f"line {line}: {name} must be {' or '.join(kind)}, not {value}")
     if type(value) is not kind:
-        raise SandboxError(f"line {line}: {name} is written like {getattr(Settings(), name)}")
+        raise SandboxError(f"line {line}: {name} must be a value like {getattr(Settings(), name)}")
     return value
 
 
@@ -206,7 +206,7 @@ def _check_names(tree: ast.Module, variant: Variant, module: ModuleType, owner: 
         for node in named:
             if isinstance(node, ast.ClassDef) and node.name not in called:
                 raise SandboxError(
-                    f"line {node.lineno}: {variant.name} has no class {node.name!r}; it is {owner}"
+                    f"line {node.lineno}: {variant.name} has no class {node.name!r}; use {owner}"
                 )
         home = getattr(module, owner)
         called |= set(dir(home))
@@ -214,5 +214,5 @@ def _check_names(tree: ast.Module, variant: Variant, module: ModuleType, owner: 
     if not any(node.name in called for node in named):
         raise SandboxError(
             f"line {named[0].lineno}: nothing calls {named[0].name!r}, so it repairs nothing; "
-            f"what is broken here is {' and '.join(broken)}: keep that name"
+            f"the bug is in {' and '.join(broken)}: keep that name"
         )

@@ -81,5 +81,5 @@ def read_lines(jsonl: str) -> list[Line]:
                 encode(line)
             lines.append(line)
         except (LogFormatError, UnicodeEncodeError) as error:
-            raise SandboxError(f"line {number} is no line of a log: {error}") from error
+            raise SandboxError(f"line {number} is not a log event: {error}") from error
     return lines

@@ -185,7 +185,9 @@ class Play(Player):
             self.finish(self.failure)
         except ScenarioCut:
             if self.failure is not None:
-                self.told.inexact = "It is not exact: a step of its scenario came to no end."
+                self.told.inexact = (
+                    "The export is not exact: a step of the scenario did not finish."
+                )
         finally:
             world.cut_at = None
             self._known_down = self._told_down()
@@ -236,7 +238,7 @@ class Play(Player):
     def _note_link_only(self, lack: str) -> None:
         """Record the first feature used that a scenario cannot express."""
         if not self.told.link_only:
-            self.told.link_only = f"A scenario {lack}, so this recipe is a link only."
+            self.told.link_only = f"A scenario {lack}, so this run can only be shared as a link."
 
     def _take_over(self, number: int) -> None:
         if self.world.manual:
@@ -245,10 +247,10 @@ class Play(Player):
         self.world.tick()
         self._look()
         self._note_act(number)
-        say = "From here on every message and every timer waits for a hand."
+        say = "From here on, you deliver every message and fire every timer."
         self.world.tell({"event": "step_started", "step": number + 1, "say": say})
         take_over(self.world, self.world.remembering, self.stage.faults)
-        self._note_link_only("is by hand from its beginning or not at all")
+        self._note_link_only("cannot switch to manual delivery in the middle of a run")
 
     def _on_message(self, number: int, on_message: OnMessage) -> None:
         self.world.tick()
@@ -259,7 +261,7 @@ class Play(Player):
             # The exported scenario needs the same clock, and a wait step takes the same time.
             self._note_wait()
             raise
-        self._note_link_only("has no word for one message in flight")
+        self._note_link_only("cannot refer to a single message in flight")
 
     def _do(self, number: int, step: Step, data: Mapping[str, Any]) -> None:
         action = self._possible.spelt_out(step.action)
@@ -290,9 +292,9 @@ class Play(Player):
             self._known_down -= set(action.nodes)
             self._known_down |= self._down() & set(action.nodes)
         if getattr(action, "instance", None) in self._of_rows:
-            self._note_link_only("has no name for one instance of a row that is measured")
+            self._note_link_only("cannot refer to a single instance of a measure step")
         if isinstance(action, do.Cut) and action.name != action.fault:
-            self._note_link_only(f"has no name for a second {action.fault} beside the first")
+            self._note_link_only(f"cannot have a second {action.fault} while the first is active")
 
     def _end_partition(self, number: int) -> None:
         """Heal the active partition, because a new one replaces it."""
@@ -344,7 +346,7 @@ class Play(Player):
         line = self.world.lines[-1]
         if began_ns is not None and line["at_ns"] - began_ns > LONGEST_WAIT_S * SECOND:
             self.told.inexact = self.told.inexact or (
-                f"A scenario waits for at most {LONGEST_WAIT_S} seconds, and this run for longer."
+                f"A scenario waits for at most {LONGEST_WAIT_S} seconds; this run waited longer."
             )
         self.told.done.append(self._wait_for_last())
 

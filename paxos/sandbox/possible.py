@@ -47,14 +47,14 @@ class Possible:
             # The simulated disk reports any other problem when the fault is applied.
             is_up = self._world.condition(action.node) != DOWN
             if action.fault == "corrupt" and not is_up and not self._world.allows(action, faults):
-                raise NotPossible(f"the disk of {action.node} holds no sound record to be damaged")
+                raise NotPossible(f"the disk of {action.node} has no intact record to corrupt")
             return action
         if (
             isinstance(action, do.Release)
             and action.name in faults.in_force
             and not self._world.allows(action, faults)
         ):
-            raise NotPossible(f"not so many messages are held by {action.name!r}")
+            raise NotPossible(f"the rule {action.name!r} does not hold that many messages")
         for obstacle in obstacles(action, self._world.state(faults)):
             raise NotPossible(_sentence(verb_of(action).name, obstacle, faults.in_force))
         return self._beside_others(action) if isinstance(action, do.Cut) else action
@@ -70,15 +70,15 @@ class Possible:
 
 def _sentence(verb: str, obstacle: Obstacle, in_force: tuple[str, ...]) -> str:
     of_node = {
-        RUNNING: "runs already" if verb == "start" else "is not paused",
-        PAUSED: {"start": "runs already", "pause": "is paused already"}.get(
-            verb, "is paused, and hears nothing"
+        RUNNING: "is already running" if verb == "start" else "is not paused",
+        PAUSED: {"start": "is already running", "pause": "is already paused"}.get(
+            verb, "is paused, so it cannot respond"
         ),
         DOWN: "is down",
-        DYING: "is about to end",
+        DYING: "is about to exit",
     }
     if obstacle.reason in of_node:
         return f"{obstacle.name} {of_node[obstacle.reason]}"
     if not in_force:
-        return "no fault of the network is in force"
-    return f"no fault {obstacle.name!r} is in force; there are {', '.join(in_force)}"
+        return "no network fault is active"
+    return f"no fault named {obstacle.name!r} is active; the active ones are {', '.join(in_force)}"

@@ -209,7 +209,7 @@ def _measure(data: object) -> None:
         for part in level:
             if isinstance(part, str) and len(part) > MOST_TEXT:
                 raise SandboxError(
-                    f"the recipe holds a text of {len(part)} characters; {MOST_TEXT} is the most"
+                    f"the recipe has a string of {len(part)} characters; the limit is {MOST_TEXT}"
                 )
             if isinstance(part, Mapping):
                 following += [*part.keys(), *part.values()]
@@ -217,7 +217,7 @@ def _measure(data: object) -> None:
                 following += part
         count += len(following)
         if count > MOST_PARTS:
-            raise SandboxError(f"the recipe is too large: it has more than {MOST_PARTS:,} parts")
+            raise SandboxError(f"the recipe is too large: it has more than {MOST_PARTS:,} elements")
         level = following
         if not level:
             return
@@ -238,7 +238,7 @@ def _read(node: DataNode, stories: Stories) -> Recipe:
         "commands",
     )
     if (version := fields["v"].data) != VERSION or isinstance(version, bool):
-        raise fields["v"].error(f"this page reads recipes of version {VERSION}, not {version!r}")
+        raise fields["v"].error(f"the sandbox reads recipes of version {VERSION}, not {version!r}")
     node_count = fields["nodes"].whole(1, MOST_NODES)
     variant = _text_or_none(fields, "variant")
     manual = fields.truth("manual", default=False)
@@ -247,7 +247,7 @@ def _read(node: DataNode, stories: Stories) -> Recipe:
     if story is None:
         instances = fields.texts("instances") or (INSTANCE,)
         if len(set(instances)) != len(instances) or len(instances) > MOST_NODES:
-            raise fields["instances"].error(f"these are up to {MOST_NODES} different names")
+            raise fields["instances"].error(f"give up to {MOST_NODES} different names")
     else:
         scenario = _story(fields["scenario"], story, stories)
         if node_count not in scenario.node_counts:
@@ -255,9 +255,9 @@ def _read(node: DataNode, stories: Stories) -> Recipe:
             raise fields["nodes"].error(f"{story} is written for {sizes} nodes, not {node_count}")
         for name in ("instances", "settings"):
             if fields.data.get(name):
-                raise fields[name].error(f"{story} has its own")
+                raise fields[name].error(f"{story} has its own {name}, so leave this out")
         if "manual" in fields and manual is not scenario.manual:
-            raise fields["manual"].error(f"{story} says {str(scenario.manual).lower()}")
+            raise fields["manual"].error(f"must be {str(scenario.manual).lower()}, as in {story}")
         variant = variant or scenario.variant
         manual, instances = scenario.manual, scenario.instances
     most_lines, most_ms = _limits(fields)
@@ -327,8 +327,8 @@ def _commands(fields: Fields, names: Names, scenario: Scenario | None) -> tuple[
         names = replace(names, manual=names.manual or command.takes_over)
         if found and command.after < found[-1].after:
             raise entry.error(
-                f"it comes after line {command.after}, and the one before it after "
-                f"{found[-1].after}: commands stand in the order in which they are given"
+                f"its `after` is {command.after}, but the previous command's is "
+                f"{found[-1].after}: list the commands in order"
             )
         named = tuple(_named(step, data, operations) for step, data in command.steps)
         found.append(replace(command, steps=named))
@@ -358,7 +358,7 @@ def _command(entry: DataNode, names: Names, *, ends_story: bool) -> RecipeComman
     node = fields["do"]
     data = node.data
     if not isinstance(data, Mapping):
-        raise node.error("a command is one step of a scenario")
+        raise node.error("a command must be one scenario step")
     if len(data) == 1:
         verb = next(iter(data))
         if verb == BY_HAND:
@@ -370,9 +370,9 @@ def _command(entry: DataNode, names: Names, *, ends_story: bool) -> RecipeComman
             return RecipeCommand(after, tuple((_step(way, node.path, names), way) for way in ways))
     for verb in data:
         if verb in WAITS:
-            raise node.error(f"a recipe has commands only, and {verb} waits for something")
+            raise node.error(f"a recipe cannot use {verb}, because that step waits")
         if verb in verbs.VERBS and Place.RECIPE not in verbs.VERBS[verb].places:
-            raise node.error(f"a recipe cannot {verb}")
+            raise node.error(f"a recipe cannot use {verb}")
     return RecipeCommand(after, ((_step(data, node.path, names), data),))
 
 
@@ -386,13 +386,13 @@ def _step(data: Mapping[str, Any], path: Path, names: Names) -> Step:
 
 def _takes_over(node: DataNode, after: int, names: Names, *, ends_story: bool) -> RecipeCommand:
     if node.fields(BY_HAND)[BY_HAND].data is not True:
-        raise node.error(f"it is written `{BY_HAND}: true`")
+        raise node.error(f"write it as `{BY_HAND}: true`")
     if names.manual and not ends_story:
-        raise node.error("every message and every timer waits for a hand already")
+        raise node.error("the run already uses manual delivery")
     return RecipeCommand(after, takes_over=True)
 
 
 def _on_message(node: DataNode, verb: str, names: Names) -> OnMessage:
     if names.manual:
-        raise node.error(f"where every message waits for a hand, deliver one; there is no {verb}")
+        raise node.error(f"{verb} is not available with manual delivery; use deliver")
     return OnMessage(verb, **verbs.VERBS[verb].read(node.fields(verb)[verb], names))

@@ -11,6 +11,7 @@ from typing import Any, Final
 
 from paxos.checker import merge
 from paxos.events import encode
+from paxos.events.rules import rule_label
 from paxos.explorer import Model, explore
 from paxos.judging import verdict_and_why
 from paxos.parts import accused_of
@@ -146,18 +147,19 @@ def _judged(
     never = model is not None and model["chosen"] == "never"
     can_choose = None if seeds is None else bool(seeds["chosen"]) and not never
     repaired = False
-    gone = "The recorded counterexample breaks no rule any more"
+    gone = "The recorded counterexample no longer violates a rule"
     if counterexample is None:
         gone = "There is no recorded counterexample"
     if violation is not None:
-        sentence = f"The counterexample still breaks {violation['rule']}: {violation['text']}"
+        rule = rule_label(violation["rule"])
+        sentence = f"The counterexample still violates {rule}: {violation['text']}"
     elif model is not None and model["broken"]:
-        broken = " and ".join(model["broken"])
-        sentence = f"{gone}, but with {model['bounds']} some schedule breaks {broken}"
+        broken = " and ".join(map(rule_label, model["broken"]))
+        sentence = f"{gone}, but with {model['bounds']} some interleaving violates {broken}"
     elif not can_choose:
-        sentence = "No rule is broken, for no value can be chosen any more: that is no repair"
+        sentence = "No rule is violated, but no value can be chosen any more, so this is not a fix"
     elif seeds is not None and seeds["found"] is not None:
-        sentence = f"{gone}, but seed {seeds['seed']} breaks {seeds['found']}"
+        sentence = f"{gone}, but seed {seeds['seed']} violates {rule_label(seeds['found'])}"
     else:
         repaired = True
         sentence = _success(gone, model, seeds)
@@ -185,10 +187,10 @@ def _success(gone: str, model: Mapping[str, Any] | None, seeds: Mapping[str, Any
     if model is not None:
         states = f"{model['distinct']:,} states"
         parts.append(
-            f"no schedule with {model['bounds']} ({states}) breaks one"
+            f"no interleaving with {model['bounds']} ({states}) violates one"
             if model["complete"]
-            else f"none of the first {states} with {model['bounds']} breaks one"
+            else f"none of the first {states} with {model['bounds']} violates one"
         )
     if seeds is not None:
-        parts.append(f"none of {seeds['count']} seeds breaks a rule, and values are still chosen")
+        parts.append(f"none of {seeds['count']} seeds violates a rule, and values are still chosen")
     return ", ".join(parts)

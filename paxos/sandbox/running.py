@@ -22,9 +22,9 @@ _MOST_PLAYS: Final = 4
 
 _STOPPED: Final = {
     REST: "Nothing is left to happen.",
-    WAITS: "Nothing moves by itself: deliver a message, or let a timer run out.",
-    LINES: "The log has reached its limit of {lines:,} lines.",
-    TIME: "It would go on: it is cut off {seconds:g} s of its own time after the last command.",
+    WAITS: "The run is waiting for you: deliver a message, or fire a timer.",
+    LINES: "The log has reached its limit of {lines:,} events.",
+    TIME: "The run was stopped {seconds:g} s of simulated time after the last command.",
 }
 
 

@@ -49,7 +49,7 @@ def take_over(world: World, network: RememberingNetwork, faults: Faults) -> None
         NotPossible: the run already uses manual delivery.
     """
     if world.manual:
-        raise NotPossible("every message and every timer waits for a hand already")
+        raise NotPossible("the run already uses manual delivery")
     world.manual = True
     for name in list(network.awaited):
         # A failpoint that waits for a message to arrive fires now, as with manual delivery.

@@ -11,6 +11,7 @@ from typing import Any, Final
 
 from paxos.checker import check_lines
 from paxos.events import line_id
+from paxos.events.rules import rule_label
 from paxos.explorer import ALWAYS
 from paxos.sandbox import recipe as recipes
 from paxos.sandbox.logs import table_of
@@ -22,31 +23,34 @@ SEED: Final = 7
 """The seed of a recipe built from a log. With manual delivery, it mainly sets sync durations."""
 
 _UNPLAYABLE: Final = (
-    "the way holds a step that the explorer's model can take and no cluster can be made to "
-    "take: {}. Ask again from a later line, or allow other crashes and faults of a disk"
+    "the counterexample has a step that is possible in the model but not on a cluster: {}. "
+    "Explore from a later event, or allow other crashes and disk faults"
 )
 _NOT_HANDED_OVER: Final = (
-    "a log without a recipe is handed over message by message from its beginning, and this one "
-    "cannot be: {}. Play the story in the sandbox, and ask there"
+    "a log without a recipe must be replayed message by message from its start, and this one "
+    "cannot be: {}. Run the story in the sandbox, and explore from there"
 )
 _TOO_LONG: Final = (
-    "a recipe has at most {} commands, and with this way there are {}. Ask from an earlier line"
+    "a recipe has at most {} commands, but this counterexample needs {}. "
+    "Explore from an earlier event"
 )
-_NO_RECIPE: Final = (
-    "a recipe has bounds, for it may come from a stranger's link, and this way is beyond them: {}"
-)
+_NO_RECIPE: Final = "this counterexample exceeds the size limits of a recipe: {}"
 _PLAYED_IN_VAIN: Final = (
-    "it was played, and did not lead there: {}. {}Ask again from a line a little earlier or later"
+    "the counterexample did not reproduce on the simulator: {}. "
+    "{}Explore from a slightly earlier or later event"
 )
 _MORE_OF_A_DISK: Final = (
-    "The explorer allows a disk more than a cluster does: there any record may be damaged, "
-    "and any promise that was ever sent be copied. "
+    "The model checker allows more disk faults than a cluster does: it may corrupt any record, "
+    "and copy any promise that was ever sent. "
 )
 UNDER_WAY: Final = (
-    "what is under way at this line comes to its end before a hand can act, and this way is not "
-    "open any more then. Ask again from a line a little earlier or later"
+    "the step in progress at this event finishes before manual delivery can start, and then the "
+    "violation is no longer reachable. Explore from a slightly earlier or later event"
 )
-BY_ITSELF: Final = "what is under way at this line breaks a rule before a hand can act. Look at the lines behind it"
+BY_ITSELF: Final = (
+    "the step in progress at this event violates a rule before manual delivery can start. "
+    "Look at the events that follow it"
+)
 
 _OF_AN_INSTANCE: Final = frozenset({"propose", "deliver", "fire", "failpoint"})
 
@@ -102,7 +106,7 @@ def as_branch(
         return None, _NO_RECIPE.format(error)
     if way.breaks:
         return way, None
-    why = f"{rule} did not break" if way.refused is None else way.refused
+    why = f"{rule_label(rule)} was not violated" if way.refused is None else way.refused
     is_of_disk = any("disk_fault" in step for step in found["steps"])
     return None, _PLAYED_IN_VAIN.format(why, _MORE_OF_A_DISK if is_of_disk else "")
 

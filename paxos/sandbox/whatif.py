@@ -19,7 +19,7 @@ from paxos.whatif.bounds import ALREADY, WRONG
 
 _BOUNDS: Final = {**MOST, "limit": 500_000}
 """The largest bounds that a request may use. In the browser, states are limited too."""
-SETTLES: Final = "what is under way is carried out to its end"
+SETTLES: Final = "the step in progress finishes"
 
 
 def whatif(request: Mapping[str, Any], stories: Stories | None = None) -> dict[str, Any]:
@@ -43,7 +43,7 @@ def whatif(request: Mapping[str, Any], stories: Stories | None = None) -> dict[s
     bounds = _bounds(request)
     at = request.get("at", "end")
     if not isinstance(at, str | int) or isinstance(at, bool):
-        raise SandboxError(f"at is a line's name or number, not {quoted(at)}")
+        raise SandboxError(f"at must be an event ID or number, not {quoted(at)}")
     found = _explored(lines, table, at, bounds)
     if found["verdict"] == WRONG:
         found |= _branch(found, request, play, bounds, known)
@@ -57,10 +57,12 @@ def _bounds(request: Mapping[str, Any]) -> dict[str, Any]:
         least = int(name == "limit")
         is_whole = isinstance(number, int) and not isinstance(number, bool)
         if not is_whole or not least <= number <= _BOUNDS[name]:
-            raise SandboxError(f"{name} is from {least} to {_BOUNDS[name]:,}, not {quoted(number)}")
+            raise SandboxError(
+                f"{name} must be from {least} to {_BOUNDS[name]:,}, not {quoted(number)}"
+            )
     instance = request.get("instance")
     if isinstance(instance, bool) or not isinstance(instance, str | int | None):
-        raise SandboxError(f"instance is a name or a number, not {quoted(instance)}")
+        raise SandboxError(f"instance must be a name or a number, not {quoted(instance)}")
     bounds["instance"] = instance
     return bounds
 
@@ -124,8 +126,8 @@ def _log(
         return play, play.lines, table_of(play)
     jsonl = request.get("jsonl")
     if not isinstance(jsonl, str):
-        raise SandboxError("give a recipe, or the lines of a log")
+        raise SandboxError("give either a recipe or a log")
     table = request.get("run")
     if not isinstance(table, Mapping | None):
-        raise SandboxError(f"run is the content of a run.json, not {quoted(table)}")
+        raise SandboxError(f"run must be the content of a run.json, not {quoted(table)}")
     return None, read_lines(jsonl), table

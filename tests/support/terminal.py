@@ -77,7 +77,7 @@ def play_by_hand(terminal: Terminal) -> None:
     """Choose a value and lose a disk under manual delivery, then replay the saved scenario."""
     assert "prepare 1.n1 from n1 to n3" in terminal.done("propose n1 apple")
     assert "there is: prepare" in terminal.done("deliver accept n1 n2 --ballot 1.n1", 2)
-    assert "don't deliver it" in terminal.done("cut n1 n2", 2)
+    assert "leave the message undelivered" in terminal.done("cut n1 n2", 2)
     for ask, answer in (("prepare", "promise"), ("accept", "accepted")):
         for node in ("n2", "n3"):
             assert f"{answer} 1.n1" in terminal.done(f"deliver {ask} n1 {node} --ballot 1.n1")
@@ -88,10 +88,10 @@ def play_by_hand(terminal: Terminal) -> None:
     terminal.done("fire n2 patience")
     terminal.done("kill n3")
     assert terminal.json("status")["standing"] == ["n3 is down"]
-    assert "nothing to refuse" in terminal.done("refuses n3", 2)
+    assert "disk is not damaged" in terminal.done("refuses n3", 2)
     terminal.done("disk-fault n3 lose")
     assert "n3 refuses its disk" in terminal.done("refuses n3")
-    assert "safety is ok. n3 stays down" in terminal.done("down", 1)
+    assert "Safety held. n3 stays down" in terminal.done("down", 1)
     assert "Not met: every fault was undone" in terminal.done("check", 1)
     terminal.done(f"scenario '{terminal.home}/logs/latest/scenario.yaml' --world sim --seed 1")
 

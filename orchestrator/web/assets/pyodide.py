@@ -23,7 +23,7 @@ from orchestrator.web.assets import pyodide_snapshot
 FOLDER: Final = PROJECT / "web" / "pyodide"
 _PLACE: Final = Path("node_modules") / "pyodide"
 _SUMS: Final = "SHA256SUMS"
-_TO_DO: Final = typed("`make pyodide` fetches it (it needs npm)")
+_TO_DO: Final = typed("run `make pyodide` (needs npm) to fetch it")
 
 
 def version(folder: Path = FOLDER) -> str:
@@ -51,11 +51,11 @@ def pyodide_files(folder: Path = FOLDER) -> dict[str, Path] | str:
         try:
             status = path.stat()
         except OSError:
-            return f"Pyodide is not here, so the page has no sandbox: {_TO_DO}."
+            return f"The sandbox is unavailable because Pyodide is not installed: {_TO_DO}."
         if _digest(path, status.st_size, status.st_mtime_ns) != digest:
             return (
-                f"{path.relative_to(folder.parent.parent)} is not the file that was pinned "
-                f"(its SHA-256 is another), so the page has no sandbox: {_TO_DO} anew."
+                f"The sandbox is unavailable because {path.relative_to(folder.parent.parent)} "
+                f"does not match its pinned SHA-256: {_TO_DO} again."
             )
         found[name] = path
     return found
@@ -67,7 +67,7 @@ def sandbox_json(folder: Path = FOLDER) -> dict[str, Any]:
     if isinstance(found, str):
         return {"available": False, "why": found, "pyodide": version(folder)}
     size = sum(path.stat().st_size for path in found.values())
-    why = f"Pyodide {version(folder)}, {size / 1e6:.1f} MB, runs the core in this tab."
+    why = f"The sandbox runs in the browser on Pyodide {version(folder)} ({size / 1e6:.1f} MB)."
     return {"available": True, "why": why, "pyodide": version(folder)}
 
 
@@ -78,7 +78,7 @@ def fetch(folder: Path = FOLDER) -> str | None:
         return None
     npm = shutil.which("npm")
     if npm is None:
-        return "npm is not installed, so Pyodide cannot be fetched; all but the sandbox works"
+        return "npm is not installed, so Pyodide cannot be fetched; only the sandbox needs it"
     # npm trusts its own metadata and would not replace a modified file.
     shutil.rmtree(folder / "node_modules", ignore_errors=True)
     options = (
@@ -90,7 +90,7 @@ def fetch(folder: Path = FOLDER) -> str | None:
     )
     done = subprocess.run([npm, "ci", *options], cwd=folder, check=False)
     if done.returncode != 0:
-        return f"npm could not fetch Pyodide {version(folder)}; all but the sandbox works"
+        return f"npm could not fetch Pyodide {version(folder)}; only the sandbox needs it"
     found = pyodide_files(folder)
     return found if isinstance(found, str) else None
 
@@ -110,7 +110,7 @@ def _digest(path: Path, _size: int, _mtime_ns: int) -> str:
 
 @click.command("pyodide")
 def pyodide_command() -> None:
-    """Fetch Python for the page's sandbox, and check it (needs npm)."""
+    """Fetch and verify Pyodide for the web UI's sandbox (needs npm)."""
     main()
 
 

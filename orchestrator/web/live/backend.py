@@ -22,8 +22,8 @@ if TYPE_CHECKING:
 # Slow imports are deferred until a run starts.
 # ruff: noqa: PLC0415
 
-_INSTEAD: Final = typed("`make up` starts one, `make web WORLD=local` takes local processes")
-_NO_ENGINE: Final = f"No Docker engine answers: start it ({_INSTEAD})"
+_INSTEAD: Final = typed("`make up` starts a cluster; `make web WORLD=local` uses local processes")
+_NO_ENGINE: Final = f"Docker is not responding: start it ({_INSTEAD})"
 
 
 class LabWorld:
@@ -73,13 +73,13 @@ class LabWorld:
         """Describe the cluster that a live run would use."""
         count = self._count or DEFAULT_NODE_COUNT
         if self._world == "local":
-            why = f"A live run starts {count} local processes, and ends them."
+            why = f"A live run starts {count} local processes, and stops them when it ends."
         elif self._disk_faults:
             if not engine_answers():
                 return Offer(False, f"{_NO_ENGINE}.")
             why = (
-                f"A live run starts {count} containers whose disks may be hurt, and removes them. "
-                "That takes a while."
+                f"A live run starts {count} containers that allow disk faults, and removes them "
+                "when it ends. That takes a while."
             )
         else:
             try:

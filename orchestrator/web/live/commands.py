@@ -27,16 +27,16 @@ _NEW: Final = "new"
 _INSTANCE: Final = re.compile(r"[a-z][a-z0-9-]{0,30}")
 _STATUS: Final = {Condition.RUNNING: RUNNING, Condition.PAUSED: PAUSED, Condition.EXITED: DOWN}
 _INSTEAD: Final = {
-    RUNNING: "it runs",
+    RUNNING: "it is running",
     PAUSED: "it is paused: resume it first",
     DOWN: "it is down: start it first",
 }
 _NOTHING_TO: Final = {
-    RUNNING: "No node runs.",
+    RUNNING: "No node is running.",
     PAUSED: "No node is paused.",
     DOWN: "No node is down.",
 }
-_DOING: Final = {"failpoint": "arm a failpoint at", "disk_fault": "hurt the disk of"}
+_DOING: Final = {"failpoint": "arm a failpoint at", "disk_fault": "inject a disk fault on"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -152,11 +152,13 @@ def read_orders(
         case do.Cut():
             return _cut(order, step.action, situation)
         case do.GateRule(name=name) if name in situation.in_force:
-            raise Refusal(409, f"A fault named {name!r} is in force: heal it, or choose a name.")
+            raise Refusal(
+                409, f"A fault named {name!r} is already active: heal it, or use another name."
+            )
         case do.Heal():
             return [_heal(order, step.action, situation)]
         case do.Configure(settings) if not settings:
-            raise Refusal(400, "To configure is to name a setting, at least one.")
+            raise Refusal(400, "configure needs at least one setting.")
         case _:
             return [order]
 
@@ -170,9 +172,9 @@ def read_wait(data: Mapping[str, Any], situation: Situation) -> Step:
     step = _read(data, situation, tuple(situation.instances))
     match step.action:
         case do.Await(names) if unknown := set(names) - situation.operations:
-            raise Refusal(409, f"No wish is named {min(unknown)!r}: propose it first.")
+            raise Refusal(409, f"There is no proposal named {min(unknown)!r}: propose it first.")
         case do.Learned(row=str()):
-            raise Refusal(400, "A live run keeps no rows: name an instance.")
+            raise Refusal(400, "A live run has no measure rows: name an instance instead.")
         case _:
             return step
 
@@ -191,15 +193,15 @@ def said_of(action: do.Action) -> str:
     """Describe a completed action for which the log has no fault event."""
     match action:
         case do.Propose(at=at, value=value, instance=instance):
-            return f"A client asked {at} for {value!r} in {instance}."
+            return f"A client asked {at} to propose {value!r} in instance {instance}."
         case do.Failpoint(node=node, point=point, power=power):
-            what = "loses power" if power else "kills itself"
-            return f"{node} {what} when it next comes to {point.replace('_', ' ')}."
+            what = "lose power" if power else "kill itself"
+            return f"{node} will {what} at the failpoint {point}."
         case do.Release(first=first):
-            return f"{first} held messages go on."
+            return f"Released {first} held {'message' if first == 1 else 'messages'}."
         case do.Configure(settings):
             told = ", ".join(f"{name} {value}" for name, value in settings)
-            return f"Every node that runs has new settings: {told}."
+            return f"Every running node has new settings: {told}."
         case _:
             return "Done."
 
@@ -220,30 +222,32 @@ def _need_possible(action: do.Action, roster: Membership | None) -> None:
 def _verb(data: Mapping[str, Any], situation: Situation) -> str:
     given = [name for name in data if name not in BESIDE]
     if len(given) != 1:
-        raise Refusal(400, f"A command has one verb of {', '.join(situation.verbs)}.")
+        raise Refusal(400, f"A command needs exactly one of {', '.join(situation.verbs)}.")
     verb = str(given[0])
     if verb in verbs.WAITS:
-        raise Refusal(400, f"A live run waits for nothing, so there is no {verb}: watch the lines.")
+        raise Refusal(400, f"Commands cannot wait, so {verb} is not available: watch the events.")
     if situation.manual and verb in verbs.VERBS and verbs.VERBS[verb].manual is False:
         raise Refusal(
-            400, f"No message moves by itself here, so there is no {verb}: just don't deliver it."
+            400,
+            f"This run uses manual delivery, so {verb} is not available: "
+            "leave the message undelivered instead.",
         )
     if not situation.manual and verb in verbs.VERBS and (instead := verbs.VERBS[verb].instead):
         raise Refusal(
             400,
-            f"Messages and timers of a live run move by themselves, so none can be handed over: "
-            f"{instead}. By hand is the sandbox's, and that of a scenario with `manual: true`. "
-            "`paxos-lab up --manual` starts such a cluster.",
+            f"This run delivers messages and fires timers automatically, so {verb} is not "
+            f"available: {instead}. For manual delivery, use `paxos-lab up --manual`, the "
+            "sandbox, or a scenario with `manual: true`.",
         )
     if verb == "disk_fault" and not situation.hurts_disks:
         raise Refusal(
             400,
-            "The disks of this cluster outlive the run, and what is done to them cannot be undone. "
-            "End this run, and begin one by `paxos-lab up --disk-faults`, or on the page of "
-            "`make web DISK_FAULTS=1`, which makes containers for it, or of `make web WORLD=local`; or use the sandbox.",
+            "Disk faults are not allowed here, because this cluster's disks outlive the run and "
+            "the damage cannot be undone. End this run, then use `paxos-lab up --disk-faults`, "
+            "`make web DISK_FAULTS=1`, `make web WORLD=local` or the sandbox.",
         )
     if verb not in situation.verbs:
-        raise Refusal(400, f"There is no verb {verb!r}; there are {', '.join(situation.verbs)}.")
+        raise Refusal(400, f"Unknown command {verb!r}; use one of {', '.join(situation.verbs)}.")
     return verb
 
 
@@ -261,7 +265,11 @@ def _completed(
         name = new = situation.new_instance()
     elif isinstance(name, str) and name not in situation.instances and verb == "propose":
         if not _INSTANCE.fullmatch(name):
-            raise Refusal(400, "An instance is named by small letters, digits and hyphens.")
+            raise Refusal(
+                400,
+                "An instance name has up to 31 lower-case letters, digits and hyphens, "
+                "and starts with a letter.",
+            )
         new = name
     content["instance"] = name
     if verb == "propose":
@@ -271,7 +279,7 @@ def _completed(
         # The parser rejects a name that is not a string.
         if isinstance(wish, str) and wish in situation.operations:
             if "name" in content:
-                raise Refusal(409, f"There is a wish named {wish!r} already: name each once.")
+                raise Refusal(409, f"A proposal named {wish!r} already exists: use another name.")
             numbered = (f"{wish} {number}" for number in itertools.count(2))
             wish = next(one for one in numbered if one not in situation.operations)
         content["name"] = wish
@@ -298,8 +306,8 @@ def _sentence(verb: str, obstacle: Obstacle) -> str:
     if reason in _INSTEAD:
         return f"Cannot {_DOING.get(verb, verb.replace('_', ' '))} {name}: {_INSTEAD[reason]}."
     if reason == NOT_IN_FORCE:
-        return f"No {'rule' if verb == 'release' else 'fault'} named {name!r} is in force."
-    return "No fault of the network is in force."
+        return f"No {'rule' if verb == 'release' else 'fault'} named {name!r} is active."
+    return "No network fault is active."
 
 
 def _cut(order: Order, cut: do.Cut, situation: Situation) -> list[Order]:
@@ -313,8 +321,8 @@ def _cut(order: Order, cut: do.Cut, situation: Situation) -> list[Order]:
     ends = cut.groups[0] if cut.fault == "isolate" else cut.pairs(situation.members)[0]
     name = f"{cut.fault} {'-'.join(ends)}"
     if name in situation.in_force:
-        told = "is isolated" if cut.fault == "isolate" else "is cut"
-        raise Refusal(409, f"{'-'.join(ends)} {told} already.")
+        state = "isolated" if cut.fault == "isolate" else "cut"
+        raise Refusal(409, f"{'-'.join(ends)} is already {state}.")
     step = replace(order.step, action=replace(cut, name=name))
     # A scenario allows one such cut at a time, so a second is exported as filter rules.
     alone = all(cut.fault not in fault.file_names for fault in situation.in_force.values())

@@ -88,5 +88,5 @@ def _pinned(api: docker.APIClient, layout: Layout, removed: Collection[str] = ()
             if f"n{number}" not in removed
         }
     except (LabError, KeyError) as error:
-        raise LabError(f"a container of {layout.project} has just gone: {error}") from error
+        raise LabError(f"a container of {layout.project} has just been removed: {error}") from error
     return _Pinned(layout.node_count, layout.settings, layout.unsafe, ids)

@@ -28,7 +28,7 @@ STREAM_LIMIT_COUNT: Final = 12
 _QUEUE_LIMIT_COUNT: Final = 16
 _LOOK_EVERY_S: Final = 1.0
 _ASK_AGAIN_S: Final = 2.0
-_CLOSING: Final = "The server is ending."
+_CLOSING: Final = "The server is shutting down."
 
 
 @dataclass(slots=True)
@@ -207,7 +207,7 @@ class LiveController:
         try:
             self._jobs.put_nowait(job)
         except queue.Full:
-            raise Refusal(429, "Too many commands wait already: see what they do first.") from None
+            raise Refusal(429, "Too many commands are queued: wait for them to finish.") from None
         return job.answer
 
     async def stopping(self) -> None:
@@ -275,7 +275,7 @@ class LiveController:
             raise LabError(refused.sentence) from refused
         except Exception as error:  # Top-level handler: the server must still exit.
             traceback.print_exc(file=sys.stderr)
-            raise LabError(f"the run broke off, by our own fault: {error!r}") from error
+            raise LabError(f"the run was aborted by a bug in Paxos Lab: {error!r}") from error
         finally:
             if self.live is not None:
                 self.live.feed.close()
@@ -289,7 +289,7 @@ class LiveController:
             job.answer.set_exception(refused)
         except Exception as error:  # Top-level handler: the controller keeps running.
             traceback.print_exc(file=sys.stderr)
-            job.answer.set_exception(Refusal(500, f"That broke off, by our own fault: {error}"))
+            job.answer.set_exception(Refusal(500, f"Internal error (a bug in Paxos Lab): {error}"))
         except BaseException:
             job.answer.set_exception(Refusal(503, _CLOSING))
             raise
@@ -298,12 +298,14 @@ class LiveController:
 
     def _begin(self) -> dict[str, Any]:
         if self._at_work is not None:
-            raise Refusal(409, f"The live run {self._at_work.live.run} goes on: attach to it.")
+            raise Refusal(
+                409, f"The live run {self._at_work.live.run} is already active: attach to it."
+            )
         self._move("beginning")
         try:
             self._at_work = self._world.begin(self.bells)
         except LabError as error:
-            raise Refusal(503, sentence(f"No live run can be begun: {error}")) from error
+            raise Refusal(503, sentence(f"Cannot start a live run: {error}")) from error
         finally:
             self._offer = None
             if self._at_work is None:
@@ -313,7 +315,7 @@ class LiveController:
         self._state = self._at_work.state()
         self.live = self._at_work.live
         self._move("running")
-        told = f"The live run {self.live.run} has begun."
+        told = f"The live run {self.live.run} has started."
         return {"sentence": told, "run": self.live.run, "live": self.state()}
 
     def command(self, data: Mapping[str, Any]) -> dict[str, Any]:
@@ -329,7 +331,7 @@ class LiveController:
 
     def _need_run(self) -> AtWork:
         if self._at_work is None:
-            raise Refusal(409, "No live run goes on: begin one first.")
+            raise Refusal(409, "No live run is active: start one first.")
         return self._at_work
 
     def _end(self) -> dict[str, Any]:
@@ -343,12 +345,12 @@ class LiveController:
         # Detach the run first, so that it is over even if collecting it fails.
         self._at_work = None
         run = at_work.live.run
-        told: dict[str, Any] = {"run": run, "sentence": "The run broke off."}
+        told: dict[str, Any] = {"run": run, "sentence": "The run was aborted."}
         try:
             told = at_work.end()
         except LabError as error:
-            why = sentence(f"The run broke off: {error}")
-            told = {"run": run, "sentence": f"{why} Its folder holds what had come."}
+            why = sentence(f"The run was aborted: {error}")
+            told = {"run": run, "sentence": f"{why} Its directory has the events so far."}
             raise Refusal(500, told["sentence"]) from error
         finally:
             at_work.live.ended = told
@@ -365,7 +367,7 @@ class LiveController:
                 self.bells.ring()
         except LabError as error:
             # For example, Docker is gone. Commands report that, and the run can still be ended.
-            print(f"The live run cannot be looked at: {error}", file=sys.stderr)
+            print(f"Cannot poll the live run's nodes: {error}", file=sys.stderr)
         except Exception:  # Top-level handler: the controller keeps running.
             traceback.print_exc(file=sys.stderr)
 

@@ -69,7 +69,9 @@ class Relay:
             if not told["ok"] or not told.get("is_undone", True):
                 raise LabError(self.last_words)
         elif keeper := self.keeper():
-            self.last_words = typed(f"The live run on {keeper.cluster} stands until `make down`.")
+            self.last_words = typed(
+                f"The live run on {keeper.cluster} stays active until `make down`."
+            )
 
     def _keepers(self) -> list[LiveClient]:
         try:
@@ -87,8 +89,8 @@ class Relay:
             self._begun = keep(self._shared.places, KeeperPlan("docker", count, lender=os.getpid()))
             state, run = self._begun.state(), self._begun.run
         except LabError as error:
-            raise Refusal(503, sentence(f"No live run can be begun: {error}")) from error
-        return said(200, sentence=f"The live run {run} has begun.", run=run, live=state)
+            raise Refusal(503, sentence(f"Cannot start a live run: {error}")) from error
+        return said(200, sentence=f"The live run {run} has started.", run=run, live=state)
 
     async def _pass_on(self, keeper: LiveClient, request: bytes) -> Response:
         reader, writer = await asyncio.open_connection("127.0.0.1", keeper.port)

@@ -65,6 +65,11 @@ _DONE_TO_DISK: Final = {
 }
 _KEEPS_DOWN: Final = frozenset({"corrupt", "lose"})
 _ARMED: Final = frozenset({"fail_sync", "tear"})
+_SAFETY: Final = {
+    "ok": "Safety held.",
+    "violated": "Safety was violated.",
+    "unknown": "Safety could not be fully checked.",
+}
 
 
 class _Watch(Watch):
@@ -161,7 +166,7 @@ class LiveRun(Runner):
         world = self._cluster.world
         what = "containers" if world == "docker" else "local processes"
         roster = self._cluster.roster
-        goes_on = f"A live run goes on, on {len(roster.present)} {what}."
+        goes_on = f"A live run is active on {len(roster.present)} {what}."
         return {
             "v": 1,
             "available": True,
@@ -213,7 +218,7 @@ class LiveRun(Runner):
     def end(self) -> dict[str, Any]:
         """Undo every fault, and write the run directory."""
         with undisturbed(), self._open:
-            self._tell_progress("Every fault is undone, and every node names its last line.")
+            self._tell_progress("Undoing all faults and collecting each node's last events.")
             with contextlib.suppress(LabError, NodeSilent):
                 # Poll first, so that a node that has just exited is restarted too.
                 self.look()
@@ -235,7 +240,7 @@ class LiveRun(Runner):
             try:
                 self._end(self._played, self._follower.drain)
             except NodeSilent as silent:
-                raise LabError(f"the run broke off: {silent}") from silent
+                raise LabError(f"the run was aborted: {silent}") from silent
             self._follower.close()
             # The final check covers the whole run, and should have all the CPU.
             self._judge.close()
@@ -260,7 +265,7 @@ class LiveRun(Runner):
             "standing": [
                 *(f"{node} is down" for node in down),
                 *(f"{n} is paused" for n, found in conditions.items() if found is Condition.PAUSED),
-                *(f"{node} is to crash" for node in sorted(self._armed.difference(down))),
+                *(f"{node} is set to crash" for node in sorted(self._armed.difference(down))),
                 *(f"{fault['name']!r} ({fault['text']})" for fault in faults),
                 *changed,
             ],
@@ -296,7 +301,7 @@ class LiveRun(Runner):
     def see_refusal(self, step: do.Step, node: str) -> str:
         """Start a node that must refuse its damaged disk, and return its error message."""
         if self._hurt_disks().get(node) not in _KEEPS_DOWN:
-            raise Refusal(409, f"{node} has nothing to refuse: corrupt or lose its disk first.")
+            raise Refusal(409, f"{node}'s disk is not damaged: corrupt or lose its disk first.")
         self._carry_out(Order(step, ({"refuses": node},)))
         return sentence(f"{node} refuses its disk: {self._cluster.complaint(node)}")
 
@@ -314,8 +319,8 @@ class LiveRun(Runner):
             is_present = node in self._present
             exit_ = self._cluster.wait_exit(node, step.limit_s) if is_present else None
             if exit_ is None or exit_.code != code:
-                found = f"ended with {exit_.code}" if exit_ else "has not"
-                raise TimeoutError(f"the node {node} was to end with exit code {code}, and {found}")
+                found = f"it exited with {exit_.code}" if exit_ else "it has not exited"
+                raise TimeoutError(f"expected {node} to exit with code {code}, but {found}")
             return step.action
         try:
             self._player.stage.perform(1, step)
@@ -335,7 +340,9 @@ class LiveRun(Runner):
             self._player.play([Cue(order.step)], self._player.give)
         except StepFailed as failed:
             self._mend(action)
-            raise Refusal(500, sentence(f"Not done: {failed.__cause__ or failed}")) from failed
+            raise Refusal(
+                500, sentence(f"The command failed: {failed.__cause__ or failed}")
+            ) from failed
         except Exception:
             # A bug of ours: the fault may be partly active, with no record of it.
             self._mend(action)
@@ -511,7 +518,7 @@ class LiveRun(Runner):
         try:
             conditions = self._conditions()
         except LabError as error:
-            return (f"what the nodes do could not be asked: {error}",)
+            return (f"the state of the nodes is unknown: {error}",)
         for node, condition in conditions.items():
             why = _DONE_TO_DISK.get(changed.get(node, ""))
             if condition is Condition.EXITED:
@@ -519,7 +526,7 @@ class LiveRun(Runner):
             elif condition is Condition.PAUSED:
                 left.append(f"{node} stays paused")
             elif why:
-                left.append(f"{node} runs, and {why}")
+                left.append(f"{node} is running, but {why}")
         return tuple(left)
 
     def _collect(self) -> dict[str, Any]:
@@ -542,12 +549,12 @@ class LiveRun(Runner):
         shutil.rmtree(aside, ignore_errors=True)
         left = self._played.failure
         told = (
-            f"The run has ended and is in {Places.shown(self._folder)}: "
-            f"safety is {result.verdict.verdict}."
+            f"The run has ended and is saved in {Places.shown(self._folder)}. "
+            f"{_SAFETY[result.verdict.verdict]}"
         )
         stays = self._played.left
         if left is not None:
-            told += f" But not all could be undone: {left}."
+            told += f" Some faults could not be undone: {left}."
         elif stays:
             told += f" {'; '.join(stays)}."
         return {

@@ -63,14 +63,16 @@ class Notes:
         """Return the exported scenario as plain data."""
         wished = any("propose" in step for step in self.steps)
         fact, event = (
-            ("a client asked", "propose_invoked") if wished else ("the run began", "run_started")
+            ("a client made a request", "propose_invoked")
+            if wished
+            else ("the run started", "run_started")
         )
         return {
             "version": do.VERSION,
-            "title": f"The live run {run} again",
+            "title": f"Replay of the live run {run}",
             "predict": (
-                "The commands of a live run are given again, each as soon as what had been seen "
-                "before it is seen again. Which value is chosen, and who learns it?"
+                "This scenario repeats the commands of a live run, each after the same progress "
+                "as in that run. Which value is chosen, and which nodes learn it?"
             ),
             "nodes": len(self._members),
             "instances": list(instances),
@@ -79,8 +81,8 @@ class Notes:
             "expectations": [],
             "must_happen": [{"fact": fact, "lines": {"event": event}}],
             "notice": (
-                "The commands and their order are those of the live run, the time between them is "
-                "not. Where two values raced, the other one may win."
+                "The commands and their order are those of the live run, but the timing is not. "
+                "If two proposals raced, the other one may win this time."
             ),
         }
 
@@ -90,14 +92,14 @@ class Notes:
         return Scenario(
             name="live",
             title=self.title,
-            predict="A person commands it: what will each command bring about?",
+            predict="This run is controlled interactively. What will each command cause?",
             node_counts=(len(self._members),),
             instances=tuple(instances),
             settings=(),
             steps=tuple(Step(do.DiskFault(one["node"], one["fault"])) for one in hurt),
             expectations=(),
             must_happen=(),
-            notice="What was commanded is in scenario.yaml, and can be played again.",
+            notice="The commands are saved in scenario.yaml, which you can run again.",
         )
 
 

@@ -116,7 +116,7 @@ class SharedWorld:
         """Handle the shutdown of the web UI's server that started this run."""
         if self._lender:
             return self.desk.ask("end", {}).result()
-        return {"sentence": "A terminal has commanded the live run: it stands until `make down`."}
+        return {"sentence": "The CLI has used the live run, so it stays active until `make down`."}
 
     def _order(self, data: Mapping[str, Any]) -> Answer:
         if data.keys() & verbs.WAITS:
@@ -158,9 +158,9 @@ class SharedWorld:
                 _wait(run, {"await": names[-1], "limit_s": _LONGEST_WAIT_S})
         _wait(run, {"await": names, "limit_s": _LONGEST_WAIT_S})
         found = run.figures_of(names)
-        told = f"{measure.row}: {found['ok']} of {len(names)} values are chosen"
+        told = f"{measure.row}: {found['ok']} of {len(names)} values were chosen"
         if found["ok"]:
-            told += f", half of them within {found['p50_ms']} ms"
+            told += f", with a median latency of {found['p50_ms']} ms"
         return {"sentence": f"{told}.", "figures": found, "exit_code": 0}
 
 
@@ -169,7 +169,7 @@ def _wait(run: "LiveRun", data: Mapping[str, Any]) -> Answer:
         action = run.wait(data)
     except TimeoutError as in_vain:
         if run.live.ended is not None:
-            raise Refusal(409, "The live run has ended meanwhile.") from in_vain
+            raise Refusal(409, "The live run ended during the wait.") from in_vain
         told = str(in_vain)
         return {"sentence": sentence(told[0].upper() + told[1:]), "exit_code": 1}
     match action:

@@ -334,7 +334,7 @@ def test_a_wrong_repair_is_convicted(python: Page) -> None:
     """It still omits what was accepted."""
     answer = repaired(python, lambda text: text.replace("None)", "None and self.accepted)"))
     expect(answer.locator("h4")).to_contain_text("✗ Not repaired")
-    expect(answer).to_contain_text("still breaks R2")
+    expect(answer).to_contain_text("still violates R2")
 
 
 def test_refusing_everything_is_no_repair(python: Page) -> None:

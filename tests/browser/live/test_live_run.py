@@ -217,7 +217,7 @@ class TestCommands:
         select(tab, "n1")
         do(tab, "Disk…")
         do(tab, "Corrupt a byte")
-        refused(tab, "Cannot hurt the disk of n1: it runs.")
+        refused(tab, "Cannot inject a disk fault on n1: it is running.")
         expect(tab.get_by_role("alert")).to_have_count(0)
 
     @pytest.mark.parametrize("step", ["deliver", "fire"])

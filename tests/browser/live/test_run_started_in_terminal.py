@@ -13,7 +13,7 @@ def test_a_page_that_is_open_finds_the_run(terminal, browser):
     """Without a click, and it hears of its end."""
     with lab_web(terminal.home) as (site, _), visiting(browser, site.url) as visit:
         page = visit(f"#live&token={site.token}")
-        expect(page.locator(".card.start")).to_contain_text("No Docker engine")
+        expect(page.locator(".card.start")).to_contain_text("Docker is not responding")
         terminal.done(UP)
         expect(page.locator(".run-bar .now")).to_be_visible()
         terminal.done("down")

@@ -27,5 +27,5 @@ def test_a_handler_that_never_ends_is_stopped(sandbox: Page) -> None:
     expect(stop).to_have_count(0)
     editor.fill("def")
     ways.get_by_role("button", name="Run", exact=True).click()
-    expect(told).to_contain_text("this is no Python", timeout=180_000)
+    expect(told).to_contain_text("this is not valid Python", timeout=180_000)
     page.keyboard.press("Escape")

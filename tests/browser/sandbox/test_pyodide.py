@@ -125,7 +125,7 @@ class TestEngine:
     def test_a_bad_recipe_gets_a_sentence(self, tab: Tab) -> None:
         """And the engine goes on."""
         told = tab.ask("run", recipe() | {"v": 2})
-        assert told["error"] == "V: this page reads recipes of version 1, not 2."
+        assert told["error"] == "V: the sandbox reads recipes of version 1, not 2."
         assert tab.ask("run", recipe())["result"]["stopped"] == "rest"
 
     def test_a_dropped_log_is_judged(self, tab: Tab) -> None:
@@ -133,7 +133,7 @@ class TestEngine:
         here = run(MANY["counterexample"], scenario_data())
         told = tab.ask("judge", here["lines"], here["run"])
         assert told["result"]["verdict"] == here["verdict"]
-        assert "line 1 is no line of a log" in tab.ask("judge", "hello").get("error", "").lower()
+        assert "line 1 is not a log event" in tab.ask("judge", "hello").get("error", "").lower()
 
     def test_a_repair_is_judged(self, tab: Tab) -> None:
         """With the source of the classes read out of the archive."""

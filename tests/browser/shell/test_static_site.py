@@ -112,7 +112,7 @@ class TestInTheBrowser:
         page = opened.page
         page.locator(".title").click()
         page.get_by_role("button", name="A live cluster").click()
-        expect(page.locator(".start")).to_contain_text("This is a published copy of the page")
+        expect(page.locator(".start")).to_contain_text("This is a published copy of the web UI")
         expect(page.locator(".start")).to_contain_text("make web")
         expect(page.get_by_role("button", name="Begin a live run")).to_have_count(0)
 

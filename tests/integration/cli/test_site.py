@@ -135,7 +135,7 @@ class TestMaking:
         """Only one that was made here; the command ends with a sentence."""
         bare.mkdir()
         (bare / "thesis.tex").write_text("years", "utf-8")
-        with pytest.raises(LabError, match="was not made by this command"):
+        with pytest.raises(LabError, match="is not a generated site"):
             static_site.make_site(bare, bare.parent / "logs")
         assert (bare / "thesis.tex").exists()
 
@@ -230,7 +230,7 @@ class TestPin:
         path.write_bytes(content)
         found = pyodide.pyodide_files(folder)
         assert isinstance(found, str)
-        assert "pyodide.asm.wasm is not the file that was pinned" in found
+        assert "pyodide.asm.wasm does not match its pinned SHA-256" in found
         assert pyodide.sandbox_json(folder) == {
             "available": False,
             "why": found,

@@ -145,7 +145,7 @@ def test_a_hand_is_the_network_and_hurts_a_disk(terminal):
 def test_a_row_is_measured_and_what_needs_another_cluster_names_it(up):
     """One after another, and at a pace."""
     assert up.json("measure calm n1 3")["figures"]["ok"] == 3
-    assert "2 of 2 values are chosen" in up.done("measure calm n2 2 --every-ms 1")
+    assert "2 of 2 values were chosen" in up.done("measure calm n2 2 --every-ms 1")
     assert "up --manual" in up.done("deliver prepare n1 n2", 2)
     assert "up --disk-faults" in up.done("disk-fault n1 lose", 2)
 
@@ -168,7 +168,7 @@ def test_the_documented_session_ends_as_a_run_and_leaves_nothing(terminal):
     text = (ROOT / "docs/how-to/run-a-cluster.md").read_text(encoding="utf-8")
     said = [terminal.done(words) for words in re.findall(r"^paxos-lab (.*)", text, re.MULTILINE)]
     assert "'pear' is chosen in instance 2." in said
-    assert "safety is ok" in said[-1]
+    assert "Safety held" in said[-1]
     folder = terminal.home / "logs" / "latest"
     assert json.loads((folder / "verdict.json").read_bytes())["verdict"] == "ok"
     terminal.done(f"scenario '{folder}/scenario.yaml' --world sim --seed 1")
@@ -190,7 +190,7 @@ def test_a_wish_that_waits_does_not_keep_off_what_answers_it(up):
     up.done("wait propose_invoked value=plum --limit-s 200")
     up.done("heal")
     assert "'plum' is chosen" in ended(waiting)
-    assert "No wish is named 'lime'" in up.json("await lime", 2)["sentence"]
+    assert "no proposal named 'lime'" in up.json("await lime", 2)["sentence"]
 
 
 def test_status_and_state_ask_the_nodes(up):

@@ -319,7 +319,7 @@ class TestStream:
         desk.ask("begin", {})
         desk.stop()
         desk.work()
-        with pytest.raises(LabError, match="broke off, by our own fault"):
+        with pytest.raises(LabError, match="aborted by a bug in Paxos Lab"):
             desk.close()
         assert "RuntimeError: unforeseen" in capsys.readouterr().err
 

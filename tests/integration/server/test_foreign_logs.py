@@ -203,7 +203,7 @@ class TestTheFormat:
         log.write_text(text)
         assert check_path(tmp_path) == expected
         assert read_lines(text) == read_lines("".join(rows))
-        with pytest.raises(SandboxError, match="line 5 is no line of a log"):
+        with pytest.raises(SandboxError, match="line 5 is not a log event"):
             read_lines(text.replace(rows[3], "{\n"))
         text += "\n \n"
         index = encode_columns(text.encode(), [], "events.jsonl")
@@ -309,7 +309,7 @@ class TestTables:
 
 def test_a_handler_of_which_python_names_no_line_gets_a_sentence() -> None:
     """As of one that holds a NUL."""
-    with pytest.raises(SandboxError, match=r"^this is no Python: .*null"):
+    with pytest.raises(SandboxError, match=r"^this is not valid Python: .*null"):
         repaired_parts(load("promise-not-raised"), "\0")
 
 
@@ -416,7 +416,7 @@ class TestServer:
         app = create_app(logs)
         status, headers, body = answered(app, "/runs.json")
         assert status == 500
-        assert b"bug of the lab" in body
+        assert b"bug in Paxos Lab" in body
         assert b"secret" not in body
         _, right, _ = answered(app, "/live.json")
         safe = set(right) - {"content-length", "content-type", "vary"}
@@ -436,5 +436,5 @@ class TestServer:
         monkeypatch.setattr(desk, "state", cancelled)
         desk.send_away()
         status, headers, body = answered(app, "/live.json")
-        assert (status, body) == (503, b"The server is ending.\n")
+        assert (status, body) == (503, b"The server is shutting down.\n")
         assert headers["x-content-type-options"] == "nosniff"

@@ -211,7 +211,7 @@ def test_a_live_run_waits_for_nothing(tmp_path: Path) -> None:
         for verb, fields in waits.items():
             status, told = site.post("live/commands", {verb: fields})
             assert status == 400, verb
-            assert f"waits for nothing, so there is no {verb}: watch the lines." in told["sentence"]
+            assert f"cannot wait, so {verb} is not available: watch the events." in told["sentence"]
             assert verb not in site.live()["commands"]
         assert {**site.live(), "line_count": before["line_count"]} == before
 

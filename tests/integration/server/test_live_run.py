@@ -84,7 +84,7 @@ def test_a_live_run_from_its_beginning_to_its_folder(site: Page, home: Path, run
 
     with Listener(site) as first, Listener(site) as other:
         told = site.command(propose={"at": "n2", "value": "pear"})
-        assert told["sentence"] == "A client asked n2 for 'pear' in live-1."
+        assert told["sentence"] == "A client asked n2 to propose 'pear' in instance live-1."
         answer = read(first, "propose_completed")
         assert (answer["outcome"], answer["value"]) == ("ok", "pear")
         assert site.command(kill="n1")["sentence"] == "n1 killed: exit code 137 (SIGKILL)."
@@ -260,25 +260,25 @@ def test_a_value_is_chosen_in_an_instance_that_began_later(
 IMPOSSIBLE: Final[list[tuple[dict[str, Any], str]]] = [
     ({"kill": "n9"}, "'n9' is not one of n1, n2, n3, n4, n5"),
     ({"kill": "postgres"}, "'postgres' is not one of"),
-    ({"dance": "n1"}, "There is no verb 'dance'"),
-    ({}, "one verb"),
-    ({"kill": "n1", "stop": "n2"}, "one verb"),
+    ({"dance": "n1"}, "Unknown command 'dance'"),
+    ({}, "exactly one of"),
+    ({"kill": "n1", "stop": "n2"}, "exactly one of"),
     ({"kill": []}, "this list is empty"),
     ({"kill": {"node": "n1"}}, "this must be a string"),
-    ({"start": "n1"}, "Cannot start n1: it runs."),
-    ({"resume": "n1"}, "Cannot resume n1: it runs."),
+    ({"start": "n1"}, "Cannot start n1: it is running."),
+    ({"resume": "n1"}, "Cannot resume n1: it is running."),
     ({"resume": "all"}, "No node is paused."),
     ({"propose": {"at": "n1"}}, "'value' is missing"),
     ({"propose": {"at": "n1", "value": 7}}, "this must be a string"),
-    ({"heal": "all"}, "No fault of the network is in force."),
-    ({"heal": "wall"}, "No fault named 'wall' is in force."),
-    ({"release": {"name": "wall"}}, "No rule named 'wall' is in force."),
+    ({"heal": "all"}, "No network fault is active."),
+    ({"heal": "wall"}, "No fault named 'wall' is active."),
+    ({"release": {"name": "wall"}}, "No rule named 'wall' is active."),
     ({"partition": [["n1"]]}, "at least two groups"),
     ({"configure": {}}, "at least one"),
     ({"propose": {"at": "n1", "value": "x", "name": {"a": 1}}}, "this must be a string"),
     ({"propose": {"at": "n1", "value": "\ud800"}}, "lone Unicode surrogate"),
     ({"hold": {"name": "\ud800"}}, "lone Unicode surrogate"),
-    ({"wait": {"event": "nack_sent"}}, "waits for nothing"),
+    ({"wait": {"event": "nack_sent"}}, "cannot wait"),
     ({"fire": {}}, "until a node's phase timeout expires"),
     ({"deliver": {}}, "hold messages and release them"),
 ]
@@ -319,8 +319,8 @@ def test_several_cuts_stand_at_once_and_a_new_wall_takes_the_place_of_the_old(
     site.command(cut=["n1", "n2"])
     site.command(cut=["n3", "n4"])
     site.command(isolate="n5")
-    assert "cut already" in refused(site, cut=["n4", "n3"])
-    assert "is isolated already" in refused(site, isolate="n5")
+    assert "already cut" in refused(site, cut=["n4", "n3"])
+    assert "is already isolated" in refused(site, isolate="n5")
     names = [fault["name"] for fault in site.live()["faults"]]
     assert names == ["cut n1-n2", "cut n3-n4", "isolate n5"]
     told = site.command(heal=["cut n1-n2", "isolate n5"])
@@ -330,7 +330,7 @@ def test_several_cuts_stand_at_once_and_a_new_wall_takes_the_place_of_the_old(
     assert "healed" in told["sentence"]
     assert [fault["text"] for fault in told["live"]["faults"]] == ["n3-n4", "n1, n2 | n3, n4, n5"]
     site.command(drop={"name": "loss", "percent": 50})
-    assert "named 'loss' is in force" in refused(site, drop={"name": "loss", "percent": 9})
+    assert "named 'loss' is already active" in refused(site, drop={"name": "loss", "percent": 9})
     assert site.command(heal="all")["live"]["faults"] == []
 
 
@@ -499,7 +499,7 @@ class TestOwnFaults:
             raise LabError("n1 is still paused")
 
         monkeypatch.setattr("orchestrator.cli.commands.web.serve", served)
-        with pytest.raises(LabError, match="not all could be undone: n1 is still paused"):
+        with pytest.raises(LabError, match="Some faults could not be undone: n1 is still paused"):
             run_web(Places(tmp_path), 0, "local", 3)
         (run,) = (path for path in (tmp_path / "logs").glob("*-live"))
         assert json.loads((run / "verdict.json").read_bytes())["verdict"] == "unknown"
@@ -566,7 +566,7 @@ class TestCommand:
         with serving_desk(places.logs, LiveController(LabWorld(places, None, None))) as site:
             live = site.live()
             assert live["available"] is False
-            assert live["why"].startswith("No Docker engine answers")
+            assert live["why"].startswith("Docker is not responding")
             assert "WORLD=local" in live["why"]
             status, told = site.post("live/begin", {})
             assert (status, told["ok"]) == (503, False)
@@ -594,7 +594,7 @@ class TestEnd:
                 listener.until("propose_completed")
                 process.send_signal(signal.SIGINT)
                 # What is done is told as it goes on.
-                goes_on = "A live run goes on, on 5 local processes."
+                goes_on = "A live run is active on 5 local processes."
                 assert any(
                     found.event == "live"
                     and found.content["state"] == "ending"
@@ -608,7 +608,7 @@ class TestEnd:
             printed, complaint = process.communicate(timeout=240)
         assert (process.returncode, complaint) == (0, "")
         assert f"logs/{run}" in printed
-        assert "safety is ok" in " ".join(printed.split())
+        assert "Safety held" in " ".join(printed.split())
         folder = home / "logs" / run
         assert judge_path(folder).verdict == OK
         events = [json.loads(row) for row in (folder / "events.jsonl").read_text().splitlines()]

@@ -152,7 +152,7 @@ def test_a_disk_that_is_still_to_fail_is_no_fault_undone(site: Page, home: Path,
     begin_and_learn(site)
     site.command(disk_fault={"node": "n3", "fault": "fail_sync"})
     _, folder = ended(site, home)
-    assert expectation(folder) == (False, "n3 runs, and its next sync still fails")
+    assert expectation(folder) == (False, "n3 is running, but its next sync still fails")
 
 
 def test_a_disk_that_has_failed_lets_its_node_come_back(site: Page, home: Path, run: str) -> None:

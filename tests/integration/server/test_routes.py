@@ -258,7 +258,7 @@ class TestWhatIsMadeOnDemand:
         (folder / log).unlink()
         os.mkfifo(folder / log)
         status, _, body = ask(address, f"/runs/one/{name}")
-        assert (status, b"no plain file" in body) == (422, True)
+        assert (status, b"not a regular file" in body) == (422, True)
 
     def test_no_index_is_made_of_a_log_that_is_too_long(
         self, made: tuple[str, Path], monkeypatch: pytest.MonkeyPatch
@@ -303,7 +303,7 @@ class TestWhatIsMadeOnDemand:
                 assert asked.wait(60)
             status, _, body = answer.result()
         never.set()
-        assert (status, body) == (503, b"The server is ending.\n")
+        assert (status, body) == (503, b"The server is shutting down.\n")
         assert not [record for record in caplog.records if record.exc_info]
 
     def test_what_could_not_be_made_is_tried_again(self) -> None:

@@ -33,9 +33,9 @@ NOT_IN_A_TAB = {
 """Variants without a way to a violation from the moments that are asked about here."""
 ONLY_EXPLORED = {
     # Worlds damage records of a promise only, and there is none yet.
-    ("corrupt-skipped", 4): "the disk of n1 holds no sound record to be damaged",
+    ("corrupt-skipped", 4): "the disk of n1 has no intact record to corrupt",
     # The explorer copies any promise that was ever sent; all peers hold a higher one by then.
-    ("promises-copied", 40): "any promise that was ever sent be copied",
+    ("promises-copied", 40): "copy any promise that was ever sent",
 }
 """Ways that the explorer finds and a world cannot go; part of the sentence that says why."""
 
@@ -88,7 +88,7 @@ class TestTakingOver:
         assert result["faults"] == []
         assert result["verdict"]["conformance"]["verdict"] in {"ok", "skipped"}
         says = [line for line in told(result) if line["event"] == "step_started"]
-        assert says[-1]["say"] == "From here on every message and every timer waits for a hand."
+        assert says[-1]["say"] == "From here on, you deliver every message and fire every timer."
         behind = told(result)[told(result).index(says[-1]) :]
         # A step under way comes to its end; no message arrives, and no timer runs out.
         assert not any(line["event"].endswith("_received") for line in behind)
@@ -147,17 +147,20 @@ class TestTakingOver:
         """A scenario is by hand from its first step."""
         result = run(fork(recipe((6, PEAR)), 30, TAKE_OVER), scenario_data())
         assert result["scenario"] is None
-        assert "by hand from its beginning or not at all" in result["scenario_why"]
+        assert "cannot switch to manual delivery" in result["scenario_why"]
 
     @pytest.mark.parametrize(
         ("made", "sentence"),
         [
-            (recipe((6, TAKE_OVER), manual=True), "waits for a hand already"),
-            (recipe((6, TAKE_OVER), (9, TAKE_OVER)), "waits for a hand already"),
-            (recipe((6, {"by_hand": False})), "it is written `by_hand: true`"),
+            (recipe((6, TAKE_OVER), manual=True), "already uses manual delivery"),
+            (recipe((6, TAKE_OVER), (9, TAKE_OVER)), "already uses manual delivery"),
+            (recipe((6, {"by_hand": False})), "write it as `by_hand: true`"),
             (recipe((6, TAKE_OVER), (9, {"partition": [["n1"], ["n2"]]})), "cannot be used with"),
             (recipe((6, {"fire": {"node": "n1", "timer": "patience"}}), (9, TAKE_OVER)), "by hand"),
-            (recipe((6, TAKE_OVER), (9, {"drop_message": "n1/1/20"})), "waits for a hand"),
+            (
+                recipe((6, TAKE_OVER), (9, {"drop_message": "n1/1/20"})),
+                "not available with manual delivery",
+            ),
         ],
     )
     def test_what_makes_no_sense_gets_a_sentence(self, made: Any, sentence: str) -> None:

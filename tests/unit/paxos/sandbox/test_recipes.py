@@ -207,10 +207,10 @@ class TestFaults:
         ("do", "sentence"),
         [
             ({"kill": "n3"}, "n3 is down."),
-            ({"start": "n1"}, "n1 runs already."),
+            ({"start": "n1"}, "n1 is already running."),
             ({"resume": "n1"}, "n1 is not paused."),
-            ({"heal": "all"}, "no fault of the network is in force."),
-            ({"release": {"name": "x"}}, "no fault of the network is in force."),
+            ({"heal": "all"}, "no network fault is active."),
+            ({"release": {"name": "x"}}, "no network fault is active."),
             ({"drop_message": "n1/1/999"}, "no message n1/1/999 is in flight now."),
             ({"resume": "all"}, "there is no node to resume."),
         ],
@@ -324,7 +324,7 @@ class TestLimits:
         """A duel without an end has one in a tab."""
         result = played((6, PEAR), (6, APPLE), limits={"lines": 50})
         assert result["stopped"] == "lines"
-        assert result["stopped_why"] == "The log has reached its limit of 50 lines."
+        assert result["stopped_why"] == "The log has reached its limit of 50 events."
         assert 50 <= result["line_count"] < 80
 
     def test_a_run_stops_at_its_time(self) -> None:
@@ -353,7 +353,7 @@ class TestLimits:
 
 BAD: list[tuple[Any, str]] = [
     ([], "the recipe: this must be a mapping with fields from v, seed"),
-    (recipe() | {"v": 2}, "v: this page reads recipes of version 1, not 2"),
+    (recipe() | {"v": 2}, "v: the sandbox reads recipes of version 1, not 2"),
     (recipe(seed=-1), "seed: -1 is out of range (0 to"),
     (recipe(seed=2**53), "is out of range (0 to 9007199254740991)"),
     (recipe(seed="7"), "seed: this must be a whole number"),
@@ -363,20 +363,20 @@ BAD: list[tuple[Any, str]] = [
     (recipe(scenario="nonsense"), "there is no scenario 'nonsense'"),
     (recipe(scenario="../../etc/passwd"), "there is no scenario '../../etc/passwd'"),
     (recipe(scenario="partition", nodes=3), "nodes: partition is written for 5 nodes, not 3"),
-    (recipe(scenario="partition", manual=True), "manual: partition says false"),
+    (recipe(scenario="partition", manual=True), "manual: must be false, as in partition"),
     (recipe(scenario="partition", settings={"backoff": False}), "settings: partition has its own"),
     (recipe(settings={"lies": True}), "there is no field 'lies' here"),
-    (recipe(instances=["a", "a"]), "these are up to 9 different names"),
+    (recipe(instances=["a", "a"]), "give up to 9 different names"),
     (recipe(limits={"lines": 10**9}), "limits.lines: 1000000000 is out of range (1 to 200000)"),
     (recipe(extra=1), "there is no field 'extra' here"),
-    (recipe((9, PEAR), (6, PEAR)), "commands[1]: it comes after line 6"),
+    (recipe((9, PEAR), (6, PEAR)), "commands[1]: its `after` is 6"),
     (recipe((-1, PEAR)), "commands[0].after: -1 is out of range"),
     (recipe(*[(6, PEAR)] * (MOST_COMMANDS + 1)), "at most 500 commands, not 501"),
     (recipe((6, {"propose": {"at": "n9", "value": "x"}})), "do.propose.at: 'n9' is not one of n1"),
-    (recipe((6, {"propose": {"at": "n1", "value": "x" * 201}})), "a text of 201 characters"),
+    (recipe((6, {"propose": {"at": "n1", "value": "x" * 201}})), "a string of 201 characters"),
     (recipe((6, {"kill": "n1", "start": "n2"})), "a step takes one action"),
-    (recipe((6, {"wait": {"event": "node_started"}})), "wait waits for something"),
-    (recipe((6, {"measure": {}})), "measure waits for something"),
+    (recipe((6, {"wait": {"event": "node_started"}})), "cannot use wait, because that step waits"),
+    (recipe((6, {"measure": {}})), "cannot use measure, because that step waits"),
     (recipe((6, {"deliver": {"kind": "accept"}})), "only a scenario with `manual: true`"),
     (recipe((6, {"isolate": "n1"}), manual=True), "isolate cannot be used with"),
     (recipe((6, {"drop_message": "n1/1/2"}), manual=True), "there is no drop_message"),
@@ -386,9 +386,9 @@ BAD: list[tuple[Any, str]] = [
     ),
     (
         recipe() | {"commands": [{"after": 6, "do": "kill n1"}]},
-        "a command is one step of a scenario",
+        "a command must be one scenario step",
     ),
-    (recipe((6, {"heal": [str(n) for n in range(70_000)]})), "it has more than 60,000 parts"),
+    (recipe((6, {"heal": [str(n) for n in range(70_000)]})), "it has more than 60,000 elements"),
 ]
 _DEEP: Any = "x"
 for _ in range(20):
@@ -470,7 +470,7 @@ class TestExport:
         """It says so, and is playable all the same."""
         whole = played(scenario="basic")
         result = played((whole["line_count"], {"kill": "n1"}), scenario="basic")
-        assert result["scenario_why"].startswith("It is not exact")
+        assert result["scenario_why"].startswith("The export is not exact")
         parse("exported", result["scenario"])
 
 
@@ -525,8 +525,8 @@ class TestWhatIf:
             ({"at": 1}, "Give a recipe, or the lines of a log"),
             ({"recipe": 5}, "must be a mapping"),
             ({"jsonl": "hello", "at": 1}, "Line 1 is no line of a log"),
-            ({"recipe": recipe(), "at": [1]}, "At is a line's name or number, not [1]"),
-            ({"recipe": recipe(), "at": True}, "At is a line's name or number, not True"),
+            ({"recipe": recipe(), "at": [1]}, "At must be an event ID or number, not [1]"),
+            ({"recipe": recipe(), "at": True}, "At must be an event ID or number, not True"),
             ({"recipe": recipe(), "at": "9" * 5000}, "There is no line '999"),
             ({"recipe": recipe(), "at": 1, "ballots": True}, "from 0 to 4, not True"),
             ({"recipe": recipe(), "at": 1, "limit": 0}, "from 1 to 500,000, not 0"),

@@ -122,7 +122,7 @@ class TestStillBroken:
         """And no other judge is asked: the answer is there at once."""
         found = tried("accept-below-promise", GALLERY["accept-below-promise"]["handler"])
         assert found["violation"]["rule"] == "R1"
-        assert found["sentence"].startswith("The counterexample still breaks R1: ")
+        assert found["sentence"].startswith("The counterexample still violates R1 (promise kept): ")
         assert found["model"] is None
         assert found["can_choose"] is None
 
@@ -155,8 +155,11 @@ class TestRefused:
     @pytest.mark.parametrize(
         ("source", "sentence"),
         [
-            ("def on_accept(self, source, message:\n    pass", "line 1: this is no Python"),
-            ("def on_accept(self, source, message):\n  x = = 1", "line 2: this is no Python"),
+            ("def on_accept(self, source, message:\n    pass", "line 1: this is not valid Python"),
+            (
+                "def on_accept(self, source, message):\n  x = = 1",
+                "line 2: this is not valid Python",
+            ),
             (
                 "def on_accept(self, source, message):\n    return slf, []",
                 "line 2 of your handler fails: NameError",
@@ -166,20 +169,20 @@ class TestRefused:
                 "def on_accept(self, source, message):\n    return 5",
                 "Your handler fails: TypeError",
             ),
-            ("print('hello')", "line 1: a handler is made of functions or a class"),
-            ("x = 1", "there is no function here"),
-            ("", "there is no function here"),
+            ("print('hello')", "line 1: put this statement inside a function or class"),
+            ("x = 1", "defines no function or class"),
+            ("", "defines no function or class"),
             ("class Other(Acceptor):\n    pass", "has no class 'Other'"),
             (
                 "def x():\n    return None",
-                "what is broken here is on_accept: keep that name",
+                "the bug is in on_accept: keep that name",
             ),
             (
                 "import nonsense_module\ndef on_accept(self, source, message):\n    pass",
                 "line 1 of your handler fails",
             ),
             ("x = '" + "a" * 60_000 + "'", "at most 50,000 characters"),
-            ("def on_accept(self, source, message):\n    return '\0'", "this is no Python"),
+            ("def on_accept(self, source, message):\n    return '\0'", "this is not valid Python"),
         ],
     )
     def test_what_cannot_be_used_is_told_with_its_line(self, source: str, sentence: str) -> None:
@@ -197,17 +200,17 @@ class TestRefused:
             SandboxError, match=r"line 1: nothing calls 'x'.*: keep that name"
         ) as refused:
             repaired_parts(VARIANTS[name], "def x():\n    return None\n")
-        kept = str(refused.value).partition("what is broken here is ")[2].split(":")[0]
+        kept = str(refused.value).partition("the bug is in ")[2].split(":")[0]
         assert all(f"def {one}(" in GALLERY[name]["handler"] for one in kept.split(" and "))
 
     @pytest.mark.parametrize(
         ("name", "source", "sentence"),
         [
-            ("no-backoff", REFUSES, "line 1: no-backoff changes backoff and nothing else"),
+            ("no-backoff", REFUSES, "line 1: no-backoff changes only backoff"),
             ("no-backoff", "attempt_limit = 3\n", "line 1: no-backoff changes backoff"),
-            ("no-backoff", "backoff = 1\n", "line 1: backoff is written like True"),
+            ("no-backoff", "backoff = 1\n", "line 1: backoff must be a value like True"),
             ("no-backoff", "backoff = print()\n", "line 1: no-backoff changes backoff"),
-            ("no-backoff", "backoff = True please", "write backoff as it stands there"),
+            ("no-backoff", "backoff = True please", "write backoff as `name = value`"),
             ("ranges-starve", "\nscheme = names\n", "line 2: scheme is rounds or"),
         ],
     )
@@ -221,7 +224,7 @@ class TestRefused:
 
     def test_the_correct_function_under_its_own_name_is_refused(self) -> None:
         """It stands in the variant's file, and yet nothing calls it."""
-        with pytest.raises(SandboxError, match="what is broken here is forget_round"):
+        with pytest.raises(SandboxError, match="the bug is in forget_round"):
             tried("number-reused", "def keep_round(stored):\n    return stored\n")
 
     def test_there_is_no_such_variant(self) -> None:
