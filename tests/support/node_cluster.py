@@ -209,7 +209,7 @@ class Node:
         return str(told[-1])
 
     def held(self, instance: int, count: int) -> Sequence[control_pb2.HeldMessage]:
-        """Wait until ``count`` messages of an instance have been held, and list those still held."""
+        """Wait until ``count`` messages of an instance are held, and return the held ones."""
         self.wait_for(
             "message_held",
             where=lambda _: len(self._read_so_far("message_held", instance=instance)) >= count,

@@ -242,7 +242,7 @@ def test_rejections_are_rate_limited_in_the_log(tmp_path: Path) -> None:
 
 
 def test_oversized_message_is_rejected_by_grpc(node: Node) -> None:
-    """gRPC enforces message_limit_bytes. Below that limit the node gives the reason."""
+    """The limit is message_limit_bytes. Below it the node gives the reason."""
     with pytest.raises(grpc.RpcError) as caught:
         call(node, "Accept", accept(value=b"x" * 4_300_000))
     assert caught.value.code() is grpc.StatusCode.RESOURCE_EXHAUSTED

@@ -75,7 +75,7 @@ def test_connection_attempt_tolerates_a_slow_network(tmp_path):
 
 
 def test_idle_link_is_never_closed(tmp_path):
-    """gRPC treats the maximum value as no timeout; its default is half an hour."""
+    """The maximum value disables the idle timeout, whose default is half an hour."""
     with cluster(tmp_path) as made:
         options = dict(channel_options(read_config([], made["n1"].environment)))
     assert options["grpc.client_idle_timeout_ms"] == 2**31 - 1

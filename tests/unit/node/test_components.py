@@ -40,7 +40,7 @@ def run(work: Awaitable[Result]) -> Result:
 
 class TestLog:
     def test_written_bytes_match_the_reference_encoder(self, tmp_path: Path) -> None:
-        """structlog must not add or remove anything."""
+        """Nothing may be added or removed by structlog."""
         log, file = _log(tmp_path)
         log.write({"event": "link_up", "peer": "n2"})
         log.write({"reason": "täglich\n", "event": "node_stopped"})
