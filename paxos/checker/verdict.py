@@ -223,7 +223,7 @@ class Verdict:
                 for name, rule in self.rules.items()
                 if rule.verdict == VIOLATED and name != first.rule
             ]
-            later = f", then {_rule_list(others)}" if others else ""
+            later = f", then {show('rules', others)}" if others else ""
             return (
                 f"safety was violated: {rule_label(first.rule)} at {line_id(first.at)}{later}; "
                 f"checked over {events}{skipped}"

@@ -292,7 +292,7 @@ class TestTables:
         """From `check` and from `whatif`; both end with 2."""
         (tmp_path / "events.jsonl").write_text(written(recorded()))
         (tmp_path / "run.json").write_text('{"members":' + "[" * 100_000 + "]" * 100_000 + "}")
-        with pytest.raises(LogFormatError, match=r"run\.json is no .*: it is nested too deeply"):
+        with pytest.raises(LogFormatError, match=r"run\.json is not .*: it is nested too deeply"):
             check_path(tmp_path)
         with pytest.raises(LabError, match=r"run\.json is no .*: it is nested too deeply"):
             run_whatif(str(tmp_path), "end", {}, as_json=True)

@@ -36,7 +36,7 @@ def on_terminal(verdict: Verdict) -> list[list[str]]:
     quoted = [
         re.findall(r"^  ((?:n|g)\d+/\d+/\d+) ", part, re.MULTILINE)
         for part in verdict.as_text().split("\n\n")
-        if re.match(r"\S+( \([ab]\))? .*, instance \d+:", part)
+        if re.match(r".* was violated in instance \d+:", part)
     ]
     return [names for names in quoted if names]
 

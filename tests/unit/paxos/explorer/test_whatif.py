@@ -657,7 +657,7 @@ class TestMissingLines:
         assert check_lines(*torn).verdict == UNKNOWN
         found = ask(torn, "end")
         assert (found["verdict"], found["can_choose"]) == (UNKNOWN, [])
-        assert f"lines {accepted[0]} to {accepted[-1]} of n3's incarnation 1" in found["sentence"]
+        assert f"events {accepted[0]} to {accepted[-1]} of n3's incarnation 1" in found["sentence"]
 
     def test_of_an_incarnation_that_is_over(self) -> None:
         """What it sent may still arrive, so it counts."""
