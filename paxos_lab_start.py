@@ -1,10 +1,10 @@
-"""Where an installed ``paxos-lab`` begins, under a name that nobody's own module has.
+"""The entry point of an installed ``paxos-lab``, named so that no user module shadows it.
 
-Python looks through ``PYTHONPATH`` before it looks through what is installed, so an
-``orchestrator.py`` of one's own would stand for the lab.
+Python searches ``PYTHONPATH`` before the installed packages, so a user's own ``orchestrator.py``
+would otherwise be imported instead of ours.
 """
 
-# pathlib would take longer to load than all that is done here.
+# Importing pathlib would take longer than everything else here.
 # ruff: noqa: PTH100, PTH120
 import os
 import signal
@@ -12,12 +12,12 @@ import sys
 
 
 def main() -> None:
-    """Run the command line of the lab that this module came with."""
-    # Until something has begun, Ctrl-C ends the process without a word.
+    """Run the command line of the installation that contains this module."""
+    # During start-up, Ctrl-C exits silently.
     usual = signal.signal(signal.SIGINT, signal.SIG_DFL)
     here = os.path.dirname(os.path.abspath(__file__))
     sys.path.insert(0, here)
-    # The package sees to it that all others are found in the right order, too.
+    # Importing the package also fixes the search order for all other packages.
     import orchestrator  # noqa: F401, PLC0415 - nothing may come before the handler
 
     sys.path.remove(here)

@@ -1,7 +1,7 @@
-"""The lab around the nodes: worlds, faults, scenarios and the command line.
+"""The orchestrator: it starts nodes, injects faults, runs scenarios and provides the CLI.
 
-Every process of the lab loads this package first, so what surroundings could do to
-any of them is set right here.
+Every orchestrator process imports this package first, so the fixes for the user's environment
+are applied here.
 """
 
 import os
@@ -9,20 +9,20 @@ import sys
 
 
 def _ours_first() -> None:
-    """Let what is installed stand before what ``PYTHONPATH`` names.
+    """Move the ``PYTHONPATH`` entries to the end of ``sys.path``.
 
-    Somebody's own ``paxos.py`` or ``click.py`` there is not what the lab means, and what
-    is found nowhere else still is.
+    A user's own ``paxos.py`` or ``click.py`` then cannot shadow an installed package, and modules
+    that exist only on ``PYTHONPATH`` can still be imported.
     """
     theirs = {os.path.realpath(one) for one in os.environ["PYTHONPATH"].split(os.pathsep)}
-    # Python's own library and the lab may be named there, too.
+    # PYTHONPATH may also name the standard library or this project. Those keep their place.
     for ours in (os.__file__, __path__[0]):
         theirs.discard(os.path.realpath(f"{ours}/.."))
     sys.path.sort(key=lambda one: os.path.realpath(one) in theirs)
 
 
 if sys.platform == "darwin":
-    # The lab forks there only to start a program, and gRPC's care for forks ends that one:
+    # On macOS the orchestrator forks only to exec, and gRPC's fork handlers kill that child:
     # github.com/grpc/grpc/issues/43062.
     os.environ.setdefault("GRPC_ENABLE_FORK_SUPPORT", "false")
 if os.environ.get("PYTHONPATH"):

@@ -1,18 +1,18 @@
-"""Where ``paxos-lab`` begins: next to nothing is loaded before Ctrl-C is quiet."""
+"""The entry point. It imports almost nothing before Ctrl-C is set to exit silently."""
 
 from orchestrator.utils.startup import Loading
 
 
 def main(arguments: tuple[str, ...] | list[str] | None = None) -> None:
-    """Run the command line, and end with its exit code."""
+    """Run the command line and exit with its exit code."""
     with Loading():
-        from orchestrator.cli.main import run  # noqa: PLC0415 - it is what takes time
+        from orchestrator.cli.main import run  # noqa: PLC0415 - the slow import
     run(arguments)
 
 
 def __getattr__(name: str) -> object:
-    """Lend what makes up the command line, ``app`` above all, to whoever looks for it here."""
-    # To import anything from here, Python itself asks for names like __path__.
+    """Forward attributes such as ``app`` to :mod:`orchestrator.cli.main`."""
+    # The import system looks up names like __path__, which must not load the CLI.
     if name.startswith("__"):
         raise AttributeError(name)
     from orchestrator.cli import main as command_line  # noqa: PLC0415 - as above

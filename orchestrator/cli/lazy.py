@@ -1,4 +1,4 @@
-"""A command whose module is loaded when it is called, so that ``--help`` answers at once."""
+"""A command whose module is imported only when it runs, to keep ``--help`` fast."""
 
 from importlib import import_module
 from typing import Any, cast
@@ -9,11 +9,11 @@ from orchestrator.utils.startup import Loading
 
 
 class LazyCommand(click.Command):
-    """Stands for a command of another module.
+    """A placeholder for a command that is defined in another module.
 
     Args:
-        place: module and attribute, as ``orchestrator.cli.commands.site:site_command``.
-        told: the first sentence of its help, for the list of commands.
+        place: module and attribute, such as ``orchestrator.cli.commands.site:site_command``.
+        told: the summary for the list of commands.
     """
 
     def __init__(self, name: str, place: str, told: str) -> None:
@@ -27,7 +27,7 @@ class LazyCommand(click.Command):
         parent: click.Context | None = None,
         **extra: Any,
     ) -> click.Context:
-        """Load the command and let it read its arguments; it is the context's from then on."""
+        """Import the real command and return its context, with the arguments parsed."""
         module, _, attribute = self._place.partition(":")
         with Loading():
             command = cast("click.Command", getattr(import_module(module), attribute))

@@ -1,4 +1,4 @@
-"""The commands of ``paxos-lab``; each loads what it needs when it is called."""
+"""The root command of ``paxos-lab``. Each subcommand imports what it needs when it runs."""
 
 import atexit
 import codecs
@@ -23,7 +23,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.startup import Loading
 from orchestrator.utils.wrapping import NO_READER, print_error, text_width, wrapped
 
-# Nothing slow is imported here: --help, --version and a shell's TAB are waited for.
+# Import nothing slow here: --help, --version and shell completion must respond at once.
 # ruff: noqa: PLC0415
 
 DEMO: Final = ("basic", "two-proposers", "restart-all", "partition")
@@ -42,7 +42,7 @@ _SEED = click.option("--seed", type=int, help="Random seed for --world sim.")
 
 
 def _detail(command: Callable[..., None]) -> Callable[..., None]:
-    """Let a command tell more, or less."""
+    """Add the ``--verbose`` and ``--quiet`` options, combined into one ``detail`` argument."""
 
     @functools.wraps(command)
     def with_detail(*, detail: int, quiet: bool, **others: Any) -> None:
@@ -102,7 +102,10 @@ _GROUPS: Final = {
 
 @functools.cache
 def _verbs() -> dict[str, click.Command]:
-    """A command for each verb; the schema names them sooner than their table is loaded."""
+    """Return a lazy command for each scenario step.
+
+    Names and summaries come from the JSON schema, which loads faster than the table of steps.
+    """
     import json
 
     from orchestrator.utils.resources import project
@@ -117,31 +120,34 @@ def _verbs() -> dict[str, click.Command]:
 
 
 class _Commands(click.Group):
-    """Ends as a closed pipe ends any command: 1, which click would say, is a verdict."""
+    """The root group, which adds the step commands and handles a closed standard output.
+
+    On a broken pipe click exits with 1, which here would mean a violation, so this exits with 141.
+    """
 
     def invoke(self, ctx: click.Context) -> Any:
-        """Call the command, and write all that it printed."""
+        """Run the command and flush its output."""
         try:
             try:
                 return super().invoke(ctx)
             finally:
                 sys.stdout.flush()
         except BrokenPipeError:
-            # What is left to be written must not fail once more at the very end.
+            # Otherwise the interpreter's final flush would fail again.
             os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
             sys.exit(NO_READER)
 
     def list_commands(self, ctx: click.Context) -> list[str]:
-        """The names of all, those of the verbs last."""
+        """Return all command names, with the step commands last."""
         return [*super().list_commands(ctx), *_verbs()]
 
     def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
-        """One by its name; a verb may be spelled as in a file, too."""
+        """Look up a command. A step may also be spelled with underscores, as in a file."""
         found = super().get_command(ctx, cmd_name) or _verbs().get(cmd_name.replace("_", "-"))
         if found is None and not ctx.resilient_parsing:
             from difflib import get_close_matches
 
-            # click would look among its own alone.
+            # click's own suggestions would leave out the step commands.
             for close in get_close_matches(cmd_name, self.list_commands(ctx), 1):
                 ctx.fail(f"No such command {cmd_name!r}. Did you mean {close!r}?")
         return found
@@ -173,7 +179,7 @@ class _Commands(click.Group):
 )
 @click.version_option(package_name="paxos-lab", prog_name="paxos-lab")
 def app() -> None:
-    """All commands hang from here."""
+    """Dispatch to a subcommand."""
 
 
 @app.command()
@@ -279,7 +285,7 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool) -> None:
 
     given = path or (Places.from_environment().logs / "latest",)
     if given[0].is_symlink() and given[0].is_dir() and not as_json:
-        # As `latest` is, which is another run soon.
+        # Name the run, because a link such as `latest` will soon point to another one.
         print(f"Run: {given[0].resolve().name}")
     with kept(given) as paths:
         try:
@@ -388,7 +394,7 @@ _LATER: Final = {
     "cli.commands.bench": {"bench": "Benchmark latency, throughput and fault injection."},
     "cli.commands.bench_explorer": {"bench_explorer": "Benchmark the model checker against TLC."},
 }
-"""By module and function, the first sentence of each command whose module takes time to load."""
+"""The summary of each lazily loaded command, by module and function."""
 
 for _module, _sentences in _LATER.items():
     for _function, _sentence in _sentences.items():
@@ -403,9 +409,9 @@ def _counts(nodes: str | None) -> Sequence[int]:
 
 
 def run(arguments: Sequence[str] | None = None) -> None:
-    """Run the command line, and end with its exit code."""
+    """Run the command line and exit with its exit code."""
     _print_in_any_encoding()
-    # When all is done an interrupt finds an interpreter that falls apart, and a page of that.
+    # A Ctrl-C during interpreter shutdown would otherwise print a long traceback.
     atexit.register(signal.signal, signal.SIGINT, signal.SIG_DFL)
     try:
         app.main(args=arguments, prog_name="paxos-lab", standalone_mode=False)
@@ -429,7 +435,7 @@ def run(arguments: Sequence[str] | None = None) -> None:
         )
         print_error(f"{where}{error.strerror or error}; {advice}")
         sys.exit(2)
-    except Exception:  # The root of the process: without this it would end with 1, a verdict.
+    except Exception:  # An uncaught exception would exit with 1, which means a violation.
         import traceback
 
         traceback.print_exc()
@@ -437,8 +443,8 @@ def run(arguments: Sequence[str] | None = None) -> None:
 
 
 def _end_early(error: BaseException) -> NoReturn:
-    """Say what an interrupt has left, or that a question had no answer."""
-    # click makes an Abort of both, and keeps what it was.
+    """Report a Ctrl-C or an unanswered confirmation prompt, and exit."""
+    # click turns both into Abort, with the original exception chained to it.
     reason = error.__cause__ or error.__context__ or error
     if isinstance(reason, EOFError):
         click.echo(err=True)
@@ -449,7 +455,7 @@ def _end_early(error: BaseException) -> NoReturn:
 
 
 def _print_in_any_encoding() -> None:
-    """Write what an encoding lacks as JSON does: unlike a "?" that can be read back."""
+    """Print unencodable characters as JSON escapes, which unlike "?" lose nothing."""
     codecs.register_error(_ESCAPED, _escaped)
     for stream in (sys.stdout, sys.stderr):
         if isinstance(stream, io.TextIOWrapper):

@@ -1,4 +1,4 @@
-"""Options that several commands take, each with the same words."""
+"""Options shared by several commands."""
 
 import re
 from collections.abc import Callable
@@ -31,13 +31,13 @@ SCHEDULER: Final = click.option(
     "--scheduler",
     metavar="tcp://HOST:PORT",
     callback=_address,
-    is_eager=True,  # So that --jobs sees it.
+    is_eager=True,  # Parsed first, so that the --jobs callback can see it.
     help="Run on the Dask cluster that has this scheduler.",
 )
 
 
 def jobs_option(default: str) -> Decorator:
-    """``--jobs``, for a command that has ``--scheduler``; ``default`` is for its help."""
+    """Return ``--jobs`` for a command that has ``--scheduler``; ``default`` is help text."""
 
     def alone(context: click.Context, _option: click.Parameter, jobs: int | None) -> int | None:
         if jobs is not None and isinstance(context.params.get("scheduler"), str):
@@ -53,7 +53,7 @@ def jobs_option(default: str) -> Decorator:
 
 
 def last_option(default: int, told: str) -> Decorator:
-    """``--last``: how many of the newest are shown; ``told`` is its help."""
+    """Return ``--last``, the number of newest items to show; ``told`` is its help text."""
     return click.option(
         "--last", type=click.IntRange(min=0), default=default, show_default=True, help=told
     )

@@ -1,4 +1,4 @@
-"""``paxos-lab bench``: the figures of clusters, for people or for a program."""
+"""The ``bench`` command, which prints cluster benchmarks as text or JSON."""
 
 import contextlib
 import json

@@ -1,4 +1,4 @@
-"""``paxos-lab bench-explorer``: the explorer's speed and memory beside TLC's, in one run."""
+"""The ``bench-explorer`` command, which compares the model checker's speed with TLC's."""
 
 import json
 import subprocess
@@ -15,9 +15,9 @@ from orchestrator.utils import interpreter
 from orchestrator.utils.errors import LabError
 
 BESIDE_TLC: Final[tlc.Bounds] = (3, 1, 1, 1, 1, 1)
-"""Small enough for TLC, and more than half a million states."""
+"""A model that is small enough for TLC but has more than half a million states."""
 LARGE: Final[tlc.Bounds] = (3, 1, 1, 2, 0, 0)
-"""More states than one would wait for: it is cut at a number of them."""
+"""A model that is too large to finish, so its search stops at a state limit."""
 LARGE_STATES: Final = 25_000_000
 _TLC_LIMIT_S: Final = 1_800.0
 _NAMES: Final = ("nodes", "proposing", "values", "ballots", "crashes", "disk-faults")
@@ -37,7 +37,7 @@ class Row:
 
     @property
     def rate(self) -> float:
-        """Distinct states a second, by the clock on the wall."""
+        """Distinct states per second of wall-clock time."""
         return self.distinct / self.seconds
 
 
@@ -70,7 +70,7 @@ def bench_explorer(states: int, *, no_tlc: bool, as_json: bool) -> None:
     add(_explored(LARGE, "arrays", states))
     ratio = None
     if not no_tlc:
-        # On the same states first; then what it is for, on many.
+        # Compare on the same model, then on a large one, which the arrays engine is meant for.
         ratio = rows[2].rate / rows[0].rate
         large = rows[3].rate / rows[0].rate
         if not as_json:
@@ -109,7 +109,7 @@ def _with_tlc(bounds: tlc.Bounds) -> Row:
 
 
 def _explored(bounds: tlc.Bounds, engine: str, states: int) -> Row:
-    """Search in a process of its own, whose peak of memory is then the search's."""
+    """Run a search in a separate process, so that the peak memory is that of the search."""
     words = interpreter.command("orchestrator", "explore", "--json", "--until", "nothing")
     words += ["--engine", engine, "--limit", str(states)]
     for name, bound in zip(_NAMES, bounds, strict=True):

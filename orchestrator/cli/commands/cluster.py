@@ -1,4 +1,4 @@
-"""The commands that bring clusters up and down, and those that look inside."""
+"""Commands that start, stop and inspect clusters."""
 
 import sys
 import time
@@ -22,7 +22,7 @@ from orchestrator.utils.paths import PROJECT, Places
 if TYPE_CHECKING:
     from orchestrator.backends.membership import Membership
 
-# What is slow to load is imported by the command that needs it: --help is fast.
+# Each command does its own slow imports, to keep --help fast.
 # ruff: noqa: PLC0415
 
 _WORLDS: Final = click.Choice(["docker", "local"])
@@ -35,14 +35,14 @@ _TAKE_OVER: Final = click.option(
 
 
 class _Progress:
-    """Tells each step as it begins, and shows on a terminal that it goes on."""
+    """A progress display that prints each step as it starts, with a spinner on a terminal."""
 
     def __init__(self, first: str = "") -> None:
         from orchestrator.console.narrator import make_console
 
         self.console = make_console()
         self._began = time.monotonic()
-        # The first that is waited for, and it may not answer.
+        # The engine is the first thing that a command waits for, and it may hang.
         self._status = self.console.status(
             first or f"connecting to the Docker engine at {engine_address()}"
         )
@@ -56,11 +56,11 @@ class _Progress:
 
     @property
     def elapsed_s(self) -> float:
-        """Since the first step."""
+        """The seconds since this display was created."""
         return time.monotonic() - self._began
 
     def say(self, sentence: str) -> None:
-        """A step begins."""
+        """Print that a step has started."""
         self.console.print(f"{self.elapsed_s:6.1f} s  {sentence}", soft_wrap=True)
         self._status.update(sentence)
 
@@ -305,10 +305,10 @@ def clean(nodes: str | None, *, take_over: bool, force: bool) -> None:
 
 
 def _agreed() -> bool:
-    """Ask.
+    """Ask for confirmation.
 
     Raises:
-        LabError: nobody is there to answer.
+        LabError: standard input ended without an answer.
     """
     try:
         return click.confirm("Remove it?")
@@ -424,10 +424,10 @@ def compose(nodes: str | None) -> None:
 
 
 def _tell_others(sentences: Sequence[str], *, is_all: bool) -> None:
-    """Say which clusters were left alone.
+    """Report the clusters that were left alone because another lab directory owns them.
 
     Raises:
-        LabError: there is nothing else.
+        LabError: the command found no other cluster to act on.
     """
     if sentences and is_all:
         raise LabError(sentences[0])

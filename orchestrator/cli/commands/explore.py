@@ -1,4 +1,4 @@
-"""``paxos-lab explore`` as it is typed; the work is done in :mod:`orchestrator.verification.explore`."""
+"""The ``explore`` command, implemented in :mod:`orchestrator.verification.explore`."""
 
 import sys
 from typing import Any
@@ -11,7 +11,7 @@ from orchestrator.verification.limits import STATE_LIMIT
 
 
 def _complete_model(_context: Any, _parameter: Any, incomplete: str) -> list[str]:
-    from orchestrator.verification.explore import MESSAGES  # noqa: PLC0415 - other words need neither
+    from orchestrator.verification.explore import MESSAGES  # noqa: PLC0415 - fast --help
     from paxos.explorer import MODELS  # noqa: PLC0415
 
     return [name for name in (*MODELS, MESSAGES) if name.startswith(incomplete)]

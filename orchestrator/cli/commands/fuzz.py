@@ -1,4 +1,4 @@
-"""``paxos-lab fuzz``: random faults over many seeds, and the least of what breaks a rule."""
+"""The ``fuzz`` command, implemented in :mod:`orchestrator.verification.fuzz`."""
 
 import math
 import sys

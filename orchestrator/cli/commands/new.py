@@ -1,4 +1,4 @@
-"""``paxos-lab new``: a scenario to begin with."""
+"""The ``new`` command, which creates a scenario file from a template."""
 
 import shlex
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""``paxos-lab runs``: list recorded runs, or remove old ones."""
+"""The ``runs`` command, which lists recorded runs or deletes old ones."""
 
 import time
 from collections.abc import Sequence
@@ -67,7 +67,7 @@ def runs_command(
 
 
 def _chosen(logs: Path, found: Sequence[KeptRun], names: Sequence[str]) -> list[KeptRun]:
-    """The runs of these names; a path that leads to one will do."""
+    """Return the named runs. The path of a run directory also counts as its name."""
     by_name = {one.run: one for one in found}
     chosen = {}
     for name in names:

@@ -1,4 +1,4 @@
-"""``paxos-lab site`` as it is typed; the work is done in :mod:`orchestrator.web.static_site`."""
+"""The ``site`` command, implemented in :mod:`orchestrator.web.static_site`."""
 
 from pathlib import Path
 

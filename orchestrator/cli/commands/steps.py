@@ -1,7 +1,8 @@
-"""Every verb of a scenario as a command, made from the table in :mod:`paxos.scenario.verbs`.
+"""One command for each scenario step, generated from the table in :mod:`paxos.scenario.verbs`.
 
-A field that must be given is an argument, any other an option. Words become the step that a
-file would have, and who holds the live run reads that as it reads the page's.
+Required fields become arguments, and the other fields become options. A command converts its
+arguments to a step as a scenario file would hold it, and sends that to the process that owns
+the live run. That process parses it like a command from the web UI.
 """
 
 import json
@@ -36,7 +37,7 @@ _HELP_HERE: Final = {
     "background": "Do not wait for the reply; `await` prints it later.",
 }
 _FIELD: Final = re.compile(r"`\w+`|^'\w+'(?= is missing)")
-"""How a reason names a field."""
+"""A field name in one of the scenario parser's error messages."""
 _EXIT_CODES: Final = (
     "Exit codes: 0 done; 1 the wait timed out, or the proposal failed; 2 not done; "
     "3 the outcome of the proposal is unknown.\n\nSee docs/how-to/run-a-cluster.md."
@@ -44,14 +45,14 @@ _EXIT_CODES: Final = (
 
 
 def __getattr__(name: str) -> click.Command:
-    """The command of a verb, for :class:`~orchestrator.cli.lazy.LazyCommand`."""
+    """Return the command for a step, for :class:`~orchestrator.cli.lazy.LazyCommand`."""
     if name not in VERBS:
         raise AttributeError(name)
     return command_of(VERBS[name])
 
 
 def command_of(verb: Verb) -> click.Command:
-    """The command that gives a verb."""
+    """Build the command for a step."""
     fields = (*_fields(verb), *_beside(verb))
     arguments = [
         f"{_word(one)}: {one.help} {_how(one.shape)}"
@@ -89,12 +90,12 @@ def _how(shape: Shape) -> str:
 
 
 def _key(field: Field) -> str:
-    """Its name among a command's values, where ``nodes`` is taken."""
+    """Return the field's parameter name, prefixed so that it cannot clash with ``--nodes``."""
     return f"field_{field.name}"
 
 
 def _word(field: Field) -> str:
-    """What its command's help calls it."""
+    """Return the field's name as the help shows it: ``NAME`` or ``--name``."""
     is_argument = field.default is shapes.REQUIRED
     return field.name.upper() if is_argument else f"--{field.name.replace('_', '-')}"
 
@@ -116,7 +117,7 @@ def _parameter(verb: Verb, field: Field) -> click.Parameter:
         )
     if field is not verb.content or not (shape.many or shape.kind in _HOW):
         return click.Argument([_key(field)], metavar=name, **common)
-    # To repair all needs no word; to hurt all does.
+    # A repair applies to all targets by default. A fault must name its targets.
     is_needed = verb.role is not Role.REPAIR or shapes.ALL not in shape.words
     shown = f"{name}..." if is_needed else f"[{name}]..."
     return click.Argument([_key(field)], is_needed, nargs=-1, metavar=shown, **common)
@@ -135,7 +136,7 @@ def _complete(shape: Shape, _context: object, _parameter: object, begun: str) ->
 
 
 def step_of(verb: Verb, values: dict[str, Any]) -> dict[str, Any]:
-    """The step that a command's values say, as a file has it."""
+    """Convert a command's parameter values to a step in the scenario file format."""
 
     def given(fields: Sequence[Field]) -> dict[str, Any]:
         found = ((one, values[_key(one)]) for one in fields)
@@ -160,14 +161,14 @@ def _data(shape: Shape, value: Any) -> Any:
 
 
 def _sight(words: Sequence[str]) -> Any:
-    """Each event begins a pattern, and ``field=value`` adds to it; or all of it is YAML."""
+    """Parse event patterns: event names, each followed by ``field=value`` pairs, or else YAML."""
     if words[0].startswith(("{", "[")):
         return _yaml(" ".join(words))
     patterns: list[dict[str, Any]] = []
     for word in words:
         name, equals, text = word.partition("=")
         if equals and patterns:
-            # A client's value is a text, also where it looks like a number.
+            # A proposed value is a string, even if it looks like a number.
             patterns[-1][name] = text if text == "*" or name.endswith("value") else _yaml(text)
         else:
             patterns.append({"event": word})
@@ -187,7 +188,7 @@ def _yaml(text: str) -> Any:
 
 
 def in_own_words(verb: Verb, refusal: str) -> str:
-    """What the reader of files refuses, with arguments and flags in the place of its fields."""
+    """Rewrite a scenario parser error to name arguments and flags instead of fields."""
     words = {one.name: _word(one) for one in (*_fields(verb), *_beside(verb))}
     place, _, reason = refusal.partition(": ")
     path = re.split(r"[.\[]", place)
@@ -231,7 +232,7 @@ def _finish(answer: dict[str, Any], *, as_json: bool) -> None:
 
 
 def _holder(places: Places, world: str | None, node_count: int | None) -> LiveClient:
-    """Of the live run that is meant; on containers that are up the first command begins one."""
+    """Connect to the selected live run. If containers are up without one, start one."""
     found = holders(places, world, node_count)
     if len(found) > 1:
         clusters = " and on ".join(one.cluster for one in found)

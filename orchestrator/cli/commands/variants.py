@@ -1,4 +1,4 @@
-"""``paxos-lab variants`` and ``variant`` as they are typed; :mod:`orchestrator.verification.variants` works."""
+"""The ``variants`` and ``variant`` commands; see :mod:`orchestrator.verification.variants`."""
 
 import sys
 from typing import Any

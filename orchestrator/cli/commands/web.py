@@ -1,4 +1,4 @@
-"""``paxos-lab web``: what is told when the page is served."""
+"""The implementation of the ``web`` command: start the server and print its status."""
 
 from collections.abc import Sequence
 from pathlib import Path
@@ -34,24 +34,23 @@ def run_web(
     disk_faults: bool = False,
     host_names: Sequence[str] = (),
 ) -> None:
-    """Serve the page until Ctrl-C; see :class:`LabWorld` for what is live.
+    """Serve the web UI until Ctrl-C. :class:`LabWorld` selects the live cluster.
 
     Raises:
-        PageError: the port cannot be had, the page's files are missing, or a
-            host name is none.
-        LabError: the last live run could not be ended as it should, or left a
-            fault in force.
+        PageError: the port is not available, the web UI's files are missing, or a host name
+            is invalid.
+        LabError: the last live run did not end cleanly, or left a fault active.
     """
     names = [host_name(name) for name in host_names]
     clear_leftovers(places.logs)
     if IS_INSTALLED:
-        # In a clone `make web` does the same. What went wrong is told below.
+        # In a clone, `make web` fetches Pyodide. A failure shows in the "Sandbox" line below.
         fetch()
     shared = SharedWorld(places, LabWorld(places, world, node_count, disk_faults=disk_faults))
     desk, relay = shared.desk, Relay(shared)
 
     def tell(address: str, _desk: LiveController) -> None:
-        # First of all, whole and on a row of its own: it is copied.
+        # Print the URL first, unwrapped and on its own line, because users copy it.
         click.echo(f"The web UI is at {address}")
         keeper = relay.keeper()
         leaves = "leaves the live run as it is" if keeper else "undoes the faults of any live run"

@@ -1,4 +1,4 @@
-"""``paxos-lab whatif`` as it is typed; the work is done in :mod:`orchestrator.verification.whatif`."""
+"""The ``whatif`` command, implemented in :mod:`orchestrator.verification.whatif`."""
 
 import sys
 from pathlib import Path
