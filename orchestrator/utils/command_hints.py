@@ -1,6 +1,6 @@
-"""Commands in sentences, as one types them here: `make up`, or `paxos-lab up` without a clone.
+"""Rewriting of commands in messages: `make up` in a clone, `paxos-lab up` when installed.
 
-The code names them as in a clone, and what make has no words for as `paxos-lab …`.
+Messages in the source use the `make` form, or `paxos-lab …` if there is no make target.
 """
 
 import re
@@ -12,28 +12,28 @@ _VALUE: Final = r"(?:'[^']*'|[^` ')])+"
 _MAKE: Final = re.compile(rf"`make ([a-z0-9-]+)((?: [A-Z_]+={_VALUE})*)`")
 _SETTING: Final = re.compile(rf"\b([A-Z_]+)=({_VALUE})")
 _ALONE: Final = re.compile(r"\b(WORLD|FORCE)=(\w+)")
-"""Settings that stand outside of a command, as in "(WORLD=local)"."""
+"""Make variables outside a command, as in "(WORLD=local)"."""
 _SWITCHES: Final = ("DISK_FAULTS", "FORCE")
-"""Settings whose flag takes no value."""
+"""Make variables whose flag takes no value."""
 _ARGUMENTS: Final = ("NODE", "RUN")
-"""Settings that have no flag."""
+"""Make variables that become positional arguments."""
 
 
 def typed(text: str, *, installed: bool = IS_INSTALLED) -> str:
-    """A text whose commands can be copied where the lab runs.
+    """Rewrite the commands in a text so that they work in this installation.
 
     Args:
-        text: names commands in backquotes, as one types them in a clone.
-        installed: whether there is no clone, and so no ``make``.
+        text: a message with commands in backquotes, written for a clone.
+        installed: whether this is an installed package, which has no Makefile.
     """
     if installed:
         return _ALONE.sub(_flag, _MAKE.sub(_of_package, text))
-    # There it is on nobody's PATH.
+    # In a clone, paxos-lab is usually not on PATH.
     return text.replace("`paxos-lab ", "`.venv/bin/paxos-lab ")
 
 
 def command(text: str) -> str:
-    """The same for a command that stands on a row of its own, without backquotes."""
+    """Rewrite a single command that has no backquotes, like :func:`typed`."""
     return typed(f"`{text}`").strip("`")
 
 

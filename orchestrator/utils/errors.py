@@ -1,5 +1,5 @@
-"""What the lab cannot go on with, in a module that is loaded at once: every command ends by it."""
+"""``LabError``, which the CLI reports with exit code 2. Loaded at start-up; imports nothing."""
 
 
 class LabError(Exception):
-    """The machine or the call is not as it must be; the text says what to do. Exit code 2."""
+    """A usage or environment error. The message says what to do next."""

@@ -1,18 +1,18 @@
-"""Another Python of the lab's own, which finds the same modules as this one."""
+"""Helpers to start a Python subprocess that imports the same modules as this process."""
 
 import os
 import sys
 
 
 def command(module: str, *words: str) -> list[str]:
-    """What runs a module of the lab.
+    """Return the command line that runs one of this project's modules.
 
-    ``-P``, for else Python looks first in the folder that one stands in, and takes a
-    ``paxos.py`` there for the lab's.
+    ``-P`` keeps the working directory off ``sys.path``, where a user's ``paxos.py`` would shadow
+    ours.
     """
     return [sys.executable, "-P", "-m", module, *words]
 
 
 def surroundings() -> dict[str, str]:
-    """The environment that belongs to it."""
+    """Return the environment for :func:`command`."""
     return {**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)}

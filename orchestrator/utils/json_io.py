@@ -1,4 +1,4 @@
-"""JSON as the lab writes it, and as it reads files that may hold anything."""
+"""Helpers to write JSON, and to read JSON files that may be missing or invalid."""
 
 import json
 from pathlib import Path
@@ -6,17 +6,17 @@ from typing import Any
 
 
 def indented(data: Any) -> str:
-    """For what people read, too."""
+    """Encode as indented JSON, for output that people also read."""
     return json.dumps(data, ensure_ascii=False, indent=1)
 
 
 def compact(data: Any) -> bytes:
-    """In one row: with an indentation the encoder is slower by far."""
+    """Encode as one line of JSON, which is much faster than indenting."""
     return json.dumps(data, ensure_ascii=False, separators=(",", ":")).encode()
 
 
 def object_in(path: Path) -> dict[str, Any]:
-    """The object that a file holds; empty if it holds none, or cannot be read."""
+    """Return the JSON object in a file, or ``{}`` if it has none or cannot be read."""
     try:
         found = json.loads(path.read_bytes())
     except (OSError, ValueError, RecursionError):

@@ -1,4 +1,4 @@
-"""The lab's own files: locks that keep two runs off one cluster, and whose they are."""
+"""File locks that keep two runs from using one cluster, and errors for unwritable paths."""
 
 import contextlib
 import errno
@@ -16,7 +16,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import HOME_VARIABLE, Places
 
 LAB_LOCK: Final = "lab.lock"
-"""Its name in the folder of a cluster."""
+"""The name of the lock file in a cluster's directory."""
 WAIT_FOR_IT: Final = "wait for it to finish, or stop it with Ctrl-C in its terminal"
 
 _NO_LOCKS: Final = frozenset({errno.ENOLCK, errno.ENOSYS, errno.ENOTSUP, errno.EOPNOTSUPP})
@@ -24,10 +24,10 @@ _NO_RIGHT: Final = frozenset({errno.EACCES, errno.EPERM, errno.EROFS})
 
 
 def lock(handle: IO[bytes] | int, how: int) -> None:
-    """Lock an open file or folder, or go on without where its file system has no locks.
+    """Lock an open file or directory. If its file system has no locks, warn and continue.
 
     Raises:
-        BlockingIOError: another process has it.
+        BlockingIOError: another process holds the lock.
     """
     try:
         fcntl.flock(handle, how)
@@ -47,14 +47,14 @@ def _say_without() -> None:
 
 
 def own_folder(places: Places, folder: Path, what: str) -> IO[bytes]:
-    """Keep other runs off a folder below ``state/``, as long as what is returned is open.
+    """Lock a directory under ``state/`` until the returned file is closed.
 
     Args:
-        folder: is made where it is missing.
-        what: is said to be in use when another run has it.
+        folder: the directory; it is created if necessary.
+        what: how the error names the resource if another run holds the lock.
 
     Raises:
-        LabError: another run has it, or it cannot be written.
+        LabError: another run holds the lock, or the directory cannot be written.
     """
     try:
         folder.mkdir(parents=True, exist_ok=True)
@@ -70,7 +70,7 @@ def own_folder(places: Places, folder: Path, what: str) -> IO[bytes]:
 
 
 def in_use(folder: Path) -> bool:
-    """Whether a run that goes on now has locked these disks."""
+    """Return whether a run currently holds the lock on this directory."""
     path = folder / LAB_LOCK
     if not path.is_file():
         return False
@@ -84,10 +84,10 @@ def in_use(folder: Path) -> bool:
 
 @contextlib.contextmanager
 def writing(places: Places, folder: Path) -> Iterator[None]:
-    """Say in a sentence whose a folder is, or that it is read-only, where that stops a run.
+    """Turn permission and read-only errors in the block into a message that says what to do.
 
     Raises:
-        LabError: it cannot be written.
+        LabError: the directory cannot be written.
     """
     try:
         yield
@@ -98,7 +98,7 @@ def writing(places: Places, folder: Path) -> Iterator[None]:
 
 
 def refusal(home: Path, path: Path, error: OSError) -> str:
-    """Why a path below the lab's home cannot be written, and what to do."""
+    """Explain why a path in the lab directory cannot be written, and how to fix it."""
     me, owner = os.geteuid(), _owner(Path(error.filename or path))
     if isinstance(error, PermissionError) and _owner(home) == me != owner:
         return (
@@ -112,7 +112,7 @@ def refusal(home: Path, path: Path, error: OSError) -> str:
 
 
 def _owner(path: Path) -> int:
-    """Whose a path is, or else the folder in which it would be made."""
+    """Return the user ID that owns a path, or its nearest existing parent."""
     there = next(one for one in (path, *path.parents) if os.path.lexists(one))
     return there.lstat().st_uid
 

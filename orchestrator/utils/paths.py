@@ -1,4 +1,4 @@
-"""Where the lab keeps what runs leave behind."""
+"""The directories in which runs and disks are stored."""
 
 import os
 from dataclasses import dataclass
@@ -10,26 +10,26 @@ from platformdirs import user_data_path
 from orchestrator.utils.resources import IS_INSTALLED, NAME, project, standing_in
 
 PROJECT: Final = project()
-"""The project's folder: scenarios, the compose file and the page are in it."""
+"""The project directory, which holds the scenarios, the Compose file and the web UI."""
 
 HOME_VARIABLE: Final = "PAXOS_LAB_HOME"
 
 
 @dataclass(frozen=True, slots=True)
 class Places:
-    """The folders ``state/`` and ``logs/``.
+    """The ``state/`` and ``logs/`` directories.
 
     Attributes:
-        home: the folder that holds both: the project's, unless the
-            environment says otherwise. An installed lab takes the clone that one
-            stands in, else a folder of the user's.
+        home: the lab directory, which contains both. It is ``PAXOS_LAB_HOME`` if that is set,
+            and otherwise the project directory. An installed package uses the clone that
+            contains the working directory, or else the user's data directory.
     """
 
     home: Path
 
     @classmethod
     def from_environment(cls) -> "Places":
-        """The places that ``PAXOS_LAB_HOME`` gives, or those of this lab."""
+        """Locate the lab directory as described for :attr:`home`."""
         given = os.environ.get(HOME_VARIABLE)
         if given:
             return cls(Path(given).resolve())
@@ -39,16 +39,16 @@ class Places:
 
     @property
     def state(self) -> Path:
-        """Where disks are."""
+        """The directory of the nodes' disks."""
         return self.home / "state"
 
     @property
     def logs(self) -> Path:
-        """Where runs are, a folder each."""
+        """The directory that holds the run directories."""
         return self.home / "logs"
 
     @staticmethod
     def shown(path: Path) -> str:
-        """A path as a person would type it here: relative where that is shorter."""
+        """Format a path for display, relative to the working directory if that is shorter."""
         relative = os.path.relpath(path)
         return relative if len(relative) < len(str(path)) else str(path)

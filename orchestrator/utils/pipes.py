@@ -1,4 +1,4 @@
-"""Logs that come through a pipe: they can be read once, and are judged in several goes."""
+"""Temporary copies of piped logs. A pipe can be read once, but checking takes several passes."""
 
 import contextlib
 import sys
@@ -13,16 +13,16 @@ _INPUT: Final = "standard input"
 _INPUTS: Final = ("-", "/dev/stdin", "/dev/fd/0", "/proc/self/fd/0")
 _CHUNK_BYTES: Final = 1 << 20
 LIMIT_BYTES: Final = 1 << 33
-"""What is kept of a pipe: some thirty million lines."""
+"""The most that is copied from a pipe: about 30 million events."""
 
 
 @contextlib.contextmanager
 def kept(paths: Sequence[Path]) -> Iterator[tuple[Path, ...]]:
-    """The same paths, with a file in the place of each pipe for as long as it is needed.
+    """Yield the paths, with each pipe replaced by a temporary copy.
 
     Raises:
-        LabError: a pipe cannot be read or kept. An error that leaves this context
-            calls a pipe by what it is, not by where it was kept.
+        LabError: a pipe cannot be read or copied. The temporary directory's path is removed
+            from the message of any ``LabError`` that the block raises.
     """
     with contextlib.ExitStack() as stack:
         folders = []

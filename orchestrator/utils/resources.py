@@ -1,9 +1,8 @@
-"""The project's folder, also where the lab was installed as a package.
+"""Location of the project's data files, in a clone or in an installed package.
 
-A clone has scenarios, the page and what containers are built from beside its
-packages. A wheel carries them in ``orchestrator/carried/``; from there, and
-with the packages that go into an image, a folder like a clone is laid out once
-for each installation, in the user's cache.
+A clone has the scenarios, the web UI and the Docker build files next to its packages. A wheel
+has them in ``orchestrator/carried/``. Once per installation they are copied to the user's cache,
+together with the packages that go into an image, to form a directory that looks like a clone.
 """
 
 import contextlib
@@ -19,20 +18,20 @@ from platformdirs import user_cache_path
 
 NAME: Final = "paxos-lab"
 CODE: Final = Path(__file__).resolve().parents[2]
-"""The folder that holds the packages."""
+"""The directory that holds the packages."""
 _CARRIED: Final = CODE / "orchestrator" / "carried"
 _IN_IMAGES: Final = ("node", "paxos")
 
 IS_INSTALLED: Final = _CARRIED.is_dir()
 SCHEMA: Final = (_CARRIED if IS_INSTALLED else CODE) / "scenarios" / "schema.json"
-"""Files name it, so it is not the copy in the cache, which an upgrade removes."""
+"""The scenario schema. Scenario files refer to it, so it is not the cached copy, which moves."""
 
 
 def project() -> Path:
-    """The folder with everything that a clone has."""
+    """Return a directory that has the layout of a clone."""
     if not IS_INSTALLED:
         return CODE
-    # Another installation at the same place is another folder.
+    # Reinstalling changes the modification time, which gives a new cache directory.
     place = hashlib.sha256(str(_CARRIED).encode()).hexdigest()[:12]
     age = _CARRIED.stat().st_mtime_ns
     folder = _cache() / f"{place}-{age:x}"
@@ -45,7 +44,7 @@ def project() -> Path:
 
 
 def _cache() -> Path:
-    """The user's cache; a service or a container may have none that it can write."""
+    """Return the user's cache directory, or a temporary one if that is not writable."""
     usual = user_cache_path(NAME, appauthor=False)
     with contextlib.suppress(OSError):
         usual.mkdir(parents=True, exist_ok=True)
@@ -54,7 +53,7 @@ def _cache() -> Path:
     me = os.geteuid()
     folder = Path(tempfile.gettempdir()) / f"{NAME}-{me}"
     folder.mkdir(mode=0o700, exist_ok=True)
-    # Anybody may make a folder there, and this one holds what will be run.
+    # Any user can create this directory, and it will hold code that we run.
     if folder.is_symlink() or folder.stat().st_uid != me:
         raise PermissionError(errno.EACCES, "it belongs to another user", str(folder))
     return folder
@@ -62,7 +61,7 @@ def _cache() -> Path:
 
 def _lay_out(folder: Path) -> None:
     folder.parent.mkdir(parents=True, exist_ok=True)
-    # Whole or not there: two commands may begin at once.
+    # Build it aside and rename it atomically, because two commands may start at once.
     with tempfile.TemporaryDirectory(dir=folder.parent) as work:
         made = Path(work) / "made"
         shutil.copytree(_CARRIED, made)
@@ -77,7 +76,7 @@ def _lay_out(folder: Path) -> None:
 
 
 def standing_in() -> Path | None:
-    """The clone that one stands in, or in some folder of it."""
+    """Return the clone that contains the working directory, if any."""
     here = Path.cwd()
     for folder in (here, *here.parents):
         if (folder / "orchestrator" / "__main__.py").is_file() and (

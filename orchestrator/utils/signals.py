@@ -1,4 +1,4 @@
-"""Being interrupted: every way to end the lab undoes its faults, and none breaks that off."""
+"""Signal handling that lets the orchestrator undo its faults before it exits."""
 
 import contextlib
 import signal
@@ -13,12 +13,12 @@ _ENDING: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 _AGAIN_AFTER_S: Final = 0.1
 
 UNDONE: Final = "every fault was undone"
-"""What an interrupt carries that came while faults were in force."""
+"""The message of a ``KeyboardInterrupt`` that arrived while faults were active."""
 
 Handler = Callable[[int, FrameType | None], Any]
 
 _is_undisturbed: ContextVar[bool] = ContextVar("is_undisturbed", default=False)
-"""Whether a block of this thread that must be finished holds back what comes."""
+"""Whether this thread is inside an :func:`undisturbed` block."""
 
 
 def _interrupt(_number: int, _frame: FrameType | None) -> None:
@@ -27,8 +27,12 @@ def _interrupt(_number: int, _frame: FrameType | None) -> None:
 
 @contextlib.contextmanager
 def _handling(handler: Handler, forget: Callable[[], None] = lambda: None) -> Iterator[None]:
-    """Python drops what is raised within a finalizer: that interrupt is forgotten, and sent again."""
-    # Only the main thread may set handlers, and only it is interrupted.
+    """Install a handler for SIGINT, SIGTERM and SIGHUP during the block.
+
+    Python ignores exceptions raised in a finalizer. If that swallows an interrupt, this calls
+    ``forget`` and sends the signal again.
+    """
+    # Only the main thread may set handlers, and only it receives signals.
     if threading.current_thread() is not threading.main_thread():
         yield
         return
@@ -57,17 +61,17 @@ def _handling(handler: Handler, forget: Callable[[], None] = lambda: None) -> It
 
 @contextlib.contextmanager
 def interruptible() -> Iterator[None]:
-    """Let SIGTERM and SIGHUP end the lab as Ctrl-C does."""
+    """Treat SIGTERM and SIGHUP like Ctrl-C during the block."""
     with _handling(_interrupt), _marked(undisturbed=False):
         yield
 
 
 @contextlib.contextmanager
 def interruptible_once() -> Iterator[None]:
-    """Let the first interrupt end what is done here; those that follow are for the end itself.
+    """Let the first signal interrupt the block, and ignore any that follow.
 
-    For the inside of :func:`undisturbed`: on the way from here to its end
-    there is no moment in which an interrupt breaks anything off.
+    Use it inside :func:`undisturbed`, so that no later signal can interrupt the clean-up between
+    the end of this block and the end of the outer one.
     """
     came: list[int] = []
 
@@ -82,11 +86,10 @@ def interruptible_once() -> Iterator[None]:
 
 @contextlib.contextmanager
 def undisturbed() -> Iterator[None]:
-    """Finish what is begun: an interrupt that comes meanwhile is raised at the end.
+    """Defer interrupts until the block has finished, then raise ``KeyboardInterrupt``.
 
-    Whoever presses Ctrl-C twice must not be left with half of the faults. A
-    block within another one leaves what comes to that one, which must be
-    finished, too.
+    This keeps a second Ctrl-C from leaving half of the faults active. If blocks are nested, the
+    outermost one raises.
     """
     if _is_undisturbed.get():
         yield
@@ -100,7 +103,7 @@ def undisturbed() -> Iterator[None]:
 
 @contextlib.contextmanager
 def at_interrupt(stop: Callable[[], None]) -> Iterator[None]:
-    """Call ``stop`` at the first interrupt, and let the second one interrupt."""
+    """Call ``stop`` on the first signal, and raise ``KeyboardInterrupt`` on the second."""
     came: list[int] = []
 
     def handle(number: int, frame: FrameType | None) -> None:
@@ -114,12 +117,12 @@ def at_interrupt(stop: Callable[[], None]) -> Iterator[None]:
 
 
 class Brake:
-    """What an interrupt does to a run: the first one ends its steps, the second one all.
+    """Two-stage interrupt of a run: the first signal stops its steps, the second aborts it.
 
-    Whatever moment it comes at, what had happened is written down.
+    Whenever the first signal arrives, the events so far are still saved.
 
     Attributes:
-        is_on: one has come.
+        is_on: whether a signal has arrived.
     """
 
     def __init__(self) -> None:
@@ -127,18 +130,18 @@ class Brake:
         self._is_stepping = False
 
     def handle(self, _number: int, _frame: FrameType | None) -> None:
-        """Take an interrupt."""
+        """Handle a signal."""
         is_second, self.is_on = self.is_on, True
         if is_second or self._is_stepping:
             raise KeyboardInterrupt
 
     def release(self) -> None:
-        """As if none had come."""
+        """Forget the signals so far."""
         self.is_on = False
 
     @contextlib.contextmanager
     def steps(self) -> Iterator[None]:
-        """What the first interrupt ends, also one that has come before."""
+        """Mark the block that the first signal interrupts, even if it arrived earlier."""
         self._is_stepping = True
         try:
             if self.is_on:
@@ -150,7 +153,7 @@ class Brake:
 
 @contextlib.contextmanager
 def braked() -> Iterator[Brake]:
-    """Play a run, and keep it, under a brake."""
+    """Install a :class:`Brake` while a scenario is run and saved."""
     brake = Brake()
     with _handling(brake.handle, brake.release), _marked(undisturbed=False):
         yield brake

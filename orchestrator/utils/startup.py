@@ -1,25 +1,25 @@
-"""While modules are loaded nothing has begun: Ctrl-C may end the process at once.
+"""Silent exit on Ctrl-C during imports, when there is nothing to clean up yet.
 
-An interrupt that is raised in the middle of an import comes out as any error, or
-as a page of them. This module is the first to be loaded, and loads nothing itself.
+A ``KeyboardInterrupt`` in the middle of an import can surface as an unrelated error or a long
+traceback. This module is loaded first, so it imports nothing but ``signal``.
 """
 
 import signal
 
 
 class Loading:
-    """Load modules inside of this, as in ``with Loading(): from somewhere import something``."""
+    """A context manager for slow imports, as in ``with Loading(): import something``."""
 
     def __enter__(self) -> None:
-        """Let an interrupt end the process, without a word."""
+        """Make Ctrl-C exit silently."""
         self._before = None
         try:
             self._before = signal.signal(signal.SIGINT, signal.SIG_DFL)
         except ValueError:
-            # Only the main thread is interrupted, and this is another one.
+            # This is not the main thread, so it receives no signals.
             return
 
     def __exit__(self, *_: object) -> None:
-        """Let it interrupt again."""
+        """Restore the previous handler."""
         if self._before is not None:
             signal.signal(signal.SIGINT, self._before)

@@ -1,4 +1,4 @@
-"""What each system tells of itself in its own way."""
+"""Portable queries for the CPU count and memory use."""
 
 import os
 import resource
@@ -6,14 +6,14 @@ import sys
 
 
 def core_count() -> int:
-    """How many cores this process may use; where the system does not say, how many there are."""
+    """Return the number of cores this process may use, or else the machine's total."""
     if hasattr(os, "sched_getaffinity"):
         return len(os.sched_getaffinity(0))
     return os.cpu_count() or 1
 
 
 def peak_mib() -> int:
-    """The most memory that this process has had."""
+    """Return the peak resident memory of this process, in MiB."""
     peak = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
-    # In KiB, but for Apple's kernel, which counts bytes.
+    # ru_maxrss is in bytes on macOS, and in KiB elsewhere.
     return peak >> (20 if sys.platform == "darwin" else 10)

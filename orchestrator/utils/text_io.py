@@ -1,4 +1,4 @@
-"""The text of a file, however an editor saved it."""
+"""A reader for text files in any Unicode encoding and with any line endings."""
 
 import re
 from json import detect_encoding
@@ -11,10 +11,12 @@ _LINE_END: Final = re.compile(r"\r\n?|\n")
 
 
 def read_text(path: Path) -> str:
-    """UTF-8, 16 or 32, which the first bytes tell apart, with any line ends.
+    """Read a UTF-8, UTF-16 or UTF-32 file, and normalise its line endings.
+
+    The encoding is detected from the first bytes.
 
     Raises:
-        LabError: it cannot be read, or is in a code page, which no byte names.
+        LabError: the file cannot be read, or uses a legacy code page, which cannot be detected.
     """
     try:
         data = path.read_bytes()

@@ -1,4 +1,4 @@
-"""Texts in rows: what one copies from a terminal, a command or a path, stays in one piece."""
+"""Text wrapping that never splits a command or a path, so that users can copy them."""
 
 import os
 import re
@@ -10,34 +10,34 @@ from typing import Final
 import click
 
 WIDTH: Final = 80
-"""Of what is no terminal."""
+"""The width of output that does not go to a terminal."""
 MOST_WIDTH: Final = 100
-"""The eye finds no way back to the next row of a wider text."""
+"""The maximum width, because longer lines are hard to read."""
 NO_READER: Final = 141
-"""The exit code where whoever read (`| head`) has gone: that of SIGPIPE in a shell."""
+"""The exit code for a closed standard output (`| head`): 128 + SIGPIPE, as in a shell."""
 
 _COMMAND: Final = re.compile(r"`[^`]*`")
 _TIED: Final = "\x00"
-"""Stands for a blank at which no row ends; no sentence holds one."""
+"""A placeholder for a space that must not be broken. No message contains this character."""
 
 
 def text_width() -> int:
-    """How wide a text for standard output is to be."""
+    """Return the width to which standard output should be wrapped."""
     return _terminal_width() if sys.stdout.isatty() else WIDTH
 
 
 def _terminal_width() -> int:
-    # Where standard output is redirected, the terminal is that of the errors.
+    # If standard output is redirected, standard error may still be a terminal.
     fallback = os.get_terminal_size(2) if os.isatty(2) else (WIDTH, 0)
     return min(MOST_WIDTH, shutil.get_terminal_size(fallback).columns or WIDTH)
 
 
 def wrapped(text: str, width: int, first: str = "", later: str | None = None) -> list[str]:
-    """Break a text into rows; a command in backquotes, or a long word, may stand out.
+    """Wrap a text into lines. A command in backquotes, or a long word, may exceed the width.
 
     Args:
-        first: begins the first row.
-        later: begins the others; without it, ``first`` does.
+        first: the prefix of the first line.
+        later: the prefix of the other lines; defaults to ``first``.
     """
     tied = _COMMAND.sub(lambda command: command[0].replace(" ", _TIED), text)
     rows = textwrap.wrap(
@@ -52,7 +52,7 @@ def wrapped(text: str, width: int, first: str = "", later: str | None = None) ->
 
 
 def print_error(text: str) -> None:
-    """Say what is wrong: in rows that fit a terminal, and unbroken to a program."""
+    """Print an error to standard error, wrapped only if that is a terminal."""
     for line in f"error: {text}".split("\n"):
         rows = wrapped(line, _terminal_width(), later="  ") if sys.stderr.isatty() else [line]
         click.echo("\n".join(rows), err=True)
