@@ -1,9 +1,9 @@
-"""What a real world is made of: five processes somewhere, and ways to hurt them.
+"""The interface of a backend, which runs real nodes and injects process and link faults.
 
-A world makes nodes run, stop and start, says where they can be asked, and
-brings their lines. It knows nothing of Paxos, of scenarios or of how a fault
-is told; :mod:`orchestrator.harness.world` offers it to the lab.
-Nodes go by their names in the log (``n1``).
+A backend starts and stops nodes, provides their addresses and streams their log events. It
+knows nothing about Paxos, scenario steps or how faults are logged;
+:mod:`orchestrator.harness.world` adapts it for the scenario runner. Nodes are identified by
+their names in the log (``n1``).
 """
 
 from collections.abc import Callable, Iterable, Sequence
@@ -22,21 +22,21 @@ Pair = tuple[str, str]
 """The two ends of a link, lower node first."""
 
 Sink = Callable[[list[Line]], None]
-"""Takes lines as they arrive, from any thread; those of one node in their order."""
+"""A callback for new events. Any thread may call it; each node's events arrive in order."""
 
 
 @dataclass(frozen=True, slots=True)
 class Unsafe:
-    """What makes the nodes of a run unfit for data; nothing, for most runs.
+    """The settings that make a run's nodes unsafe for real data. Most runs have none.
 
-    Such nodes have a cluster of their own, with disks that are made for it.
+    Unsafe nodes get a separate cluster with throwaway disks.
 
     Attributes:
-        variant: the broken variant that they run; empty: the correct protocol.
-        manual: no message and no timer moves by itself.
-        faults: their syncs can be made to fail.
-        apart: names the only run whose cluster this is: its disks are hurt.
-        classes: a Python file whose roles they run; no scenario can ask for one.
+        variant: the broken variant to run, or empty for correct Paxos.
+        manual: whether messages and timers wait for manual delivery.
+        faults: whether disk syncs can be made to fail.
+        apart: the name of the only run that may use the cluster, because it injects disk faults.
+        classes: a Python file with custom roles. A scenario cannot set this.
     """
 
     variant: str = ""
@@ -47,13 +47,13 @@ class Unsafe:
 
     @classmethod
     def of(cls, scenario: Scenario) -> "Unsafe":
-        """What a scenario asks for."""
+        """Return the settings that a scenario needs."""
         faults = any(isinstance(step.action, DiskFault) for step in scenario.steps)
         return cls(scenario.variant or "", scenario.manual, faults, scenario.name if faults else "")
 
     @classmethod
     def live(cls, flag: str) -> "Unsafe":
-        """What a live run asks for by ``disk-faults``, by ``manual``, or by no flag."""
+        """Return the settings of a live run; ``flag`` is ``disk-faults``, ``manual`` or empty."""
         return cls(manual=flag == "manual", faults=True, apart="live") if flag else SAFE
 
     def __bool__(self) -> bool:
@@ -61,13 +61,13 @@ class Unsafe:
 
     @property
     def name(self) -> str:
-        """What goes into the names of such a cluster and of its disks."""
+        """The suffix for the names of the cluster and its disks."""
         parts = [self.variant or "correct", "manual" if self.manual else "", self.apart]
         return "-".join(part for part in parts if part)
 
     @property
     def environment(self) -> dict[str, str]:
-        """What its nodes are told."""
+        """The environment variables that pass these settings to a node."""
         told = {
             "PAXOS_UNSAFE_VARIANT": self.variant,
             "PAXOS_UNSAFE_CLASSES": self.classes,
@@ -81,7 +81,7 @@ SAFE = Unsafe()
 
 
 class Condition(StrEnum):
-    """How a node's process is, seen from outside."""
+    """The state of a node's process, as seen from outside."""
 
     RUNNING = "running"
     PAUSED = "paused"
@@ -90,54 +90,54 @@ class Condition(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Endpoints:
-    """Where a node is asked, as ``host:port``: by clients, and by the lab."""
+    """The ``host:port`` addresses of a node's Paxos service and Control service."""
 
     paxos: str
     control: str
 
 
 class Follower(Protocol):
-    """Brings the lines that nodes write from its making on, over all their starts."""
+    """A stream of the events that nodes log after its creation, across restarts."""
 
     def drain(self, node: str, limit_s: float) -> bool:
-        """Wait until a node that has ended has no line left to bring; whether that came true."""
+        """Wait until all events of an exited node have been delivered; return whether they were."""
 
     def close(self) -> None:
-        """Bring no more lines."""
+        """Stop delivering events."""
 
 
 class Cables(Protocol):
-    """Links that can be unplugged for real."""
+    """Network links that can really be disconnected."""
 
     def unplug(self, pairs: Iterable[Pair]) -> None:
-        """Take these links away.
+        """Disconnect these links.
 
         Raises:
-            LabError: one could not be taken away.
+            LabError: a link could not be disconnected.
         """
 
     def plug(self, pairs: Iterable[Pair]) -> None:
-        """Give these links back, with the addresses that they had.
+        """Reconnect these links, with their previous addresses.
 
         Raises:
-            LabError: one could not be given back.
+            LabError: a link could not be reconnected.
         """
 
     def replug(self) -> list[Pair]:
-        """Give back every link that is not there; which ones these were."""
+        """Reconnect all disconnected links, and return them."""
 
 
 class Cluster(Protocol):
-    """A cluster of one world.
+    """A cluster of real nodes.
 
     Attributes:
         world: ``local`` or ``docker``.
-        roster: who of them takes part and votes, as :meth:`muster` found last.
-        outlives_run: whether it runs on when the lab ends, so that a node that
-            was killed must be started again before.
-        cables: real links, or ``None`` where only the gate can cut.
-        state_place: where a person finds the nodes' disks, for the last words.
-        process_mechanism: what kills and pauses: ``signal`` or ``docker``.
+        roster: which nodes take part and vote, as of the last :meth:`muster`.
+        outlives_run: whether the cluster keeps running after the orchestrator exits. If so,
+            killed nodes must be restarted before that.
+        cables: the real links, or ``None`` if only the message filter can cut a link.
+        state_place: the location of the nodes' disks, for the final report.
+        process_mechanism: how processes are killed and paused: ``signal`` or ``docker``.
     """
 
     world: str
@@ -149,69 +149,69 @@ class Cluster(Protocol):
     process_mechanism: str
 
     def muster(self) -> Membership:
-        """Find out who may be started, and who votes; nothing is changed."""
+        """Determine which nodes can be started and which vote, without changing anything."""
 
     def endpoints(self, node: str) -> Endpoints:
-        """Where a node is asked."""
+        """Return a node's addresses."""
 
     def condition(self, node: str) -> Condition:
-        """How a node's process is now."""
+        """Return the current state of a node's process."""
 
     def kill(self, node: str) -> Exit:
-        """SIGKILL, and wait for the end."""
+        """Send SIGKILL and wait for the process to exit."""
 
     def stop(self, node: str) -> Exit:
-        """SIGTERM, and wait for the end.
+        """Send SIGTERM and wait for the process to exit.
 
         Raises:
-            LabError: it did not end in time.
+            LabError: it did not exit in time.
         """
 
     def start(self, nodes: Sequence[str]) -> None:
-        """Start processes that have ended. Returns at once: ask them to see when they serve."""
+        """Start nodes that are down, without waiting until they serve."""
 
     def pause(self, node: str) -> str:
-        """Let no instruction of it run; what proves it.
+        """Suspend a node's process, and return the evidence that it is suspended.
 
         Raises:
-            LabError: it could not be confirmed.
+            LabError: the suspension could not be confirmed.
         """
 
     def resume(self, node: str) -> str:
-        """End a pause; what proves it."""
+        """Resume a paused node, and return the evidence that it runs."""
 
     def wait_exit(self, node: str, limit_s: float) -> Exit | None:
-        """Wait until the process has ended by itself; ``None`` when it did not."""
+        """Wait for the process to exit by itself; return ``None`` on timeout."""
 
     def complaint(self, node: str) -> str:
-        """The last that a node that ended has said on its standard error; may be empty."""
+        """Return the end of an exited node's standard error, which may be empty."""
 
     def follow(self, sink: Sink) -> Follower:
-        """Bring every line that the nodes write from now on (and perhaps some from just before)."""
+        """Stream all future events to ``sink``. A few earlier events may be included."""
 
     def read_disk(self, node: str) -> dict[str, Any]:
-        """What the disk of a node holds, whether it runs or not.
+        """Read a node's disk, whether or not the node is running.
 
         Returns:
-            What ``python -m node read`` prints: ``incarnation`` and
-            ``instances`` among others, ready for JSON.
+            The JSON object that ``python -m node read`` prints, which includes ``incarnation``
+            and ``instances``.
 
         Raises:
-            LabError: it cannot be read.
+            LabError: the disk cannot be read.
         """
 
     def hurt_disk(self, node: str, hurt: Callable[[Path], str]) -> str:
-        """Do something to the state directory of a node that is down.
+        """Inject a fault into the state directory of a node that is down.
 
         Args:
-            hurt: is given the directory; says what it did.
+            hurt: a function that modifies the directory and describes the change.
 
         Returns:
-            What it did.
+            That description.
 
         Raises:
-            LabError: the node runs, or this world cannot do it.
+            LabError: the node is running, or this backend does not support disk faults.
         """
 
     def close(self) -> None:
-        """Let go of the cluster; ends nodes that don't outlive the lab."""
+        """Release the cluster, and stop its nodes unless :attr:`outlives_run` is set."""

@@ -1,7 +1,7 @@
-"""The highest incarnation of a node that anything but its disk remembers.
+"""A search of logs for the highest incarnation of a node whose disk is lost.
 
-Logs are searched as bytes: they may be long, cut or damaged, and a number that is too
-high does no harm, whereas one that is used twice gives two lines one name.
+Logs are searched as bytes, because they may be large, truncated or damaged. A result that is too
+high is harmless, but reusing an incarnation would give two events the same ID.
 """
 
 import contextlib
@@ -19,12 +19,12 @@ _OVERLAP_BYTES: Final = 100
 
 
 def highest_in(node: str, chunks: Iterable[bytes]) -> int:
-    """In a log: of the node's own lines, of those that are quoted, and of its disk as it was read."""
+    """Return the highest incarnation in a log's events, event IDs and disk snapshots."""
     named = re.compile(rf'"{node}(?:/|", ?"incarnation(?:_read)?": ?)(\d{{1,10}})\D'.encode())
     highest, rest = 0, b""
     for chunk in chunks:
         text = rest + chunk
-        # A client's value may look like the name of a line, and must not use up the numbers.
+        # A proposed value may look like an event ID. It must not exhaust the incarnations.
         numbers = (int(digits) for digits in set(named.findall(text)))
         highest = max([highest, *(number for number in numbers if number <= INCARNATION_LIMIT)])
         rest = text[-_OVERLAP_BYTES:]
@@ -32,10 +32,10 @@ def highest_in(node: str, chunks: Iterable[bytes]) -> int:
 
 
 def highest_in_files(node: str, paths: Iterable[Path]) -> int:
-    """The same in several files.
+    """Return the highest incarnation in several files, skipping missing ones.
 
     Raises:
-        OSError: one is there, and can't be read.
+        OSError: a file exists but cannot be read.
     """
     found = [0]
     for path in paths:
@@ -45,7 +45,7 @@ def highest_in_files(node: str, paths: Iterable[Path]) -> int:
 
 
 def logs_of_runs(logs: Path, world: str, node_count: int) -> Iterator[Path]:
-    """The logs of all runs, half-written ones too, that don't say they are another cluster's."""
+    """Yield the log files of all runs, even incomplete ones, that may be from this cluster."""
     for folder in logs.glob("*/"):
         with contextlib.suppress(OSError, ValueError, LookupError, TypeError):
             table = json.loads((folder / "run.json").read_bytes())

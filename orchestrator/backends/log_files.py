@@ -1,4 +1,4 @@
-"""Following files that grow by lines of the log."""
+"""A follower for the log files that local nodes append to."""
 
 import sys
 import threading
@@ -16,10 +16,10 @@ _CHUNK_BYTES: Final = 1 << 20
 
 
 def read_lines(node: str, data: bytes) -> list[Line]:
-    """The lines in some whole lines of bytes; what is no line of the log is complained of.
+    """Decode complete lines into events, and warn about invalid lines.
 
-    A line that is left out leaves a gap, so that the checker calls the run
-    unknown: nothing is lost in silence.
+    A skipped line leaves a gap in the sequence numbers, so the checker reports an unknown
+    verdict and the loss is never silent.
     """
     found = []
     for raw in data.splitlines():
@@ -38,11 +38,11 @@ class _Place:
 
 
 class FileFollower:
-    """Brings what is appended to each node's file, on a thread of its own.
+    """A background thread that delivers the events appended to each node's log file.
 
     Args:
-        paths: each node's file; it is there already, and only grows.
-        read: how many bytes of a node's file are known already; all of it where none are named.
+        paths: each node's file, which must exist and may only grow.
+        read: the offset at which to start in each node's file. The default is its current end.
     """
 
     def __init__(
@@ -59,19 +59,19 @@ class FileFollower:
         self._thread.start()
 
     def drain(self, node: str, limit_s: float) -> bool:
-        """Read on until the end of a file that no process writes to any more."""
+        """Read to the end of an exited node's file; return whether that happened in time."""
         deadline = time.monotonic() + limit_s
         place = self._places[node]
         while time.monotonic() < deadline:
             self._look()
-            # What the other thread has read it has also handed on, once it lets go.
+            # The other thread delivers all that it has read before it releases the lock.
             with self._lock:
                 if place.offset == place.path.stat().st_size:
                     return True
         return False
 
     def close(self) -> None:
-        """Bring no more lines."""
+        """Stop delivering events."""
         self._closed.set()
         self._thread.join()
 
@@ -80,13 +80,13 @@ class FileFollower:
             self._look()
 
     def _look(self) -> None:
-        # One reader at a time, so that a node's lines keep their order.
+        # Allow one reader at a time, so that each node's events stay in order.
         with self._lock:
-            # All files first, and what takes time after: so lines of one moment
-            # come together, whichever node wrote them.
+            # Read all files before the slow decoding, so that events from the same moment
+            # arrive together, whichever node logged them.
             chunks = [(node, place, self._read(place)) for node, place in self._places.items()]
             for node, place, data in chunks:
-                # The last line may be there in part only.
+                # The last line may be incomplete.
                 whole, newline, place.rest = (place.rest + data).rpartition(b"\n")
                 if newline:
                     self._sink(read_lines(node, whole))

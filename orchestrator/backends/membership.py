@@ -1,4 +1,4 @@
-"""Who of a cluster's members takes part, who votes, and what to tell a person of the others."""
+"""Which nodes of a cluster take part and vote, and the messages that explain the others."""
 
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
@@ -13,16 +13,16 @@ if TYPE_CHECKING:
 
 NO_CONTAINER: Final = "no container"
 _UP_MENDS: Final = frozenset({NO_CONTAINER, "prepared"})
-"""The causes that leave a node its vote."""
+"""The causes of absence that `make up` repairs without loss of the node's vote."""
 
 
 @dataclass(frozen=True, slots=True)
 class Absence:
-    """Why a node stays out.
+    """The reason why a node is not started.
 
     Attributes:
         cause: the health of its disk (``node/state/inspection.py``), or :data:`NO_CONTAINER`.
-        reason: completes "n3 stays out: ...".
+        reason: the text that follows "n3 stays out: ".
     """
 
     cause: str
@@ -31,13 +31,13 @@ class Absence:
 
 @dataclass(frozen=True, slots=True)
 class Membership:
-    """The members of a cluster, as far as no fault that can be undone is concerned.
+    """The status of a cluster's members, ignoring temporary faults.
 
     Attributes:
         world: ``docker`` or ``local``.
-        members: all of them, in order; a quorum is a majority of these.
-        out: those that the lab does not start.
-        voteless: those whose disk was replaced.
+        members: all nodes, in order. A quorum is a majority of these.
+        out: the nodes that are not started.
+        voteless: the non-voting nodes, whose disks were replaced.
     """
 
     world: str
@@ -47,7 +47,7 @@ class Membership:
 
     @classmethod
     def of(cls, world: str, disks: "Survey", removed: Collection[str] = ()) -> Self:
-        """By what the disks say, and by which nodes have lost their container."""
+        """Derive the membership from a disk survey and the nodes that have no container."""
         found = {node_name(one.node_id): one for one in disks.findings}
         out = {}
         for node, one in found.items():
@@ -60,22 +60,22 @@ class Membership:
 
     @property
     def present(self) -> tuple[str, ...]:
-        """Those that take part."""
+        """The nodes that take part."""
         return tuple(node for node in self.members if node not in self.out)
 
     @property
     def voters(self) -> tuple[str, ...]:
-        """Those that take part, and vote."""
+        """The nodes that take part and vote."""
         return tuple(node for node in self.present if node not in self.voteless)
 
     @property
     def quorum(self) -> int:
-        """How many votes it takes."""
+        """The size of a majority of all members."""
         return majority(len(self.members))
 
     @property
     def is_whole(self) -> bool:
-        """Whether every member takes part, and votes."""
+        """Whether every member takes part and votes."""
         return self.voters == self.members
 
     @property
@@ -84,28 +84,28 @@ class Membership:
         return len(self.voters) >= self.quorum
 
     def need_majority(self) -> None:
-        """Without one it is not even known whose disks are the foreign ones.
+        """Require a majority of usable disks. Without one, the cluster's identity is unknown.
 
         Raises:
-            LabError: no majority takes part.
+            LabError: fewer than a majority of the nodes take part.
         """
         if len(self.present) < self.quorum:
             raise LabError(" ".join(self.sentences()))
 
     def sentences(self) -> list[str]:
-        """All that is to be said; nothing of a whole cluster."""
+        """Describe each node that does not vote, then the margin. Empty if all nodes vote."""
         lacking = [self.told(node) for node in self.members if node not in self.voters]
         return [*lacking, self.margin()] if lacking else []
 
     def told(self, node: str) -> str:
-        """Why a node is no voter, and what follows."""
+        """Explain why a node does not vote, and what to do about it."""
         if node not in self.out:
             return f"{node} never votes: its disk was replaced."
         next_, sentence = self._remedy(node)
         return f"{node} stays out: {self.out[node].reason}. {sentence.format(f'`{next_}`')}"
 
     def margin(self) -> str:
-        """How many failures the cluster can still take."""
+        """Describe how many more failures the cluster tolerates."""
         count = len(self.voters)
         verb = "votes" if count == 1 else "vote"
         votes = f"{count} of {len(self.members)} nodes {verb}, and a quorum is {self.quorum}"
@@ -115,14 +115,14 @@ class Membership:
         return f"{votes}: the cluster tolerates {spare or 'no'} more failure{'s' * (spare != 1)}."
 
     def way_to_whole(self) -> str:
-        """How one comes by a cluster in which every member votes."""
+        """Explain how to get a cluster in which every member votes."""
         if len(self._still_to_vote) == len(self.members):
             return f"`{self._start}` brings back all nodes."
         only = "Only" if self.voteless else "Unless each node gets its own disk back, only"
         return f"{only} a new cluster has all its voters: `{self._clean}` deletes all disks."
 
     def as_json(self) -> dict[str, Any]:
-        """For a program."""
+        """Return the membership as a JSON object."""
         return {
             "out": [
                 {
@@ -146,7 +146,7 @@ class Membership:
 
     @property
     def _cluster(self) -> str:
-        # Always with its size: without, a command takes whichever cluster runs, or all.
+        # Always name the size. Otherwise a command acts on any running cluster, or on all.
         return f"{'WORLD=local ' if self.world == 'local' else ''}NODES={len(self.members)}"
 
     @property
@@ -158,7 +158,7 @@ class Membership:
         return f"make clean NODES={len(self.members)}"
 
     def _remedy(self, node: str) -> tuple[str, str]:
-        """The command that follows, and a sentence with a place for it."""
+        """Return the command that helps an absent node, and a sentence with ``{}`` for it."""
         cause = self.out[node].cause
         causes = {absence.cause for absence in self.out.values()}
         if cause == NO_CONTAINER:

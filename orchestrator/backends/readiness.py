@@ -1,4 +1,4 @@
-"""Waiting until nodes serve and links are ready, by asking the nodes themselves."""
+"""Polling of nodes until they serve and their links are ready."""
 
 import time
 from collections.abc import Collection, Iterable
@@ -15,13 +15,13 @@ _ASK_LIMIT_S: Final = 0.5
 
 
 def make_whole(cluster: Cluster, clients: Clients) -> list[str]:
-    """End what an earlier lab may have left behind; what was done, in words.
+    """Undo all faults that an earlier run left behind, and describe what was done.
 
-    A lab that was killed could undo nothing: its faults are still in force on
-    a cluster that outlives it. A node that stays out is not started.
+    An orchestrator that was killed could not undo its faults, so they are still active on a
+    cluster that outlived it. Nodes without a usable disk are not started.
 
     Raises:
-        LabError: a node does not come back, or no majority takes part.
+        LabError: a node does not come back, or fewer than a majority take part.
     """
     roster = cluster.muster()
     roster.need_majority()
@@ -51,7 +51,7 @@ def make_whole(cluster: Cluster, clients: Clients) -> list[str]:
             clients.release(node, numbers)
         clients.disarm_failpoints(node)
 
-    # Of a lab that was killed these are left, for instances that somebody may use later.
+    # A killed run also leaves settings and filter rules that would affect later instances.
     at_once(clients.restore_settings, roster.present)
     at_once(clear, roster.present)
     await_links(cluster, clients, (), SERVE_LIMIT_S)
@@ -59,15 +59,15 @@ def make_whole(cluster: Cluster, clients: Clients) -> list[str]:
 
 
 def running(cluster: Cluster) -> list[str]:
-    """The nodes that run, in order."""
+    """Return the running nodes, in order."""
     return [node for node in cluster.members if cluster.condition(node) is Condition.RUNNING]
 
 
 def await_serving(cluster: Cluster, clients: Clients, nodes: Iterable[str], limit_s: float) -> None:
-    """Wait until each of these nodes answers its control service and takes clients.
+    """Wait until each of these nodes answers on its Control service and its Paxos service.
 
     Raises:
-        LabError: one ended instead, or did not answer in time.
+        LabError: a node exited, or did not answer in time.
     """
     deadline = time.monotonic() + limit_s
 
@@ -90,13 +90,13 @@ def await_serving(cluster: Cluster, clients: Clients, nodes: Iterable[str], limi
 
 
 def await_links(cluster: Cluster, clients: Clients, cut: Collection[Pair], limit_s: float) -> int:
-    """Wait until every link between running nodes is ready, but for those that are cut.
+    """Wait until every link between running nodes is ready, except those in ``cut``.
 
     Returns:
-        How many links that are, each counted once.
+        The number of ready links, counting each pair of nodes once.
 
     Raises:
-        LabError: some were not ready in time; the text names them.
+        LabError: some links were not ready in time. The message names them.
     """
     deadline = time.monotonic() + limit_s
     nodes = running(cluster)
@@ -127,7 +127,7 @@ def _missing(clients: Clients, node: str, nodes: list[str], cut: Collection[Pair
 
 
 def pair_of(one: str, other: str) -> Pair:
-    """The two ends of a link, lower node first."""
+    """Return the two ends of a link, lower node first."""
     return (one, other) if node_key(one) < node_key(other) else (other, one)
 
 

@@ -1,7 +1,6 @@
-"""Asking nodes: the control service, and the public one as a client would.
+"""gRPC clients for the nodes' Control service and public Paxos service.
 
-Calls are synchronous; whoever wants several at once uses threads, which is
-what :func:`at_once` is for.
+All calls are synchronous. Use :func:`at_once` to make several in parallel.
 """
 
 import contextlib
@@ -24,9 +23,8 @@ _Got = TypeVar("_Got")
 CALL_TIMEOUT_S: Final = 5.0
 _WIRE_GRACE_S: Final = 3.0
 
-# A node that was started again answers at the same address: look for it often.
-# What gRPC calls the least back-off is also how long it lets a connection be
-# made, and a busy machine takes its time.
+# A restarted node has the same address, so reconnect often. gRPC also uses the minimum
+# backoff as its connection timeout, so that one must be long enough for a busy machine.
 CHANNEL_OPTIONS: Final = (
     ("grpc.initial_reconnect_backoff_ms", 50),
     ("grpc.min_reconnect_backoff_ms", 2_000),
@@ -36,14 +34,14 @@ CHANNEL_OPTIONS: Final = (
 
 
 class NodeSilent(Exception):
-    """A node did not answer a control call; the text says which and how it ended."""
+    """A node did not answer a call. The message names the call and its gRPC status."""
 
 
 def at_once(do: Callable[[_Given], _Got], each: Iterable[_Given]) -> list[_Got]:
-    """Do something for each of several, all at once; the results in their order.
+    """Call a function on each item in parallel threads, and return the results in order.
 
     Raises:
-        Exception: the first of those that were raised, once all are done.
+        Exception: the first exception in item order, after all calls have finished.
     """
     given = list(each)
     if len(given) <= 1:
@@ -68,13 +66,13 @@ class Clients:
     def info(
         self, node: str, timeout_s: float = CALL_TIMEOUT_S, *, below: int = 0
     ) -> control_pb2.InfoReply:
-        """Who a node is, how far its log has come, and what is in force.
+        """Return a node's identity, log position and active faults.
 
         Args:
-            below: ``highest_instance`` is the highest below this one; 0: of all.
+            below: limits ``highest_instance`` to instances below this one; 0 means no limit.
 
         Raises:
-            NodeSilent: it did not answer in time.
+            NodeSilent: the node did not answer in time.
         """
         reply: control_pb2.InfoReply = self._control(
             node, "Info", control_pb2.InfoRequest(below_instance=below), timeout_s, wait=True
@@ -82,13 +80,13 @@ class Clients:
         return reply
 
     def connect(self, node: str, timeout_s: float = CALL_TIMEOUT_S) -> None:
-        """Connect to the public service, so that a client's first call finds it ready.
+        """Connect to the public service, so that the first proposal need not wait for that.
 
         Raises:
-            NodeSilent: it could not be reached in time.
+            NodeSilent: the node could not be reached in time.
         """
-        # The health service, and not gRPC's own watch of a channel: its thread may
-        # ask a channel for its state after it was closed.
+        # Use the health service, not gRPC's channel watcher, whose thread may query a channel
+        # after it has been closed.
         stub: Any = health_pb2_grpc.HealthStub(self._channel(self._cluster.endpoints(node).paxos))
         try:
             stub.Check(health_pb2.HealthCheckRequest(), timeout=timeout_s, wait_for_ready=True)
@@ -98,28 +96,28 @@ class Clients:
             ) from error
 
     def set_gate(self, node: str, rules: Sequence[control_pb2.GateRule], identity: str = "") -> int:
-        """Replace all rules of a node's gate; the number of the line that says so.
+        """Replace a node's message filter rules; return the ``seq`` of the event that logs this.
 
         Args:
-            identity: of a run that begins with that line.
+            identity: the identity of a run that starts with that event.
         """
         request = control_pb2.SetGateRequest(rules=rules, identity=identity)
         reply: control_pb2.SetGateReply = self._control(node, "SetGate", request)
         return reply.seq
 
     def held(self, node: str) -> list[control_pb2.HeldMessage]:
-        """The messages that a node's gate holds, oldest first."""
+        """Return the messages that a node's message filter holds, oldest first."""
         return list(self._control(node, "Held", control_pb2.HeldRequest()).messages)
 
     def release(self, node: str, numbers: Sequence[int]) -> int:
-        """Let held messages go on, in this order; how many."""
+        """Release held messages in this order, and return how many were released."""
         request = control_pb2.ReleaseRequest(numbers=numbers)
         return int(self._control(node, "Release", request).released)
 
     def arm_failpoint(
         self, node: str, point: str, instance: int, kind: str, *, power: bool = False
     ) -> None:
-        """Arm a failpoint, for once; with ``power`` it is a power loss."""
+        """Arm a failpoint to fire once. With ``power``, it simulates a power loss."""
         failpoint = control_pb2.ArmFailpointRequest.Failpoint.Value(point.upper())
         request = control_pb2.ArmFailpointRequest(
             failpoint=failpoint, instance=instance, kind=kind, power=power
@@ -131,12 +129,12 @@ class Clients:
         self._control(node, "DisarmFailpoints", control_pb2.DisarmFailpointsRequest())
 
     def lose_power(self, node: str) -> None:
-        """Let a node lose power. It can give no reply: see whether its process ends."""
+        """Simulate a power loss. The node cannot reply, so the caller must wait for its exit."""
         with contextlib.suppress(NodeSilent):
             self._control(node, "LosePower", control_pb2.LosePowerRequest())
 
     def fail_disk(self, node: str, fault: str) -> None:
-        """Let the disk of a node fail once; the node is marked unsafe.
+        """Make the disk of an unsafe node fail once.
 
         Args:
             fault: ``fail_sync`` or ``tear``.
@@ -145,25 +143,25 @@ class Clients:
         self._control(node, "FailDisk", control_pb2.FailDiskRequest(fault=number))
 
     def settle(self, node: str, taken: int, timeout_s: float) -> control_pb2.SettleReply:
-        """In manual mode: what a node has sent since the message of this number.
+        """In manual mode, return what a node has sent since message number ``taken``.
 
         Raises:
-            NodeSilent: it has ended, or sent nothing and did not come to rest either.
+            NodeSilent: the node has exited, or it neither sent anything nor became idle.
         """
         request = control_pb2.SettleRequest(taken=taken)
         reply: control_pb2.SettleReply = self._control(node, "Settle", request, timeout_s)
         return reply
 
     def deliver(self, node: str, message: control_pb2.HandedMessage) -> None:
-        """In manual mode: give a message to a node."""
+        """In manual mode, deliver a message to a node."""
         self._control(node, "Deliver", control_pb2.DeliverRequest(message=message))
 
     def fire(self, node: str, timer: control_pb2.HandedTimer) -> None:
-        """In manual mode: let a timer of a node run out."""
+        """In manual mode, fire one of a node's timers."""
         self._control(node, "Fire", control_pb2.FireRequest(timer=timer))
 
     def configure(self, node: str, first: int, last: int, settings: dict[str, Any]) -> None:
-        """Set settings of a range of instances."""
+        """Change the settings for a range of instances."""
         request = control_pb2.ConfigureRequest(
             first_instance=first,
             last_instance=last,
@@ -172,14 +170,14 @@ class Clients:
         self._control(node, "Configure", request)
 
     def restore_settings(self, node: str, first: int = 1, last: int = NUMBER_LIMIT) -> None:
-        """Give a range of instances, by default all, the node's own settings again."""
+        """Restore the node's own settings for a range of instances, by default for all."""
         request = control_pb2.ConfigureRequest(
             first_instance=first, last_instance=last, restore=True
         )
         self._control(node, "Configure", request)
 
     def probe(self, node: str, to: str, timeout_ms: int) -> control_pb2.ProbeReply:
-        """Make one call over a link and see how it ends."""
+        """Make one call from ``node`` to a peer, and return its outcome."""
         request = control_pb2.ProbeRequest(to=node_key(to), timeout_ms=timeout_ms)
         reply: control_pb2.ProbeReply = self._control(node, "Probe", request)
         return reply
@@ -187,10 +185,10 @@ class Clients:
     def propose(
         self, node: str, instance: int, value: str, timeout_ms: int, line: tuple[int, int] | None
     ) -> ClientAnswer:
-        """Ask a node to have a value chosen, and wait for the answer.
+        """Propose a value at a node, and wait for the reply.
 
         Args:
-            line: incarnation and seq of the log line that announced it, if one did.
+            line: the incarnation and ``seq`` of the event that logged this request, if any.
         """
         request = paxos_pb2.ProposeRequest(
             instance=instance,
@@ -210,10 +208,10 @@ class Clients:
         return ClientAnswer(outcome, None, yours=False, reason=reply.reason)
 
     def status(self, node: str, instance: int = 0) -> list[paxos_pb2.InstanceStatus]:
-        """What a node has in memory, of one instance or of all, page by page.
+        """Return a node's in-memory state for one instance, or for all if ``instance`` is 0.
 
         Raises:
-            NodeSilent: it did not answer in time.
+            NodeSilent: the node did not answer in time.
         """
         found: list[paxos_pb2.InstanceStatus] = []
         after = 0
@@ -225,10 +223,10 @@ class Clients:
             after = reply.instances[-1].instance
 
     def greet(self, node: str) -> paxos_pb2.StatusReply:
-        """Of which cluster a node is, and whether it votes.
+        """Ask a node for its cluster identity and whether it votes.
 
         Raises:
-            NodeSilent: it does not answer now.
+            NodeSilent: the node is not reachable now.
         """
         return self._status(node, paxos_pb2.StatusRequest(instance=NUMBER_LIMIT))
 
@@ -259,7 +257,7 @@ class Clients:
             ) from error
 
     def _paxos_stub(self, node: str) -> Any:
-        # The generated stubs serve both kinds of channel, and their types the other kind.
+        # The generated stubs work with synchronous channels, but are typed for asyncio ones.
         return paxos_pb2_grpc.PaxosStub(self._channel(self._cluster.endpoints(node).paxos))
 
     def _channel(self, address: str) -> grpc.Channel:
@@ -270,8 +268,8 @@ class Clients:
 
 def _told_by_error(error: grpc.RpcError) -> ClientAnswer:
     code = _code(error)
-    # Refused at the wire: nothing changed, and nothing will. All else may
-    # have got through before the call broke.
+    # These codes mean that the request was rejected and had no effect. After any other
+    # error, it may have reached the node.
     definite = code in {"INVALID_ARGUMENT", "OUT_OF_RANGE", "UNIMPLEMENTED"}
     outcome = "failed" if definite else "unknown"
     return ClientAnswer(outcome, None, yours=False, reason=f"{code}: {_details(error)}"[:200])

@@ -1,4 +1,4 @@
-"""Which world a scenario is played in, and whether there are containers at all."""
+"""Selection of the world in which a scenario runs, and detection of a Docker engine."""
 
 import socket
 from collections.abc import Sequence
@@ -15,9 +15,9 @@ _ANSWER_LIMIT_S: Final = 2.0
 
 @dataclass(frozen=True, slots=True)
 class Choice:
-    """A world, the sizes of cluster that were asked for there, and a sentence that says why.
+    """A selected world, the cluster sizes to run there, and a sentence that gives the reason.
 
-    Another one says which sizes of the scenario are not played, where some are not.
+    ``left_out`` is a sentence that names the scenario's skipped sizes, if there are any.
     """
 
     world: str
@@ -27,7 +27,7 @@ class Choice:
 
 
 def choose_world(world: str | None, scenario: Scenario, counts: Sequence[int]) -> Choice:
-    """The world that was asked for, else docker where a fitting cluster is up, else local."""
+    """Choose the requested world, or else Docker if a suitable cluster is up, or else local."""
     if Unsafe.of(scenario) and world is None:
         return Choice("local", counts, "World: local processes, the default for unsafe nodes.")
     if world == "docker" and not counts and not Unsafe.of(scenario):
@@ -44,7 +44,7 @@ def choose_world(world: str | None, scenario: Scenario, counts: Sequence[int]) -
 
 
 def _docker(scenario: Scenario) -> Choice:
-    """Of a scenario for several sizes, those that are there: `make up` makes one at a time."""
+    """Choose those sizes of a scenario that have containers; `make up` creates one at a time."""
     from orchestrator.backends.docker.cluster import clusters_there  # noqa: PLC0415 - slow to load
 
     there = clusters_there()
@@ -60,7 +60,7 @@ def _left_out(scenario: Scenario, there: Sequence[int]) -> str:
 
 
 def engine_answers() -> bool:
-    """Whether a Docker engine can be asked at all; takes no time where there is none."""
+    """Return whether a Docker engine answers. This is fast if there is none."""
     host = engine_address()
     if host is None:
         return False
@@ -77,7 +77,7 @@ def engine_answers() -> bool:
 
 
 def clusters_up() -> list[int]:
-    """The sizes of the clusters of containers that are up."""
+    """Return the sizes of the container clusters that are up."""
     if not engine_answers():
         return []
     from orchestrator.backends.docker.cluster import clusters_up as found  # noqa: PLC0415 - slow to load

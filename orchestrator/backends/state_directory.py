@@ -1,4 +1,4 @@
-"""A node's state directory seen from outside, wherever it came from: read, or hurt."""
+"""Functions that read, corrupt or empty a node's state directory, or a copy of it."""
 
 from pathlib import Path
 from typing import Any
@@ -12,10 +12,10 @@ from paxos.storage.errors import advised
 
 
 def read_state_directory(folder: Path) -> dict[str, Any]:
-    """What a state directory holds, ready for JSON.
+    """Return the contents of a state directory as a JSON object.
 
     Raises:
-        LabError: it is no state directory, or is damaged.
+        LabError: it is not a state directory, or is damaged.
     """
     try:
         return read_directory(folder)
@@ -24,7 +24,7 @@ def read_state_directory(folder: Path) -> dict[str, Any]:
 
 
 def corrupt_directory(folder: Path) -> str:
-    """Change one byte of the last record of what an acceptor knows; where.
+    """Change one byte of the last acceptor record, and describe the change.
 
     Raises:
         LabError: there is no such record.
@@ -40,10 +40,10 @@ def corrupt_directory(folder: Path) -> str:
 
 
 def empty_directory(folder: Path) -> str:
-    """Take everything away that a node has written; what is gone.
+    """Delete everything that a node has written, and describe what was deleted.
 
     Raises:
-        LabError: it held no state.
+        LabError: the directory held no state.
     """
     try:
         kept = emptied(RealFiles(folder))

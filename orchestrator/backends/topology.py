@@ -1,10 +1,10 @@
 """Names, addresses and ports of a cluster of containers.
 
-Every pair of nodes has a network of its own, its *cable*.  A partition unplugs
-exactly the cables that cross it, so any shape can be cut, also one in which A
-reaches B and B reaches C but A does not reach C.  The cables are internal and
-lead nowhere else.  A further network, *control*, is touched by no fault: on it
-the lab commands the nodes, and its ports are published on 127.0.0.1 only.
+Every pair of nodes has its own Docker network, represented by :class:`Cable`. A partition
+disconnects exactly the links that cross it, so any shape is possible, including one in which A
+reaches B and B reaches C but A does not reach C. These networks are internal and lead nowhere
+else. The orchestrator reaches the nodes on a separate *control* network, which no fault affects
+and whose ports are published on 127.0.0.1 only.
 """
 
 import os
@@ -21,16 +21,16 @@ NODE_COUNTS: Final = (3, 5, 7, 9)
 DEFAULT_NODE_COUNT: Final = 5
 
 CONTROL_PORT: Final = 7000
-"""Where a node's control service listens, on its control address only."""
+"""The port of a node's Control service, which listens only on the control network."""
 
 PAXOS_PORT: Final = 7100
-"""Where a node's public service listens, on all its cables and on control."""
+"""The port of a node's public service, which listens on all of the node's networks."""
 
 DEFAULT_PROJECT: Final = "paxos-lab"
-"""What begins the name of every project; the number of nodes ends it."""
+"""The prefix of the Compose project name, which ends with the number of nodes."""
 
 DEFAULT_SUBNET_PREFIX: Final = "10.213"
-"""The first two octets of every address; the third begins with the count."""
+"""The first two octets of every address. The third depends on the number of nodes."""
 
 CONTROL_NETWORK: Final = "control"
 
@@ -39,10 +39,10 @@ SUBNET_PREFIX_VARIABLE: Final = "PAXOS_LAB_SUBNET_PREFIX"
 PORT_BASE_VARIABLE: Final = "PAXOS_LAB_PORT_BASE"
 TAKE_OVER_VARIABLE: Final = "PAXOS_LAB_TAKE_OVER"
 IDENTITY_VARIABLE: Final = "PAXOS_LAB_IDENTITY"
-"""By which `make up` tells Compose the identity that most disks have."""
+"""The variable that passes the cluster identity of the majority of disks to Compose."""
 
 STATES_FOLDER: Final = "/states"
-"""Where a container that sees to all disks has their volumes."""
+"""The mount point of all volumes in the container that formats and inspects the disks."""
 
 HEALTH_FILE: Final = "/run/paxos/healthy"
 
@@ -58,20 +58,21 @@ _FIRST_HOST: Final = 2
 
 
 class ComposeError(LabError):
-    """A setting of the cluster cannot be used; the text names it."""
+    """A cluster setting is invalid. The message names it."""
 
 
 @dataclass(frozen=True, slots=True)
 class ComposeSettings:
-    """What of a cluster may have to differ from one machine to another.
+    """The cluster settings that may need to differ between machines.
+
+    Two clusters of the same size can share a machine if all three settings differ.
 
     Attributes:
-        subnet_prefix: The first two octets of all subnets, as ``10.213``.
+        subnet_prefix: The first two octets of all subnets, such as ``10.213``.
         port_base: Node *i*'s control port is published as ``port_base + i``
-            and its public port as ``port_base + 100 + i``; ``None`` takes a
-            base that no other number of nodes uses.
-        project: What begins the names of all that is made. Two clusters of
-            one size can be on a machine when all three differ.
+            and its public port as ``port_base + 100 + i``. ``None`` selects a
+            different base for each cluster size.
+        project: The name prefix of all containers, networks and volumes.
     """
 
     subnet_prefix: str = DEFAULT_SUBNET_PREFIX
@@ -79,7 +80,7 @@ class ComposeSettings:
     project: str = DEFAULT_PROJECT
 
     def __post_init__(self) -> None:
-        """Refuse what Docker would refuse later, in the words of the setting."""
+        """Reject values that Docker would reject later, with an error that names the variable."""
         if not _PROJECT.fullmatch(self.project):
             raise ComposeError(
                 f"{PROJECT_VARIABLE} is {self.project!r}: it must be 2 to 32 lower-case letters, "
@@ -104,16 +105,16 @@ class ComposeSettings:
 
     @property
     def trial_blocks(self) -> list[IPv4Network]:
-        """Addresses above those of all clusters, a block for each ``try --image`` that runs."""
+        """The address blocks for ``try --image``, one per concurrent trial, above all clusters."""
         thirds = range(2 * _UNSAFE_THIRD_OCTET, 256, 2)
         return [IPv4Network(f"{self.subnet_prefix}.{third}.0/23") for third in thirds]
 
     @classmethod
     def from_environment(cls, environment: Mapping[str, str] = os.environ) -> Self:
-        """Read the settings that the environment gives.
+        """Read the settings from environment variables.
 
         Raises:
-            ComposeError: A variable holds what cannot be used.
+            ComposeError: A variable has an invalid value.
         """
         prefix = environment.get(SUBNET_PREFIX_VARIABLE) or DEFAULT_SUBNET_PREFIX
         project = environment.get(PROJECT_VARIABLE) or DEFAULT_PROJECT
@@ -131,7 +132,7 @@ DEFAULT_SETTINGS: Final = ComposeSettings()
 
 @dataclass(frozen=True, slots=True)
 class Cable:
-    """The network of one pair of nodes; the one with the lower id has the lower address."""
+    """The Docker network that links two nodes. The lower node ID has the lower address."""
 
     low: int
     high: int
@@ -139,16 +140,16 @@ class Cable:
 
     @property
     def name(self) -> str:
-        """The cable's name within its project, as ``n1-n2``."""
+        """The link's name within its project, such as ``n1-n2``."""
         return f"n{self.low}-n{self.high}"
 
     def address(self, node_id: int) -> IPv4Address:
-        """The address of one of its two nodes."""
+        """Return the address of one of its two nodes."""
         assert node_id in {self.low, self.high}, f"n{node_id} is not on {self.name}"
         return self.subnet[_FIRST_HOST + (node_id == self.high)]
 
     def peer(self, node_id: int) -> int:
-        """The node at the other end."""
+        """Return the node at the other end."""
         assert node_id in {self.low, self.high}, f"n{node_id} is not on {self.name}"
         return self.low + self.high - node_id
 
@@ -158,9 +159,9 @@ class Layout:
     """Names, addresses and ports of one cluster of containers.
 
     Attributes:
-        unsafe: What tells its nodes to be unfit for data, by variable. Such a
-            cluster has names, addresses and ports of its own: it may be up
-            beside the one that `make up` starts.
+        unsafe: The environment variables that make its nodes unsafe. An unsafe
+            cluster has its own names, addresses and ports, so it can run next to
+            the cluster that `make up` starts.
     """
 
     node_count: int
@@ -168,24 +169,24 @@ class Layout:
     unsafe: tuple[tuple[str, str], ...] = ()
 
     def __post_init__(self) -> None:
-        """Refuse a number of nodes that no layout is made for."""
+        """Reject an unsupported number of nodes."""
         if self.node_count not in NODE_COUNTS:
             raise ComposeError(f"a cluster has 3, 5, 7 or 9 nodes, not {self.node_count}")
 
     @property
     def project(self) -> str:
-        """The name of the project, which begins the name of all that it makes."""
+        """The Compose project name, which prefixes all container, network and volume names."""
         kind = "unsafe-" if self.unsafe else ""
         return f"{self.settings.project}-{kind}{self.node_count}"
 
     @property
     def target(self) -> str:
-        """The stage of the Dockerfile that makes its image."""
+        """The Dockerfile stage that builds the cluster's image."""
         return "unsafe" if self.unsafe else "node"
 
     @property
     def image(self) -> str:
-        """The name of that image."""
+        """The name of the cluster's image."""
         return f"paxos-lab/node:{'unsafe' if self.unsafe else 'latest'}"
 
     @property
@@ -195,18 +196,18 @@ class Layout:
 
     @property
     def members(self) -> tuple[str, ...]:
-        """Their names."""
+        """The names of the nodes."""
         return tuple(f"n{node_id}" for node_id in self.node_ids)
 
     @property
     def disk_flags(self) -> tuple[str, ...]:
-        """What tells a command of the node which disks there are."""
+        """The flags that describe all disks to a ``python -m node`` command."""
         members = ",".join(self.members)
         return "--cluster", self.project, "--members", members, "--root", STATES_FOLDER
 
     @property
     def cables(self) -> tuple[Cable, ...]:
-        """All cables, ordered by their pair."""
+        """All links, ordered by their pair of nodes."""
         pairs = combinations(self.node_ids, 2)
         return tuple(
             Cable(low, high, self._cable_subnet(index)) for index, (low, high) in enumerate(pairs)
@@ -223,41 +224,42 @@ class Layout:
         return 10 * self.node_count + (_UNSAFE_THIRD_OCTET if self.unsafe else 0)
 
     def control_address(self, node_id: int) -> IPv4Address:
-        """Where a node is on the control network."""
+        """Return a node's address on the control network."""
         return self.control_subnet[_FIRST_HOST + node_id - 1]
 
     def peer_sources(self, node_id: int) -> tuple[IPv4Network | IPv4Address, ...]:
-        """Wherever a call of one of a node's peers can come from.
+        """Return all addresses from which a node's peers can call it.
 
-        The lab's own address can't be named instead: that is the bridge's, a proxy's
-        or the node's own, from engine to engine.
+        The Control service uses this as a deny list. An allow list would not work, because the
+        orchestrator's source address depends on the engine: it may be the bridge's, a proxy's or
+        the node's own.
         """
         cables = self._cable_subnet(0).supernet(new_prefix=_ALL_CABLES_PREFIX_BITS)
         return cables, *(self.control_address(peer) for peer in self.node_ids if peer != node_id)
 
     def control_port(self, node_id: int) -> int:
-        """The port of the host that leads to a node's control service."""
+        """Return the host port of a node's Control service."""
         return self._port_base + node_id
 
     def paxos_port(self, node_id: int) -> int:
-        """The port of the host that leads to a node's public service."""
+        """Return the host port of a node's public service."""
         return self._port_base + 100 + node_id
 
     def cables_of(self, node_id: int) -> tuple[Cable, ...]:
-        """The cables that end at a node, ordered by the peer's id."""
+        """Return a node's links, ordered by the peer's ID."""
         ours = [cable for cable in self.cables if node_id in {cable.low, cable.high}]
         return tuple(sorted(ours, key=lambda cable: cable.peer(node_id)))
 
     def container_name(self, node_id: int) -> str:
-        """The name of a node's container."""
+        """Return the name of a node's container."""
         return f"{self.project}_n{node_id}"
 
     def volume_name(self, node_id: int) -> str:
-        """The name of the volume with a node's state directory."""
+        """Return the name of the volume that holds a node's state directory."""
         return f"{self.project}_n{node_id}"
 
     def network_name(self, cable: Cable) -> str:
-        """The name of a cable's network."""
+        """Return the name of a link's Docker network."""
         return f"{self.project}_cable-{cable.name}"
 
     @property
@@ -273,9 +275,8 @@ class Layout:
     def _safe_port_base(self) -> int:
         if self.settings.port_base is not None:
             return self.settings.port_base
-        # The default cluster has the numbers that are easy to say.  The other
-        # counts keep clear of them and of each other, so that two clusters can
-        # be up at once.
+        # The default size gets the memorable ports. Each other size gets its own range,
+        # so that several clusters can run at once.
         if self.node_count == DEFAULT_NODE_COUNT:
             return CONTROL_PORT
         return CONTROL_PORT + 100 * self.node_count

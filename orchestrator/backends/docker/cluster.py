@@ -1,4 +1,4 @@
-"""The world of containers: real networks, real volumes, driven over the Docker SDK."""
+"""A cluster of containers with real networks and volumes, driven through the Docker SDK."""
 
 import contextlib
 import io
@@ -35,10 +35,10 @@ from paxos.events import node_key
 from paxos.lab.world import Exit
 
 STATE_FOLDER: Final = "/state"
-"""Where a node's container has its volume."""
+"""The mount point of the volume in a node's container."""
 
 NODE_USER: Final = 10_001
-"""Whom the files of a node belong to, in its container."""
+"""The user ID that owns a node's files in its container."""
 
 _END_LIMIT_S: Final = 10.0
 _REACH_LIMIT_S: Final = 5.0
@@ -47,16 +47,16 @@ _CONFLICT: Final = 409
 
 
 def clusters_up() -> list[int]:
-    """The sizes of the clusters that are up: one node at least runs."""
+    """Return the sizes of the clusters in which at least one node is running or paused."""
     if other_machine(engine_address()) is not None:
-        # None that one could play on from here.
+        # The nodes of a remote engine cannot be reached from here.
         return []
     with engine.connect() as api:
         return [layout.node_count for layout in engine.all_layouts() if _is_up(api, layout)]
 
 
 def clusters_there() -> list[int]:
-    """The sizes of the clusters that can be played on: a node that has ended is started."""
+    """Return the sizes of the clusters that have containers, even if all have exited."""
     with engine.connect() as api:
         return [layout.node_count for layout in engine.all_layouts() if _states(api, layout)]
 
@@ -66,23 +66,23 @@ def _is_up(api: docker.APIClient, layout: Layout) -> bool:
 
 
 def _states(api: docker.APIClient, layout: Layout) -> set[str]:
-    """How the nodes' containers are."""
+    """Return the set of states of the nodes' containers."""
     found = engine.containers_of(api, layout)
     names = [layout.container_name(number) for number in layout.node_ids]
     return {found[name]["State"] for name in names if name in found}
 
 
 class DockerCluster:
-    """The containers of one cluster, which `make up` has made. Implements ``Cluster``.
+    """The containers of one cluster that `make up` created. Implements ``Cluster``.
 
     Args:
-        places: where the lock is kept, so that no two runs hurt one cluster.
-        only_look: take no lock; for those that change nothing.
-        layout: its names and addresses; those of `make up` if ``None``.
+        places: the location of the lock that keeps two runs from using one cluster.
+        only_look: take no lock. For callers that change nothing.
+        layout: the names and addresses; by default those of `make up`.
 
     Raises:
-        LabError: there is no such cluster, another run uses it, or it can't be
-            asked from here.
+        LabError: the cluster does not exist, another run uses it, or it cannot be reached
+            from this machine.
     """
 
     world = "docker"
@@ -116,8 +116,8 @@ class DockerCluster:
         self.cables: Cables | None = DockerCables(self._api, self._layout, self._removed)
 
     def muster(self) -> Membership:
-        """Ask the nodes, or where one does not answer the volumes, which takes longer."""
-        # Unsafe nodes are to meet whatever was done to their disks.
+        """Ask the nodes for the membership. If one is silent, inspect the volumes (slower)."""
+        # Unsafe nodes must be started on their disks even after a disk fault.
         if not self._layout.unsafe:
             self.roster = self._by_nodes() or self._by_volumes()
         return self.roster
@@ -136,7 +136,7 @@ class DockerCluster:
         return Membership(self.world, self.members, voteless=voteless)
 
     def _by_volumes(self) -> Membership:
-        # The nodes' own image: its name may have passed to another checkout's.
+        # Use the image's ID, because another checkout may have taken over its tag.
         node = next(node for node in self.members if node not in self._removed)
         image = engine.inspect(self._api, self._container(node), node)["Image"]
         return Membership.of(
@@ -144,23 +144,23 @@ class DockerCluster:
         )
 
     def endpoints(self, node: str) -> Endpoints:
-        """Where a node is asked: at the ports that its container publishes."""
+        """Return the addresses that a node's container publishes."""
         return self._endpoints[node]
 
     def condition(self, node: str) -> Condition:
-        """How a node's container is now."""
+        """Return the current state of a node's container."""
         return engine.condition_of(self._state(node))
 
     def kill(self, node: str) -> Exit:
-        """SIGKILL, and wait for the end."""
+        """Send SIGKILL and wait for the container to exit."""
         return self._end(node, "SIGKILL", "end")
 
     def stop(self, node: str) -> Exit:
-        """SIGTERM, and wait for the end."""
+        """Send SIGTERM and wait for the container to exit."""
         return self._end(node, "SIGTERM", "stop")
 
     def start(self, nodes: Sequence[str]) -> None:
-        """Start containers that have ended."""
+        """Start containers that have exited."""
         at_once(self._start, nodes)
 
     def _start(self, node: str) -> None:
@@ -168,25 +168,25 @@ class DockerCluster:
             self._api.start(self._container(node))
 
     def pause(self, node: str) -> str:
-        """Freeze a container, and ask the engine whether it is frozen."""
+        """Pause a container, and confirm it with the engine."""
         with engine.doing(f"pausing {node}"):
             self._api.pause(self._container(node))
         return self._confirm(node, Condition.PAUSED, "docker pause, Docker shows it paused")
 
     def resume(self, node: str) -> str:
-        """Let a container go on, and ask the engine whether it does."""
+        """Resume a container, and confirm it with the engine."""
         with engine.doing(f"resuming {node}"):
             self._api.unpause(self._container(node))
         return self._confirm(node, Condition.RUNNING, "docker unpause, Docker shows it running")
 
     def wait_exit(self, node: str, limit_s: float) -> Exit | None:
-        """Wait until the container has ended."""
+        """Wait for the container to exit; return ``None`` on timeout."""
         with engine.doing(f"waiting for the end of {node}"):
             try:
-                # Whole seconds would be rounded by the SDK; requests takes parts of one.
+                # The SDK types the timeout as an int, but requests accepts fractions.
                 answer = self._api.wait(self._container(node), timeout=max(0.05, limit_s))  # type: ignore[arg-type]
             except (requests.ReadTimeout, requests.ConnectionError) as error:
-                # requests calls a read that timed out now the one and now the other.
+                # requests reports a read timeout as either of these exceptions.
                 if "timed out" in str(error):
                     return None
                 raise
@@ -194,7 +194,7 @@ class DockerCluster:
         return Exit(code, self._reason(node, code))
 
     def complaint(self, node: str) -> str:
-        """The end of its standard error since its last start."""
+        """Return the end of a node's standard error since its last start."""
         with contextlib.suppress(LabError), engine.doing(f"reading what {node} has said"):
             since = datetime.fromisoformat(self._state(node)["StartedAt"][:19] + "+00:00")
             data = self._api.logs(
@@ -204,19 +204,19 @@ class DockerCluster:
         return ""
 
     def follow(self, sink: Sink) -> ContainerFollower:
-        """Bring every line that is written from now on."""
+        """Stream all future events to ``sink``."""
         return ContainerFollower(
             self._api, {node: self._container(node) for node in self.roster.present}, sink
         )
 
     def read_disk(self, node: str) -> dict[str, Any]:
-        """What the volume of a node holds."""
+        """Return the contents of a node's volume."""
         with tempfile.TemporaryDirectory(prefix="paxos-lab-") as folder:
             place = Path(folder) / node
             return copy_steadily(self._api, self._container(node), STATE_FOLDER, place)
 
     def hurt_disk(self, node: str, hurt: Callable[[Path], str]) -> str:
-        """Do something to the volume of a node that is down, by way of a copy."""
+        """Inject a fault into the volume of a stopped node, by editing a copy and writing it."""
         if self.condition(node) is not Condition.EXITED:
             raise LabError(f"{node} runs: what is done to its disk is for a node that is down")
         with tempfile.TemporaryDirectory(prefix="paxos-lab-") as folder:
@@ -231,7 +231,7 @@ class DockerCluster:
         return done
 
     def _remove_from_volume(self, node: str, names: Sequence[str]) -> None:
-        """Remove files by a process of the node's image; the engine itself never removes any."""
+        """Delete files with a helper container, because the engine's API cannot delete files."""
         with engine.doing(f"removing {', '.join(names)} from the volume of {node}"):
             image = self._api.inspect_container(self._container(node))["Image"]
             volume = self._layout.volume_name(node_key(node))
@@ -253,7 +253,7 @@ class DockerCluster:
             raise LabError(f"removing files from the volume of {node} ended with code {code}")
 
     def close(self) -> None:
-        """Let go of the cluster, which runs on."""
+        """Release the cluster, which keeps running."""
         self._api.close()
         self._give_up_lock()
 
@@ -270,7 +270,7 @@ class DockerCluster:
             with engine.doing(f"sending {name} to {node}"):
                 self._api.kill(self._container(node), name)
         except LabError as error:
-            # One that has just ended by itself is what was wanted.
+            # It is no error if the container has just exited by itself.
             cause = error.__cause__
             conflict = isinstance(cause, APIError) and cause.status_code == _CONFLICT
             if not conflict or self.condition(node) is not Condition.EXITED:
@@ -329,15 +329,15 @@ class DockerCluster:
 
 
 def need_answer(node: str, address: str) -> None:
-    """Refuse to go on where the nodes' ports are not this machine's.
+    """Check that a node's published port can be reached from this machine.
 
-    So it is in a container that was given its host's engine.
+    It cannot if the orchestrator runs in a container and uses the host's engine.
 
     Args:
-        node: one that serves, as Docker says.
+        node: a node that Docker reports as healthy.
 
     Raises:
-        LabError: nothing answers there.
+        LabError: nothing answers at the address.
     """
     host, _, port = address.rpartition(":")
     try:
@@ -351,17 +351,16 @@ def need_answer(node: str, address: str) -> None:
 
 
 def disk_folder(places: Places, layout: Layout) -> Path:
-    """Where copies of the disks of a cluster of containers are kept."""
+    """Return the directory for copies of a container cluster's disks."""
     default = layout.settings.project == DEFAULT_PROJECT and not layout.unsafe
     return places.state / "docker" / (str(layout.node_count) if default else layout.project)
 
 
 def own(places: Places, layout: Layout) -> IO[bytes]:
-    """Keep other runs off a cluster, as long as what is returned is open.
+    """Lock a cluster until the returned file is closed.
 
     Raises:
-        LabError: another run uses it, it is another home's, or its nodes can't be
-            asked from here.
+        LabError: another run uses it, another lab directory owns it, or the engine is remote.
     """
     engine.need_near_engine()
     with engine.connect() as api:
@@ -370,11 +369,11 @@ def own(places: Places, layout: Layout) -> IO[bytes]:
 
 
 def copy_state(api: docker.APIClient, container: str, folder: str, target: Path) -> None:
-    """Copy a state directory out of a container, which may have ended or never have run.
+    """Copy a state directory out of a container, which need not be running.
 
     Args:
-        folder: where it is in the container.
-        target: becomes a folder with its files; one that is there is replaced.
+        folder: its path in the container.
+        target: the directory to create or replace.
 
     Raises:
         LabError: the engine refused, or the copy cannot be written.
@@ -388,7 +387,7 @@ def copy_state(api: docker.APIClient, container: str, folder: str, target: Path)
         fresh.mkdir(parents=True)
         with tarfile.open(fileobj=data) as archive:
             for member in archive:
-                # A state is flat: what lies deeper is an older disk, with the same names.
+                # Skip subdirectories: they hold replaced disks, with the same file names.
                 _, _, name = member.name.partition("/")
                 is_state = member.isfile() and "/" not in name
                 content = archive.extractfile(member) if is_state else None
@@ -401,10 +400,10 @@ def copy_state(api: docker.APIClient, container: str, folder: str, target: Path)
 
 
 def write_state(api: docker.APIClient, container: str, folder: str, source: Path) -> None:
-    """Write files into the state directory of a container that has ended.
+    """Copy files into the state directory of a stopped container.
 
     Args:
-        folder: where it is in the container.
+        folder: its path in the container.
 
     Raises:
         LabError: the engine refused.
@@ -424,10 +423,10 @@ def write_state(api: docker.APIClient, container: str, folder: str, source: Path
 def copy_steadily(
     api: docker.APIClient, container: str, folder: str, target: Path
 ) -> dict[str, Any]:
-    """Copy a state directory and read the copy, again if need be: a node that runs may be writing.
+    """Copy and read a state directory. Retry on failure, because the node may be writing to it.
 
     Raises:
-        LabError: the engine refused, or what was copied is damaged.
+        LabError: the engine refused, or the copy is damaged.
     """
     for _ in range(_COPY_COUNT - 1):
         copy_state(api, container, folder, target)

@@ -1,4 +1,4 @@
-"""Compose, the program: found, and run on the file of a cluster."""
+"""Functions that find the Docker Compose program and run it for a cluster."""
 
 import os
 import re
@@ -27,10 +27,10 @@ _ASK_LIMIT_S: Final = 20.0
 _COMPOSE_SINCE: Final = (1, 29)
 _REPLACES_SINCE: Final = (2, 0)
 _HASH: Final = "com.docker.compose.config-hash"
-"""The label that says of which settings Compose made a container."""
+"""The label in which Compose stores the hash of a container's configuration."""
 _PLUGIN: Final = "install Docker's plugin `docker compose`"
 OTHER_PORTS: Final = f"choose other ports: set {PORT_BASE_VARIABLE}=9000 for `make up`"
-# What Docker says, and what it takes to get on; the first that fits.
+# Fragments of Docker's errors, with advice for each. The first match wins.
 _HINTS: Final = {
     "forbidden by its access permissions": "Windows has reserved a port (`netsh interface ipv4 "
     f"show excludedportrange protocol=tcp` lists them); {OTHER_PORTS}",
@@ -43,14 +43,14 @@ _HINTS: Final = {
 }
 
 Compose = tuple[list[str], tuple[int, int]]
-"""The words that begin a command of Compose, and its version."""
+"""The command prefix that runs Compose, and its version."""
 
 
 def find_compose() -> Compose:
-    """Compose as Docker's plugin, or as the program that it was before; and its version.
+    """Find Compose, as a Docker plugin or as the older standalone program.
 
     Raises:
-        LabError: there is neither, or it is too old.
+        LabError: neither is installed, or the version is too old.
     """
     for words in (["docker", "compose"], ["docker-compose"]):
         if shutil.which(words[0]) is None:
@@ -79,7 +79,7 @@ def compose_up(
     nodes: Sequence[str],
     identity: str = "",
 ) -> None:
-    """Make the containers of these nodes; without any, the one that sees to the disks."""
+    """Create and start these nodes' containers, or the format container if none is given."""
     program, version = compose
     file = compose_file(PROJECT, layout, missing_limits(api))
     command = [*program, "-p", layout.project, "-f", str(file)]
@@ -102,11 +102,11 @@ def compose_up(
 
 
 def _remove_old(api: docker.APIClient, layout: Layout, wanted: Mapping[str, str]) -> None:
-    """Remove containers that an earlier start was about to replace, and those to be replaced now.
+    """Remove containers left by an interrupted replacement, and those that are out of date.
 
     Args:
-        wanted: the hash that each container should have, for Compose 1, which can't
-            replace one on newer engines.
+        wanted: the configuration hash that each container should have. Needed only for
+            Compose 1, which cannot replace a container on newer engines.
     """
     there = containers_of(api, layout)
     old = [name for name in there if not name.startswith(f"{layout.project}_")]

@@ -4,11 +4,11 @@ x-common: &common
     context: null
     target: null
     args:
-      # `make up` gives the image that it found or made.
+      # `make up` passes the base image that it found or built.
       BASE_IMAGE: ${PAXOS_LAB_BASE_IMAGE:-python:3.11-slim-bookworm}
-  # What a fault stopped stays stopped until the lab starts it again.
+  # A node that a fault stopped stays down until the orchestrator restarts it.
   restart: "no"
-  # Process 1 ignores a SIGKILL that it sends itself, so it is not the node.
+  # PID 1 ignores a SIGKILL that it sends to itself, so the node must not be PID 1.
   init: true
   read_only: true
   user: "10001:10001"
@@ -24,13 +24,13 @@ x-node: &node
   depends_on:
     format: {condition: service_completed_successfully}
   tmpfs: ["/run/paxos:size=1m,mode=1777"]
-  # A node that starts while a cable is unplugged listens on it all the same,
-  # and is heard there as soon as it is plugged in.
+  # Lets a node that starts while a link is disconnected bind that link's address,
+  # so that it is reachable as soon as the link is reconnected.
   sysctls: {net.ipv4.ip_nonlocal_bind: "1"}
   stop_grace_period: 5s
-  # The node touches a file while it serves.  To look is cheap, to be let into the
-  # container is not: so a node that was healthy a moment ago is watched for eight
-  # seconds at each visit, and any other one is seen to at once.
+  # The node touches a file while it serves. Reading the file's age is cheap, but
+  # entering the container is not. So each check of a recently healthy node waits
+  # eight seconds, while any other node is checked at once.
   healthcheck:
     test:
       - CMD-SHELL
@@ -44,7 +44,7 @@ x-node: &node
     start_period: 30s
 
 services:
-  # Makes all state directories together, once: a node never makes its own.
+  # Formats all state directories together, once. A node never formats its own.
   format:
     <<: *common
     network_mode: none
@@ -68,7 +68,7 @@ services:
     <<: *node
 networks:
   control:
-    # Ports are published through it, so it cannot be internal; without
-    # masquerading no answer from outside finds its way back.
+    # This network publishes ports, so it cannot be internal. Without masquerading,
+    # replies from outside cannot reach the containers.
     driver_opts:
       com.docker.network.bridge.enable_ip_masquerade: "false"

@@ -1,9 +1,8 @@
-"""Where the Docker engine is, found as the ``docker`` command finds it.
+"""Discovery of the Docker engine's address, in the same order as the ``docker`` command.
 
-``DOCKER_HOST`` comes first, then the context that ``DOCKER_CONTEXT`` names, then
-the one that `docker context use` has chosen: Docker Desktop, Colima, OrbStack
-and rootless engines are known by theirs. The SDK looks at the first alone, and
-takes long to load.
+``DOCKER_HOST`` comes first, then the context in ``DOCKER_CONTEXT``, then the one that
+`docker context use` selected. Docker Desktop, Colima, OrbStack and rootless engines rely on
+contexts. The SDK is not used here, because it reads only ``DOCKER_HOST`` and is slow to import.
 """
 
 import hashlib
@@ -21,7 +20,7 @@ _WITHOUT_HOST: Final = {"unix", "http+unix", "npipe", "fd"}
 
 
 def context_name() -> str:
-    """The context in force; ``default`` where the environment or nobody says which engine."""
+    """Return the current context: ``default`` if ``DOCKER_HOST`` is set or none is selected."""
     if os.environ.get("DOCKER_HOST"):
         return DEFAULT
     named = os.environ.get("DOCKER_CONTEXT")
@@ -29,7 +28,7 @@ def context_name() -> str:
 
 
 def engine_address() -> str | None:
-    """The engine's address, as ``unix:///…`` or ``tcp://…``; ``None`` if its context is not there."""
+    """Return the engine's ``unix://`` or ``tcp://`` address, or ``None`` for a missing context."""
     name = context_name()
     if name == DEFAULT:
         return os.environ.get("DOCKER_HOST") or _SOCKET
@@ -40,14 +39,14 @@ def engine_address() -> str | None:
 
 
 def other_machine(address: str | None) -> str | None:
-    """The machine that an engine's address names, if it is not this one.
+    """Return the host name in an engine's address, or ``None`` if the engine is local.
 
-    Nothing is sent there: an address is of this machine if a socket can have it.
+    Nothing is sent to that host. An address is local if a socket can bind to it.
     """
     if address is None:
         return None
     parts = urlsplit(address if "://" in address else f"tcp://{address}")
-    # A socket or a pipe has a path alone.
+    # The address of a socket or pipe has only a path.
     name = None if parts.scheme in _WITHOUT_HOST else parts.hostname
     if not name:
         return None

@@ -1,7 +1,7 @@
-"""The Docker engine, and what on it is the lab's.
+"""The connection to the Docker engine, and queries for this project's objects on it.
 
-Whatever the lab makes carries its label and begins with its project's name.
-Only what does both is found here, so nothing else can be touched.
+Every object that the orchestrator creates has our label and the project name as its prefix. The
+queries require both, so they never return anyone else's objects.
 """
 
 import contextlib
@@ -30,7 +30,7 @@ COUNT_LABEL: Final = "lab.paxos.nodes"
 HOME_LABEL: Final = "lab.paxos.home"
 _COMPOSE_LABEL: Final = "com.docker.compose.project"
 
-# What an engine says of itself, by what the compose file asks for.
+# For each limit in the Compose file, the `docker info` fields that report support for it.
 _LIMITS: Final = {
     "mem_limit": ("MemoryLimit",),
     "cpus": ("CPUShares", "CpuCfsPeriod", "CpuCfsQuota"),
@@ -39,25 +39,25 @@ _LIMITS: Final = {
 
 _CALL_LIMIT_S: Final = 60
 _FIRST_LIMIT_S: Final = 10
-"""To say its version takes an engine no time; one that hangs keeps nobody for a minute."""
-# Nine nodes are followed, each over a connection of its own, while others are asked.
+"""The timeout of the version query. It is short, so that a hung engine is reported quickly."""
+# Following nine nodes takes nine connections, in addition to those for parallel calls.
 _CONNECTION_COUNT: Final = 64
 
 
 def connect(limit_s: float = _CALL_LIMIT_S) -> docker.APIClient:
-    """A client of the engine, which speaks the newest version that both know.
+    """Connect to the engine, with the newest API version that both sides support.
 
     Args:
-        limit_s: how long a call may take.
+        limit_s: the timeout of each call.
 
     Raises:
-        LabError: no engine answers, or not to this user.
+        LabError: no engine answers, or this user has no access to it.
     """
     try:
         api = docker.APIClient(
             **_address(),
             version="auto",
-            timeout=min(limit_s, _FIRST_LIMIT_S),  # type: ignore[arg-type] # parts of a second, too
+            timeout=min(limit_s, _FIRST_LIMIT_S),  # type: ignore[arg-type] # fractions work
             max_pool_size=_CONNECTION_COUNT,
         )
     except (DockerException, requests.RequestException) as error:
@@ -75,10 +75,10 @@ def connect(limit_s: float = _CALL_LIMIT_S) -> docker.APIClient:
 
 
 def need_near_engine() -> None:
-    """Refuse an engine whose nodes can't be asked: they publish their ports where it is.
+    """Reject a remote engine, because nodes publish their ports only on the engine's loopback.
 
     Raises:
-        LabError: it is on another machine.
+        LabError: the engine is on another machine.
     """
     machine = other_machine(engine_address())
     if machine is not None:
@@ -90,7 +90,7 @@ def need_near_engine() -> None:
 
 
 def _address() -> dict[str, Any]:
-    """Where the ``docker`` command would look, as the SDK takes it."""
+    """Return the SDK arguments for the engine that the ``docker`` command would use."""
     name = context_name()
     if name == DEFAULT:
         return dict(kwargs_from_env())
@@ -104,13 +104,13 @@ def _address() -> dict[str, Any]:
 
 @contextlib.contextmanager
 def doing(what: str) -> Iterator[None]:
-    """Turn what the engine says against something into a sentence.
+    """Turn Docker errors in the block into ``LabError``.
 
     Args:
-        what: what is being done to what, as ``pausing paxos-lab-5_n1``.
+        what: the action and its object, such as ``pausing paxos-lab-5_n1``.
 
     Raises:
-        LabError: the engine refused, or does not answer any more.
+        LabError: the engine refused, or no longer answers.
     """
     try:
         yield
@@ -125,44 +125,44 @@ def doing(what: str) -> Iterator[None]:
 
 
 def reason(error: APIError) -> str:
-    """What the engine said, without the call that it said it to."""
+    """Return the engine's explanation of an error, without the HTTP request."""
     return str(error.explanation or error).strip().rstrip(".")
 
 
 def layout_of(node_count: int) -> Layout:
-    """The layout of a cluster under the settings of the environment.
+    """Return the layout of a cluster, with the settings from the environment.
 
     Raises:
-        LabError: a setting cannot be used.
+        LabError: a setting is invalid.
     """
     return Layout(node_count, ComposeSettings.from_environment())
 
 
 def unsafe_layout_of(node_count: int, unsafe: Unsafe) -> Layout:
-    """The layout of a cluster beside, whose nodes are unfit for data.
+    """Return the layout of the separate cluster for unsafe nodes.
 
     Raises:
-        LabError: a setting cannot be used.
+        LabError: a setting is invalid.
     """
     return replace(layout_of(node_count), unsafe=tuple(sorted(unsafe.environment.items())))
 
 
 def layouts_of(node_count: int) -> list[Layout]:
-    """The layout of a cluster, and of the unsafe one of its size: all that the lab may have made.
+    """Return both layouts that may exist for a size: the normal one and the unsafe one.
 
     Raises:
-        LabError: a setting cannot be used.
+        LabError: a setting is invalid.
     """
     return [layout_of(node_count), unsafe_layout_of(node_count, Unsafe(manual=True))]
 
 
 def all_layouts() -> list[Layout]:
-    """The layouts of all sizes."""
+    """Return the normal layout of each size."""
     return [layout_of(count) for count in NODE_COUNTS]
 
 
 def containers_of(api: docker.APIClient, layout: Layout) -> dict[str, dict[str, Any]]:
-    """The containers of a cluster by name, those that ended included, as the engine lists them."""
+    """Return a cluster's containers by name, including those that have exited."""
     with doing(f"listing the containers of {layout.project}"):
         found = api.containers(all=True, filters={"label": f"{LABEL}=1"})
     named = {name.removeprefix("/"): entry for entry in found for name in entry["Names"]}
@@ -170,34 +170,34 @@ def containers_of(api: docker.APIClient, layout: Layout) -> dict[str, dict[str, 
 
 
 def inspect(api: docker.APIClient, container: str, called: str = "") -> dict[str, Any]:
-    """All that the engine says of a container; ``called`` is another name for it in an error."""
+    """Inspect a container. Errors name it as ``called``, if that is given."""
     with doing(f"looking at {called or container}"):
         return dict(api.inspect_container(container))
 
 
 def condition_of(state: Mapping[str, Any]) -> Condition:
-    """How a container is, by its ``State``."""
+    """Convert a container's ``State`` to a :class:`Condition`."""
     if state["Paused"]:
         return Condition.PAUSED
     return Condition.RUNNING if state["Running"] else Condition.EXITED
 
 
 def missing_limits(api: docker.APIClient) -> list[str]:
-    """The limits of the compose file that the engine can't set, as some NAS and rootless ones."""
+    """Return the Compose limits that the engine lacks, as some NAS and rootless engines do."""
     with doing("querying the resource limits that the engine supports"):
         said = api.info()
     return [limit for limit, needs in _LIMITS.items() if any(said.get(it) is False for it in needs)]
 
 
 def networks_of(api: docker.APIClient, layout: Layout) -> dict[str, dict[str, Any]]:
-    """The networks of a cluster by name."""
+    """Return a cluster's networks by name."""
     with doing(f"listing the networks of {layout.project}"):
         found = api.networks(filters={"label": f"{LABEL}=1"})
     return {entry["Name"]: entry for entry in found if _is_of(layout, entry["Name"], entry)}
 
 
 def volumes_of(api: docker.APIClient, layout: Layout) -> list[str]:
-    """The names of the volumes of a cluster that hold a disk."""
+    """Return the names of a cluster's volumes that hold a disk."""
     with doing(f"listing the volumes of {layout.project}"):
         found = api.volumes(filters={"label": f"{LABEL}=1"})["Volumes"] or []
     disks = [entry for entry in found if HOME_LABEL not in (entry["Labels"] or {})]
@@ -206,9 +206,9 @@ def volumes_of(api: docker.APIClient, layout: Layout) -> list[str]:
 
 def _is_of(layout: Layout, name: str, entry: Mapping[str, Any]) -> bool:
     labels = entry.get("Labels") or {}
-    # Whoever runs the lab's image by hand has its first label from there. And a
-    # project's name holds no underscore, so no other one begins like this.
+    # A container that a user starts from our image inherits the first label, so require both.
+    # Project names have no underscore, so no other project has the prefix tested below.
     ours = labels.get(LABEL) == "1" and labels.get(COUNT_LABEL) == str(layout.node_count)
-    # A container that Compose was about to replace has another name in front of its own.
+    # Compose adds a prefix to the name of a container that it is about to replace.
     made = labels.get(_COMPOSE_LABEL) == layout.project
     return ours and (made or name.startswith(f"{layout.project}_"))

@@ -1,13 +1,12 @@
-"""The images that the containers run, also where no registry can be reached.
+"""Building of the node images, which also works without access to a registry.
 
-The Dockerfile is written for the official Python image.  Where that cannot be
-pulled, an image made from Debian packages takes its place under a tag of this
-project's own, and the wheels that the build installs are fetched by the host's
-pip beforehand, so that the build needs no network at all.  The same is done
-where a build on the official image doesn't reach the package index.
+The Dockerfile is written for the official Python image. If that cannot be pulled, a base image
+is built from Debian packages under this project's own tag. The host's pip then downloads the
+wheels in advance, so that the build needs no network. The wheels are also downloaded on the host
+if a build on the official image cannot reach the package index.
 
-Everything here goes through the ``docker`` command and not through the SDK,
-because a user can read, and repeat, what it runs.
+This module uses the ``docker`` command instead of the SDK, so that a user can read and repeat
+what it runs.
 """
 
 import contextlib
@@ -33,20 +32,20 @@ NODE_IMAGE: Final = "paxos-lab/node:latest"
 UNSAFE_IMAGE: Final = "paxos-lab/node:unsafe"
 
 IMAGE_OF_TARGET: Final = {"node": NODE_IMAGE, "unsafe": UNSAFE_IMAGE}
-"""What each build target of the Dockerfile is called once it is built."""
+"""The image name for each build target of the Dockerfile."""
 
 BASE_IMAGE_VARIABLE: Final = "PAXOS_LAB_BASE_IMAGE"
 """The environment variable that names another image to build on."""
 
 SUITE: Final = "bookworm"
-"""The Debian release of the base image: the one of the official image's tag."""
+"""The Debian release of the base image, which matches the official image's tag."""
 
 PYTHON_VERSION: Final = "3.11"
-"""The Python of either base image, for which the wheels are chosen."""
+"""The Python version of both base images, for which wheels are downloaded."""
 
-# The packages are unpacked and not installed, so their dependencies stand here
-# only where no Depends names them: libstdc++6 is what grpc's wheel links
-# against, and the rest is what a shell, pip and a health check use.
+# The packages are only unpacked, not installed. Dependencies are listed only if no package
+# declares them: grpc's wheel links against libstdc++6, and a shell, pip and the health
+# check need the rest.
 PACKAGES: Final = (
     "base-files",
     "base-passwd",
@@ -72,9 +71,8 @@ PACKAGES: Final = (
     "tzdata",
 )
 
-# What the packages' own scripts would have done, had they been installed.  The
-# virtual environment in /usr/local gives `python` and `pip` the paths that
-# they have in the official image.
+# A replacement for the packages' install scripts. The virtual environment in /usr/local
+# gives `python` and `pip` the same paths as in the official image.
 FINISH: Final = r"""
 set -eu
 root=$1
@@ -89,7 +87,7 @@ chroot "$root" /usr/bin/python3 -m venv /usr/local
 rm -rf "$root"/usr/share/doc "$root"/usr/share/man "$root"/usr/share/locale
 """
 
-# The first line of a pull comes once the registry has answered.
+# `docker pull` prints its first line when the registry answers.
 REGISTRY_ANSWER_LIMIT_S: Final = 20.0
 PULL_LIMIT_S: Final = 600.0
 MAKE_LIMIT_S: Final = 600.0
@@ -98,12 +96,12 @@ DOWNLOAD_LIMIT_S: Final = 600.0
 QUERY_LIMIT_S: Final = 30.0
 
 LAST_LINES_COUNT: Final = 15
-"""How much of a failed command's output its error quotes."""
+"""The number of output lines that the error for a failed command quotes."""
 
 READABLE_UMASK: Final = 0o022
-"""What goes into an image is read there by another user, whatever this shell's umask is."""
+"""The umask for files that go into an image, where another user must be able to read them."""
 
-# What a pull's last line holds, and what it takes to get on.
+# Fragments of a failed pull's last line, with advice for each.
 _PULL_HINTS: Final = {
     "toomanyrequests": "run `docker login` to raise the registry's rate limit, or wait",
     "docker-credential-": "install that helper, or remove its name from ~/.docker/config.json",
@@ -114,24 +112,24 @@ _STAMP: Final = ".filled-from"
 
 
 Say = Callable[[str], None]
-"""Takes a sentence for the person who waits, as a step begins that takes more than a moment."""
+"""A callback that prints a progress message at the start of a slow step."""
 
 
 class ImageError(LabError):
-    """An image cannot be had; the text says why and what to do next."""
+    """An image could not be pulled or built. The message says why and what to do next."""
 
 
 def base_image(say: Say) -> str:
-    """Choose the image to build on, and make or pull it where it is missing.
+    """Choose the base image, and pull or build it if it is missing.
 
-    An image that is here already is taken as it is, because asking a registry
-    that cannot be reached costs its time limit again at each start.
+    An existing image is used as it is, because an unreachable registry would cost a timeout at
+    every start.
 
     Returns:
-        The name to give to the Dockerfile's ``BASE_IMAGE``.
+        The value for the Dockerfile's ``BASE_IMAGE``.
 
     Raises:
-        ImageError: Neither a pull nor the making of an image worked.
+        ImageError: The image could be neither pulled nor built.
     """
     named = os.environ.get(BASE_IMAGE_VARIABLE)
     if named:
@@ -153,7 +151,7 @@ def base_image(say: Say) -> str:
 
 
 def _other_ways() -> str:
-    """How to get a base image without the registry, as far as this system can."""
+    """Describe the ways to get a base image without a registry on this system."""
     named = f"set {BASE_IMAGE_VARIABLE} to an image with Python {PYTHON_VERSION}"
     if shutil.which("apt-get") is None:
         return f"{named}, or use local processes (WORLD=local)"
@@ -161,12 +159,12 @@ def _other_ways() -> str:
 
 
 def has_image(image: str) -> bool:
-    """Whether the engine holds ``image``."""
+    """Return whether the engine has ``image``."""
     return image_id(image) is not None
 
 
 def image_id(image: str) -> str | None:
-    """The id of ``image``, or ``None`` where the engine doesn't hold it."""
+    """Return the ID of ``image``, or ``None`` if the engine does not have it."""
     command = ["docker", "image", "inspect", "--format={{.Id}}", image]
     done = _run(command, check=False)
     return done.stdout.strip() if done.returncode == 0 else None
@@ -176,8 +174,8 @@ def pull(image: str) -> str | None:
     """Pull ``image``; give up early on a registry that does not answer.
 
     Returns:
-        ``None`` if the image is here now, else why not: the last line that the
-        pull has said.
+        ``None`` on success, and otherwise the reason, which is usually the last line of
+        the pull's error output.
     """
     with tempfile.TemporaryFile() as complaints:
         process = subprocess.Popen(
@@ -206,12 +204,12 @@ def pull(image: str) -> str | None:
 
 
 def make_base_image(say: Say) -> None:
-    """Make the base image from Debian packages and import it into the engine.
+    """Build the base image from Debian packages and import it into the engine.
 
-    mmdebstrap unpacks the packages without running their scripts, which needs
-    neither root nor a container; the few things that the scripts would have
-    done are done afterwards.  The packages come from the machine's own sources
-    where these carry the release, else from mmdebstrap's default.
+    mmdebstrap unpacks the packages without running their scripts, which needs neither root nor
+    a container. :data:`FINISH` then does the few things that the scripts would have done. The
+    packages come from the machine's own apt sources if these carry the release, and otherwise
+    from mmdebstrap's default mirror.
 
     Raises:
         ImageError: mmdebstrap is missing or failed, or the engine refused.
@@ -261,17 +259,17 @@ def make_base_image(say: Say) -> None:
 
 
 def own_apt_sources(folder: Path) -> dict[str, str]:
-    """The entries of a machine's apt sources that carry the base's release.
+    """Return the machine's apt sources for the base image's Debian release.
 
-    Other entries (a vendor's repository, another release) are left out: they
-    would add nothing, and may be signed by keys that a new root doesn't hold.
+    Other entries, such as a vendor's repository or another release, are left out. They are not
+    needed, and may be signed by keys that the new root file system does not have.
 
     Args:
-        folder: Where the sources lie, ``/etc/apt``.
+        folder: The apt configuration directory, normally ``/etc/apt``.
 
     Returns:
-        The text of a sources file by its name, which tells apt the form of its
-        entries; none where the machine has no source of that release.
+        The text of each sources file by its name, whose suffix tells apt the format. Empty if
+        the machine has no source for that release.
     """
     stanzas: list[str] = []
     lines: list[str] = []
@@ -289,13 +287,13 @@ def own_apt_sources(folder: Path) -> dict[str, str]:
 
 
 def fill_wheelhouse(root: Path, say: Say) -> None:
-    """Fetch the wheels that an image build installs, checked by their hashes.
+    """Download the wheels that an image build installs, and verify their hashes.
 
-    A wheelhouse that was filled from the same lock is left alone, so that a
-    second build needs no network.
+    A wheelhouse that was filled from the same lock file is reused, so that a second build needs
+    no network.
 
     Args:
-        root: The project's folder, with ``node/requirements.txt``.
+        root: The project directory, which contains ``node/requirements.txt``.
 
     Raises:
         ImageError: pip could not fetch a wheel.
@@ -331,12 +329,12 @@ def fill_wheelhouse(root: Path, say: Say) -> None:
 
 @contextlib.contextmanager
 def _pip() -> Iterator[list[str]]:
-    """What begins a command of pip: this Python's own, or one that is made for the moment.
+    """Yield a command prefix that runs pip, from a temporary environment if necessary.
 
-    uv gives its environments none.
+    Environments created by uv have no pip.
 
     Raises:
-        ImageError: this Python has no pip and can make none.
+        ImageError: this Python has no pip and cannot create an environment with one.
     """
     if importlib.util.find_spec("pip") is not None:
         yield [sys.executable, "-m", "pip"]
@@ -354,7 +352,7 @@ def _pip() -> Iterator[list[str]]:
 
 
 def _key(root: Path, machine: str) -> str:
-    """What wheels are for: a lock, and a kind of processor."""
+    """Return the wheelhouse's cache key: the lock file's hash and the CPU architecture."""
     lock = (root / "node" / "requirements.txt").read_bytes()
     return f"{hashlib.sha256(lock).hexdigest()} {machine}\n"
 
@@ -365,7 +363,7 @@ def _is_filled(root: Path, machine: str) -> bool:
 
 
 def empty_wheelhouse(root: Path) -> None:
-    """Take all wheels out of the wheelhouse."""
+    """Delete all wheels from the wheelhouse."""
     house = root / "wheelhouse"
     (house / _STAMP).unlink(missing_ok=True)
     for wheel in house.glob("*.whl"):
@@ -373,23 +371,23 @@ def empty_wheelhouse(root: Path) -> None:
 
 
 def build_images(root: Path, say: Say, targets: Sequence[str] = ("node",)) -> None:
-    """Build the images of the nodes, on whichever base can be had.
+    """Build the node images on whichever base image is available.
 
-    The engine's cache makes this a matter of a second when nothing changed, so
-    it is done at each start: an image older than the code would mislead.
+    This runs at every start, because an image that is older than the code would mislead. With
+    the engine's cache it takes about a second if nothing has changed.
 
     Args:
-        root: The project's folder, with the Dockerfile.
-        targets: Names of `IMAGE_OF_TARGET`.
+        root: The project directory, which contains the Dockerfile.
+        targets: Keys of :data:`IMAGE_OF_TARGET`.
 
     Raises:
-        ImageError: No base image, no wheels, or the build failed.
+        ImageError: The base image or the wheels are not available, or the build failed.
     """
     base = base_image(say)
     if base != OFFICIAL_IMAGE:
         fill_wheelhouse(root, say)
     elif not _is_filled(root, _engine_machine()):
-        # Wheels of an older lock would be taken for this one's.
+        # The build would otherwise use the wheels of an older lock file.
         empty_wheelhouse(root)
     for target in targets:
         image = IMAGE_OF_TARGET[target]
@@ -399,12 +397,12 @@ def build_images(root: Path, say: Say, targets: Sequence[str] = ("node",)) -> No
         command += [f"--build-arg=BASE_IMAGE={base}", f"--tag={image}", str(root)]
         _build(root, command, say)
         if before is not None and before != image_id(image):
-            # One that a container still uses is refused, and goes another time.
+            # This fails while a container uses the old image, which is then removed later.
             _run(["docker", "image", "rm", before], check=False)
 
 
 def _build(root: Path, command: Sequence[str], say: Say) -> None:
-    """Build, and once more with wheels from here where the build could not fetch its own."""
+    """Run the build. If pip fails inside it, download the wheels on the host and retry."""
     try:
         _run(command, limit_s=BUILD_LIMIT_S)
     except ImageError as error:
@@ -419,9 +417,9 @@ def _build(root: Path, command: Sequence[str], say: Say) -> None:
 
 
 def remove_images() -> None:
-    """Remove the images of the nodes and what their builds left behind.
+    """Remove the node images and their build leftovers.
 
-    The base image stays: it is costly to make, and nothing of a run is in it.
+    The base image is kept, because it is slow to build and holds no data from runs.
     """
     for image in IMAGE_OF_TARGET.values():
         if has_image(image):
@@ -431,7 +429,7 @@ def remove_images() -> None:
 
 
 def _stanzas_of_suite(text: str) -> Iterator[str]:
-    """The stanzas of a deb822 file that name the base's release."""
+    """Yield the stanzas of a deb822 sources file that name the base image's release."""
     for stanza in re.split(r"\n\s*\n", text.strip()):
         suites = re.search(r"^Suites:(.*)$", stanza, re.MULTILINE)
         if suites and any(_is_suite(word) for word in suites[1].split()):
@@ -439,7 +437,7 @@ def _stanzas_of_suite(text: str) -> Iterator[str]:
 
 
 def _lines_of_suite(text: str) -> Iterator[str]:
-    """The binary entries of a file in one-line form that name the release."""
+    """Yield the ``deb`` entries of a one-line-style sources file that name the release."""
     for line in text.splitlines():
         words = re.sub(r"\[.*?\]", "", line).split()
         if len(words) > 2 and words[0] == "deb" and _is_suite(words[2]):
@@ -451,7 +449,7 @@ def _is_suite(word: str) -> bool:
 
 
 def _engine_machine() -> str:
-    """The processor of the engine's machine, as a wheel's name spells it."""
+    """Return the engine's CPU architecture, spelled as in a wheel's file name."""
     command = ["docker", "version", "--format", "{{.Server.Arch}}"]
     answer = _run(command, check=False).stdout.strip()
     machine = answer or platform.machine().lower()
@@ -461,18 +459,18 @@ def _engine_machine() -> str:
 def _run(
     command: Sequence[str], *, limit_s: float = QUERY_LIMIT_S, check: bool = True
 ) -> subprocess.CompletedProcess[str]:
-    """Run a command without input and keep what it prints.
+    """Run a command without input, and capture its output.
 
     Raises:
-        ImageError: The program is missing, took more than ``limit_s``, or,
-            where ``check`` is true, ended with another code than 0.
+        ImageError: The program is missing, takes longer than ``limit_s``, or exits with a
+            non-zero code while ``check`` is true.
     """
     shown = " ".join(command[:2])
     try:
         done = subprocess.run(
             command,
             stdin=subprocess.DEVNULL,
-            # Apart: the docker command warns there, and what it prints is an answer.
+            # Keep the streams apart: docker warns on stderr, and callers parse stdout.
             capture_output=True,
             text=True,
             errors="replace",

@@ -1,9 +1,8 @@
-"""Following what containers write to their standard output.
+"""A follower for the events that containers write to standard output.
 
-The engine's streams block, so each node has a thread. A stream may begin a
-moment late and, on some engines, end a moment early; but the engine keeps all
-that was written, and lines are numbered without gaps. So whatever a stream
-left out shows, and is fetched.
+The engine's log streams block, so each node has a thread. A stream may start slightly late, and
+on some engines end slightly early. Events are numbered consecutively and the engine keeps the
+log, so missing events are detected and fetched.
 """
 
 import contextlib
@@ -24,17 +23,17 @@ from paxos.events import Line
 
 _LOOK_EVERY_S: Final = 0.1
 _CLOSE_LIMIT_S: Final = 5.0
-# How far to look back for the last line that is known; the last means: to the start.
+# How many lines to fetch when looking for the last known event. 0 means the whole log.
 _LOOK_BACK_COUNTS: Final = (500, 5_000, 50_000, 0)
 
 
 class ContainerFollower:
-    """Brings the lines of each node from now on, over all its starts.
+    """A stream of each node's future events, across restarts.
 
     Args:
-        containers: each node's container; it is there, but need not run.
-        last_count: how many of the lines that are there already come first;
-            a few are always wanted, because a stream begins a moment late.
+        containers: each node's container, which must exist but need not run.
+        last_count: how many existing events to deliver first. A few are always needed,
+            because a stream starts slightly late.
     """
 
     def __init__(
@@ -54,29 +53,29 @@ class ContainerFollower:
             stream.thread.start()
 
     def drain(self, node: str, limit_s: float) -> bool:
-        """Bring what a node that has ended has left; the engine has it all by then.
+        """Deliver the remaining events of an exited node, and return whether none is missing.
 
-        Whether that came true: the engine may be gone, or have thrown old lines away.
+        Events are missing if the engine is gone or has rotated them out of its log.
         """
-        del limit_s  # The engine's answer has a limit of its own.
+        del limit_s  # The engine call has its own timeout.
         found = next(stream for stream in self._streams if stream.node == node)
         with contextlib.suppress(LabError):
             return found.catch_up()
         return False
 
     def close(self) -> None:
-        """Bring no more lines."""
+        """Stop delivering events."""
         self._closed.set()
         for stream in self._streams:
             stream.close()
         for stream in self._streams:
-            # One that the engine does not let go ends with the process.
+            # These are daemon threads, so one that the engine blocks ends with the process.
             stream.thread.join(_CLOSE_LIMIT_S)
 
 
 @dataclass
 class _NodeStream:
-    """One node's lines, in their order and each once."""
+    """One node's events, in order and without duplicates."""
 
     _api: docker.APIClient
     node: str
@@ -92,7 +91,7 @@ class _NodeStream:
         self._known: tuple[int, int] | None = None
 
     def open(self) -> None:
-        """Begin a stream, with the last few lines that are there already.
+        """Open a stream that starts with the last few existing events.
 
         Raises:
             LabError: the engine refused.
@@ -108,17 +107,17 @@ class _NodeStream:
             )
 
     def close(self) -> None:
-        """End the stream that is open, whoever reads it."""
+        """Close the open stream, even while another thread reads it."""
         if self._stream is not None:
-            # What was closed by the engine at this moment need not be closed again.
+            # The engine may have closed it at the same moment.
             with contextlib.suppress(OSError, AttributeError):
                 self._stream.close()
 
     def catch_up(self) -> bool:
-        """Fetch what was written after the last line that is known.
+        """Fetch the events after the last known one.
 
         Returns:
-            Whether nothing is missing between that line and what was fetched.
+            Whether the fetched events follow the last known one without a gap.
 
         Raises:
             LabError: the engine refused.
@@ -128,13 +127,13 @@ class _NodeStream:
 
     def _run(self) -> None:
         while not self._closed.is_set():
-            # An engine that goes away, or a container, ends the stream alone: who
-            # waits for a line runs into a limit, and says what is missing.
+            # If the engine or the container disappears, only this stream ends. Code that waits
+            # for an event then times out and reports what is missing.
             with contextlib.suppress(LabError):
                 if self._stream is None:
                     self.open()
                 if self._closed.is_set():
-                    # Closed while it was being opened: nobody else closes it.
+                    # close() ran while the stream was being opened, so close it here.
                     self.close()
                 self._read()
                 if not self._closed.is_set():
@@ -147,7 +146,7 @@ class _NodeStream:
         assert self._stream is not None, "a stream is opened before it is read"
         rest = b""
         for data in self._stream:
-            # Docker cuts what is long into pieces.
+            # Docker splits long lines into several chunks.
             whole, newline, rest = (rest + data).rpartition(b"\n")
             if newline:
                 with self._lock:
@@ -174,7 +173,7 @@ class _NodeStream:
 
     def _catch_up(self) -> bool:
         known = self._known
-        # With nothing known all that was asked for is wanted.
+        # If no event is known yet, fetch at least as many as the caller asked for.
         least = self._last_count if known is None else 0
         for count in (max(least, _LOOK_BACK_COUNTS[0]), *_LOOK_BACK_COUNTS[1:]):
             with doing(f"reading the lines of {self._container}"):
@@ -200,6 +199,6 @@ def _at(line: Line) -> tuple[int, int]:
 
 
 def _follows(at: tuple[int, int], known: tuple[int, int]) -> bool:
-    """Whether a line can be the next one: the node's next number, or the first of a start."""
+    """Return whether an event is the next in sequence, or the first of the next incarnation."""
     same_start = at == (known[0], known[1] + 1)
     return same_start or at == (known[0] + 1, 1)

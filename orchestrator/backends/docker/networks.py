@@ -1,4 +1,4 @@
-"""The cables of a cluster of containers: a network for each pair, unplugged and plugged for real."""
+"""The links of a container cluster: one Docker network for each pair of nodes."""
 
 from collections.abc import Collection, Iterable
 from functools import cached_property
@@ -15,13 +15,13 @@ from paxos.events import node_key
 
 
 class DockerCables:
-    """Unplugs a cable at its higher end, and plugs it in with the address that it had.
+    """Links that are cut by disconnecting a container from a network. Implements ``Cables``.
 
-    That one end is enough: a cable leads nowhere but to its other end.
-    Implements ``Cables``.
+    Only the higher node is disconnected, which is enough because the network has only two
+    members. It gets its previous address back when it is reconnected.
 
     Args:
-        removed: the nodes that have no container, and so no end of any cable.
+        removed: the nodes that have no container.
     """
 
     def __init__(
@@ -32,29 +32,29 @@ class DockerCables:
         self._layout = layout
 
     def unplug(self, pairs: Iterable[Pair]) -> None:
-        """Take these links away; one that is away stays away."""
+        """Disconnect these links, unless they are disconnected already."""
         at_once(self._disconnect, [pair for pair in pairs if pair[1] not in self._removed])
 
     def plug(self, pairs: Iterable[Pair]) -> None:
-        """Give these links back, with the addresses that they had; one that is there stays."""
+        """Reconnect those of these links that are disconnected, with their previous addresses."""
         wanted = set(pairs)
         at_once(self._connect, [(pair, end) for pair, end in self._loose_ends() if pair in wanted])
 
     def replug(self) -> list[Pair]:
-        """Give back every link that is not there; which ones these were."""
+        """Reconnect all disconnected links, and return them."""
         loose = self._loose_ends()
         at_once(self._connect, loose)
         return _pairs(loose)
 
     def unplugged(self) -> list[Pair]:
-        """The links that are not there."""
+        """Return the disconnected links."""
         return _pairs(self._loose_ends())
 
     @cached_property
     def _cables(self) -> dict[Pair, Cable]:
-        """Each pair's cable, with the subnet that its network really has.
+        """Each pair's link, with the actual subnet of its network.
 
-        A cluster that was made under other settings keeps its addresses.
+        A cluster that was created with other settings keeps its addresses.
         """
         return {
             (f"n{cable.low}", f"n{cable.high}"): cable
@@ -68,7 +68,7 @@ class DockerCables:
         return Cable(cable.low, cable.high, IPv4Network(found["IPAM"]["Config"][0]["Subnet"]))
 
     def _loose_ends(self) -> list[tuple[Pair, str]]:
-        """Every end of a cable at which its node is not plugged in, whether it runs or not."""
+        """Return each link and node where the node, running or not, is off the link's network."""
         nodes = [node for node in self._layout.members if node not in self._removed]
         plugged = dict(zip(nodes, at_once(self._networks_of, nodes), strict=True))
         return [
@@ -90,7 +90,7 @@ class DockerCables:
             with doing(f"unplugging the cable {cable.name} at {end}"):
                 self._api.disconnect_container_from_network(container, network)
         except LabError:
-            # What is out already is refused, in words that differ from engine to engine.
+            # Disconnecting twice fails, with a message that depends on the engine.
             if network in self._networks_of(end):
                 raise
 
@@ -99,7 +99,7 @@ class DockerCables:
         cable = self._cables[pair]
         container = self._layout.container_name(node_key(end))
         with doing(f"plugging in the cable {cable.name} at {end}"):
-            # By itself Docker would give another address and no name.
+            # By default Docker would assign another address and no alias.
             self._api.connect_container_to_network(
                 container,
                 self._layout.network_name(cable),

@@ -1,10 +1,9 @@
-"""Whose a cluster of containers is, where people or checkouts share an engine.
+"""Ownership of container clusters, for users or checkouts that share a Docker engine.
 
-Names are the same for all who chose none, so one could freeze, refill or delete what
-another works with. `make up` therefore leaves a note beside the disks: a volume that
-holds nothing, and whose labels name the home of the lab that made the cluster. It
-stays as long as the disks do. A cluster without a note is everybody's, as all were
-before there were notes.
+Everyone has the same default names, so one user could pause, recreate or delete another's
+cluster. `make up` therefore creates an owner record: an empty volume whose labels name the lab
+directory that created the cluster. It lasts as long as the disks. A cluster without a record,
+such as one from release 0.1.0, can be used by anyone.
 """
 
 import contextlib
@@ -27,25 +26,25 @@ _ID_FILE: Final = "home-id"
 
 
 def note_of(layout: Layout) -> str:
-    """The name of the volume that tells whose a cluster is."""
+    """Return the name of the volume that records a cluster's owner."""
     return f"{layout.project}_home"
 
 
 def has_note(api: docker.APIClient, layout: Layout) -> bool:
-    """Whether a cluster is somebody's."""
+    """Return whether a cluster has an owner."""
     return bool(_read(api, layout))
 
 
 def other_owner(api: docker.APIClient, places: Places, layout: Layout) -> str | None:
-    """A sentence that says whose a cluster is, and what to do; ``None`` if one may touch it."""
+    """Return an error message if another lab directory owns the cluster, or else ``None``."""
     return _told(places, layout, _read(api, layout))
 
 
 def need_own(api: docker.APIClient, places: Places, layout: Layout) -> None:
-    """Refuse to touch another home's cluster.
+    """Check that no other lab directory owns the cluster.
 
     Raises:
-        LabError: it is one.
+        LabError: another one owns it.
     """
     sentence = other_owner(api, places, layout)
     if sentence is not None:
@@ -53,10 +52,10 @@ def need_own(api: docker.APIClient, places: Places, layout: Layout) -> None:
 
 
 def claim(api: docker.APIClient, places: Places, layout: Layout) -> None:
-    """Write down that a cluster is this home's.
+    """Record this lab directory as the cluster's owner.
 
     Raises:
-        LabError: another home was first.
+        LabError: another lab directory claimed it first.
     """
     wanted = {
         LABEL: "1",
@@ -67,10 +66,10 @@ def claim(api: docker.APIClient, places: Places, layout: Layout) -> None:
     }
     need_own(api, places, layout)
     if _read(api, layout) != wanted:
-        # The home may have moved.
+        # The lab directory may have moved, so replace the record.
         release(api, layout)
     with doing(f"recording the owner of {layout.project}"):
-        # Of two that come at once the engine keeps the first, and shows it to both.
+        # If two commands race, the engine keeps the first volume and returns it to both.
         made = api.create_volume(note_of(layout), labels=wanted)
     sentence = _told(places, layout, made["Labels"] or {})
     if sentence is not None:
@@ -78,14 +77,14 @@ def claim(api: docker.APIClient, places: Places, layout: Layout) -> None:
 
 
 def release(api: docker.APIClient, layout: Layout) -> None:
-    """Let a cluster be everybody's."""
+    """Remove a cluster's owner record."""
     if has_note(api, layout):
         with doing(f"removing the owner record of {layout.project}"):
             api.remove_volume(note_of(layout))
 
 
 def _read(api: docker.APIClient, layout: Layout) -> dict[str, Any]:
-    """What the note of a cluster says; empty if there is none."""
+    """Return the labels of a cluster's owner record, or ``{}`` if it has none."""
     with doing(f"reading the owner of {layout.project}"):
         try:
             labels: dict[str, Any] = api.inspect_volume(note_of(layout))["Labels"] or {}
@@ -96,7 +95,7 @@ def _read(api: docker.APIClient, layout: Layout) -> dict[str, Any]:
 
 def _told(places: Places, layout: Layout, labels: dict[str, Any]) -> str | None:
     folder, machine = labels.get(_FOLDER_LABEL), labels.get(_MACHINE_LABEL)
-    # The folder, too, for `state/` may have been deleted; the id, for a home may be moved.
+    # Match the path, in case `state/` was deleted, or the ID, in case the directory moved.
     here = (folder, machine) == (str(places.home), socket.gethostname())
     if not labels or here or labels.get(HOME_LABEL) == _identity(places):
         return None
@@ -111,10 +110,10 @@ def _told(places: Places, layout: Layout, labels: dict[str, Any]) -> str | None:
 
 
 def _identity(places: Places) -> str:
-    """What this home is known by wherever it is moved: chance, kept in its state folder.
+    """Return this lab directory's random ID, which is stored in ``state/`` and survives a move.
 
     Raises:
-        LabError: it can't be written.
+        LabError: the ID file cannot be read or written.
     """
     path = places.state / _ID_FILE
     try:

@@ -1,4 +1,4 @@
-"""Clusters of containers brought up: one that stays, or an unsafe one for a single lab."""
+"""Start-up of container clusters: a persistent one, or an unsafe one for a single run."""
 
 import contextlib
 import socket
@@ -27,23 +27,23 @@ _HEALTHY_LIMIT_S: Final = 90.0
 _LOOK_EVERY_S: Final = 0.1
 
 
-# Of what refuses to make disks, what only disks made anew can help.
+# A fragment of the format error that means that only new disks can help.
 _LOST: Final = "format all nodes of the cluster"
 
 
 def bring_up(places: Places, node_count: int, say: Say) -> Layout:
-    """:func:`start_majority`, for who wants names and ports, and not who takes part."""
+    """Call :func:`start_majority`, and return the layout instead of the membership."""
     start_majority(places, node_count, say)
     return engine.layout_of(node_count)
 
 
 def start_majority(places: Places, node_count: int, say: Say) -> Membership:
-    """Start the nodes whose disks are sound; returns when they are healthy, and their links ready.
+    """Start the nodes that have usable disks, and wait until they and their links are ready.
 
     Raises:
-        LabError: there is no engine or no image, too many disks are lost, or a node
-            does not come up. What is there stays, to be looked at, unless
-            Compose refused to make a cluster of which nothing was there.
+        LabError: there is no engine or no image, too many disks are lost, or a node does not
+            start. The containers are kept for inspection, unless Compose failed to create a
+            cluster that did not exist before.
     """
     layout = engine.layout_of(node_count)
     with own(places, layout), engine.connect() as api:
@@ -52,8 +52,8 @@ def start_majority(places: Places, node_count: int, say: Say) -> Membership:
 
 
 def start_cluster(api: docker.APIClient, places: Places, layout: Layout, say: Say) -> Membership:
-    """:func:`start_majority`, for who holds the lock and has built the image."""
-    # Compose can start what has ended, but not what is frozen.
+    """Do the work of :func:`start_majority`, once the lock is held and the image is built."""
+    # Compose can start an exited container, but not a paused one.
     for name, container in engine.containers_of(api, layout).items():
         if container["State"] == "paused":
             say(f"{name} was paused; resuming it")
@@ -78,11 +78,11 @@ def _start(api: docker.APIClient, places: Places, layout: Layout, say: Say) -> N
         disks = make_disks_ready(api, layout, compose)
         sound, out = disks.having(Health.SOUND), [found.node_id for found in disks.out]
         say(f"starting {len(sound)} nodes, {len(layout.cables)} links and a control network")
-        # All, for Compose 1 gives a container its networks only as it starts it. Told the
-        # identity, a node refuses every disk that is not sound before it serves.
+        # Start all nodes, because Compose 1 connects a container's networks only when it starts.
+        # Given the cluster identity, a node rejects an unusable disk before it serves.
         compose_up(api, layout, compose, layout.members, disks.identity)
     except BaseException:
-        # Also after Ctrl-C: of a cluster that never was nothing may keep others off.
+        # Also on Ctrl-C: a new cluster that failed to start must not block other users.
         if is_new:
             with contextlib.suppress(LabError):
                 teardown.remove_with_disks(api, layout)
@@ -90,7 +90,7 @@ def _start(api: docker.APIClient, places: Places, layout: Layout, say: Say) -> N
         raise
     say("waiting until Docker reports every node healthy")
     _await_healthy(api, [layout.container_name(number) for number in sound])
-    # One may still run on what it had read before the damage.
+    # Such a node may still be running on state that it loaded before its disk was damaged.
     teardown.stop_nodes(api, layout, out)
     need_answer(f"n{sound[0]}", f"127.0.0.1:{layout.control_port(sound[0])}")
 
@@ -98,13 +98,13 @@ def _start(api: docker.APIClient, places: Places, layout: Layout, say: Say) -> N
 def make_disks_ready(
     api: docker.APIClient, layout: Layout, compose: Compose | None = None
 ) -> Survey:
-    """Make the volumes that are missing, and format a new cluster; no node is started.
+    """Create missing volumes and format a new cluster, without starting any node.
 
     Raises:
-        LabError: no majority of the disks is sound, or they can't be written.
+        LabError: fewer than a majority of the disks are usable, or they cannot be written.
     """
     maker = f"{layout.project}_format"
-    # A container that has ended can't start again on a network that is made anew.
+    # An exited container cannot start again on a network that has been recreated.
     is_pruned = len(engine.networks_of(api, layout)) <= len(layout.cables)
     for name, container in engine.containers_of(api, layout).items():
         if name == maker or (is_pruned and container["State"] == "exited"):
@@ -120,13 +120,13 @@ def make_disks_ready(
 
 
 def _need_ports(api: docker.APIClient, layout: Layout) -> None:
-    """Refuse to begin where another program has a port.
+    """Check that no other program uses the cluster's ports.
 
-    Containers that fail to start together can leave a network behind which some
-    engines don't remove until they are started anew.
+    If containers fail to start, they can leave behind a network that some engines cannot remove
+    until the engine is restarted.
 
     Raises:
-        LabError: a port is taken.
+        LabError: a port is in use.
     """
     found = engine.containers_of(api, layout)
     for number in layout.node_ids:
@@ -145,13 +145,13 @@ def _need_ports(api: docker.APIClient, layout: Layout) -> None:
 
 
 class UnsafeDockerCluster(DockerCluster):
-    """Containers that are unfit for data, made for one lab and removed with all they wrote.
+    """A cluster of unsafe containers, created for one run and then removed with its disks.
 
-    Their image, names, addresses and disks are others than those of `make up`.
+    Its image, names, addresses and disks are separate from those of `make up`.
 
     Raises:
-        LabError: there is no engine or no image, or a node does not come up;
-            what was made is removed.
+        LabError: there is no engine or no image, or a node does not start. Everything created
+            so far is removed.
     """
 
     outlives_run = False
@@ -168,7 +168,7 @@ class UnsafeDockerCluster(DockerCluster):
                 _start(api, places, layout, say)
             super().__init__(places, node_count, only_look=True, layout=layout)
         except BaseException:
-            # Also after Ctrl-C: nothing of it may stay.
+            # Also on Ctrl-C: leave nothing behind.
             self._let_go(layout)
             raise
         self.state_place = "throwaway volumes, which have been removed"
@@ -207,5 +207,5 @@ def _await_healthy(api: docker.APIClient, names: Sequence[str]) -> None:
 
 
 def take_down(node_counts: Sequence[int], say: Say) -> teardown.Belongings:
-    """:func:`removal.take_down` as it was released: for the home that the environment names."""
+    """Call :func:`teardown.take_down` for the default lab directory (the released signature)."""
     return teardown.take_down(Places.from_environment(), node_counts, say)

@@ -1,4 +1,4 @@
-"""Clusters of containers stopped, taken down, and removed with all they left."""
+"""Stopping and removal of container clusters and their data."""
 
 import shutil
 from collections.abc import Callable, Iterable, Sequence
@@ -25,13 +25,14 @@ _STOP_LIMIT_S: Final = 5
 
 @dataclass(frozen=True, slots=True)
 class Belongings:
-    """What the lab has made and not yet removed.
+    """The Docker objects and local files that the orchestrator has created.
 
     Attributes:
-        containers: those of nodes and of the service that makes disks.
-        notes: volumes that say whose a cluster is.
-        folders: below ``state/``.
-        others: a sentence about each cluster of another home, none of which is here.
+        containers: the containers of nodes and of the format service.
+        notes: the volumes that record a cluster's owner.
+        folders: paths under ``state/``.
+        others: a message for each cluster that another lab directory owns. The objects of
+            those clusters are not listed.
     """
 
     containers: tuple[str, ...] = ()
@@ -47,7 +48,7 @@ class Belongings:
         return any((*on_engine, self.folders))
 
     def rows(self) -> list[str]:
-        """What there is, a row a kind."""
+        """Return one line of text for each kind of object."""
         kinds = {
             "containers": self.containers,
             "networks": self.networks,
@@ -64,7 +65,7 @@ class Belongings:
 
 
 def take_over(node_counts: Sequence[int]) -> None:
-    """Let clusters be this home's that may be another's.
+    """Remove the owner records of these clusters, so that this lab directory may use them.
 
     Raises:
         LabError: no engine answers.
@@ -75,16 +76,16 @@ def take_over(node_counts: Sequence[int]) -> None:
 
 
 def take_down(places: Places, node_counts: Sequence[int], say: Say) -> Belongings:
-    """Remove containers and networks of these clusters, whatever state they are in.
+    """Remove the containers and networks of these clusters, whatever their state.
 
     Args:
-        places: whose clusters; those of other homes are left alone.
+        places: the lab directory. Clusters that another one owns are left alone.
 
     Returns:
         What was removed, and the volumes that are kept.
 
     Raises:
-        LabError: something could not be removed; all else is.
+        LabError: something could not be removed.
     """
     containers: list[str] = []
     networks: list[str] = []
@@ -109,7 +110,7 @@ def _layouts(node_counts: Sequence[int]) -> list[Layout]:
 def _own_layouts(
     api: docker.APIClient, places: Places, node_counts: Sequence[int]
 ) -> tuple[list[Layout], list[str]]:
-    """The clusters that one may touch, and a sentence about each other one."""
+    """Return the clusters that this lab directory may change, and a message for each other."""
     layouts = _layouts(node_counts)
     owners = at_once(lambda layout: other_owner(api, places, layout), layouts)
     own = [layout for layout, owner in zip(layouts, owners, strict=True) if owner is None]
@@ -117,7 +118,7 @@ def _own_layouts(
 
 
 def _take_down(api: docker.APIClient, layout: Layout, say: Say) -> tuple[list[str], list[str]]:
-    """Remove containers and networks; their names."""
+    """Remove a cluster's containers and networks, and return their names."""
     found = engine.containers_of(api, layout)
     if found:
         say(f"{layout.project}: stopping and removing {len(found)} containers")
@@ -130,7 +131,7 @@ def _take_down(api: docker.APIClient, layout: Layout, say: Say) -> tuple[list[st
 
 
 def remove_with_disks(api: docker.APIClient, layout: Layout) -> None:
-    """Remove containers, networks and volumes of a cluster, without a word."""
+    """Remove a cluster's containers, networks and volumes, without progress messages."""
     _take_down(api, layout, lambda _sentence: None)
     for name in engine.volumes_of(api, layout):
         with engine.doing(f"removing the volume {name}"):
@@ -138,7 +139,7 @@ def remove_with_disks(api: docker.APIClient, layout: Layout) -> None:
 
 
 def stop_nodes(api: docker.APIClient, layout: Layout, numbers: Sequence[int]) -> None:
-    """End those of these nodes that run.
+    """Stop those of these nodes that are running.
 
     Raises:
         LabError: the engine refused.
@@ -149,7 +150,7 @@ def stop_nodes(api: docker.APIClient, layout: Layout, numbers: Sequence[int]) ->
 
 
 def remove_container(api: docker.APIClient, name: str) -> None:
-    """Remove one, after its process had the time to end in order."""
+    """Stop a container gracefully, then remove it."""
     with engine.doing(f"removing {name}"):
         _stop_container(api, name)
         api.remove_container(name, force=True)
@@ -158,7 +159,7 @@ def remove_container(api: docker.APIClient, name: str) -> None:
 def _stop_container(api: docker.APIClient, name: str) -> None:
     state = api.inspect_container(name)["State"]
     if state["Paused"]:
-        # A frozen process hears no signal.
+        # A paused process cannot handle signals.
         api.unpause(name)
     if state["Running"]:
         api.stop(name, timeout=_STOP_LIMIT_S)
@@ -172,11 +173,11 @@ def _remove_network(api: docker.APIClient, name: str) -> None:
 def everything(
     places: Places, node_counts: Sequence[int], *, engine: bool, images: bool
 ) -> Belongings:
-    """What :func:`remove` would remove.
+    """List what :func:`remove` would remove.
 
     Args:
-        engine: whether to ask one.
-        images: whether those of the nodes belong to it.
+        engine: whether to include objects on the Docker engine.
+        images: whether to include the node images.
     """
     found = _on_engine(places, node_counts, images=images) if engine else Belongings()
     return replace(found, folders=tuple(_folders(places, _layouts(node_counts))))
@@ -203,7 +204,7 @@ def _on_engine(places: Places, node_counts: Sequence[int], *, images: bool) -> B
 
 
 def _others_live(api: docker.APIClient, ours: Sequence[str]) -> bool:
-    """Whether another project of the lab on this machine runs from the same images."""
+    """Return whether other Paxos Lab containers on this engine need the same images."""
     with engine.doing("listing the lab's containers"):
         found = api.containers(all=True, filters={"label": f"{engine.LABEL}=1"})
     return any(entry["Names"][0].removeprefix("/") not in ours for entry in found)
@@ -213,7 +214,7 @@ def _folders(places: Places, layouts: Sequence[Layout]) -> list[Path]:
     found: list[Path] = []
     for layout in layouts:
         count = layout.node_count
-        # Broken variants keep theirs beside: 5-promise-forgotten.
+        # The pattern includes the disks of variants, such as 5-promise-forgotten.
         found += sorted((places.state / "local").glob(f"{count}*"))
         found += sorted((places.state / "live").glob(f"*-{count}.stderr"))
         found.append(disk_folder(places, layout))

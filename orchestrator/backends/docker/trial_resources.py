@@ -1,7 +1,7 @@
-"""What one trial has on the Docker engine: its names, networks and addresses, and their end.
+"""The names, networks and addresses that one trial uses on the Docker engine.
 
-All of it is labelled with the process that made it. So trials can run side by side, and what
-a killed one left is known by its process being gone.
+Every object is labelled with the process that created it. Trials can therefore run side by side,
+and the leftovers of a killed trial are recognised because their process no longer exists.
 """
 
 import contextlib
@@ -31,14 +31,14 @@ _SLOTS: Final = range(2, 31)
 
 
 class Network(NamedTuple):
-    """A container has the address of its slot in each."""
+    """A trial's network. A container's address in it is given by the container's slot."""
 
     name: str
     subnet: IPv4Network
 
 
 class TrialResources:
-    """Networks are made when first needed, and serve all containers of the trial."""
+    """One trial's Docker objects. Networks are created on demand and shared by its containers."""
 
     def __init__(self, api: docker.APIClient) -> None:
         self.api: Final = api
@@ -55,7 +55,7 @@ class TrialResources:
 
     @contextlib.contextmanager
     def slot(self) -> Iterator[int]:
-        """A number that no other container of the trial has meanwhile."""
+        """Reserve an address index that no other container of the trial uses during the block."""
         number = self._free.pop(0)
         try:
             yield number
@@ -63,11 +63,11 @@ class TrialResources:
             self._free.append(number)
 
     def control(self) -> Network:
-        """The network that no fault touches. To make it is to claim a block of addresses."""
+        """Return the control network, which no fault affects. Creating it reserves addresses."""
         with self._lock, engine.doing("creating a network for the trial"):
             if made := self._networks.get(topology.CONTROL_NETWORK):
                 return made
-            # Ports are published through it; without masquerading it leads nowhere else.
+            # It publishes ports, so it cannot be internal. No masquerading keeps it isolated.
             options = {"com.docker.network.bridge.enable_ip_masquerade": "false"}
             for block in _settings().trial_blocks:
                 self._subnets = list(block.subnets(new_prefix=_NETWORK_PREFIX_BITS))
@@ -82,14 +82,14 @@ class TrialResources:
         )
 
     def towards(self, peer: str) -> Network:
-        """The network on which the others reach their relays to a member."""
+        """Return the network on which the other nodes reach their proxies for ``peer``."""
         with self._lock, engine.doing(f"creating the network that leads to {peer}"):
             self.control()
             name = f"to-{peer}"
             return self._networks.get(name) or self._make(name, node_key(peer), internal=True)
 
     def close(self) -> None:
-        """Remove all of this trial."""
+        """Remove all Docker objects of this trial."""
         _find(self.api, f"{self.name}_", lambda _process: True).remove(self.api)
 
     def _make(self, name: str, index: int, **kind: Any) -> Network:
@@ -103,16 +103,16 @@ class TrialResources:
 
 
 class Remains(NamedTuple):
-    """Names of what trials have made."""
+    """The names of Docker objects that trials have created."""
 
     containers: list[str]
     networks: list[str]
     volumes: list[str]
 
     def remove(self, api: docker.APIClient) -> None:
-        """Remove them; a control network after the others of its block."""
+        """Remove these objects. Each control network goes last, as it reserves its block."""
         ways: tuple[Callable[[str], None], ...] = (
-            # With the nameless volumes that an image may ask for.
+            # Also remove the anonymous volumes that an image may declare.
             lambda name: api.remove_container(name, force=True, v=True),
             api.remove_network,
             api.remove_volume,
@@ -124,7 +124,7 @@ class Remains(NamedTuple):
 
 
 def abandoned(api: docker.APIClient) -> Remains:
-    """What trials of this machine have left that were killed."""
+    """Return the leftovers of killed trials on this machine."""
     return _find(api, _first_name(), _is_gone)
 
 
@@ -156,7 +156,7 @@ def _first_name() -> str:
 
 
 def _machine() -> str:
-    """Where the number of a process means this one: a lab in a container counts apart."""
+    """Identify the host and PID namespace, within which a process ID is unique."""
     space = Path("/proc/self/ns/pid")
     return f"{socket.gethostname()}/{space.stat().st_ino if space.exists() else 0}"
 

@@ -1,6 +1,6 @@
-"""The node's commands about all disks of a cluster, run in a container beside its volumes.
+"""Disk commands of ``python -m node``, run in a container that mounts all of a cluster's volumes.
 
-Only there are files seen with a node's rights, and locks as a node holds them.
+Only such a container sees the same file permissions and locks as a node.
 """
 
 import json
@@ -23,14 +23,14 @@ _LIMIT_S: Final = 300
 
 
 class _NoSuchCommand(LabError):
-    """The image is gone, or is that of release 0.1.0."""
+    """The image is missing, or is from release 0.1.0 and lacks the command."""
 
 
 def survey_volumes(api: docker.APIClient, layout: Layout, image: str) -> Survey:
-    """How the disks are; nothing is changed.
+    """Report the health of all disks, without changing them.
 
-    Where the image can't tell, each volume passes for sound until its node refuses it:
-    nodes of release 0.1.0 read no disk that has an identity of its own.
+    If the image has no ``survey`` command, each volume is assumed to be usable until its node
+    rejects it. Nodes of release 0.1.0 reject any disk that has a cluster identity.
 
     Raises:
         LabError: the engine refused.
@@ -42,10 +42,10 @@ def survey_volumes(api: docker.APIClient, layout: Layout, image: str) -> Survey:
 
 
 def replace_volume(api: docker.APIClient, layout: Layout, node_id: int, above: int) -> Replacement:
-    """:func:`node.state.recovery.replace_disk`, on a volume that is there.
+    """Run :func:`node.state.recovery.replace_disk` on an existing volume.
 
     Raises:
-        LabError: it was refused.
+        LabError: the replacement was refused.
     """
     words = ["recover", "--node", f"n{node_id}", "--above", str(above)]
     done = _run(api, layout, layout.image, words)
@@ -53,10 +53,10 @@ def replace_volume(api: docker.APIClient, layout: Layout, node_id: int, above: i
 
 
 def answer_of(api: docker.APIClient, container: str) -> Any:
-    """Wait for such a command; what it has printed.
+    """Wait for a disk command's container to exit, and return its JSON output.
 
     Raises:
-        LabError: it refused, in these words.
+        LabError: the command failed. The message is the last line of its error output.
     """
     with doing(f"waiting for {container}"):
         code = api.wait(container, timeout=_LIMIT_S)["StatusCode"]
@@ -69,15 +69,15 @@ def answer_of(api: docker.APIClient, container: str) -> Any:
 
 
 def _run(api: docker.APIClient, layout: Layout, image: str, words: Sequence[str]) -> Any:
-    # The engine would make a volume that is not there.
+    # Mount only existing volumes, because the engine would create missing ones.
     there = volumes_of(api, layout)
-    # Writable, as a node has them: whether it could write is part of a survey.
+    # Mount them writable, as a node does, because the survey checks for write access.
     binds = [
         f"{layout.volume_name(n)}:{STATES_FOLDER}/n{n}"
         for n in layout.node_ids
         if layout.volume_name(n) in there
     ]
-    # Several may look at once.
+    # The name is random, because several commands may inspect the volumes at once.
     name = f"{layout.project}_{words[0]}-{secrets.token_hex(4)}"
     with doing(f"inspecting the volumes of {layout.project}"):
         try:

@@ -1,4 +1,4 @@
-"""The world of local processes: gRPC on loopback, real files, real signals."""
+"""A cluster of local processes, with gRPC on loopback, real files and real signals."""
 
 import contextlib
 import os
@@ -27,11 +27,11 @@ from paxos.events import node_key
 from paxos.lab.world import Exit
 from paxos.storage import StorageError
 
-# Below the range from which the kernel takes ports of its own accord: a node
-# that is down for a while must find its port free.
+# Below the kernel's range of ephemeral ports, so that a node that was down for a while
+# still finds its port free.
 _PORTS: Final = range(20_000, 32_000)
 PORT_BASE: Final = 7000
-"""Of a cluster that stays, as in docs/reference/grpc.md."""
+"""The default port base of a live cluster, as in docs/reference/grpc.md."""
 CONTROL_ABOVE: Final = 100
 _STOP_LIMIT_S: Final = 10.0
 _PAUSE_LIMIT_S: Final = 20.0
@@ -39,16 +39,16 @@ _LOG_LIMIT_BYTES: Final = 32_000_000
 _NAMED: Final = f"which {HOME_VARIABLE}=FOLDER names"
 _ENDED: Final = frozenset({"", "X", "Z"})
 _PROCESSES: Final = Path("/proc")
-"""Where Linux tells of them; elsewhere ``ps`` does."""
+"""The source of process states on Linux. Other systems use ``ps``."""
 
 
 class LocalCluster:
-    """Nodes as child processes; they end with the lab. Implements ``Cluster``.
+    """Nodes as child processes that exit with the orchestrator. Implements ``Cluster``.
 
     Args:
-        keeps_disks: whether what they wrote outlives them.
-        port_base: node *i* serves clients at this plus *i*, and the lab 100 above; ``None``:
-            at any free ports.
+        keeps_disks: whether the disks are kept after :meth:`close`.
+        port_base: node *i* serves clients on ``port_base + i``, and its Control service 100
+            ports higher. ``None`` selects free ports.
     """
 
     world = "local"
@@ -71,11 +71,10 @@ class LocalCluster:
         self._places = places
         self._unsafe = unsafe
         self._keeps_disks = keeps_disks
-        # Such nodes keep their disks apart: what a broken variant wrote must
-        # never become the past of a correct node.
+        # Unsafe nodes get separate disks: a correct node must never load what a variant wrote.
         name = f"{node_count}-{unsafe.name}" if unsafe else str(node_count)
         self._folder = places.state / "local" / name
-        # A cluster's name has its limit, and a scenario's has none.
+        # Leave out the scenario's name, because a cluster name has a length limit.
         self._cluster = f"paxos-lab-local-{node_count}{'-unsafe' if unsafe else ''}"
         self.state_place = places.shown(self._folder)
         self._processes: dict[str, Process] = {}
@@ -91,21 +90,21 @@ class LocalCluster:
 
     @property
     def disks(self) -> tuple[Path, str, tuple[int, ...]]:
-        """Their folder, the cluster's name and its members, as :mod:`node.state.inspection` takes them."""
+        """The directory, cluster name and members, as :mod:`node.state.inspection` takes them."""
         return self._folder, self._cluster, tuple(node_key(node) for node in self.members)
 
     @property
     def pids(self) -> list[int]:
-        """The process of each node's last start."""
+        """The process ID of each node's latest start."""
         return [process.pid for process in self._processes.values()]
 
     def open(self) -> None:
-        """Make the disks when there are none, and start every node whose disk is sound.
+        """Format the disks if there are none, and start every node that has a usable disk.
 
-        Returns once the processes are started; ask them to see when they serve.
+        This does not wait until the nodes serve.
 
         Raises:
-            LabError: another lab uses the disks, or no majority of them is sound.
+            LabError: another run uses the disks, or fewer than a majority are usable.
         """
         self.own()
         self._choose_ports()
@@ -118,33 +117,33 @@ class LocalCluster:
         self.start(self.roster.present)
 
     def muster(self) -> Membership:
-        """As it was when the disks were opened: they are this lab's since."""
+        """Return the membership found by :meth:`open`. The disks have been locked since then."""
         return self.roster
 
     def endpoints(self, node: str) -> base.Endpoints:
-        """Where a node is asked."""
+        """Return a node's addresses."""
         return self._endpoints[node]
 
     def condition(self, node: str) -> base.Condition:
-        """How a node's process is now."""
+        """Return the current state of a node's process."""
         process = self._processes.get(node)
         if process is None or process.poll() is not None:
             return base.Condition.EXITED
         state = _state(process.pid)
         if state in _ENDED:
-            # Its exit code is on its way.
+            # The fork server is about to report the exit code.
             process.wait()
             return base.Condition.EXITED
         return base.Condition.PAUSED if state == "T" else base.Condition.RUNNING
 
     def kill(self, node: str) -> Exit:
-        """SIGKILL, and wait for the end."""
+        """Send SIGKILL and wait for the process to exit."""
         process = self._processes[node]
         process.kill()
         return _exit_of(process.wait())
 
     def stop(self, node: str) -> Exit:
-        """SIGTERM, and wait for the end."""
+        """Send SIGTERM and wait for the process to exit."""
         process = self._processes[node]
         process.terminate()
         try:
@@ -155,7 +154,7 @@ class LocalCluster:
             ) from None
 
     def start(self, nodes: Sequence[str]) -> None:
-        """Start processes that have ended, or never were."""
+        """Start nodes that are not running."""
         for node in nodes:
             with (
                 self._log_path(node).open("ab") as out,
@@ -166,51 +165,51 @@ class LocalCluster:
                 )
 
     def pause(self, node: str) -> str:
-        """SIGSTOP, and wait until the kernel says that it is stopped."""
+        """Send SIGSTOP and wait until the kernel shows the process as stopped."""
         self._processes[node].send_signal(signal.SIGSTOP)
         self._await_state(node, paused=True)
         return "SIGSTOP, the kernel shows it stopped (state T)"
 
     def resume(self, node: str) -> str:
-        """SIGCONT, and wait until the kernel says that it is not stopped."""
+        """Send SIGCONT and wait until the kernel shows the process as running."""
         self._processes[node].send_signal(signal.SIGCONT)
         self._await_state(node, paused=False)
         return "SIGCONT, the kernel shows it running"
 
     def wait_exit(self, node: str, limit_s: float) -> Exit | None:
-        """Wait until the process has ended by itself."""
+        """Wait for the process to exit by itself; return ``None`` on timeout."""
         try:
             return _exit_of(self._processes[node].wait(limit_s))
         except subprocess.TimeoutExpired:
             return None
 
     def complaint(self, node: str) -> str:
-        """The end of its standard error."""
+        """Return the end of a node's standard error."""
         with contextlib.suppress(OSError):
             text = self._complaints_path(node).read_text(encoding="utf-8", errors="replace")
-            # A node knows its folder alone, and not how the lab is given another one.
+            # The node does not know about PAXOS_LAB_HOME, so add that hint here.
             return text.replace(OTHER_DISK, f"{OTHER_DISK}, {_NAMED}").strip()[-500:]
         return ""
 
     def follow(self, sink: base.Sink) -> FileFollower:
-        """Bring every line that is written from now on."""
+        """Stream all future events to ``sink``."""
         return FileFollower({node: self._log_path(node) for node in self.members}, sink)
 
     def read_disk(self, node: str) -> dict[str, Any]:
-        """What the state directory of a node holds."""
+        """Return the contents of a node's state directory."""
         return read_state_directory(self._folder / node)
 
     def hurt_disk(self, node: str, hurt: Callable[[Path], str]) -> str:
-        """Do something to the state directory of a node that is down."""
+        """Inject a fault into the state directory of a node that is down."""
         if self.condition(node) is not base.Condition.EXITED:
             raise LabError(f"{node} runs: what is done to its disk is for a node that is down")
         return hurt(self._folder / node)
 
     def close(self) -> None:
-        """End every node, and give the disks free."""
+        """Stop every node and unlock the disks."""
         for process in self._processes.values():
             if process.poll() is None:
-                # A paused process hears SIGTERM only once it runs again.
+                # A paused process handles SIGTERM only after it resumes.
                 process.send_signal(signal.SIGCONT)
                 process.terminate()
         for process in self._processes.values():
@@ -227,12 +226,12 @@ class LocalCluster:
             self._lock = None
 
     def own(self) -> None:
-        """Keep other labs off the disks until this is closed.
+        """Lock the disks until :meth:`close`.
 
         Raises:
-            LabError: another one uses them.
+            LabError: another run uses them.
         """
-        # Held as long as the file is open, so by a lab that lives.
+        # The lock lasts while the file is open, so it ends with this process.
         self._lock = own_folder(self._places, self._folder, self.state_place)
 
     def _format(self) -> None:
@@ -298,9 +297,10 @@ class LocalCluster:
 
 
 def free_ports(claims: contextlib.ExitStack) -> Iterator[int]:
-    """Ports that nobody listens on, and that no other lab takes until the claims are closed.
+    """Yield free TCP ports, reserved against other runs until ``claims`` is closed.
 
-    A port is free while its node starts or is down, so labs claim the same number of UDP.
+    A node's TCP port is unbound while the node starts or is down. Runs therefore reserve a port
+    by binding the UDP port with the same number.
     """
     begin = random.randrange(len(_PORTS))  # noqa: S311 - no secret
     for port in (*_PORTS[begin:], *_PORTS[:begin]):
@@ -310,7 +310,7 @@ def free_ports(claims: contextlib.ExitStack) -> Iterator[int]:
 
 
 def _claim(port: int, claims: contextlib.ExitStack, *, is_reused: bool = False) -> bool:
-    """Whether a port could be had; one that ``is_reused`` may have connections that linger."""
+    """Try to reserve a port. With ``is_reused``, lingering connections do not count as use."""
     with socket.socket() as probe, socket.socket(type=socket.SOCK_DGRAM) as claim:
         probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, is_reused)
         try:
@@ -323,14 +323,14 @@ def _claim(port: int, claims: contextlib.ExitStack, *, is_reused: bool = False) 
 
 
 def _state(pid: int) -> str:
-    """The kernel's letter for the state of a process: T is stopped, and none it is gone."""
+    """Return the kernel's state letter for a process: T if stopped, empty if it is gone."""
     if (_PROCESSES / "self" / "stat").exists():
         try:
-            # The name in it is of any bytes: what follows is ASCII.
+            # The process name may contain any bytes. The fields after it are ASCII.
             stat = (_PROCESSES / str(pid) / "stat").read_text(encoding="latin-1")
         except (FileNotFoundError, ProcessLookupError):
             return ""
-        # The name in parentheses may hold blanks and parentheses itself.
+        # The name is in parentheses, and may itself contain spaces and parentheses.
         return stat.rpartition(")")[2].split()[0]
     done = subprocess.run(
         ["ps", "-o", "state=", "-p", str(pid)], capture_output=True, text=True, check=False

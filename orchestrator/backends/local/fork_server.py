@@ -1,19 +1,17 @@
-"""Nodes as forks of one process that has loaded them, and that dies with the lab.
+"""A fork server that starts local nodes quickly and kills them when the orchestrator exits.
 
-To load a node's modules takes longer than all else that its start does. So a
-process, the tether, loads them once for all nodes that a lab ever starts, and
-each node is a fork of it, with a session, files and settings of its own.
+Importing a node's modules takes longer than the rest of its start-up. The fork server imports
+them once, and each node is a fork of it with its own session, files and settings.
 
-A lab that is killed can undo nothing, and a node that it paused could not even
-notice that the lab is gone. The tether notices, for its socket ends, and kills
-the nodes, stopped or not. Should it be killed itself, the kernel does the same
-where it has such a service, which is Linux's own.
+A killed orchestrator cannot clean up, and a paused node could not notice that it is gone. The
+fork server notices, because its socket closes, and kills all nodes, including paused ones. If
+the fork server itself is killed, the kernel kills the nodes, but only on Linux.
 
-Where a fork may not use what was loaded before it (macOS: whatever has touched the
-system's frameworks, as gRPC does), the tether loads nothing, and each node is a
-Python of its own.
+On macOS a fork cannot use libraries that have touched the system frameworks, as gRPC has. So
+on systems other than Linux the server imports nothing, and each fork execs a new interpreter.
 
-``python -m orchestrator.backends.local.fork_server`` is the process; its standard input is the socket.
+The server runs as ``python -m orchestrator.backends.local.fork_server``, with the socket as its
+standard input.
 """
 
 import atexit
@@ -42,11 +40,11 @@ _NUMBER_BYTES: Final = 4
 
 
 class Process:
-    """A node's process, with what :class:`subprocess.Popen` has of it.
+    """A node's process, with a subset of the :class:`subprocess.Popen` interface.
 
     Args:
-        life: a pipe that brings the process id when it has begun, and its exit code
-            when it has ended. The end of the tether is its end, too.
+        life: a pipe on which the fork server writes the process ID and later the exit code.
+            If the pipe closes first, the server has died and the node counts as killed.
     """
 
     def __init__(self, life: int) -> None:
@@ -60,23 +58,23 @@ class Process:
 
     @property
     def pid(self) -> int:
-        """The process id; 0 when it could not begin."""
+        """The process ID, or 0 if the process could not be started."""
         with self._lock:
             if self._pid is None:
                 self._pid = self._read() or 0
             return self._pid
 
     def poll(self) -> int | None:
-        """The exit code, negative for a signal, once it has ended."""
+        """Return the exit code, negative for a signal, or ``None`` if the process is running."""
         with contextlib.suppress(subprocess.TimeoutExpired):
             self.wait(0)
         return self.returncode
 
     def wait(self, timeout: float | None = None) -> int:
-        """Wait for the end; the exit code.
+        """Wait for the process to exit, and return its exit code.
 
         Raises:
-            subprocess.TimeoutExpired: it goes on.
+            subprocess.TimeoutExpired: it is still running.
         """
         if self.pid and self.returncode is None:
             looked = select.poll()
@@ -90,17 +88,17 @@ class Process:
             return self.returncode
 
     def send_signal(self, number: int) -> None:
-        """Send a signal, unless it has ended."""
+        """Send a signal, unless the process has exited."""
         if self.poll() is None:
             with contextlib.suppress(ProcessLookupError):
                 os.kill(self.pid, number)
 
     def terminate(self) -> None:
-        """SIGTERM."""
+        """Send SIGTERM."""
         self.send_signal(signal.SIGTERM)
 
     def kill(self) -> None:
-        """SIGKILL."""
+        """Send SIGKILL."""
         self.send_signal(signal.SIGKILL)
 
     def _read(self) -> int | None:
@@ -109,10 +107,10 @@ class Process:
 
 
 class ForkServer:
-    """The process whose forks are nodes; it begins with the first of them.
+    """A handle to the fork server process, which is started together with the first node.
 
     Args:
-        loads_ahead: whether it loads their code once for all of them.
+        loads_ahead: whether the server imports the node's modules before it forks.
     """
 
     def __init__(self, *, loads_ahead: bool = _LOADS_AHEAD) -> None:
@@ -127,15 +125,15 @@ class ForkServer:
         """Start a node.
 
         Args:
-            settings: its ``PAXOS_`` variables. Those of the lab's own surroundings must
-                not leak into one world only, so they don't count.
-            out: a file descriptor for its log.
-            flags: what follows ``serve``.
+            settings: its ``PAXOS_`` variables. Those in the orchestrator's environment are
+                dropped, because they would affect local nodes but not the other worlds.
+            out: the file descriptor for its log.
+            flags: the arguments after ``serve``.
         """
         request = json.dumps({"settings": dict(settings), "flags": list(flags)}).encode()
         with self._lock:
             life, told = os.pipe()
-            # It is not waited for: an interrupt must find its process in the lab's hands.
+            # Do not wait for the process ID: if Ctrl-C arrives, the caller needs this handle.
             process = Process(life)
             try:
                 socket.send_fds(self._opened(), [request], [out, errors, told])
@@ -144,7 +142,7 @@ class ForkServer:
             return process
 
     def close(self) -> None:
-        """End the process, and with it each node that still runs."""
+        """Stop the fork server, which kills all nodes that still run."""
         if self._socket is not None and self._process is not None:
             self._socket.close()
             self._process.wait()
@@ -161,24 +159,24 @@ class ForkServer:
                     stdin=other.fileno(),
                     stdout=subprocess.DEVNULL,
                     env=interpreter.surroundings(),
-                    # A Ctrl-C in the terminal is the lab's: it undoes its faults
-                    # first, and ends the nodes then.
+                    # Ctrl-C in the terminal must reach only the orchestrator, which undoes
+                    # its faults before it stops the nodes.
                     start_new_session=True,
                 )
         return self._socket
 
 
 TETHER: Final = ForkServer()
-"""The one of this lab."""
+"""The fork server of this process."""
 atexit.register(TETHER.close)
 
 
 def _node_main() -> Callable[[list[str]], int]:
-    # The lab prints with rich, and a node's logger would load it because it is
-    # there. A node's image has none: so it starts here as it does there, and sooner.
+    # structlog imports rich if it is installed, which it is for the orchestrator. Hide it, so
+    # that a node starts as it does in its image, which has no rich, and starts faster.
     sys.modules["rich"] = None  # type: ignore[assignment]
     import node.__main__  # noqa: PLC0415
-    import node.serve  # noqa: PLC0415 - the command line would load it in each fork
+    import node.serve  # noqa: PLC0415 - otherwise each fork would import it
 
     return node.__main__.main
 
@@ -186,7 +184,7 @@ def _node_main() -> Callable[[list[str]], int]:
 def _serve_lab(*, loads_ahead: bool) -> None:
     if loads_ahead:
         _node_main()
-        # What is loaded is nobody's garbage, and stays shared between the forks.
+        # Keep the garbage collector off these objects, so that the forks share their pages.
         gc.freeze()
     lab = socket.socket(fileno=os.dup(0))
     asked = lab.fileno()
@@ -231,19 +229,19 @@ def _tell_ended(lives: dict[int, int]) -> None:
 
 
 def _tell(life: int, number: int) -> None:
-    # Nobody may want to know any more.
+    # The orchestrator may have closed its end of the pipe.
     with contextlib.suppress(BrokenPipeError):
         os.write(life, number.to_bytes(_NUMBER_BYTES, "little", signed=True))
 
 
 def _settle(parent: int, out: int, errors: int, others: Iterable[int]) -> None:
-    """Let a fork be a process of its own, that ends with its parent."""
+    """Give a fork its own session and standard streams, and make it die with its parent."""
     signal.set_wakeup_fd(-1)
     signal.signal(signal.SIGCHLD, signal.SIG_DFL)
     os.setsid()
     if sys.platform == "linux":
         ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, signal.SIGKILL, 0, 0, 0)
-        # The parent may have ended before the kernel was asked.
+        # The parent may have exited before the prctl call.
         if os.getppid() != parent:
             os._exit(1)
     nothing = os.open(os.devnull, os.O_RDONLY)
@@ -265,7 +263,7 @@ def _become(request: dict[str, Any]) -> NoReturn:
             del os.environ[name]
         os.environ.update(request["settings"])
         code = _node_main()(["serve", *request["flags"]])
-    except BaseException:  # Of a fork nothing may go on but the node.
+    except BaseException:  # A fork must never return into the server's loop.
         traceback.print_exc()
     finally:
         sys.stdout.flush()
