@@ -68,13 +68,13 @@ class Unsafe:
     @property
     def environment(self) -> dict[str, str]:
         """The environment variables that pass these settings to a node."""
-        told = {
+        variables = {
             "PAXOS_UNSAFE_VARIANT": self.variant,
             "PAXOS_UNSAFE_CLASSES": self.classes,
             "PAXOS_UNSAFE_MANUAL": "yes" if self.manual else "",
             "PAXOS_UNSAFE_FAULTS": "yes" if self.faults else "",
         }
-        return {name: text for name, text in told.items() if text}
+        return {name: text for name, text in variables.items() if text}
 
 
 SAFE = Unsafe()

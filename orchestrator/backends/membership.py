@@ -12,7 +12,7 @@ if TYPE_CHECKING:
     from node.state.inspection import Survey
 
 NO_CONTAINER: Final = "no container"
-_UP_MENDS: Final = frozenset({NO_CONTAINER, "prepared"})
+_REPAIRED_BY_UP: Final = frozenset({NO_CONTAINER, "prepared"})
 """The causes of absence that `make up` repairs without loss of the node's vote."""
 
 
@@ -141,8 +141,10 @@ class Membership:
 
     @property
     def _still_to_vote(self) -> set[str]:
-        mended = {node for node, absence in self.out.items() if absence.cause in _UP_MENDS}
-        return {*self.voters, *mended} - set(self.voteless)
+        repairable = {
+            node for node, absence in self.out.items() if absence.cause in _REPAIRED_BY_UP
+        }
+        return {*self.voters, *repairable} - set(self.voteless)
 
     @property
     def _cluster(self) -> str:

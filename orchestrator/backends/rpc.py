@@ -200,7 +200,7 @@ class Clients:
         try:
             reply: paxos_pb2.ProposeReply = call(request, timeout=timeout_ms / 1000 + _WIRE_GRACE_S)
         except grpc.RpcError as error:
-            return _told_by_error(error)
+            return _answer_from_error(error)
         outcomes = paxos_pb2.ProposeReply
         if reply.outcome == outcomes.CHOSEN:
             return ClientAnswer("ok", reply.value.decode("utf-8"), reply.yours, reply.reason)
@@ -266,7 +266,7 @@ class Clients:
         return self._channels[address]
 
 
-def _told_by_error(error: grpc.RpcError) -> ClientAnswer:
+def _answer_from_error(error: grpc.RpcError) -> ClientAnswer:
     code = _code(error)
     # These codes mean that the request was rejected and had no effect. After any other
     # error, it may have reached the node.

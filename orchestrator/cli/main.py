@@ -372,7 +372,7 @@ def completion(shell: str) -> None:
     print(found(app, {}, "paxos-lab", "_PAXOS_LAB_COMPLETE").source())
 
 
-_LATER: Final = {
+_LAZY_COMMANDS: Final = {
     "cli.commands.cluster": {
         "up": "Start a live cluster, on containers or local processes.",
         "down": "Stop the cluster and check the live run. Disks are kept.",
@@ -396,7 +396,7 @@ _LATER: Final = {
 }
 """The summary of each lazily loaded command, by module and function."""
 
-for _module, _sentences in _LATER.items():
+for _module, _sentences in _LAZY_COMMANDS.items():
     for _function, _sentence in _sentences.items():
         _name = _function.removesuffix("_command").replace("_", "-")
         app.add_command(LazyCommand(_name, f"orchestrator.{_module}:{_function}", _sentence))

@@ -20,7 +20,7 @@ LAB_LOCK: Final = "lab.lock"
 WAIT_FOR_IT: Final = "wait for it to finish, or stop it with Ctrl-C in its terminal"
 
 _NO_LOCKS: Final = frozenset({errno.ENOLCK, errno.ENOSYS, errno.ENOTSUP, errno.EOPNOTSUPP})
-_NO_RIGHT: Final = frozenset({errno.EACCES, errno.EPERM, errno.EROFS})
+_NOT_WRITABLE: Final = frozenset({errno.EACCES, errno.EPERM, errno.EROFS})
 
 
 def lock(handle: IO[bytes] | int, how: int) -> None:
@@ -34,11 +34,11 @@ def lock(handle: IO[bytes] | int, how: int) -> None:
     except OSError as error:
         if error.errno not in _NO_LOCKS:
             raise
-        _say_without()
+        _warn_no_locks()
 
 
 @functools.cache
-def _say_without() -> None:
+def _warn_no_locks() -> None:
     print(
         "The state directory is on a file system without locks, so concurrent runs are not "
         "detected. Start only one run at a time.",
@@ -92,7 +92,7 @@ def writing(places: Places, folder: Path) -> Iterator[None]:
     try:
         yield
     except OSError as error:
-        if error.errno not in _NO_RIGHT:
+        if error.errno not in _NOT_WRITABLE:
             raise
         raise LabError(refusal(places.home, folder, error)) from error
 

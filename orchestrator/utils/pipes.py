@@ -38,10 +38,10 @@ def kept(paths: Sequence[Path]) -> Iterator[tuple[Path, ...]]:
         try:
             yield tuple(found)
         except LabError as error:
-            told = str(error)
+            message = str(error)
             for folder in folders:
-                told = told.replace(f"{folder}/", "")
-            raise LabError(told) from error
+                message = message.replace(f"{folder}/", "")
+            raise LabError(message) from error
 
 
 def _is_pipe(path: Path) -> bool:

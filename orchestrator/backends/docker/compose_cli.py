@@ -83,16 +83,18 @@ def compose_up(
     program, version = compose
     file = compose_file(PROJECT, layout, missing_limits(api))
     command = [*program, "-p", layout.project, "-f", str(file)]
-    told = {**os.environ, IDENTITY_VARIABLE: identity}
+    variables = {**os.environ, IDENTITY_VARIABLE: identity}
     wanted = {}
     there = containers_of(api, layout)
     if version < _REPLACES_SINCE and any(f"{layout.project}_{node}" in there for node in nodes):
-        rows = _run([*command, "config", "--hash", "*"], _ASK_LIMIT_S, told).stdout.splitlines()
+        rows = _run(
+            [*command, "config", "--hash", "*"], _ASK_LIMIT_S, variables
+        ).stdout.splitlines()
         hashes = {row.split()[0]: row.split()[-1] for row in rows if row}
         wanted = {f"{layout.project}_{node}": hashes[node] for node in nodes if node in hashes}
     _remove_old(api, layout, wanted)
     words = ["up", "--detach", "--no-build", "--no-deps", *(nodes or ["format"])]
-    done = _run([*command, *words], _COMPOSE_LIMIT_S, told)
+    done = _run([*command, *words], _COMPOSE_LIMIT_S, variables)
     if done.returncode == 0:
         return
     said = (done.stderr + done.stdout).strip()

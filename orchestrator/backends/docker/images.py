@@ -298,7 +298,7 @@ def fill_wheelhouse(root: Path, say: Say) -> None:
     Raises:
         ImageError: pip could not fetch a wheel.
     """
-    house = root / "wheelhouse"
+    wheelhouse = root / "wheelhouse"
     lock = root / "node" / "requirements.txt"
     machine = _engine_machine()
     if _is_filled(root, machine):
@@ -319,12 +319,12 @@ def fill_wheelhouse(root: Path, say: Say) -> None:
                 f"--python-version={PYTHON_VERSION}",
                 f"--platform=manylinux2014_{machine}",
                 *platforms,
-                f"--dest={house}",
+                f"--dest={wheelhouse}",
                 f"--requirement={lock}",
             ],
             limit_s=DOWNLOAD_LIMIT_S,
         )
-    (house / _STAMP).write_text(_key(root, machine), encoding="utf-8")
+    (wheelhouse / _STAMP).write_text(_key(root, machine), encoding="utf-8")
 
 
 @contextlib.contextmanager
@@ -364,9 +364,9 @@ def _is_filled(root: Path, machine: str) -> bool:
 
 def empty_wheelhouse(root: Path) -> None:
     """Delete all wheels from the wheelhouse."""
-    house = root / "wheelhouse"
-    (house / _STAMP).unlink(missing_ok=True)
-    for wheel in house.glob("*.whl"):
+    wheelhouse = root / "wheelhouse"
+    (wheelhouse / _STAMP).unlink(missing_ok=True)
+    for wheel in wheelhouse.glob("*.whl"):
         wheel.unlink()
 
 

@@ -37,7 +37,7 @@ def has_note(api: docker.APIClient, layout: Layout) -> bool:
 
 def other_owner(api: docker.APIClient, places: Places, layout: Layout) -> str | None:
     """Return an error message if another lab directory owns the cluster, or else ``None``."""
-    return _told(places, layout, _read(api, layout))
+    return _conflict_message(places, layout, _read(api, layout))
 
 
 def need_own(api: docker.APIClient, places: Places, layout: Layout) -> None:
@@ -71,7 +71,7 @@ def claim(api: docker.APIClient, places: Places, layout: Layout) -> None:
     with doing(f"recording the owner of {layout.project}"):
         # If two commands race, the engine keeps the first volume and returns it to both.
         made = api.create_volume(note_of(layout), labels=wanted)
-    sentence = _told(places, layout, made["Labels"] or {})
+    sentence = _conflict_message(places, layout, made["Labels"] or {})
     if sentence is not None:
         raise LabError(sentence)
 
@@ -93,7 +93,7 @@ def _read(api: docker.APIClient, layout: Layout) -> dict[str, Any]:
     return labels if HOME_LABEL in labels else {}
 
 
-def _told(places: Places, layout: Layout, labels: dict[str, Any]) -> str | None:
+def _conflict_message(places: Places, layout: Layout, labels: dict[str, Any]) -> str | None:
     folder, machine = labels.get(_FOLDER_LABEL), labels.get(_MACHINE_LABEL)
     # Match the path, in case `state/` was deleted, or the ID, in case the directory moved.
     here = (folder, machine) == (str(places.home), socket.gethostname())

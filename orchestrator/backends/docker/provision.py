@@ -201,8 +201,8 @@ def _await_healthy(api: docker.APIClient, names: Sequence[str]) -> None:
         if not late:
             return
         if time.monotonic() > deadline:
-            told = ", ".join(f"{name} is {state}" for name, state in late.items())
-            raise LabError(f"after {_HEALTHY_LIMIT_S:g} s not every node is healthy: {told}")
+            states = ", ".join(f"{name} is {state}" for name, state in late.items())
+            raise LabError(f"after {_HEALTHY_LIMIT_S:g} s not every node is healthy: {states}")
         time.sleep(_LOOK_EVERY_S)
 
 

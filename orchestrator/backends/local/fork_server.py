@@ -198,7 +198,7 @@ def _serve_lab(*, loads_ahead: bool) -> None:
         ready, _, _ = select.select([asked, woken], [], [])
         if woken in ready:
             os.read(woken, 4096)
-            _tell_ended(lives)
+            _report_exits(lives)
         if asked in ready:
             request, given, _, _ = socket.recv_fds(lab, _REQUEST_LIMIT_BYTES, 3)
             if not request:
@@ -207,34 +207,34 @@ def _serve_lab(*, loads_ahead: bool) -> None:
             process = os.fork()
             if process == 0:
                 out, errors, life = given
-                _settle(this, out, errors, (lab.detach(), woken, wake, life, *lives.values()))
+                _detach(this, out, errors, (lab.detach(), woken, wake, life, *lives.values()))
                 if not loads_ahead:
-                    _begin_anew(request.decode())
-                _become(json.loads(request))
+                    _exec_node(request.decode())
+                _run_node(json.loads(request))
             for descriptor in given[:2]:
                 os.close(descriptor)
             lives[process] = given[2]
-            _tell(given[2], process)
+            _send_number(given[2], process)
     for process in lives:
         os.kill(process, signal.SIGKILL)
 
 
-def _tell_ended(lives: dict[int, int]) -> None:
+def _report_exits(lives: dict[int, int]) -> None:
     for process in list(lives):
         ended, status = os.waitpid(process, os.WNOHANG)
         if ended:
             life = lives.pop(process)
-            _tell(life, os.waitstatus_to_exitcode(status))
+            _send_number(life, os.waitstatus_to_exitcode(status))
             os.close(life)
 
 
-def _tell(life: int, number: int) -> None:
+def _send_number(life: int, number: int) -> None:
     # The orchestrator may have closed its end of the pipe.
     with contextlib.suppress(BrokenPipeError):
         os.write(life, number.to_bytes(_NUMBER_BYTES, "little", signed=True))
 
 
-def _settle(parent: int, out: int, errors: int, others: Iterable[int]) -> None:
+def _detach(parent: int, out: int, errors: int, others: Iterable[int]) -> None:
     """Give a fork its own session and standard streams, and make it die with its parent."""
     signal.set_wakeup_fd(-1)
     signal.signal(signal.SIGCHLD, signal.SIG_DFL)
@@ -251,12 +251,12 @@ def _settle(parent: int, out: int, errors: int, others: Iterable[int]) -> None:
         os.close(descriptor)
 
 
-def _begin_anew(request: str) -> NoReturn:
+def _exec_node(request: str) -> NoReturn:
     command = interpreter.command("orchestrator.backends.local.fork_server", request)
     os.execv(sys.executable, command)  # noqa: S606 - no shell is needed
 
 
-def _become(request: dict[str, Any]) -> NoReturn:
+def _run_node(request: dict[str, Any]) -> NoReturn:
     code = 1
     try:
         for name in [name for name in os.environ if name.startswith("PAXOS_")]:
@@ -274,6 +274,6 @@ def _become(request: dict[str, Any]) -> NoReturn:
 if __name__ == "__main__":
     match sys.argv[1:]:
         case [word] if word != _AHEAD:
-            _become(json.loads(word))
+            _run_node(json.loads(word))
         case words:
             _serve_lab(loads_ahead=bool(words))

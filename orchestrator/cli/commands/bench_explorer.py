@@ -58,7 +58,7 @@ def bench_explorer(states: int, *, no_tlc: bool, as_json: bool) -> None:
     def add(row: Row) -> None:
         rows.append(row)
         if not as_json:
-            click.echo(_told(row))
+            click.echo(_format_row(row))
 
     if not no_tlc:
         reason = tlc.missing()
@@ -84,7 +84,7 @@ def bench_explorer(states: int, *, no_tlc: bool, as_json: bool) -> None:
         )
 
 
-def _told(row: Row) -> str:
+def _format_row(row: Row) -> str:
     text = (
         f"{row.engine:<7} {row.model}: {row.distinct:>11,} states, {row.seconds:7.1f} s, "
         f"{row.rate:>11,.0f}/s"
@@ -120,13 +120,13 @@ def _explored(bounds: tlc.Bounds, engine: str, states: int) -> Row:
     if done.returncode not in {0, 3}:
         errors = done.stderr.strip()[-300:]
         raise LabError(f"the model checker exited with code {done.returncode}: {errors}")
-    told = json.loads(done.stdout.splitlines()[-1])
+    result = json.loads(done.stdout.splitlines()[-1])
     return Row(
         engine,
         _model(bounds),
-        told["distinct"],
-        told["seconds"],
-        told["cpu_seconds"],
-        told["peak_mib"] * 1024 * 1024 / told["distinct"],
-        told["core_calls"],
+        result["distinct"],
+        result["seconds"],
+        result["cpu_seconds"],
+        result["peak_mib"] * 1024 * 1024 / result["distinct"],
+        result["core_calls"],
     )

@@ -99,7 +99,7 @@ def up(
             teardown.take_over([count])
         roster = provision.start_majority(places, count, progress.say)
         elapsed_s = progress.elapsed_s
-    _tell_what_next(layout_of(count), roster, elapsed_s)
+    _print_docker_summary(layout_of(count), roster, elapsed_s)
 
 
 def _up_local(places: Places, count: int, port_base: int | None) -> None:
@@ -117,7 +117,7 @@ def _up_local(places: Places, count: int, port_base: int | None) -> None:
         f"Client ports of n1 to n{count}: 127.0.0.1:{base + 1} to {base + count}. Control ports: "
         f"{base + CONTROL_ABOVE + 1} to {base + CONTROL_ABOVE + count}.",
     )
-    _tell_verbs({"paxos-lab kill n3": "inject a fault; see --help for more"})
+    _print_next_commands({"paxos-lab kill n3": "inject a fault; see --help for more"})
 
 
 def _up_unsafe(places: Places, world: str, count: int, flag: str) -> None:
@@ -129,12 +129,12 @@ def _up_unsafe(places: Places, world: str, count: int, flag: str) -> None:
         keeper = live_client.keep(places, live_client.KeeperPlan(world, count, base, unsafe=flag))
     live_session.tell(f"{keeper.state()['why']} Their disks are used for this run only.")
     deliver = {"paxos-lab deliver prepare n1 n2 --ballot 1.n1": "deliver a message"}
-    _tell_verbs(
+    _print_next_commands(
         deliver if flag == "manual" else {"paxos-lab disk-fault n3 fail_sync": "fail a sync"}
     )
 
 
-def _tell_verbs(verbs: dict[str, str]) -> None:
+def _print_next_commands(verbs: dict[str, str]) -> None:
     print("\nTry next:")
     hints = {
         "paxos-lab propose n1 apple": "propose a value",
@@ -147,7 +147,7 @@ def _tell_verbs(verbs: dict[str, str]) -> None:
         print(f"  {command(words):<{width}}  {meaning}")
 
 
-def _tell_what_next(layout: Layout, roster: "Membership", elapsed_s: float) -> None:
+def _print_docker_summary(layout: Layout, roster: "Membership", elapsed_s: float) -> None:
     count = layout.node_count
     sized = "" if count == DEFAULT_NODE_COUNT else f" NODES={count}"
     scenario = "partition" if count == DEFAULT_NODE_COUNT and roster.is_whole else "sizes"
@@ -253,7 +253,7 @@ def _down_docker(nodes: str | None, *, take_over: bool, is_all: bool) -> None:
         if take_over:
             teardown.take_over(_counts(nodes))
         removed = teardown.take_down(Places.from_environment(), _counts(nodes), progress.say)
-    _tell_others(removed.others, is_all=is_all and not removed)
+    _report_foreign_clusters(removed.others, is_all=is_all and not removed)
     if removed.containers or removed.networks:
         print(f"Removed {len(removed.containers)} containers, {len(removed.networks)} networks.")
     elif is_all:
@@ -282,7 +282,7 @@ def clean(nodes: str | None, *, take_over: bool, force: bool) -> None:
     elif take_over:
         teardown.take_over(_counts(nodes))
     found = teardown.everything(places, _counts(nodes), engine=engine, images=nodes is None)
-    _tell_others(found.others, is_all=not found)
+    _report_foreign_clusters(found.others, is_all=not found)
     if not found:
         print("There is nothing to remove.")
         return
@@ -294,7 +294,7 @@ def clean(nodes: str | None, *, take_over: bool, force: bool) -> None:
     keepers = [one for one in live_client.holders(places, None, _count(nodes)) if one.is_keeper]
     for keeper in keepers:
         print(f"The live run on {keeper.cluster} will be ended first.")
-    if not force and not _agreed():
+    if not force and not _confirm_removal():
         print("Nothing was removed.")
         return
     for keeper in keepers:
@@ -304,7 +304,7 @@ def clean(nodes: str | None, *, take_over: bool, force: bool) -> None:
     print("Removed. Runs in logs/ are kept.")
 
 
-def _agreed() -> bool:
+def _confirm_removal() -> bool:
     """Ask for confirmation.
 
     Raises:
@@ -423,7 +423,7 @@ def compose(nodes: str | None) -> None:
     print(f"wrote {Places.shown(path)}")
 
 
-def _tell_others(sentences: Sequence[str], *, is_all: bool) -> None:
+def _report_foreign_clusters(sentences: Sequence[str], *, is_all: bool) -> None:
     """Report the clusters that were left alone because another lab directory owns them.
 
     Raises:

@@ -44,5 +44,5 @@ def fuzz_command(
     first, count = seed_range(seeds, bounded=seconds is not None)
     node_counts = () if nodes is None else (int(nodes),)
     jobs = jobs or core_count()
-    wish = FuzzOrder(first, count, node_counts, variant, seconds, jobs, recover, scheduler)
-    sys.exit(run_fuzz(wish, Places.from_environment(), as_json=as_json))
+    order = FuzzOrder(first, count, node_counts, variant, seconds, jobs, recover, scheduler)
+    sys.exit(run_fuzz(order, Places.from_environment(), as_json=as_json))

@@ -15,7 +15,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import Places
 
-_FEW: Final = 10
+_MAX_LISTED: Final = 10
 _UNITS: Final = ((86_400, "d"), (3_600, "h"), (60, "min"))
 
 
@@ -63,7 +63,7 @@ def runs_command(
     elif as_json:
         print(indented([asdict(one) for one in chosen]))
     else:
-        _tell(logs, chosen, last or len(chosen))
+        _print_runs(logs, chosen, last or len(chosen))
 
 
 def _chosen(logs: Path, found: Sequence[KeptRun], names: Sequence[str]) -> list[KeptRun]:
@@ -91,10 +91,10 @@ def _remove(logs: Path, old: Sequence[KeptRun], *, force: bool) -> None:
         print("There is nothing to remove.")
         return
     print(f"This permanently removes {_counted(finished)}:")
-    for one in finished[:_FEW]:
+    for one in finished[:_MAX_LISTED]:
         print(f"  {one.run}")
-    if len(finished) > _FEW:
-        print(f"  and {len(finished) - _FEW} more, back to {finished[-1].run}")
+    if len(finished) > _MAX_LISTED:
+        print(f"  and {len(finished) - _MAX_LISTED} more, back to {finished[-1].run}")
     if not force and not click.confirm("Remove them?"):
         print("Nothing was removed.")
         return
@@ -103,7 +103,7 @@ def _remove(logs: Path, old: Sequence[KeptRun], *, force: bool) -> None:
     print(f"Removed {_counted(gone)}.")
 
 
-def _tell(logs: Path, found: Sequence[KeptRun], count: int) -> None:
+def _print_runs(logs: Path, found: Sequence[KeptRun], count: int) -> None:
     if not found:
         print(typed(f"There are no runs in {Places.shown(logs)}; `make demo` records some."))
         return

@@ -28,7 +28,7 @@ from paxos.scenario.shapes import Field, Shape
 from paxos.scenario.verb import Role, Verb
 from paxos.scenario.verbs import VERBS
 
-_HOW: Final = {
+_EXAMPLES: Final = {
     "groups": "Example: n1,n2,n3 n4,n5.",
     "lines": "Example: value_learned node=n2. YAML, as in a scenario file, also works.",
 }
@@ -53,15 +53,15 @@ def __getattr__(name: str) -> click.Command:
 
 def command_of(verb: Verb) -> click.Command:
     """Build the command for a step."""
-    fields = (*_fields(verb), *_beside(verb))
+    fields = (*_fields(verb), *_wait_fields(verb))
     arguments = [
-        f"{_word(one)}: {one.help} {_how(one.shape)}"
+        f"{_display_name(one)}: {one.help} {_value_hint(one.shape)}"
         for one in fields
         if one.default is shapes.REQUIRED
     ]
     command = click.Command(
         verb.name,
-        callback=partial(_order, verb),
+        callback=partial(_run_step, verb),
         params=[_parameter(verb, one) for one in fields],
         help="\n\n".join([verb.help, *arguments]),
         epilog=_EXIT_CODES,
@@ -73,7 +73,7 @@ def _fields(verb: Verb) -> tuple[Field, ...]:
     return verb.shape.fields or verb.fields
 
 
-def _beside(verb: Verb) -> list[Field]:
+def _wait_fields(verb: Verb) -> list[Field]:
     if verb.role is not Role.WAITS:
         return []
     new = [steps.NEW] if verb.shape.kind == "lines" else []
@@ -84,9 +84,9 @@ def _choices(shape: Shape) -> list[str]:
     return list(shape.schema.get("anyOf", [shape.schema])[0].get("enum", ()))
 
 
-def _how(shape: Shape) -> str:
+def _value_hint(shape: Shape) -> str:
     among = _choices(shape)
-    return f"Choices: {', '.join(among)}." if among else _HOW.get(shape.kind, "")
+    return f"Choices: {', '.join(among)}." if among else _EXAMPLES.get(shape.kind, "")
 
 
 def _key(field: Field) -> str:
@@ -94,28 +94,30 @@ def _key(field: Field) -> str:
     return f"field_{field.name}"
 
 
-def _word(field: Field) -> str:
+def _display_name(field: Field) -> str:
     """Return the field's name as the help shows it: ``NAME`` or ``--name``."""
     is_argument = field.default is shapes.REQUIRED
     return field.name.upper() if is_argument else f"--{field.name.replace('_', '-')}"
 
 
 def _parameter(verb: Verb, field: Field) -> click.Parameter:
-    shape, name = field.shape, _word(field)
+    shape, name = field.shape, _display_name(field)
     kind = {"whole": int, "number": float, "truth": bool}.get(shape.kind, str)
     common: dict[str, Any] = {"type": kind, "shell_complete": partial(_complete, shape)}
     if field.default is not shapes.REQUIRED:
         told = _HELP_HERE.get(field.name, field.help) if callable(field.default) else field.help
         if kind is bool:
             return click.Option([f"{name}/--no-{name[2:]}", _key(field)], default=None, help=told)
-        usual = f"[default: {field.default}]" if isinstance(field.default, int) else _how(shape)
+        usual = (
+            f"[default: {field.default}]" if isinstance(field.default, int) else _value_hint(shape)
+        )
         return click.Option(
             [name, _key(field)],
             metavar=("N" if kind is int else shape.kind.upper()) + (",..." if shape.many else ""),
             help=f"{told} {usual}",
             **common,
         )
-    if field is not verb.content or not (shape.many or shape.kind in _HOW):
+    if field is not verb.content or not (shape.many or shape.kind in _EXAMPLES):
         return click.Argument([_key(field)], metavar=name, **common)
     # A repair applies to all targets by default. A fault must name its targets.
     is_needed = verb.role is not Role.REPAIR or shapes.ALL not in shape.words
@@ -144,7 +146,7 @@ def step_of(verb: Verb, values: dict[str, Any]) -> dict[str, Any]:
 
     content = given(_fields(verb))
     bare = content if verb.shape.fields else content[verb.fields[0].name]
-    return {verb.name: bare, **given(_beside(verb))}
+    return {verb.name: bare, **given(_wait_fields(verb))}
 
 
 def _data(shape: Shape, value: Any) -> Any:
@@ -152,7 +154,7 @@ def _data(shape: Shape, value: Any) -> Any:
     if shape.kind == "groups":
         return [word.split(",") for word in words]
     if shape.kind == "lines":
-        return _sight(words)
+        return _event_patterns(words)
     if not shape.many:
         return value
     if shape.kind in {"node", "choice"}:
@@ -160,7 +162,7 @@ def _data(shape: Shape, value: Any) -> Any:
     return shapes.ALL if words in ([], [shapes.ALL]) else words
 
 
-def _sight(words: Sequence[str]) -> Any:
+def _event_patterns(words: Sequence[str]) -> Any:
     """Parse event patterns: event names, each followed by ``field=value`` pairs, or else YAML."""
     if words[0].startswith(("{", "[")):
         return _yaml(" ".join(words))
@@ -189,7 +191,7 @@ def _yaml(text: str) -> Any:
 
 def in_own_words(verb: Verb, refusal: str) -> str:
     """Rewrite a scenario parser error to name arguments and flags instead of fields."""
-    words = {one.name: _word(one) for one in (*_fields(verb), *_beside(verb))}
+    words = {one.name: _display_name(one) for one in (*_fields(verb), *_wait_fields(verb))}
     place, _, reason = refusal.partition(": ")
     path = re.split(r"[.\[]", place)
     if path[0] not in {verb.name, *verb.stands_for, *words}:
@@ -202,14 +204,14 @@ def in_own_words(verb: Verb, refusal: str) -> str:
     return f"{' '.join([verb.name.replace('_', '-'), *at])}: {reason}"
 
 
-def _order(
+def _run_step(
     verb: Verb, world: str | None, nodes: str | None, *, as_json: bool, **values: Any
 ) -> None:
     try:
         step = step_of(verb, values)
         with waiting(f"{verb.name} ..."):
-            holder = _holder(Places.from_environment(), world, int(nodes) if nodes else None)
-            answer = {**holder.ask("/terminal/order", step), "run": holder.run}
+            client = _connect(Places.from_environment(), world, int(nodes) if nodes else None)
+            answer = {**client.ask("/terminal/order", step), "run": client.run}
         if not answer["ok"]:
             answer["sentence"] = in_own_words(verb, answer["sentence"])
     except LabError as error:
@@ -231,7 +233,7 @@ def _finish(answer: dict[str, Any], *, as_json: bool) -> None:
     sys.exit(code)
 
 
-def _holder(places: Places, world: str | None, node_count: int | None) -> LiveClient:
+def _connect(places: Places, world: str | None, node_count: int | None) -> LiveClient:
     """Connect to the selected live run. If containers are up without one, start one."""
     found = holders(places, world, node_count)
     if len(found) > 1:

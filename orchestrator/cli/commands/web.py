@@ -49,7 +49,7 @@ def run_web(
     shared = SharedWorld(places, LabWorld(places, world, node_count, disk_faults=disk_faults))
     desk, relay = shared.desk, Relay(shared)
 
-    def tell(address: str, _desk: LiveController) -> None:
+    def print_status(address: str, _controller: LiveController) -> None:
         # Print the URL first, unwrapped and on its own line, because users copy it.
         click.echo(f"The web UI is at {address}")
         keeper = relay.keeper()
@@ -62,7 +62,7 @@ def run_web(
         ):
             click.echo(_row(head, sentence))
 
-    serve(places.logs, port, desk, tell, names, shared=shared, relay=relay)
+    serve(places.logs, port, desk, print_status, names, shared=shared, relay=relay)
     if relay.last_words:
         click.echo(_row("", relay.last_words))
     ended = desk.live

@@ -173,7 +173,7 @@ class TestPlaces:
             raise OSError(errno.ENOLCK, os.strerror(errno.ENOLCK))
 
         monkeypatch.setattr(fcntl, "flock", flock)
-        locks._say_without.cache_clear()
+        locks._warn_no_locks.cache_clear()
 
     @pytest.mark.usefixtures("_no_locks")
     def test_a_lab_does_without_locks_and_says_so(
