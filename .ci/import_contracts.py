@@ -1,8 +1,8 @@
-"""The import contract of this project: a package imports what its row names.
+"""An import-linter contract that lists what a package may import.
 
-The rows are the contracts in `pyproject.toml`.  import-linter's own contracts say what a
-package must *not* import, so each new package would have to be added to each
-of them, and a third-party package that nobody thought of would pass.
+The contracts are configured in `pyproject.toml`. import-linter's built-in contracts list what a
+package must *not* import. Each new package would have to be added to all of them, and an
+unexpected third-party import would pass.
 """
 
 import sys
@@ -13,13 +13,13 @@ from importlinter import Contract, ContractCheck, fields, output
 
 
 class OnlyContract(Contract):
-    """A package imports itself, what is allowed, and the standard library.
+    """A package may import only itself, the allowed packages and the standard library.
 
     Configuration:
-        source: The package or module that is judged, with all that is in it.
-        allowed: Packages and modules that it may import, with all in them, of
-            this project or of others.
-        apart_from: Modules in ``source`` that a contract of their own judges.
+        source: The package or module to check, including its submodules.
+        allowed: The first-party and third-party packages and modules that it may import,
+            including their submodules.
+        apart_from: Modules in ``source`` that have their own contract.
     """
 
     type_name = "only"
@@ -29,7 +29,7 @@ class OnlyContract(Contract):
     apart_from = fields.ListField(subfield=fields.StringField(), required=False)
 
     def check(self, graph: grimp.ImportGraph, verbose: bool) -> ContractCheck:
-        """Collect every import that no row of the table allows."""
+        """Collect every import that the contract does not allow."""
         source = str(self.source)
         judged = {source} | (graph.find_descendants(source) if source in graph.modules else set())
         roots = [source, *self._names(self.allowed)]
@@ -51,11 +51,11 @@ class OnlyContract(Contract):
 
     @staticmethod
     def _names(field: Any) -> list[str]:
-        # The base class replaces each field by its value, None where it is
-        # missing, which no type can tell.
+        # The base class replaces each field with its value, or None if it is missing.
+        # The type annotations cannot express that.
         return [str(name) for name in field or ()]
 
 
 def _is_within(module: str, roots: list[str]) -> bool:
-    """Whether a module is one of ``roots`` or lies in one of them."""
+    """Return whether a module is one of ``roots`` or is inside one of them."""
     return any(module == root or module.startswith(f"{root}.") for root in roots)

@@ -305,7 +305,7 @@ class TestVirtualEnvironment:
             )
         assert done.returncode == 1
         assert done.stderr.count("\n") == 1
-        assert ".venv belongs to root, as after 'sudo make'" in done.stderr
+        assert ".venv belongs to root, probably after 'sudo make'" in done.stderr
         assert "sudo chown -R nobody ." in done.stderr
 
 
