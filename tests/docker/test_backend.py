@@ -1,4 +1,4 @@
-"""The world of containers: real cuts, kills and pauses, each confirmed, confined and undone."""
+"""The Docker backend confirms and undoes real cuts, kills and pauses."""
 
 import contextlib
 import itertools
@@ -182,10 +182,10 @@ def test_a_killed_acceptor_comes_back_with_its_promise(
     assert (in_memory.promised.round, in_memory.promised.node_id) == (7, 101)
 
 
-def test_a_stop_ends_a_node_by_its_own_decision(
+def test_stop_lets_a_node_exit_gracefully(
     cluster: DockerCluster, clients: Clients, faults: Faults, told: Told
 ) -> None:
-    """SIGTERM is no kill: the exit code is 0, and the node says so in its last line."""
+    """After SIGTERM the exit code is 0, and the node logs the stop as its last event."""
     lines: list[Line] = []
     with faults, contextlib.closing(cluster.follow(lines.extend)) as follower:
         faults.stop(["n2"])
@@ -199,7 +199,7 @@ def test_a_stop_ends_a_node_by_its_own_decision(
 def test_a_partition_cuts_what_crosses_it_and_nothing_else(
     lab: Lab, clients: Clients, faults: Faults, told: Told
 ) -> None:
-    """Confirmed by probes over every cable; the heal gives back address and name."""
+    """Probes over every link confirm it. The heal restores each address and alias."""
     before = lab.addresses()
     with faults:
         faults.network.cut(SPLIT)
@@ -214,10 +214,10 @@ def test_a_partition_cuts_what_crosses_it_and_nothing_else(
     assert "all 12 probes over it answered" in undone["evidence"]
 
 
-def test_a_cable_that_is_out_stays_out_and_one_that_is_in_stays_in(
+def test_disconnecting_and_reconnecting_are_idempotent(
     lab: Lab, cluster: DockerCluster, clients: Clients
 ) -> None:
-    """So a fault that was applied in part can be applied, and undone, as a whole."""
+    """So a partly applied fault can be applied or undone in full."""
     before = lab.addresses()
     assert cluster.cables is not None
     cluster.cables.unplug([("n1", "n2")])
@@ -230,18 +230,18 @@ def test_a_cable_that_is_out_stays_out_and_one_that_is_in_stays_in(
     assert lab.addresses() == before
 
 
-def test_a_bridge_is_no_clean_partition(clients: Clients, faults: Faults) -> None:
-    """Each pair has a cable of its own: n3 sees both sides, which do not see each other."""
+def test_partition_can_leave_a_bridge_node(clients: Clients, faults: Faults) -> None:
+    """Each pair has its own link, so n3 reaches both sides, which cannot reach each other."""
     with faults:
         faults.network.cut(Cut("partition", "bridge", (("n1", "n2", "n3"), ("n3", "n4", "n5"))))
         assert lost(clients) == {pair for pair in CROSSING if "n3" not in pair}
     assert lost(clients) == set()
 
 
-def test_two_cuts_overlap_and_a_heal_gives_back_only_what_no_other_holds(
+def test_healing_one_of_two_overlapping_cuts_keeps_the_shared_link_cut(
     clients: Clients, faults: Faults
 ) -> None:
-    """The cable n1-n4 is in both."""
+    """The link n1-n4 is in both cuts."""
     with faults:
         faults.network.cut(Cut("cut", "one", (("n1", "n2", "n3", "n5"), ("n2", "n3", "n4", "n5"))))
         faults.network.cut(SPLIT)
@@ -250,7 +250,7 @@ def test_two_cuts_overlap_and_a_heal_gives_back_only_what_no_other_holds(
     assert lost(clients) == set()
 
 
-def test_a_node_that_starts_while_its_cable_is_out_is_heard_when_it_is_back(
+def test_node_started_while_disconnected_is_reachable_after_the_heal(
     cluster: DockerCluster, clients: Clients, faults: Faults
 ) -> None:
     """It listens on an address that it does not have yet."""
@@ -262,10 +262,10 @@ def test_a_node_that_starts_while_its_cable_is_out_is_heard_when_it_is_back(
     assert is_sound(cluster, clients)
 
 
-def test_a_pause_is_no_crash(
+def test_pause_keeps_the_incarnation(
     lab: Lab, cluster: DockerCluster, clients: Clients, faults: Faults, told: Told
 ) -> None:
-    """The same incarnation goes on where it was, and nothing was lost."""
+    """The node continues where it was, and nothing is lost."""
     before = clients.info("n2").incarnation
     with faults:
         faults.pause(["n2"])
@@ -279,10 +279,10 @@ def test_a_pause_is_no_crash(
     assert is_sound(cluster, clients)
 
 
-def test_no_line_is_lost_over_kills_and_starts(
+def test_no_event_is_lost_across_kills_and_starts(
     cluster: DockerCluster, clients: Clients, faults: Faults
 ) -> None:
-    """Each incarnation's lines are without a gap, up to the last that the engine has."""
+    """Each incarnation's events have no gap, up to the last one that the engine has."""
     lines: list[Line] = []
     first = clients.info("n4")
     with contextlib.closing(cluster.follow(lines.extend)) as follower, faults:
@@ -305,15 +305,15 @@ def test_no_line_is_lost_over_kills_and_starts(
 
 
 def test_a_cluster_serves_one_run_at_a_time(lab: Lab, cluster: DockerCluster) -> None:
-    """The second is refused before it touches anything; to look is always allowed."""
+    """The second run is refused before it changes anything. Inspection is always allowed."""
     assert cluster.members[0] == "n1"
     with pytest.raises(LabError, match="another run uses the cluster paxos-test-5"):
         DockerCluster(Places(lab.home), 5)
     assert len(lab.json("status")["links"]["ready"]) == 10
 
 
-def test_faults_of_every_kind_are_seen_from_outside(lab: Lab, faults: Faults) -> None:
-    """``status`` finds them by looking, not by being told."""
+def test_status_detects_faults_of_every_kind(lab: Lab, faults: Faults) -> None:
+    """``status`` inspects the cluster instead of reading a record of the faults."""
     with faults:
         faults.network.cut(Cut("cut", "one", (("n1", "n2", "n3", "n5"), ("n2", "n3", "n4", "n5"))))
         faults.pause(["n2"])
@@ -346,8 +346,8 @@ def begin_waiting(lab: Lab) -> "subprocess.Popen[str]":
     pytest.fail(f"the lab ended early: {complaint}")
 
 
-def test_an_interrupt_gives_everything_back(lab: Lab) -> None:
-    """Ctrl-C in a scenario: cables are plugged in, the paused goes on, the killed is started."""
+def test_interrupt_undoes_every_fault(lab: Lab) -> None:
+    """After Ctrl-C, links are reconnected, paused nodes resumed and killed nodes started."""
     before = lab.addresses()
     process = begin_waiting(lab)
     assert len(lab.addresses()["n5"]) == 2
@@ -361,8 +361,8 @@ def test_an_interrupt_gives_everything_back(lab: Lab) -> None:
     assert len(status["links"]["ready"]) == 10
 
 
-def test_what_a_killed_lab_left_is_undone_before_the_next_run(lab: Lab) -> None:
-    """SIGKILL lets a lab undo nothing; the next one finds out by looking, and says so."""
+def test_faults_of_a_killed_run_are_undone_before_the_next_run(lab: Lab) -> None:
+    """SIGKILL prevents any clean-up. The next run detects the faults and reports them."""
     before = lab.addresses()
     process = begin_waiting(lab)
     process.kill()
@@ -375,7 +375,7 @@ def test_what_a_killed_lab_left_is_undone_before_the_next_run(lab: Lab) -> None:
 
 
 def test_a_cluster_that_is_up_is_found(lab: Lab) -> None:
-    """Then a scenario is played on it, when no world was named."""
+    """A scenario then runs on it if no world is given."""
     assert clusters_up() == [5]
     said = lab.done("scenario", "basic")
     assert "World: docker (a cluster of 5 is up)" in said
@@ -395,8 +395,8 @@ def session(lab: Lab) -> Iterator[Session]:
         for name in (scenario_names() if THOROUGH else sorted(HURT_BY_THE_ENGINE))
     ],
 )
-def test_a_scenario_shows_on_containers_what_it_is_to_show(session: Session, name: str) -> None:
-    """The same story and the same expectations; the faults are Docker's and the cables'."""
+def test_scenario_meets_its_expectations_on_containers(session: Session, name: str) -> None:
+    """The steps and expectations are the same, but Docker applies the faults."""
     scenario = read_scenario(FOLDER / f"{name}.yaml")
     result = session.play(scenario, "docker", 5)
     unmet = [f"{finding.expectation}: {finding.evidence}" for finding in result.unmet]

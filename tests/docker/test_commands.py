@@ -60,7 +60,7 @@ def play(lab: Lab, name: str) -> Result:
 
 
 def test_up_returns_when_all_is_ready_and_says_what_to_try(lab: Lab) -> None:
-    """Docker calls each node healthy, each node its links ready, and the ports are told."""
+    """Docker reports each node healthy, each link is ready, and the ports are printed."""
     said = lab.done("up", *SIZE)
     status = lab.json("status")
     assert [node["health"] for node in status["nodes"]] == ["healthy"] * 3
@@ -106,7 +106,7 @@ def test_a_node_finds_all_that_it_imports_compiled() -> None:
 
 
 def test_sizes_runs_on_three_containers(up: Lab) -> None:
-    """The scenario that is for every size; the five-node ones are played elsewhere."""
+    """This scenario supports every size. The five-node scenarios are tested elsewhere."""
     result = play(up, "sizes")
     assert result.verdict.verdict == OK, result.verdict.as_text()
     assert not result.unmet, [finding.evidence for finding in result.unmet]
@@ -118,8 +118,8 @@ def disks(state: dict[str, Any]) -> dict[str, Any]:
     return {node: entry["disk"] for node, entry in nodes.items()}
 
 
-def test_state_shows_disks_beside_memories_whether_a_node_runs_or_not(up: Lab) -> None:
-    """Copies lie in state/, of the killed, too; and when no container is left, of the volumes."""
+def test_state_shows_disk_and_memory_of_running_and_stopped_nodes(up: Lab) -> None:
+    """Disks are copied to state/, also for killed nodes and for volumes without a container."""
     play(up, "sizes")
     whole = up.json("state")
     for entry in whole["instances"][-1]["nodes"].values():
@@ -144,8 +144,8 @@ def test_state_shows_disks_beside_memories_whether_a_node_runs_or_not(up: Lab) -
     assert containers_of(up.api, up.layout) == {}
 
 
-def test_logs_are_merged_and_raw_lines_are_lines_of_the_log(up: Lab) -> None:
-    """For a program: as they were written, in order; for a person: in words."""
+def test_logs_prints_merged_events_as_text_or_json(up: Lab) -> None:
+    """JSON shows the events as logged and in order. Text shows them as sentences."""
     play(up, "sizes")
     with (
         contextlib.closing(DockerCluster(Places(up.home), 3)) as cluster,
@@ -165,7 +165,7 @@ def test_logs_are_merged_and_raw_lines_are_lines_of_the_log(up: Lab) -> None:
 
 
 def test_down_works_in_any_state_and_keeps_what_was_promised(up: Lab) -> None:
-    """One paused, one killed, one cable out; then a half; then nothing at all."""
+    """First a node is paused, one killed and a link cut; then half is gone; then all of it."""
     play(up, "sizes")
     before = disks(up.json("state", "--last", "1"))
     names = [up.layout.container_name(number) for number in (1, 2, 3)]
@@ -184,8 +184,8 @@ def test_down_works_in_any_state_and_keeps_what_was_promised(up: Lab) -> None:
     assert "Nothing was up." in up.done("down", *SIZE)
 
 
-def test_up_mends_what_is_half_there(up: Lab) -> None:
-    """A node removed, one paused, one killed and its cable out: all is made whole."""
+def test_up_repairs_a_partial_cluster(up: Lab) -> None:
+    """One node is removed, one paused, and one killed and disconnected."""
     names = [up.layout.container_name(number) for number in (1, 2, 3)]
     addresses = up.addresses()
     up.api.disconnect_container_from_network(names[2], up.layout.network_name(up.layout.cables[2]))
@@ -198,7 +198,7 @@ def test_up_mends_what_is_half_there(up: Lab) -> None:
 
 
 def test_clean_asks_says_what_it_removes_and_touches_nothing_else(up: Lab) -> None:
-    """Things that only look like the lab's, by name or by label, are not its own."""
+    """Objects that match only by name or only by label are left alone."""
     foreign_name, foreign_label = f"{PROJECT}-3_foreign", f"{PROJECT}-33_n1"
     up.api.create_container(NODE_IMAGE, ["read", "/state"], name=foreign_name)
     up.api.create_volume(foreign_name)
@@ -230,10 +230,8 @@ def test_clean_asks_says_what_it_removes_and_touches_nothing_else(up: Lab) -> No
         up.api.remove_volume(foreign_label)
 
 
-def test_a_port_that_is_taken_is_told_with_what_to_do(
-    up: Lab, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """The sentence names port and setting, and nothing was made."""
+def test_port_in_use_is_reported_with_advice(up: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The error names the port and the setting, and nothing is created."""
     monkeypatch.setenv("PAXOS_LAB_SUBNET_PREFIX", "10.220")
     monkeypatch.setenv("PAXOS_LAB_PROJECT", f"{PROJECT}-b")
     refused = up.run("up", *SIZE)

@@ -1,4 +1,4 @@
-"""A live run on real containers: what the page commands is done to them, and to no others."""
+"""A live run on containers: the web UI's commands affect them, and no other containers."""
 
 import contextlib
 import json
@@ -63,14 +63,16 @@ def is_running(lab: Lab, container: str) -> bool:
 
 
 def test_the_cluster_that_is_up_is_offered(site: Page) -> None:
-    """Before a run begins: which world, and which nodes."""
+    """The offer names the world and the nodes before a run starts."""
     live = site.live()
     assert (live["available"], live["world"], live["run"]) == (True, "docker", None)
     assert live["members"] == ["n1", "n2", "n3"]
 
 
-def test_kill_kills_the_container_and_the_page_hears_of_it(lab: Lab, site: Page, run: str) -> None:
-    """A real SIGKILL; the node comes back by *start*, and the run is an ordinary one in the end."""
+def test_kill_kills_the_container_and_the_web_ui_is_notified(
+    lab: Lab, site: Page, run: str
+) -> None:
+    """The SIGKILL is real. ``start`` brings the node back, and the run ends normally."""
     with Listener(site) as listener:
         told = site.command(kill="n1")
         assert "exit code 137" in told["sentence"]
@@ -91,10 +93,10 @@ def test_kill_kills_the_container_and_the_page_hears_of_it(lab: Lab, site: Page,
     assert json.loads((folder / "run.json").read_bytes())["world"] == "docker"
 
 
-def test_a_wall_unplugs_cables_and_the_end_of_the_run_plugs_them_in(
+def test_partition_disconnects_links_and_the_end_of_the_run_reconnects_them(
     lab: Lab, site: Page, run: str
 ) -> None:
-    """Whatever was hurt is given back, a pause and a node that is down included."""
+    """Every fault is undone, including a pause and a kill."""
     assert run
     with Listener(site) as listener:
         site.command(propose={"at": "n2", "value": "pear"})
@@ -111,8 +113,8 @@ def test_a_wall_unplugs_cables_and_the_end_of_the_run_plugs_them_in(
     assert lab.json("status")["faults"] == []
 
 
-def test_what_another_hand_kills_is_noticed(lab: Lab, site: Page, run: str) -> None:
-    """``docker kill`` in some terminal: the page says so, and the run's end starts it again."""
+def test_external_kill_is_noticed(lab: Lab, site: Page, run: str) -> None:
+    """The web UI shows a ``docker kill``, and the end of the run restarts the node."""
     assert run
     with Listener(site) as listener:
         lab.api.kill(lab.layout.container_name(2))
@@ -121,8 +123,8 @@ def test_what_another_hand_kills_is_noticed(lab: Lab, site: Page, run: str) -> N
     assert lab.inspect(2)["State"]["Running"]
 
 
-def test_what_a_terminal_orders_outlives_the_server(lab: Lab) -> None:
-    """What the page alone has ordered ends with it; and a command begins a run by itself."""
+def test_faults_from_a_terminal_outlive_the_web_server(lab: Lab) -> None:
+    """The web UI's own faults end with the server. A step command starts a run by itself."""
     size = ("--nodes", str(NODE_COUNT))
     for is_shared in (False, True):
         with lab_web(lab.home, *size) as (own, _):
@@ -139,8 +141,8 @@ def test_what_a_terminal_orders_outlives_the_server(lab: Lab) -> None:
     assert holders(Places(lab.home))[0].ask("/live/end")["is_undone"]
 
 
-def test_a_disk_that_outlives_the_run_is_not_hurt(site: Page, run: str) -> None:
-    """What cannot be undone is refused, with where it can be done."""
+def test_disk_fault_on_a_persistent_disk_is_refused(site: Page, run: str) -> None:
+    """The fault could not be undone. The error says where it is allowed."""
     assert run
     status, told = site.post("live/commands", {"disk_fault": {"node": "n1", "fault": "lose"}})
     assert status == 400
@@ -148,8 +150,8 @@ def test_a_disk_that_outlives_the_run_is_not_hurt(site: Page, run: str) -> None:
     assert "`make web DISK_FAULTS=1`" in told["sentence"]
 
 
-def test_containers_that_are_made_for_the_run_may_have_their_disks_hurt(lab: Lab) -> None:
-    """Beside the cluster that is up, by the page's commands; gone with the run, whoever ends it."""
+def test_throwaway_containers_allow_disk_faults(lab: Lab) -> None:
+    """They run next to the normal cluster, and are removed however the run ends."""
     layout = unsafe_layout_of(NODE_COUNT, Unsafe(manual=True))
     words = ("--nodes", str(NODE_COUNT), "--disk-faults")
     with lab_web(lab.home, *words) as (site, process):
@@ -198,7 +200,7 @@ def test_a_container_that_is_not_ours_is_refused_and_left_alone(
 def test_a_container_that_took_the_name_of_ours_is_left_alone(
     lab: Lab, site: Page, run: str
 ) -> None:
-    """Ours is removed during the run and another one gets its very name: it is never touched."""
+    """Ours is removed during the run, and another container gets the same name."""
     assert run
     name = lab.layout.container_name(3)
     site.command(kill="n3")
@@ -228,7 +230,7 @@ def test_a_container_that_took_the_name_of_ours_is_left_alone(
 
 
 def test_a_cluster_that_is_gone_is_not_offered(lab: Lab, site: Page) -> None:
-    """The page says what to do."""
+    """The web UI says what to do."""
     lab.done("down", "--nodes", str(NODE_COUNT))
     live = next(found for _ in range(1_000) if not (found := site.live())["available"])
     assert "`make up" in live["why"]

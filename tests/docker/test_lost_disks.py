@@ -1,4 +1,4 @@
-"""Containers of which one has lost its container or its disk; and whom control answers."""
+"""Clusters in which a node has lost its container or disk, and access to the Control service."""
 
 import contextlib
 import shutil
@@ -53,8 +53,8 @@ def _inside(lab, number, *words):
     ).decode()
 
 
-def test_control_answers_the_lab_and_not_a_peers_container(lab):
-    """Both ask the same of n2."""
+def test_control_answers_the_orchestrator_but_not_a_peer_container(lab):
+    """Both send the same request to n2."""
     address = f"{lab.layout.control_address(2)}:7000"
     assert "PERMISSION_DENIED" in _inside(lab, 1, "python", "-c", ASK, address)
     cluster = DockerCluster(Places(lab.home), 3)
@@ -62,8 +62,8 @@ def test_control_answers_the_lab_and_not_a_peers_container(lab):
         assert clients.info("n2").node_id == 2
 
 
-def test_a_container_removed_by_hand_stays_out_and_the_others_are_asked(lab):
-    """Until `up` makes it anew."""
+def test_node_without_a_container_stays_out_and_the_others_serve(lab):
+    """`up` then recreates the container."""
     lab.api.remove_container(lab.layout.container_name(3), force=True)
     status = lab.json("status")
     assert status["links"] == {"ready": ["n1-n2"], "missing": []}
@@ -80,8 +80,8 @@ def test_a_container_removed_by_hand_stays_out_and_the_others_are_asked(lab):
     assert not start_majority(Places(lab.home), 3, print).out
 
 
-def test_a_foreign_disk_never_serves_and_its_own_may_be_put_back(lab, tmp_path):
-    """Neither a scenario nor `up` lets its node write a line."""
+def test_node_with_a_foreign_disk_never_serves_until_its_own_is_restored(lab, tmp_path):
+    """Neither a scenario nor `up` lets the node log an event."""
     make_ready(tmp_path, lab.layout.project, (1, 2, 3))
 
     def swap(disk):
@@ -98,8 +98,8 @@ def test_a_foreign_disk_never_serves_and_its_own_may_be_put_back(lab, tmp_path):
     assert "n3 was down and was started" in _said(lab, "scenario", "sizes", *HERE)
 
 
-def test_a_damaged_disk_is_kept_aside_and_its_node_comes_back_without_a_vote(lab, tmp_path):
-    """Only by its own lab's hand; and the old disk is not taken for the state."""
+def test_damaged_disk_is_set_aside_and_its_node_returns_as_non_voting(lab, tmp_path):
+    """Only the cluster's owner may recover it, and the old disk is not read as its state."""
     before = lab.json("status")["nodes"][2]["incarnation"]
     _hurt(lab, "n3", corrupt_directory)
     assert "n3 stays out: its disk is damaged" in _said(lab, "up", *SIZE)
@@ -114,8 +114,8 @@ def test_a_damaged_disk_is_kept_aside_and_its_node_comes_back_without_a_vote(lab
     assert "n3 never votes" in _said(lab, "scenario", "sizes", *HERE)
 
 
-def test_a_removed_volume_stays_out_until_it_is_recovered_above_what_peers_know(lab):
-    """Its own log is gone, and no run knows its last start."""
+def test_node_with_a_removed_volume_is_recovered_with_a_higher_incarnation(lab):
+    """Its own log is gone, and no run recorded its last start, so the peers' logs decide."""
     name = lab.layout.container_name(3)
     lab.api.kill(name)
     lab.api.wait(name)

@@ -1,4 +1,4 @@
-"""Containers that are unfit for data: message by message to a violation, and gone afterwards."""
+"""Unsafe containers reach a violation by manual delivery, and are removed afterwards."""
 
 import contextlib
 from collections.abc import Iterator
@@ -51,10 +51,10 @@ def left_behind(lab: Lab) -> list[str]:
         ("ignore-accepted-shortest", {"R4"}),
     ][: 4 if THOROUGH else 2],
 )
-def test_a_schedule_is_played_by_hand_on_containers_to_its_violation(
+def test_manual_delivery_on_containers_reaches_the_violation(
     lab: Lab, name: str, rules: set[str]
 ) -> None:
-    """The nodes' own logs prove it; the cluster was made for this, and is removed."""
+    """The nodes' own logs prove it. The cluster is created for this run and then removed."""
     scenario = read_scenario(BROKEN / f"{name}.yaml")
     with contextlib.closing(Session(Places(lab.home), silent=True)) as session:
         result = session.play(scenario, "docker", 3)
@@ -67,7 +67,7 @@ def test_a_schedule_is_played_by_hand_on_containers_to_its_violation(
 
 
 def test_a_cluster_that_does_not_come_up_leaves_nothing(lab: Lab) -> None:
-    """A node ends at once, for there is no such variant; what was made is removed."""
+    """A node exits at once because the variant does not exist, and everything is removed."""
     with pytest.raises(LabError, match="unknown variant"):
         UnsafeDockerCluster(Places(lab.home), 3, Unsafe("no-such-variant"), print)
     assert left_behind(lab) == []
@@ -84,8 +84,8 @@ def test_an_unsafe_cluster_shares_nothing_with_the_one_that_make_up_starts(lab: 
     assert safe.control_port(1) != unsafe.control_port(1)
 
 
-def test_a_terminal_is_the_network_of_containers(lab: Lab) -> None:
-    """As on local processes; `down` removes them."""
+def test_terminal_delivers_messages_between_containers(lab: Lab) -> None:
+    """This works as on local processes, and `down` removes the containers."""
     terminal = Terminal(lab.home, lab.layout.settings.port_base, has_engine=True)
     terminal.done("up --manual --nodes 3")
     try:

@@ -1,4 +1,4 @@
-"""The lab as a package: what a wheel holds is enough, in an empty folder, without a clone."""
+"""The installed wheel works in an empty directory, without a clone."""
 
 import json
 import os
@@ -55,8 +55,8 @@ def lab(python: Path, empty: Path, *words: str) -> subprocess.CompletedProcess[s
     )
 
 
-def test_scenarios_run_and_the_end_says_where_their_logs_are(python: Path, tmp_path: Path) -> None:
-    """On real processes and in virtual time; nothing is left in the folder that one stands in."""
+def test_scenarios_run_and_report_where_their_logs_are(python: Path, tmp_path: Path) -> None:
+    """They run on processes and in the simulator, and leave nothing in the working directory."""
     for world in ("sim", "local"):
         done = lab(python, tmp_path, "scenario", "basic", "--world", world)
         assert done.returncode == 0, done.stderr
@@ -71,7 +71,7 @@ def test_scenarios_run_and_the_end_says_where_their_logs_are(python: Path, tmp_p
 
 
 def test_a_new_scenario_names_the_schema_of_the_package(python: Path, tmp_path: Path) -> None:
-    """Not that of the cache, which does not last."""
+    """It must not name the cached copy, which an upgrade removes."""
     assert "\n  paxos-lab scenario mine.yaml" in lab(python, tmp_path, "new", "mine").stdout
     schema = schema_of(next(tmp_path.rglob("mine.yaml")))
     assert schema.is_file()
@@ -79,15 +79,15 @@ def test_a_new_scenario_names_the_schema_of_the_package(python: Path, tmp_path: 
 
 
 def test_a_skeleton_comes_from_the_package(python: Path, tmp_path: Path) -> None:
-    """With the proto file, which no module of it is."""
+    """It includes the proto file, which is not a Python module."""
     done = lab(python, tmp_path, "try", "--skeleton", "python", "mine")
     assert done.returncode == 0, done.stderr
     names = {path.name for path in (tmp_path / "mine").iterdir()}
     assert names == {"README.md", "acceptor.py", "paxos.proto"}
 
 
-def test_modules_of_ones_own_are_not_the_labs(python: Path, tmp_path: Path) -> None:
-    """Neither those on ``PYTHONPATH`` nor those beside which one stands."""
+def test_user_modules_do_not_shadow_ours(python: Path, tmp_path: Path) -> None:
+    """Neither modules on ``PYTHONPATH`` nor modules in the working directory do."""
     for name in ("orchestrator", "paxos", "node"):
         (tmp_path / f"{name}.py").write_text("raise SystemExit('not the lab')\n", "utf-8")
     (command,) = entry_points(group="console_scripts", name="paxos-lab")
@@ -109,8 +109,8 @@ def test_modules_of_ones_own_are_not_the_labs(python: Path, tmp_path: Path) -> N
     assert "Safety held" in done.stdout
 
 
-def test_a_home_that_cannot_be_written_will_do(python: Path, tmp_path: Path) -> None:
-    """As that of a service, or of a container's user; runs are then given a folder."""
+def test_unwritable_home_directory_works(python: Path, tmp_path: Path) -> None:
+    """Services and containers may have one. Runs then need an explicit directory."""
     (tmp_path / "file").touch()
     (tmp_path / "temporary").mkdir()
     done = subprocess.run(
@@ -133,8 +133,8 @@ def test_a_home_that_cannot_be_written_will_do(python: Path, tmp_path: Path) -> 
     assert kept.stat().st_mode & 0o077 == 0
 
 
-def test_the_page_and_broken_variants_are_there(python: Path, tmp_path: Path) -> None:
-    """With the core for the sandbox, and a story of each variant."""
+def test_web_ui_and_broken_variants_are_included(python: Path, tmp_path: Path) -> None:
+    """This includes the sandbox's Python archive and a story for each variant."""
     done = lab(python, tmp_path, "site", "--out", "site")
     assert done.returncode == 0, done.stderr
     assert (tmp_path / "site" / "index.html").is_file()
@@ -142,10 +142,8 @@ def test_the_page_and_broken_variants_are_there(python: Path, tmp_path: Path) ->
     assert json.loads(caught.stdout)[0]["caught"]
 
 
-def test_types_of_the_library_are_there_for_programs_that_import_it(
-    python: Path, tmp_path: Path
-) -> None:
-    """Without a marker in the package mypy takes all of it for Any."""
+def test_library_ships_its_types(python: Path, tmp_path: Path) -> None:
+    """Without a py.typed marker, mypy would treat the whole package as Any."""
     program = "from paxos.checker import check_path\nreveal_type(check_path('log').verdict)\n"
     (tmp_path / "mine.py").write_text(program, encoding="utf-8")
     done = subprocess.run(
@@ -160,8 +158,8 @@ def test_types_of_the_library_are_there_for_programs_that_import_it(
     assert done.returncode == 0, done.stdout
 
 
-def test_the_scripts_of_the_docs_print_what_stands_below_them(python: Path, tmp_path: Path) -> None:
-    """From the package alone; those that are no tests are also right by their types."""
+def test_scripts_in_the_docs_print_their_documented_output(python: Path, tmp_path: Path) -> None:
+    """They need only the package. Those that are not tests also pass the type check."""
     assert len(SCRIPTS) == 4
     for name, code, output in SCRIPTS:
         (tmp_path / name).write_text(code, encoding="utf-8")
@@ -175,10 +173,10 @@ def test_the_scripts_of_the_docs_print_what_stands_below_them(python: Path, tmp_
     )
 
 
-def test_runs_go_to_the_clone_that_one_stands_in(
+def test_runs_go_to_the_clone_that_contains_the_working_directory(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """In any folder of it; elsewhere there is none."""
+    """Any subdirectory counts. Outside a clone, none is found."""
     monkeypatch.chdir(CODE / "docs")
     assert standing_in() == CODE
     monkeypatch.chdir(tmp_path)
@@ -206,14 +204,14 @@ def test_runs_go_to_the_clone_that_one_stands_in(
         ("make do", "make do"),
     ],
 )
-def test_commands_are_told_as_one_can_type_them(in_clone: str, without: str) -> None:
+def test_command_hints_are_rewritten_for_an_installed_package(in_clone: str, without: str) -> None:
     """There is no make without a clone."""
     assert typed(in_clone, installed=True) == without
     assert typed(in_clone, installed=False) == in_clone
 
 
-def test_what_make_has_no_words_for_is_named_where_a_clone_has_it() -> None:
-    """``paxos-lab`` alone is not on the PATH there; what make is told arrives."""
+def test_command_hints_in_a_clone_name_the_venv_script() -> None:
+    """There ``paxos-lab`` is not on PATH. Make variables are passed on as flags."""
     assert typed("`paxos-lab runs` lists them", installed=False).startswith("`.venv/bin/paxos-lab ")
     assert typed("`paxos-lab runs`", installed=True) == "`paxos-lab runs`"
     commands = {

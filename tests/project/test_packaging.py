@@ -1,4 +1,4 @@
-"""How the project is set up: locks, virtual environment, contracts, images, targets."""
+"""The project set-up: lock files, virtual environment, import contracts, images and targets."""
 
 import json
 import os
@@ -54,7 +54,7 @@ class TestLocks:
 
     @pytest.mark.parametrize("name", LOCKS)
     def test_no_lock_names_a_package_index(self, root: Path, name: str) -> None:
-        """Where packages come from is the user's pip's affair."""
+        """The user's pip configuration decides where packages come from."""
         text = (root / name).read_text(encoding="utf-8")
         assert "://" not in text
         assert "index" not in text
@@ -72,10 +72,10 @@ class TestLocks:
         names = {one.partition(";")[0].replace(".", "-") for one in wanted}
         assert names <= set(pins(root / "requirements.txt"))
 
-    def test_numpy_is_asked_for_only_where_it_has_wheels(
+    def test_numpy_is_required_only_where_it_has_wheels(
         self, root: Path, project: dict[str, Any]
     ) -> None:
-        """Elsewhere, as on a 32-bit Raspberry Pi, it would have to be built, and nothing starts."""
+        """Elsewhere, as on a 32-bit Raspberry Pi, building it would block the installation."""
         (name,) = (one for one in project["project"]["dependencies"] if one.startswith("numpy"))
         locked = re.findall(
             r"^(numpy==.*) \\$", (root / "requirements.txt").read_text("utf-8"), re.MULTILINE
@@ -92,7 +92,7 @@ class TestLocks:
 
 
 class TestLocking:
-    """`.ci/lock`, with an uv that only writes down what it was asked to do."""
+    """`.ci/lock`, with a fake uv that records its arguments."""
 
     def lock(self, root: Path, folder: Path, **environment: str) -> tuple[int, list[str]]:
         """Run it in a tree of its own; its exit code, and what uv was asked."""
@@ -122,23 +122,21 @@ class TestLocking:
     def test_versions_stay_unless_newer_ones_are_asked_for(
         self, root: Path, tmp_path: Path, upgrade: str
     ) -> None:
-        """Three locks, the two smaller ones held to the versions of the first."""
+        """The two smaller locks are constrained to the versions of the largest."""
         code, asked = self.lock(root, tmp_path, UPGRADE=upgrade, UV_EXIT="0")
         assert code == 0
         assert [" --constraint requirements-dev.txt" in one for one in asked] == [0, 1, 1]
         assert [" --upgrade" in one for one in asked] == [bool(upgrade)] * 3
 
-    def test_a_lock_that_could_not_be_solved_is_no_success(
-        self, root: Path, tmp_path: Path
-    ) -> None:
-        """Whatever the shell makes of a trap."""
+    def test_unsolvable_lock_fails_the_script(self, root: Path, tmp_path: Path) -> None:
+        """This must hold however the shell handles the exit status in a trap."""
         code, asked = self.lock(root, tmp_path, UV_EXIT="2")
         assert code == 1
         assert len(asked) == 1
 
 
 class TestVirtualEnvironment:
-    """`.ci/venv`, with a Python that only writes down what it was asked to do."""
+    """`.ci/venv`, with a fake Python that records its arguments."""
 
     @pytest.fixture
     def tree(self, root: Path, tmp_path: Path) -> Path:
@@ -181,7 +179,7 @@ class TestVirtualEnvironment:
         asked = record.read_text(encoding="utf-8") if record.exists() else ""
         return done.returncode, asked, done.stdout
 
-    def test_the_second_time_nothing_is_done(self, tree: Path) -> None:
+    def test_second_set_up_does_nothing(self, tree: Path) -> None:
         """So a second `make demo` is instantaneous and needs no network."""
         code, asked, _ = self.set_up(tree)
         assert code == 0
@@ -196,8 +194,8 @@ class TestVirtualEnvironment:
         (tree / "requirements.txt").write_text("two\n", encoding="utf-8")
         assert "--requirement requirements.txt" in self.set_up(tree)[1]
 
-    def test_a_set_up_that_failed_is_done_again(self, tree: Path) -> None:
-        """An interrupted one leaves no stamp, and the next one mends it."""
+    def test_failed_set_up_is_repeated(self, tree: Path) -> None:
+        """An interrupted set-up leaves no stamp, so the next one repairs it."""
         code, _, said = self.set_up(tree, PIP_EXIT="1")
         assert code == 1
         assert "reaches a package index" in said
@@ -205,26 +203,26 @@ class TestVirtualEnvironment:
         assert code == 0
         assert "--require-hashes" in asked
 
-    def test_the_tests_set_up_serves_the_lab_too(self, tree: Path) -> None:
+    def test_dev_set_up_includes_the_run_time_set_up(self, tree: Path) -> None:
         """Going from `make test` to `make demo` installs nothing."""
         self.set_up(tree, "dev")
         assert self.set_up(tree, "run") == (0, "", "")
 
-    def test_a_moved_tree_gets_a_new_one(self, tree: Path) -> None:
+    def test_moved_checkout_gets_a_new_environment(self, tree: Path) -> None:
         """The scripts in .venv hold the path that it was made in."""
         self.set_up(tree)
         moved = tree.rename(tree.parent / "moved")
         assert "-m venv .venv" in self.set_up(moved)[1]
 
     def test_the_project_is_found_in_any_locale(self, tree: Path) -> None:
-        """Python reads the file that says where in the locale's encoding, so it holds ASCII."""
+        """Python reads the .pth file in the locale's encoding, so the file must be ASCII."""
         tree = tree.rename(tree.parent / "Übung")
         self.set_up(tree)
         place = tree / ".venv" / "lib" / "python3" / "site-packages"
         assert (place / (place / "_paxos_lab.pth").read_text("ascii").strip()).resolve() == tree
 
     def test_a_32_bit_python_does_without_numpy(self, tree: Path) -> None:
-        """On a 64-bit kernel, as on a Raspberry Pi, the lock takes it for a 64-bit one."""
+        """On a 64-bit kernel, as on a Raspberry Pi, the lock's marker treats it as 64-bit."""
         lock = "click==1 \\\n    --hash=a\nnumpy==2 ; x \\\n    --hash=b \\\n    --hash=c\nrich==1 \\\n    --hash=d\n"
         (tree / "requirements.txt").write_text(lock, encoding="utf-8")
         python = tree.parent / "bin" / "python3"
@@ -248,7 +246,7 @@ class TestVirtualEnvironment:
         assert "make PYTHON=" in said
 
     def test_a_python_without_venv_is_refused_in_one_sentence(self, tree: Path) -> None:
-        """Debian ships Python without it, and each version's in a package of its own."""
+        """Debian ships venv separately, in one package per Python version."""
         python = tree.parent / "bin" / "python3"
         refusing = (
             f'#!/bin/sh\ncase "$*" in *ensurepip*) exit 1 ;; esac\nexec {sys.executable} "$@"\n'
@@ -260,8 +258,8 @@ class TestVirtualEnvironment:
         version = f"{sys.version_info.major}.{sys.version_info.minor}"
         assert f"apt-get install python{version}-venv" in said
 
-    def test_a_tree_without_executable_bits_will_do(self, root: Path, tree: Path) -> None:
-        """A zip keeps none; and what Python is to find of one's own reaches no Python of make's."""
+    def test_checkout_without_executable_bits_works(self, root: Path, tree: Path) -> None:
+        """A zip drops them. Also, the user's Python variables do not reach make's Python."""
         shutil.copy(root / "Makefile", tree)
         (tree / ".ci" / "venv").chmod(0o644)
         record = tree.parent / "record"
@@ -281,8 +279,8 @@ class TestVirtualEnvironment:
         assert "PYTHONPATH" not in asked
 
     @pytest.mark.skipif(os.geteuid() != 0, reason="only root can leave files of root's behind")
-    def test_an_environment_that_root_made_is_named(self, root: Path) -> None:
-        """As after `sudo make demo`, once a lock has changed."""
+    def test_environment_owned_by_root_is_reported(self, root: Path) -> None:
+        """This happens after `sudo make demo`, once a lock has changed."""
         with tempfile.TemporaryDirectory() as name:
             tree = Path(name)
             (tree / ".ci").mkdir()
@@ -341,25 +339,27 @@ class TestImportContracts:
         )
         return tmp_path
 
-    def test_what_no_row_allows_is_found(self, contract: Any, shop: Path) -> None:
-        """Another package of ours and a third party's are both found."""
+    def test_import_that_is_not_allowed_is_reported(self, contract: Any, shop: Path) -> None:
+        """This covers both first-party and third-party packages."""
         assert self.foreign(contract, shop, source="shop.till") == [
             ("shop.till", "click"),
             ("shop.till", "shop.shelf"),
         ]
 
-    def test_what_a_row_allows_is_not_found(self, contract: Any, shop: Path) -> None:
+    def test_allowed_import_is_not_reported(self, contract: Any, shop: Path) -> None:
         """Neither is the standard library."""
         allowed = ["click", "shop.shelf"]
         assert self.foreign(contract, shop, source="shop.till", allowed=allowed) == []
 
-    def test_a_module_apart_is_left_to_its_own_row(self, contract: Any, shop: Path) -> None:
-        """So that one module may have what its package may not."""
+    def test_exempt_module_is_left_to_its_own_contract(self, contract: Any, shop: Path) -> None:
+        """So one module may import what the rest of its package may not."""
         assert self.foreign(contract, shop, source="shop", apart_from=["shop.till"]) == []
         assert self.foreign(contract, shop, source="shop") == [("shop.till", "click")]
 
-    def test_every_part_of_the_library_has_a_row(self, root: Path, project: dict[str, Any]) -> None:
-        """A new package under paxos/ cannot escape the table."""
+    def test_every_library_package_has_a_contract(
+        self, root: Path, project: dict[str, Any]
+    ) -> None:
+        """A new package under paxos/ cannot go unchecked."""
         parts = {
             f"paxos.{path.stem}"
             for path in (root / "paxos").iterdir()
@@ -369,15 +369,15 @@ class TestImportContracts:
         assert parts
         assert parts <= rows
 
-    def test_no_modules_import_each_other_in_a_circle(self) -> None:
-        """Not for types alone either, nor inside a function; Biome sees to the page's."""
+    def test_there_are_no_import_cycles(self) -> None:
+        """This includes type-only and local imports. Biome checks the web UI's modules."""
         graph = grimp.build_graph("paxos", "node", "orchestrator", cache_dir=None)
         imports = {name: graph.find_modules_directly_imported_by(name) for name in graph.modules}
         order = list(TopologicalSorter(imports).static_order())
         assert order.index("paxos.protocol.ballot") < order.index("node.runtime.driver")
 
     def test_the_contracts_hold(self, root: Path) -> None:
-        """Every package imports only what its row in pyproject.toml gives it."""
+        """Every package imports only what its contract in pyproject.toml allows."""
         done = subprocess.run(
             ["make", "--no-print-directory", "imports"],
             cwd=root,
@@ -416,7 +416,7 @@ class TestMakefile:
 
 
 class TestOldTools:
-    """What macOS has: bash 3.2, make 3.81 and BSD's tools, none of which can be had here."""
+    """Compatibility with macOS's bash 3.2, make 3.81 and BSD tools, which are not here."""
 
     LATER_BASH = (
         r"\b(mapfile|readarray|coproc)\b",
@@ -452,8 +452,8 @@ class TestOldTools:
         code = [line for line in lines if not line.lstrip().startswith("#")]
         return [line for line in code for pattern in patterns if re.search(pattern, line)]
 
-    def test_the_makefile_and_what_it_calls_ask_for_nothing_newer(self, root: Path) -> None:
-        """Not all that there is: what people write first."""
+    def test_makefile_and_its_scripts_need_no_newer_tools(self, root: Path) -> None:
+        """The check is not exhaustive; it covers the most common features."""
         makefile = root / "Makefile"
         called = re.findall(r"\b(?:sh|bash) (\.ci/[\w-]+)", makefile.read_text(encoding="utf-8"))
         assert {".ci/venv", ".ci/lock"} <= set(called)
@@ -464,7 +464,7 @@ class TestOldTools:
             assert self.found(root / name, (r"(?<!\+)\"\$\{\w+\[[@*]\]\}",)) == [], name
 
     def test_no_other_script_needs_a_newer_bash(self, root: Path) -> None:
-        """Those are for Debian, and may use its tools."""
+        """The other scripts run only on Debian, so they may use its tools."""
         for script in (root / ".ci").iterdir():
             if script.is_file() and script.read_bytes().startswith(b"#!"):
                 assert self.found(script, self.LATER_BASH) == [], script
@@ -486,8 +486,8 @@ class TestOldTools:
             ("timeout 5 make", "GNU_ONLY"),
         ],
     )
-    def test_the_commonest_are_found(self, tmp_path: Path, line: str, kind: str) -> None:
-        """So that the two tests above see something."""
+    def test_common_new_features_are_detected(self, tmp_path: Path, line: str, kind: str) -> None:
+        """This shows that the two tests above can fail."""
         (tmp_path / "script").write_text(f"# {line}\n{line}\n", encoding="utf-8")
         assert line in self.found(tmp_path / "script", getattr(self, kind))
 

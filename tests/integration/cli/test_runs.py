@@ -1,4 +1,4 @@
-"""``paxos-lab runs``: lists what there is, and removes nothing but finished runs."""
+"""``paxos-lab runs`` lists recorded runs, and deletes only finished ones."""
 
 import io
 import json
@@ -45,8 +45,8 @@ def names(logs: Path) -> list[str]:
     return [one.run for one in kept_runs(logs)]
 
 
-def test_the_newest_run_comes_first_with_its_verdict(logs: Path) -> None:
-    """What is no run is not listed, whatever it is called."""
+def test_runs_are_listed_newest_first_with_their_verdicts(logs: Path) -> None:
+    """Anything that is not a run is left out, whatever its name."""
     code, told = call(logs)
     rows = told.splitlines()
     assert code == 0
@@ -57,8 +57,8 @@ def test_the_newest_run_comes_first_with_its_verdict(logs: Path) -> None:
     assert [(one["run"], one["scenario"]) for one in entries] == [(OLD, "basic")]
 
 
-def test_a_run_is_removed_by_its_name_or_its_path(logs: Path) -> None:
-    """And ``latest`` leads to a run that is there."""
+def test_run_is_removed_by_name_or_path(logs: Path) -> None:
+    """Afterwards ``latest`` points to an existing run."""
     assert call(logs, "--remove", "--force", str(logs / NEW))[0] == 0
     assert names(logs) == [LIVE, OLD]
     assert (logs / "latest").resolve().name == OLD
@@ -67,17 +67,17 @@ def test_a_run_is_removed_by_its_name_or_its_path(logs: Path) -> None:
     assert not (logs / "latest").is_symlink()
 
 
-def test_a_run_is_removed_from_a_disk_of_windows(
+def test_run_is_removed_on_a_windows_file_system(
     logs: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """It is held meanwhile, and nothing that is open can be renamed there."""
+    """The run is locked meanwhile, and Windows cannot rename an open directory."""
     pretend_disk_of_windows(monkeypatch)
     assert call(logs, "--remove", "--force", OLD)[0] == 0
     assert names(logs) == [LIVE, NEW]
 
 
-def test_old_runs_go_and_the_newest_stay(logs: Path) -> None:
-    """As many as one wants."""
+def test_keep_removes_all_but_the_newest_runs(logs: Path) -> None:
+    """The option gives the number of runs to keep."""
     code, told = call(logs, "--keep", "2", answer="y\n")
     assert code == 0
     assert "Removed 1 run" in told
@@ -85,16 +85,16 @@ def test_old_runs_go_and_the_newest_stay(logs: Path) -> None:
 
 
 @pytest.mark.parametrize("answer", ["n\n", "\n"])
-def test_it_asks_before_it_removes(logs: Path, answer: str) -> None:
-    """Whoever only presses Enter keeps all."""
+def test_removal_asks_for_confirmation(logs: Path, answer: str) -> None:
+    """Pressing only Enter keeps all runs."""
     assert "Nothing was removed." in call(logs, "--keep", "0", answer=answer)[1]
     assert names(logs) == [LIVE, NEW, OLD]
 
 
-def test_without_an_answer_nothing_is_done(
+def test_unanswered_prompt_removes_nothing(
     logs: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A script that forgot --force is told so, and not of faults that were undone."""
+    """The error suggests --force, and does not claim that faults were undone."""
     monkeypatch.setenv(HOME_VARIABLE, str(logs.parent))
     monkeypatch.setattr("sys.stdin", io.StringIO())
     with pytest.raises(SystemExit) as ended:
@@ -106,8 +106,8 @@ def test_without_an_answer_nothing_is_done(
     assert names(logs) == [LIVE, NEW, OLD]
 
 
-def test_what_is_written_stays(logs: Path) -> None:
-    """A run without a verdict, and one that its writer holds."""
+def test_unfinished_runs_are_not_removed(logs: Path) -> None:
+    """One run has no verdict, and another is locked by its writer."""
     with held(logs / OLD):
         code, told = call(logs, "--keep", "0", "--force")
     assert code == 0
@@ -126,8 +126,8 @@ def test_what_is_written_stays(logs: Path) -> None:
         (["--keep", "1", OLD], "takes no run names"),
     ],
 )
-def test_a_wrong_call_removes_nothing(logs: Path, words: list[str], reason: str) -> None:
-    """It says what is wrong."""
+def test_usage_error_removes_nothing(logs: Path, words: list[str], reason: str) -> None:
+    """The error says what is wrong."""
     code, told = call(logs, *words)
     assert code != 0
     assert reason in told

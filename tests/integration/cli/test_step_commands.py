@@ -1,4 +1,4 @@
-"""A cluster that stays, and the verbs of a scenario as commands."""
+"""Scenario steps as commands on a live cluster of local processes."""
 
 import fcntl
 import json
@@ -40,8 +40,8 @@ def up(tmp_path_factory):
         yield found
 
 
-def test_every_verb_is_a_command_and_none_hides_another():
-    """The help has them in a section of their own."""
+def test_every_step_is_a_command_and_shadows_no_other():
+    """The help lists them under the "Live cluster" headings."""
     wanted = {*verbs.allowed(Place.FILE), *verbs.allowed(Place.LIVE)}
     text = app.make_context("lab", [], resilient_parsing=True).get_help()
     groups = "".join(part for part in text.split("\n\n") if part.startswith("Live cluster:"))
@@ -69,8 +69,8 @@ def test_every_verb_is_a_command_and_none_hides_another():
         ("wait '{event: value_learned}'", {"event": "value_learned"}),
     ],
 )
-def test_words_become_the_step_of_a_file(words, content):
-    """Which the scenario's own reader takes."""
+def test_arguments_are_converted_to_a_scenario_step(words, content):
+    """The scenario parser accepts the result."""
     name, *arguments = shlex.split(words)
     verb = verbs.VERBS[name]
     step = step_of(verb, command_of(verb).make_context(name, arguments).params)
@@ -97,8 +97,8 @@ def test_words_become_the_step_of_a_file(words, content):
         ("learned --limit-s 0", "learned --limit-s: 0 is out of range"),
     ],
 )
-def test_a_refusal_names_arguments_and_flags(words, told):
-    """As the help does, and not as a file would."""
+def test_parser_error_names_arguments_and_flags(words, told):
+    """It uses the names in the help, not the field names of a scenario file."""
     name, *arguments = shlex.split(words)
     verb = verbs.VERBS[name]
     step = step_of(verb, command_of(verb).make_context(name, arguments).params)
@@ -133,8 +133,8 @@ def test_unsuccessful_proposal_is_described_in_plain_terms(outcome, reason, expe
     assert _describe({"outcome": outcome, "wanted": "pear", "reason": reason}).startswith(expected)
 
 
-def test_a_hand_is_the_network_and_hurts_a_disk(terminal):
-    """On disks of their own; another kind of cluster does not take its place."""
+def test_manual_cluster_supports_delivery_and_disk_faults(terminal):
+    """It uses throwaway disks, and a normal ``up`` does not replace it."""
     terminal.done(f"{UP} --manual")
     assert "up already, with --manual" in terminal.done(UP, 2)
     assert "--ballot is missing" in terminal.done("deliver prepare n1 n2", 2)
@@ -142,16 +142,16 @@ def test_a_hand_is_the_network_and_hurts_a_disk(terminal):
     assert not (terminal.home / "state" / "local" / "3").exists()
 
 
-def test_a_row_is_measured_and_what_needs_another_cluster_names_it(up):
-    """One after another, and at a pace."""
+def test_measure_works_and_unsafe_steps_name_the_flag_they_need(up):
+    """Proposals are measured both sequentially and at a fixed rate."""
     assert up.json("measure calm n1 3")["figures"]["ok"] == 3
     assert "2 of 2 values were chosen" in up.done("measure calm n2 2 --every-ms 1")
     assert "up --manual" in up.done("deliver prepare n1 n2", 2)
     assert "up --disk-faults" in up.done("disk-fault n1 lose", 2)
 
 
-def test_the_shell_completes_verbs_choices_and_the_nodes_that_there_are(up, monkeypatch):
-    """Also behind a comma."""
+def test_shell_completes_steps_choices_and_node_names(up, monkeypatch):
+    """Completion also works after a comma."""
     monkeypatch.setenv(HOME_VARIABLE, str(up.home))
 
     def offered(*words):
@@ -163,8 +163,8 @@ def test_the_shell_completes_verbs_choices_and_the_nodes_that_there_are(up, monk
     assert offered("hold", "x", "--kinds", "accept,prep") == ["accept,prepare"]
 
 
-def test_the_documented_session_ends_as_a_run_and_leaves_nothing(terminal):
-    """Every command of docs/how-to/run-a-cluster.md, and then its scenario."""
+def test_documented_session_records_a_run_and_leaves_no_daemon(terminal):
+    """Run the commands of docs/how-to/run-a-cluster.md, then the scenario that they record."""
     text = (ROOT / "docs/how-to/run-a-cluster.md").read_text(encoding="utf-8")
     said = [terminal.done(words) for words in re.findall(r"^paxos-lab (.*)", text, re.MULTILINE)]
     assert "'pear' is chosen in instance 2." in said
@@ -176,8 +176,8 @@ def test_the_documented_session_ends_as_a_run_and_leaves_nothing(terminal):
     assert not list((terminal.home / "state" / "live").glob("*.json"))
 
 
-def test_a_wish_that_waits_does_not_keep_off_what_answers_it(up):
-    """And exit codes tell failed, in vain and refused from done."""
+def test_waiting_proposal_does_not_block_heal(up):
+    """Exit codes distinguish success from a failure, a timeout and a refusal."""
     up.done("isolate n1")
     failed = up.json("propose n1 fig --instance new --timeout-ms 50", 1)
     assert failed["answers"][0]["outcome"] == "failed"
@@ -193,8 +193,8 @@ def test_a_wish_that_waits_does_not_keep_off_what_answers_it(up):
     assert "no proposal named 'lime'" in up.json("await lime", 2)["sentence"]
 
 
-def test_status_and_state_ask_the_nodes(up):
-    """One of which has ended at a failpoint."""
+def test_status_and_state_query_the_nodes(up):
+    """One node has exited at a failpoint."""
     up.done("failpoint n3 after_sync --instance new")
     up.done("propose n1 kiwi")
     up.done("exits n3")
@@ -205,8 +205,8 @@ def test_status_and_state_ask_the_nodes(up):
     up.done("start")
 
 
-def test_a_scenario_refuses_what_stands_and_asks_at_a_terminal(up):
-    """After a yes it is played, and the cluster is up again."""
+def test_scenario_with_active_faults_fails_or_asks_on_a_terminal(up):
+    """After confirmation the scenario runs, and the cluster is started again."""
     scenario = "scenario sizes --nodes 3"
     up.done("pause n2")
     for words in (scenario, "bench --nodes 3"):
@@ -221,8 +221,8 @@ def test_a_scenario_refuses_what_stands_and_asks_at_a_terminal(up):
     assert up.json("status")["standing"] == []
 
 
-def test_a_page_commands_the_same_run_and_its_end_undoes_nothing(up):
-    """Its stream goes on from a cursor, and its token is asked for as ever."""
+def test_web_ui_shares_the_run_and_leaves_its_faults_on_exit(up):
+    """Its event stream resumes from a cursor, and it still requires its token."""
     up.done("cut n1 n2")
     with lab_web(up.home) as (site, server), Listener(site, 2, resumed=True) as listener:
         first = listener.message("lines")
@@ -237,15 +237,15 @@ def test_a_page_commands_the_same_run_and_its_end_undoes_nothing(up):
     assert "healed" in up.done("heal 'cut n1-n2'")
 
 
-def test_a_run_that_the_page_began_is_commanded_too(terminal):
-    """Its disks are made for it, and may be hurt."""
+def test_terminal_controls_a_run_that_the_web_ui_started(terminal):
+    """Such a run has throwaway disks, so it allows disk faults."""
     with lab_web(terminal.home, "--world", "local", "--nodes", "3") as (site, _):
         run = site.post("live/begin", {})[1]["run"]
         assert terminal.json("disk-fault n3 tear")["run"] == run
 
 
-def test_only_who_can_read_the_note_commands(up):
-    """Which is its user alone."""
+def test_commands_need_the_token_from_the_private_run_file(up):
+    """Only its owner can read that file."""
     (note,) = (up.home / "state" / "live").glob("*.json")
     assert note.stat().st_mode & 0o077 == 0
     (keeper,) = holders(Places(up.home))
@@ -254,8 +254,8 @@ def test_only_who_can_read_the_note_commands(up):
     assert keeper.look()["standing"] == []
 
 
-def test_another_users_run_is_named(tmp_path, monkeypatch):
-    """With the way to a lab of one's own."""
+def test_live_run_of_another_user_is_reported(tmp_path, monkeypatch):
+    """The error says how to use a separate lab directory."""
 
     def forbidden(*_):
         raise PermissionError
@@ -266,8 +266,8 @@ def test_another_users_run_is_named(tmp_path, monkeypatch):
             holders(Places(tmp_path))
 
 
-def test_down_does_not_claim_an_end_that_was_refused(tmp_path, monkeypatch):
-    """As it is while another ``down`` is at work."""
+def test_down_fails_if_the_daemon_refuses_to_end_the_run(tmp_path, monkeypatch):
+    """This happens while another ``down`` is in progress."""
     monkeypatch.setenv(HOME_VARIABLE, str(tmp_path))
     monkeypatch.setattr(
         LiveClient, "ask", lambda *_: {"ok": False, "sentence": "No.", "run": "run"}
@@ -277,8 +277,8 @@ def test_down_does_not_claim_an_end_that_was_refused(tmp_path, monkeypatch):
         app.main(["down", "--world", "local"], standalone_mode=False)
 
 
-def test_a_killed_keeper_takes_its_nodes_and_its_note_is_not_believed(terminal):
-    """Nor is one that a loss of power has emptied."""
+def test_killed_daemon_takes_its_nodes_down_and_its_run_file_is_ignored(terminal):
+    """A run file that a power loss has emptied is ignored too."""
     terminal.done(UP)
     terminal.done("pause n1")
     folder = terminal.home / "state" / "live"
@@ -296,15 +296,15 @@ def test_a_killed_keeper_takes_its_nodes_and_its_note_is_not_believed(terminal):
     assert not list(folder.iterdir())
 
 
-def test_a_taken_port_is_named_and_nothing_begins(terminal):
-    """No disk is made either."""
+def test_up_reports_a_port_in_use_and_starts_nothing(terminal):
+    """No disk is created either."""
     with socket.create_server(("127.0.0.1", terminal.port_base + 2)):
         assert f"{terminal.port_base + 2} is in use" in terminal.done(UP, 2)
     assert [path.name for path in terminal.home.rglob("*") if path.is_file()] == ["lab.lock"]
 
 
-def test_recover_brings_a_node_back_and_clean_ends_all(terminal):
-    """The run is not ended for a disk that is sound."""
+def test_recover_brings_a_node_back_and_clean_ends_the_run(terminal):
+    """Trying to recover a healthy disk does not end the run."""
     terminal.done(UP)
     run = terminal.json("kill n3")["run"]
     assert "is healthy" in terminal.done("recover n3", 2)
@@ -317,8 +317,8 @@ def test_recover_brings_a_node_back_and_clean_ends_all(terminal):
     assert (holders(Places(terminal.home)), disks.exists()) == ([], False)
 
 
-def test_a_wrong_path_is_told_as_what_it_is(terminal):
-    """A skeleton's folder for its command, and a file in a folder that is not there."""
+def test_try_explains_a_wrong_path(terminal):
+    """The cases are a directory as the command, and a file in a missing directory."""
     assert "is a folder" in terminal.done(f"try '{terminal.home}'", 2)
     assert "create its directory" in terminal.done(
         f"try a.py --junit '{terminal.home}/no/a.xml'", 2

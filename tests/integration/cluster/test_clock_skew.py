@@ -1,4 +1,4 @@
-"""The lab and its nodes have different clocks, and none of them decides anything."""
+"""The orchestrator and the nodes have different clocks, and no result depends on any of them."""
 
 import io
 import random
@@ -43,8 +43,8 @@ def names(lines: list[Line]) -> list[str]:
 
 class TestOrder:
     @pytest.mark.parametrize("ahead_s", [0, 0.05, -0.05, 1800, -1800])
-    def test_the_lab_s_lines_stand_where_it_wrote_them(self, ahead_s: float) -> None:
-        """Behind what it had read by then, and before what it read later."""
+    def test_orchestrator_event_is_ordered_by_what_it_had_read(self, ahead_s: float) -> None:
+        """It follows the events read before it, and precedes those read later."""
         lines = [
             line("n1/1/1", "node_ready", ahead_s, instance_count=0),
             step(1, "n1/1/1"),
@@ -54,8 +54,8 @@ class TestOrder:
         mixed = random.Random(7).sample(lines, len(lines))
         assert names(merge(mixed)) == names(lines)
 
-    def test_what_leads_to_a_line_that_was_read_stands_there_too(self) -> None:
-        """n2's receipt came before n1's line that sent it; n2 went on after the step."""
+    def test_causes_of_a_read_event_precede_the_orchestrator_event(self) -> None:
+        """n2's receive event arrived before n1's send event, and n2 continued after the step."""
         lines = [
             line("n1/1/1", "learned_sent", 60, instance=1, to="n2"),
             line("n2/1/1", "learned_received", instance=1, source="n1", cause="n1/1/1"),
@@ -64,8 +64,8 @@ class TestOrder:
         ]
         assert names(merge(lines)) == names(lines)
 
-    def test_a_node_s_last_lines_stand_before_its_end(self) -> None:
-        """Though the news of it came first."""
+    def test_last_events_of_a_node_precede_its_exit(self) -> None:
+        """This holds although the exit was noticed first."""
         lines = [
             line("n1/1/1", "node_ready", 60, instance_count=0),
             line("n1/1/2", "failpoint_hit", 60, failpoint="after_sync"),
@@ -74,8 +74,8 @@ class TestOrder:
         ]
         assert names(merge(lines)) == names(lines)
 
-    def test_a_message_that_was_held_arrives_behind_its_release(self) -> None:
-        """Its receiver names the line that sent it, and has a clock of its own."""
+    def test_held_message_is_received_after_its_release(self) -> None:
+        """The receiver refers only to the send event, and has its own clock."""
         about = {"message": "n1/1/1", "source": "n1", "to": "n2", "kind": "learned", "rule": "x"}
         lines = [
             step(1),
@@ -87,8 +87,10 @@ class TestOrder:
         assert names(merge(lines)) == names(lines)
 
     @pytest.mark.parametrize(("outcome", "is_known"), [("ok", True), ("unknown", False)])
-    def test_a_client_s_answer_stands_behind_the_node_s(self, outcome: str, is_known: bool) -> None:
-        """An answer may come before the line that tells of it; without one it proves nothing."""
+    def test_client_result_follows_the_reply_of_the_node(
+        self, outcome: str, is_known: bool
+    ) -> None:
+        """A reply may arrive before its log event. A result without a reply implies no order."""
         asked = {"instance": 1, "value": "apple"}
         told = {"instance": 1, "outcome": outcome, "value": None, "yours": True, "reason": ""}
         lines = [
@@ -101,8 +103,8 @@ class TestOrder:
         assert (last == f"{LAB}/1/2") is is_known
 
     @pytest.mark.parametrize("behind", [{"n1/1/1": 1}, ["n1", None, 7, ["n1/1/1"]], ["n9/1/1"]])
-    def test_whatever_a_stranger_s_log_says_it_is_merged(self, behind: Any) -> None:
-        """The catalogue lets any list or object stand there."""
+    def test_foreign_log_with_malformed_positions_is_merged(self, behind: Any) -> None:
+        """The catalogue allows any list or object in that field."""
         way = {"message": None, "source": "n1", "to": "n2", "kind": "learn", "rule": "late"}
         lines = [
             {**step(1), "behind": behind},
@@ -114,8 +116,8 @@ class TestOrder:
 
 
 class TestLab:
-    def test_its_lines_say_what_it_had_read(self) -> None:
-        """Of each node the last line of the run, in the order of the nodes."""
+    def test_events_record_what_the_orchestrator_had_read(self) -> None:
+        """They name each node's last event of the run, in node order."""
         watch = Watch({"fruit": 7})
         watch.begin({"n1": Start(1, 4), "n10": Start(1, 1), "n2": Start(1, 1)})
         journal = Journal(watch.put)
@@ -125,7 +127,7 @@ class TestLab:
         written.append(journal.write("step_started", step=2, say="go"))
         assert [one["behind"] for one in written] == [[], ["n1/1/5", "n2/1/1", "n10/1/1"]]
 
-    def test_its_own_time_never_goes_back(self, monkeypatch: pytest.MonkeyPatch) -> None:
+    def test_orchestrator_timestamps_never_decrease(self, monkeypatch: pytest.MonkeyPatch) -> None:
         """Its clock is set back by an hour during a run."""
         lines: list[Line] = []
         journal = Journal(lines.extend)
@@ -138,10 +140,8 @@ class TestLab:
 
 class TestStory:
     @pytest.mark.parametrize("ahead_s", [3600, -3600])
-    def test_a_sentence_has_the_lab_s_time_and_does_not_wait_for_the_node_s(
-        self, ahead_s: float
-    ) -> None:
-        """The node's clock is an hour off: nobody waits for an hour, nor reads of one."""
+    def test_narration_uses_the_orchestrator_clock(self, ahead_s: float) -> None:
+        """The node's clock is an hour off, which neither delays the output nor shows in it."""
         out = io.StringIO()
         narrator = Narrator(Console(file=out, width=80, highlight=False))
         narrator.begin([7])
@@ -151,7 +151,7 @@ class TestStory:
         milliseconds = int(out.getvalue().split()[0])
         assert 0 <= milliseconds < 1_000_000
 
-    def test_lines_that_are_followed_are_told_causes_first(
+    def test_followed_events_are_printed_causes_first(
         self, capsys: pytest.CaptureFixture[str]
     ) -> None:
         """The sender's clock is a minute ahead of the receiver's."""
@@ -168,8 +168,10 @@ class TestStory:
 @pytest.mark.parametrize(
     ("ahead_s", "step_s"), [(-0.05, 0), (30, 0), (0, -10)], ids=["behind", "ahead", "set back"]
 )
-def test_a_scenario_shows_what_it_is_to_show(ahead_s: float, step_s: float, tmp_path: Path) -> None:
-    """Its facts speak of what nodes did between two lines of the lab."""
+def test_scenario_meets_its_expectations_despite_clock_skew(
+    ahead_s: float, step_s: float, tmp_path: Path
+) -> None:
+    """Its expectations refer to what nodes did between two orchestrator events."""
     session = Session(Places(tmp_path), silent=True)
     with nodes_shifted(ahead_s, step_s, after=40):
         try:

@@ -1,7 +1,6 @@
-"""Ctrl-C at any moment of a scenario: faults undone, log kept, the next run unharmed.
+"""Ctrl-C at any moment of a scenario undoes the faults and keeps the log.
 
-Each case interrupts one step, at its beginning or at a question that the lab
-asks a node within it.
+Each case interrupts one step, at its start or at one of its calls to a node.
 """
 
 import contextlib
@@ -85,10 +84,10 @@ def interrupt(monkeypatch: pytest.MonkeyPatch, at: int, question: int) -> None:
         ("disk-faults", 7, 0),
     ],
 )
-def test_what_had_happened_is_kept_and_nothing_stays(
+def test_interrupted_run_keeps_its_log_and_leaves_no_fault(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, name: str, at: int, question: int
 ) -> None:
-    """The log is whole as far as it goes, and judged; the same cluster serves the next run."""
+    """The log is complete so far and is checked. The same cluster serves the next run."""
     scenario = read_scenario(FOLDER / f"{name}.yaml")
     unsafe = Unsafe.of(scenario)
     # Then the lab brings nodes back itself.
@@ -111,10 +110,10 @@ def test_what_had_happened_is_kept_and_nothing_stays(
         assert following.exit_code == 0
 
 
-def test_an_interrupt_at_the_end_keeps_the_run(
+def test_interrupt_after_the_last_step_keeps_the_run(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """All steps are done, and what is left is to write it down: that is finished."""
+    """Only the run directory remains to be written, and that is finished."""
     end = Runner._end
 
     def ended(self: Runner, *given: Any) -> None:

@@ -1,4 +1,4 @@
-"""The local world: faults on real processes, confirmed, undone, and no process left behind."""
+"""The local backend confirms and undoes faults on real processes, and leaves none behind."""
 
 import contextlib
 import json
@@ -145,10 +145,10 @@ def is_sound(cluster: LocalCluster, clients: Clients) -> bool:
     return True
 
 
-def test_a_kill_is_claimed_with_its_exit_code_and_undone_with_the_next_incarnation(
+def test_kill_logs_the_exit_code_and_ends_with_the_next_incarnation(
     cluster: LocalCluster, clients: Clients, faults: Faults, told: Told
 ) -> None:
-    """137 comes from the kernel; the end of the fault is told when the node serves again."""
+    """The kernel reports 137. The fault's end is logged when the node serves again."""
     before = clients.info("n3").incarnation
     with faults:
         faults.kill(["n3"])
@@ -165,10 +165,10 @@ def test_a_kill_is_claimed_with_its_exit_code_and_undone_with_the_next_incarnati
     assert is_sound(cluster, clients)
 
 
-def test_a_stop_ends_a_node_by_its_own_decision(
+def test_stop_lets_a_node_exit_gracefully(
     cluster: LocalCluster, clients: Clients, faults: Faults, told: Told
 ) -> None:
-    """SIGTERM is no kill: the exit code is 0."""
+    """After SIGTERM the exit code is 0."""
     with faults:
         faults.stop(["n2"])
         faults.start(["n2"])
@@ -184,7 +184,7 @@ def test_every_fault_is_undone_when_a_step_raises(
     told: Told,
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    """Kill, pause, cut, hold, delay and a failpoint that never struck: all at once."""
+    """A kill, pause, cut, hold, delay and an unfired failpoint are all active at once."""
     # As on containers, which run on when the lab ends.
     monkeypatch.setattr(cluster, "outlives_run", True)
     with pytest.raises(Boom), faults:
@@ -198,8 +198,8 @@ def test_every_fault_is_undone_when_a_step_raises(
     assert [problems(line) for line in told.lines] == [[] for _ in told.lines]
 
 
-def test_whatever_one_undoing_meets_the_others_are_done() -> None:
-    """Also what nobody foresaw; all that is left is named in the end."""
+def test_failed_undo_does_not_stop_the_others() -> None:
+    """This includes unexpected errors. The faults that remain are reported at the end."""
     undone: list[str] = []
 
     def fails() -> None:
@@ -218,10 +218,10 @@ def test_whatever_one_undoing_meets_the_others_are_done() -> None:
     assert undone == ["fourth", "first"]
 
 
-def test_a_rule_that_no_gate_can_be_told_is_never_in_force(
+def test_invalid_filter_rule_never_becomes_active(
     cluster: LocalCluster, clients: Clients, faults: Faults
 ) -> None:
-    """It leaves nothing to undo, and what was before is undone."""
+    """It leaves nothing to undo, and earlier faults are undone."""
     with faults:
         faults.pause(["n3"])
         with pytest.raises(ValueError, match=r"(?i)surrogate|utf-8"):
@@ -229,10 +229,10 @@ def test_a_rule_that_no_gate_can_be_told_is_never_in_force(
     assert is_sound(cluster, clients)
 
 
-def test_no_name_of_a_fault_takes_the_place_of_another(
+def test_fault_names_do_not_collide(
     cluster: LocalCluster, clients: Clients, faults: Faults
 ) -> None:
-    """Names are anybody's choice, also the one under which the lab notes a pause."""
+    """A user may choose any name, even the one under which a pause is recorded."""
     with faults:
         faults.pause(["n3"])
         faults.network.rule(GateRule("drop", "the pause of n3", percent=1))
@@ -240,14 +240,14 @@ def test_no_name_of_a_fault_takes_the_place_of_another(
     assert is_sound(cluster, clients)
 
 
-def test_a_heal_that_is_broken_off_is_done_again_at_the_end(
+def test_interrupted_heal_is_repeated_at_the_end(
     cluster: LocalCluster,
     clients: Clients,
     faults: Faults,
     told: Told,
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    """Ctrl-C in the middle of a heal, of a cut and of a rule: both are over at the exit."""
+    """Ctrl-C arrives while a cut or a rule is being healed. Both are undone at exit."""
 
     def interrupted(_nodes: object) -> None:
         raise KeyboardInterrupt
@@ -266,7 +266,7 @@ def test_a_heal_that_is_broken_off_is_done_again_at_the_end(
 
 
 @pytest.mark.parametrize(("drained", "verdict"), [(True, "ok"), (False, "unknown")])
-def test_a_node_that_stays_down_is_judged_only_if_all_its_lines_came(
+def test_stopped_node_is_checked_only_if_all_its_events_arrived(
     cluster: LocalCluster,
     clients: Clients,
     tmp_path: Path,
@@ -275,7 +275,7 @@ def test_a_node_that_stays_down_is_judged_only_if_all_its_lines_came(
     drained: bool,
     verdict: str,
 ) -> None:
-    """Its disk tells how its last batch ended, and nothing of lines that were not read."""
+    """Its disk shows how its last batch ended, but not the events that were never read."""
     make_whole(cluster, clients)
     file = tmp_path / "leaves-one-down.yaml"
     file.write_text(LEAVES_ONE_DOWN, encoding="utf-8")
@@ -285,10 +285,10 @@ def test_a_node_that_stays_down_is_judged_only_if_all_its_lines_came(
     assert collect(Places(tmp_path), cluster, played).verdict.verdict == verdict
 
 
-def test_each_fault_is_told_once_when_it_begins_and_once_when_it_ends(
+def test_each_fault_is_logged_once_at_its_start_and_once_at_its_end(
     faults: Faults, told: Told
 ) -> None:
-    """With the same name, targets and detail: a reader knows which of several is over."""
+    """Both events have the same name, targets and detail, so a reader can pair them."""
     with faults:
         faults.network.rule(GateRule("hold", "one", sources=("n1",), kinds=("accept",)))
         faults.network.rule(GateRule("hold", "two", sources=("n1",), kinds=("learn",)))
@@ -302,10 +302,10 @@ def test_each_fault_is_told_once_when_it_begins_and_once_when_it_ends(
     assert sorted(named("fault_applied"), key=str) == sorted(named("fault_undone"), key=str)
 
 
-def test_a_cut_is_claimed_only_after_probes_over_it_failed(
+def test_cut_is_logged_only_after_its_probes_fail(
     clients: Clients, faults: Faults, told: Told
 ) -> None:
-    """And healed only after they were answered; links that are not cut stay up."""
+    """The heal is logged only after they succeed. Other links stay up."""
     with faults:
         faults.network.cut(Cut("partition", "partition", (("n1", "n2"), ("n3",))))
         assert not clients.probe("n1", "n3", 200).answered
@@ -322,7 +322,7 @@ def test_a_cut_is_claimed_only_after_probes_over_it_failed(
 
 
 def test_a_one_way_cut_leaves_the_other_way_open(clients: Clients, faults: Faults) -> None:
-    """What no cable can do, the gate can: n1's requests are lost, n2's arrive."""
+    """The message filter can do this, unlike a real link: n1's requests are lost, n2's arrive."""
     with faults:
         faults.network.rule(GateRule("cut", "deaf", sources=("n1",), to=("n2",)))
         probe = clients.probe("n1", "n2", 200)
@@ -331,17 +331,17 @@ def test_a_one_way_cut_leaves_the_other_way_open(clients: Clients, faults: Fault
 
 
 def test_releasing_more_than_is_held_is_refused(faults: Faults) -> None:
-    """A step that releases a message which isn't there has not done what it says."""
+    """A step that releases a missing message must not succeed."""
     with faults:
         faults.network.rule(GateRule("hold", "late", kinds=("accept",)))
         with pytest.raises(LabError, match="1 messages were to be released, but 1"):
             faults.network.release(Release("late", first=1))
 
 
-def test_a_pause_is_claimed_when_the_kernel_shows_it(
+def test_pause_is_logged_when_the_kernel_confirms_it(
     cluster: LocalCluster, clients: Clients, faults: Faults, told: Told
 ) -> None:
-    """Paused is no crash: the incarnation stays the same."""
+    """A pause is not a crash, so the incarnation stays the same."""
     before = clients.info("n2").incarnation
     with faults:
         faults.pause(["n2"])
@@ -351,8 +351,8 @@ def test_a_pause_is_claimed_when_the_kernel_shows_it(
     assert clients.info("n2").incarnation == before
 
 
-def test_a_node_that_does_not_come_up_is_named_with_its_own_words(tmp_path: Path) -> None:
-    """A state directory that is damaged: the node's sentence reaches the user."""
+def test_node_that_fails_to_start_is_reported_with_its_error(tmp_path: Path) -> None:
+    """Its state directory is damaged, and the node's message reaches the user."""
     local = LocalCluster(Places(tmp_path), 3)
     with contextlib.closing(local):
         local.open()
@@ -367,7 +367,7 @@ def test_a_node_that_does_not_come_up_is_named_with_its_own_words(tmp_path: Path
         assert f"n2 stays out: its disk is damaged ({segment.name}" in again.roster.told("n2")
 
 
-def test_a_lost_disk_is_refused_and_never_made_anew(tmp_path: Path) -> None:
+def test_lost_disk_is_rejected_and_never_reformatted(tmp_path: Path) -> None:
     """An acceptor that forgot what it promised must not come back empty."""
     first = LocalCluster(Places(tmp_path), 3)
     with contextlib.closing(first):
@@ -381,10 +381,10 @@ def test_a_lost_disk_is_refused_and_never_made_anew(tmp_path: Path) -> None:
     assert not folder.exists()
 
 
-def test_a_place_that_cannot_be_written_is_no_verdict(
+def test_unwritable_directory_is_an_environment_error(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Exit code 1 says that a rule was violated: the machine's own faults end with 2."""
+    """Exit code 1 means a violation, so environment errors exit with 2."""
     file = tmp_path / "file"
     file.touch()
     monkeypatch.setenv(HOME_VARIABLE, str(file))
@@ -396,8 +396,8 @@ def test_a_place_that_cannot_be_written_is_no_verdict(
     assert complaint.count("\n") == 1
 
 
-def test_two_labs_do_not_share_the_disks_of_one_cluster(cluster: LocalCluster) -> None:
-    """The second is refused in a sentence, before it touches anything."""
+def test_two_runs_cannot_share_the_disks_of_one_cluster(cluster: LocalCluster) -> None:
+    """The second gets an error before it changes anything."""
     home = cluster._folder.parents[2]
     other = LocalCluster(Places(home), 3)
     with contextlib.closing(other), pytest.raises(LabError, match="another run uses"):
@@ -454,8 +454,8 @@ needs_linux = pytest.mark.skipif(
 
 
 @needs_linux
-def test_the_death_of_the_lab_leaves_no_node_behind_not_even_a_paused_one(tmp_path: Path) -> None:
-    """SIGKILL gives the lab no time to undo anything: the kernel ends its nodes."""
+def test_killing_the_orchestrator_leaves_no_node_even_if_paused(tmp_path: Path) -> None:
+    """After SIGKILL the orchestrator cannot clean up, but its nodes still die."""
     lab = begin_waiting(tmp_path)
     nodes = nodes_of(lab.pid)
     assert len(nodes) == 3
@@ -470,7 +470,7 @@ def test_the_death_of_the_lab_leaves_no_node_behind_not_even_a_paused_one(tmp_pa
 def test_an_interrupt_undoes_the_faults_and_ends_the_nodes(
     tmp_path: Path, number: signal.Signals
 ) -> None:
-    """Ctrl-C, a terminal that closes, a polite end: each resumes n2 before it goes."""
+    """SIGINT, SIGHUP and SIGTERM each resume n2 before the exit."""
     lab = begin_waiting(tmp_path)
     nodes = nodes_of(lab.pid)
     lab.send_signal(number)
@@ -493,8 +493,8 @@ def test_an_interrupt_undoes_the_faults_and_ends_the_nodes(
     assert folder.name in "".join(out[out.index("The run so far is saved in") :].split())
 
 
-def test_line_headers_count_the_lines_of_the_lab(faults: Faults, told: Told) -> None:
-    """Its log is as gapless as a node's: the checker asks for it."""
+def test_orchestrator_events_are_numbered_without_gaps(faults: Faults, told: Told) -> None:
+    """The checker requires this, as it does of a node's log."""
     with faults:
         faults.network.rule(GateRule("hold", "late", kinds=("accept",)))
     sequence: list[Any] = [line["seq"] for line in told.lines]

@@ -1,4 +1,4 @@
-"""Local processes of which one has no sound disk: who stays out, what is played, and recovery."""
+"""Local clusters in which a node has no usable disk: which scenarios run, and recovery."""
 
 import contextlib
 import json
@@ -72,8 +72,8 @@ def _segments(disk):
 @pytest.mark.parametrize(
     ("hurt", "cause"), [(_flip, "damaged"), (shutil.rmtree, "lost"), (_swap, "foreign")]
 )
-def test_a_majority_plays_and_the_other_is_named_and_recovered(lab, disks, tmp_path, hurt, cause):
-    """It writes no line until then, and its disk stays byte for byte."""
+def test_majority_runs_while_a_node_is_out_until_it_is_recovered(lab, disks, tmp_path, hurt, cause):
+    """Until then the node logs nothing, and its disk is unchanged."""
     hurt(disks / "n3")
     old = _segments(disks / "n3")
     (out,) = json.loads(lab("status", "--json"))["out"]
@@ -98,16 +98,16 @@ def test_a_majority_plays_and_the_other_is_named_and_recovered(lab, disks, tmp_p
     assert [line["settings"] for line in lines if line["event"] == "run_started"] == [settings]
 
 
-def test_a_format_that_was_not_finished_is_finished(lab, disks):
-    """No vote is given up for it."""
+def test_interrupted_format_is_completed(lab, disks):
+    """No node loses its vote."""
     (disks / "n3" / segment_name(1)).rename(disks / "n3" / PREPARED)
     assert "finishes formatting it" in lab("status")
     assert "was never used" in lab("recover", "n3", code=2)
     assert "stays out" not in lab("scenario", "sizes", "-q")
 
 
-def test_fewer_voters_than_a_quorum_is_said_and_nothing_is_waited_for(lab, disks):
-    """Nor is a recovery advised that would be refused."""
+def test_fewer_voters_than_a_quorum_is_reported_at_once(lab, disks):
+    """The message does not suggest a recovery that would be refused."""
     _flip(disks / "n3")
     lab("recover", "n3")
     _flip(disks / "n2")
@@ -120,7 +120,7 @@ def test_fewer_voters_than_a_quorum_is_said_and_nothing_is_waited_for(lab, disks
     assert "needs 2 healthy disks" in lab("scenario", "sizes", code=2)
 
 
-def test_recover_refuses_a_sound_disk_a_stranger_and_disks_in_use(lab, disks, tmp_path):
+def test_recover_rejects_a_healthy_disk_an_unknown_node_and_disks_in_use(lab, disks, tmp_path):
     """Nothing is changed."""
     assert "is healthy" in lab("recover", "n3", code=2)
     assert "has n1 to n3" in lab("recover", "n4", code=2)
@@ -140,7 +140,7 @@ def test_recover_refuses_a_sound_disk_a_stranger_and_disks_in_use(lab, disks, tm
     ],
 )
 def test_the_new_incarnation_is_above_that_of_any_log(lab, disks, tmp_path, place, text):
-    """Else two lines would have one name."""
+    """Otherwise two events would have the same ID."""
     shutil.rmtree(disks / "n3")
     (tmp_path / place).parent.mkdir(parents=True, exist_ok=True)
     (tmp_path / place).write_text(text, encoding="utf-8")
@@ -149,7 +149,7 @@ def test_the_new_incarnation_is_above_that_of_any_log(lab, disks, tmp_path, plac
 
 
 def test_an_incarnation_is_found_wherever_a_log_is_cut_into_chunks():
-    """And a client's value can't use up the numbers."""
+    """A proposed value cannot exhaust the incarnation numbers."""
     log = b'{"cause":"n3/123/4","value":"n3/9999999999/1","message":"n33/500/1"}'
     assert {highest_in("n3", [log[:at], log[at:]]) for at in range(len(log))} == {123}
 
@@ -166,8 +166,8 @@ def test_an_incarnation_is_found_wherever_a_log_is_cut_into_chunks():
         ("partition", ["n2"], [], "n2, which stays out"),
     ],
 )
-def test_a_scenario_is_told_whom_it_needs(name, out, voteless, lack):
-    """Before anything is played."""
+def test_preflight_names_the_nodes_that_a_scenario_needs(name, out, voteless, lack):
+    """This happens before any step runs."""
     roster = Membership("local", FIVE, dict.fromkeys(out, LOST), tuple(voteless))
     refused = pytest.raises(
         NodesUnavailable, match=rf"needs {lack}\. .*WORLD=sim.*make clean NODES=5"
@@ -176,8 +176,8 @@ def test_a_scenario_is_told_whom_it_needs(name, out, voteless, lack):
         cast(read_scenario(find_scenario(name)), roster)
 
 
-def test_a_series_leaves_out_what_it_cannot_play_and_says_so(lab, tmp_path, monkeypatch):
-    """What is expected of all is not claimed of the one that stays out."""
+def test_series_skips_and_reports_scenarios_that_cannot_run(lab, tmp_path, monkeypatch):
+    """An expectation about all nodes does not apply to the absent node."""
     where = LocalCluster(Places(tmp_path), 5).disks
     make_ready(*where)
     _flip(where[0] / "n3")
@@ -191,7 +191,7 @@ def test_a_series_leaves_out_what_it_cannot_play_and_says_so(lab, tmp_path, monk
 
 
 def test_a_live_run_goes_on_without_a_node_and_does_not_start_it(disks, tmp_path):
-    """Neither by name, nor among all, nor when faults are undone."""
+    """It is not started by name, by ``all``, or when faults are undone."""
     _swap(disks / "n3")
     with contextlib.closing(LocalCluster(Places(tmp_path), 3)) as cluster:
         cluster.open()
@@ -209,7 +209,7 @@ def test_a_live_run_goes_on_without_a_node_and_does_not_start_it(disks, tmp_path
     assert (disks / "n3.log").read_bytes() == b""
 
 
-def test_a_step_that_recovers_is_sent_to_the_simulator(lab, tmp_path):
+def test_recover_step_is_referred_to_the_simulator(lab, tmp_path):
     """Real nodes are recovered between runs."""
     text = find_scenario("disk-faults").read_text(encoding="utf-8")
     file = tmp_path / "own.yaml"
@@ -217,7 +217,7 @@ def test_a_step_that_recovers_is_sent_to_the_simulator(lab, tmp_path):
     assert "only the simulator can recover" in lab("scenario", str(file), code=2, nodes="5")
 
 
-def test_without_a_clone_the_node_is_an_argument():
+def test_installed_recover_hint_passes_the_node_as_an_argument():
     """There is no flag for it."""
     assert (
         typed("`make recover NODE=n3 NODES=5`", installed=True)
@@ -226,10 +226,10 @@ def test_without_a_clone_the_node_is_an_argument():
 
 
 @pytest.mark.parametrize("hindrance", ["full", "not writable"])
-def test_a_disk_that_takes_no_write_stays_out_and_keeps_its_vote(
+def test_node_with_an_unwritable_disk_stays_out_and_keeps_its_vote(
     lab, disks, monkeypatch, hindrance
 ):
-    """Nothing is lost, so nobody is told to give anything up."""
+    """No data is lost, so the message suggests nothing destructive."""
     hindered = {disks / "n3"}
     if hindrance == "full":
         monkeypatch.setattr(shutil, "disk_usage", lambda at: (1, 1, 0 if at in hindered else 2**30))
@@ -241,7 +241,7 @@ def test_a_disk_that_takes_no_write_stays_out_and_keeps_its_vote(
     assert "clean" not in lab("scenario", "sizes", "-q", code=2)
 
 
-def test_an_editors_backup_need_not_cost_a_vote(lab, disks):
-    """It is refused, for it might be the newest segment; the cheap way out comes first."""
+def test_editor_backup_file_does_not_cost_a_vote(lab, disks):
+    """The file might be the newest segment, so it is rejected, but the easy fix is named first."""
     shutil.copy(disks / "n3" / segment_name(1), disks / "n3" / f"{segment_name(1)}~")
     assert "moving it away is enough" in lab("status")

@@ -26,15 +26,15 @@ def real_run(tmp_path_factory: pytest.TempPathFactory) -> list[Line]:
     return [decode(row) for row in Path(folder, "events.jsonl").read_bytes().splitlines()]
 
 
-class TestTwins:
-    """Python's order and the page's."""
+class TestJavaScriptPort:
+    """The merge order in Python and in the web UI."""
 
     @pytest.mark.parametrize("off_s", [0, 0.05, -0.05, 30, -30, 1800, -1800])
     @pytest.mark.parametrize("of", ["all", "n2"])
-    def test_a_real_log_is_merged_alike_whatever_its_nodes_clocks_say(
+    def test_real_log_is_merged_identically_despite_clock_skew(
         self, real_run: list[Line], off_s: float, of: str
     ) -> None:
-        """Lines that lie less than a microsecond apart, too: a double can't tell them."""
+        """This includes events under a microsecond apart, which a double cannot distinguish."""
         lines = [
             {**one, "at_ns": one["at_ns"] + int(off_s * 1e9)}
             if one["node"] == of or (of == "all" and one["node"] != LAB)

@@ -1,4 +1,4 @@
-"""What other systems lack or do otherwise, had here by taking it away."""
+"""Behaviour on other platforms, tested by removing the features that they lack."""
 
 import contextlib
 import errno
@@ -70,26 +70,26 @@ class TestSync:
         assert len(apple.flushed) >= 6
         assert apple.synced == []
 
-    def test_a_file_system_without_that_is_said_once(
+    def test_file_system_without_full_sync_is_reported_once(
         self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
     ) -> None:
-        """Then fsync is the most that can be had."""
+        """The node then falls back to fsync."""
         apple = Apple(monkeypatch, errno.ENOTSUP)
         assert format_all(tmp_path, "lab", (1, 2, 3))
         assert len(apple.synced) >= 6
         assert capsys.readouterr().err.count("does not support F_FULLFSYNC") == 1
 
-    def test_a_failed_flush_is_not_tried_in_another_way(
+    def test_failed_flush_is_not_retried_with_another_call(
         self, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """The second call would lie: the pages may count as clean."""
+        """A second call could succeed falsely, because the pages may be marked clean."""
         apple = Apple(monkeypatch, errno.EIO)
         with pytest.raises(OSError, match="Input/output"):
             fsync.sync_content(7)
         assert apple.synced == []
 
-    def test_nothing_syncs_in_another_way(self, root: Path) -> None:
-        """One place knows what each system promises."""
+    def test_no_other_code_syncs_directly(self, root: Path) -> None:
+        """Only one module knows what each system guarantees."""
         calling = [
             str(path.relative_to(root))
             for package in ("node", "orchestrator", "paxos")
@@ -100,10 +100,10 @@ class TestSync:
 
 
 class TestProcesses:
-    def test_nodes_run_where_no_fork_may_use_what_was_loaded(
+    def test_nodes_run_without_preloading_or_proc(
         self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """As on macOS, which has no /proc either: there each is a Python of its own."""
+        """As on macOS, where each node is a new interpreter."""
         other = fork_server.ForkServer(loads_ahead=False)
         monkeypatch.setattr(local, "TETHER", other)
         monkeypatch.setattr(local, "_PROCESSES", tmp_path / "none")
@@ -118,8 +118,8 @@ class TestProcesses:
             assert cluster.kill("n2").code == 137
             assert cluster.condition("n2") is Condition.EXITED
 
-    def test_on_macos_grpc_keeps_its_hands_off_programs_that_are_started(self) -> None:
-        """Its care for forks ends them before they begin, once a client has spoken."""
+    def test_grpc_fork_support_is_disabled_on_macos(self) -> None:
+        """Once a client has made a call, gRPC's fork handlers would kill new subprocesses."""
         program = (
             "import os, sys; sys.platform = 'darwin'; import orchestrator; "
             "print(os.environ['GRPC_ENABLE_FORK_SUPPORT'])"
@@ -129,16 +129,16 @@ class TestProcesses:
         )
         assert done.stdout == "false\n"
 
-    def test_cores_are_counted_where_no_process_is_bound_to_some(
+    def test_cores_are_counted_without_sched_getaffinity(
         self, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """Only Linux has the call that says to which."""
+        """Only Linux has that call."""
         monkeypatch.delattr(os, "sched_getaffinity")
         monkeypatch.setattr(os, "cpu_count", lambda: 7)
         assert system.core_count() == 7
 
-    def test_apple_counts_memory_in_bytes(self, monkeypatch: pytest.MonkeyPatch) -> None:
-        """Others in KiB."""
+    def test_macos_reports_memory_in_bytes(self, monkeypatch: pytest.MonkeyPatch) -> None:
+        """Other systems report KiB."""
         here = system.peak_mib()
         assert here > 10
         monkeypatch.setattr(sys, "platform", "darwin")
@@ -152,14 +152,14 @@ class TestWithoutNumpy:
         monkeypatch.setitem(sys.modules, "numpy", None)
         monkeypatch.delitem(sys.modules, "paxos.explorer.arrays", raising=False)
 
-    def test_the_explorer_takes_its_plain_engine(self) -> None:
+    def test_model_checker_falls_back_to_the_plain_engine(self) -> None:
         """It visits the same states, more slowly."""
         model = Model(nodes=2, proposing=1, ballots=1)
         assert type(search(model)) is PlainSearch
         assert explore(model).ended is Ended.COMPLETE
 
-    def test_whoever_asks_for_the_other_is_told(self) -> None:
-        """In a sentence."""
+    def test_requesting_the_arrays_engine_is_an_error(self) -> None:
+        """The user gets a message, not a traceback."""
         with pytest.raises(ModelError, match="`arrays` needs numpy, which is not installed"):
             search(Model(), engine="arrays")
 
@@ -176,10 +176,10 @@ class TestPlaces:
         locks._warn_no_locks.cache_clear()
 
     @pytest.mark.usefixtures("_no_locks")
-    def test_a_lab_does_without_locks_and_says_so(
+    def test_simulated_run_warns_and_continues_without_locks(
         self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
     ) -> None:
-        """A run in virtual time has no disks that another could hurt."""
+        """A simulated run has no disks that another run could damage."""
         monkeypatch.setenv(HOME_VARIABLE, str(tmp_path))
         with pytest.raises(SystemExit) as ended:
             main(["scenario", "basic", "--world", "sim"])
@@ -189,7 +189,7 @@ class TestPlaces:
         assert not list((tmp_path / "logs").glob("*-basic"))
 
     @pytest.mark.usefixtures("_no_locks")
-    def test_a_nodes_disk_that_cannot_be_locked_is_named(self, tmp_path: Path) -> None:
+    def test_disk_that_cannot_be_locked_is_reported(self, tmp_path: Path) -> None:
         """Two nodes on one directory could let two values be chosen."""
         cluster = LocalCluster(Places(tmp_path), 3)
         refused = rf"3/n1 cannot be locked \(No locks available\).*{HOME_VARIABLE}=FOLDER"
@@ -202,8 +202,8 @@ class TestPlaces:
         assert re.search(refused, cluster.complaint("n1"))
 
     @pytest.mark.skipif(os.geteuid() != 0, reason="only root can leave files of root's behind")
-    def test_files_that_root_left_behind_are_named(self) -> None:
-        """As after `sudo make demo`: the sentence says whose they are, and how to get them."""
+    def test_files_owned_by_root_are_reported(self) -> None:
+        """After `sudo make demo`, the message names their owner and the fix."""
         with tempfile.TemporaryDirectory() as name:
             home = Path(name)
             os.chown(home, NOBODY, NOBODY)
@@ -220,8 +220,8 @@ class TestPlaces:
         assert re.search(f"`sudo chown -R nobody {home}`", str(refused.value))
 
     @pytest.mark.skipif(os.geteuid() != 0, reason="only root can be somebody else for a moment")
-    def test_a_checkout_of_somebody_elses_is_no_place_for_runs(self) -> None:
-        """The sentence names a way round, after a run in virtual time, too."""
+    def test_checkout_of_another_user_is_rejected_for_runs(self) -> None:
+        """The message names a workaround, also after a simulated run."""
         with tempfile.TemporaryDirectory() as name:
             places = Places(Path(name))
             os.seteuid(NOBODY)
@@ -234,16 +234,16 @@ class TestPlaces:
             f"logs cannot be written: Permission denied. {HOME_VARIABLE}=FOLDER", str(refused.value)
         )
 
-    def test_a_place_that_is_nobodys_fault_is_named_with_a_way_round(self, tmp_path: Path) -> None:
-        """A read-only checkout, say."""
+    def test_unwritable_directory_is_reported_with_a_workaround(self, tmp_path: Path) -> None:
+        """An example is a read-only checkout."""
         error = OSError(errno.EROFS, os.strerror(errno.EROFS))
         told = locks.refusal(tmp_path, tmp_path / "state", error)
         assert re.search(f"Read-only file system. {HOME_VARIABLE}=FOLDER to store", told)
 
-    def test_a_run_is_kept_where_no_open_folder_can_be_renamed(
+    def test_run_is_saved_where_open_directories_cannot_be_renamed(
         self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """As on a disk of Windows under WSL."""
+        """This is the case on a Windows disk under WSL."""
         pretend_disk_of_windows(monkeypatch)
         monkeypatch.setenv(HOME_VARIABLE, str(tmp_path))
         with pytest.raises(SystemExit) as ended:
@@ -253,10 +253,8 @@ class TestPlaces:
 
 
 class TestClone:
-    def test_a_clone_of_git_for_windows_has_the_same_bytes(
-        self, root: Path, tmp_path: Path
-    ) -> None:
-        """It is used in WSL, where no script with CRLF runs."""
+    def test_clone_by_git_for_windows_has_the_same_bytes(self, root: Path, tmp_path: Path) -> None:
+        """Such a clone is used in WSL, where scripts with CRLF do not run."""
         files = {
             ".gitattributes": (root / ".gitattributes").read_bytes(),
             "script": (root / ".ci" / "venv").read_bytes(),
@@ -278,8 +276,8 @@ class TestClone:
 
 
 class TestSurroundings:
-    def test_modules_of_ones_own_are_not_the_labs(self, tmp_path: Path) -> None:
-        """`PYTHONPATH` is for one's own programs, and reaches the lab's processes, too."""
+    def test_user_modules_do_not_shadow_ours(self, tmp_path: Path) -> None:
+        """A user's `PYTHONPATH` also reaches the orchestrator's subprocesses."""
         for name in ("orchestrator", "paxos", "node", "click", "grpc", "structlog"):
             (tmp_path / f"{name}.py").write_text("raise SystemExit('not the lab')\n", "utf-8")
         done = subprocess.run(
@@ -294,8 +292,8 @@ class TestSurroundings:
         assert done.returncode == 0, done.stderr
         assert "Safety held" in done.stdout
 
-    def test_ctrl_c_is_quiet_from_the_first_line_on(self) -> None:
-        """Before the lab is loaded nothing has begun, and a traceback would say nothing."""
+    def test_ctrl_c_during_start_up_is_silent(self) -> None:
+        """Nothing has started yet, so a traceback would not help."""
         program = (
             "import os, signal, sys\n"
             "from importlib.metadata import entry_points\n"
@@ -313,7 +311,7 @@ class TestSurroundings:
 
 
 def test_ctrl_c_is_not_lost_in_a_finalizer() -> None:
-    """Else the page's server runs on, and takes every further one for the second."""
+    """Otherwise the web server keeps running, and treats each later Ctrl-C as the second."""
 
     def serve() -> None:
         weakref.finalize(set(), signal.raise_signal, signal.SIGINT)
@@ -323,8 +321,8 @@ def test_ctrl_c_is_not_lost_in_a_finalizer() -> None:
         serve()
 
 
-def test_two_labs_never_take_the_same_port(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Though they look in the same place, and no node listens yet."""
+def test_two_runs_never_take_the_same_port(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Both search from the same port, and no node listens yet."""
     monkeypatch.setattr(local.random, "randrange", lambda _count: 0)
     with contextlib.ExitStack() as one, contextlib.ExitStack() as other:
         assert next(local.free_ports(one)) != next(local.free_ports(other))

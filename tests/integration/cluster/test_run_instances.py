@@ -1,4 +1,4 @@
-"""A run's instances are fresh, and its settings end with it, however the lab ended."""
+"""Each run gets unused instances, and its settings end with it, however it ends."""
 
 import contextlib
 from collections.abc import Iterator
@@ -71,16 +71,16 @@ def is_sound(result: Result) -> bool:
 def test_settings_end_with_their_run(
     cluster: LocalCluster, clients: Clients, tmp_path: Path
 ) -> None:
-    """The next one may take an instance that was named and not used: it has the nodes' own."""
+    """The next run may take an instance that was reserved but unused. It has default settings."""
     for name, text in (("patient", PATIENT), ("plain", PLAIN)):
         (tmp_path / name).mkdir()
         assert is_sound(play(cluster, clients, tmp_path / name, text))
 
 
-def test_a_lab_that_was_killed_leaves_no_settings_to_the_next_run(
+def test_killed_run_leaves_no_settings_to_the_next_run(
     cluster: LocalCluster, clients: Clients, tmp_path: Path
 ) -> None:
-    """They are in force on numbers that nobody has used yet."""
+    """Its settings apply to instances that are still unused."""
     used = clients.info("n1").highest_instance
     for node in cluster.members:
         clients.configure(node, used + 1, used + 9, {"patience_ms": 60_000})
@@ -88,13 +88,13 @@ def test_a_lab_that_was_killed_leaves_no_settings_to_the_next_run(
     assert is_sound(play(cluster, clients, tmp_path, PLAIN))
 
 
-def test_another_clients_instances_are_left_alone(
+def test_instances_of_another_client_are_left_alone(
     cluster: LocalCluster,
     clients: Clients,
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    """One that is taken between the question and the run's beginning is not the run's."""
+    """An instance taken between the query and the start of the run is not part of the run."""
     assert clients.propose("n1", 500, "mine", 10_000, None).outcome == "ok"
     first_free = runner.first_free
     told = [500]
@@ -106,10 +106,10 @@ def test_another_clients_instances_are_left_alone(
     assert min(result.verdict.chosen) > 500
 
 
-def test_the_last_instance_there_is_can_be_used_up(
+def test_run_works_after_the_highest_instance_is_used(
     cluster: LocalCluster, clients: Clients, tmp_path: Path
 ) -> None:
-    """A run takes others."""
+    """The run takes other instances."""
     assert clients.propose("n2", NUMBER_LIMIT, "last", 10_000, None).outcome == "ok"
     result = play(cluster, clients, tmp_path, PLAIN)
     assert is_sound(result)
@@ -118,10 +118,10 @@ def test_the_last_instance_there_is_can_be_used_up(
 
 @pytest.mark.parametrize("left_out", [(), ("events.jsonl", "run.json")])
 @pytest.mark.parametrize("name", ["n1.jsonl", "orchestrator.jsonl"])
-def test_each_file_says_of_which_run_it_is(
+def test_each_log_file_identifies_its_run(
     cluster: LocalCluster, clients: Clients, tmp_path: Path, name: str, left_out: tuple[str, ...]
 ) -> None:
-    """One of another run among them is named, and nobody is accused for it."""
+    """A file from another run is reported, and causes no false violation."""
     folders = []
     for run in ("one", "other"):
         (tmp_path / run).mkdir()

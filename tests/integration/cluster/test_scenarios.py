@@ -1,8 +1,8 @@
-"""Scenarios, played on local nodes again and again without wiping their disks.
+"""The scenarios on local nodes, run one after another on the same disks.
 
-All of them are played in CI, and in virtual time everywhere (``test_sim_scenarios``).
-Elsewhere fewer proposals are measured, on one size of cluster; and of the broken
-variants those are played that a process has a part of its own in.
+CI runs all of them, and ``test_sim_scenarios`` always runs them in the simulator. Outside CI,
+fewer proposals are measured, on one cluster size, and a broken variant runs only if real
+processes matter to its bug.
 """
 
 import contextlib
@@ -88,10 +88,10 @@ def session(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Session]:
 
 
 @pytest.mark.parametrize("name", scenario_names())
-def test_a_scenario_shows_on_local_processes_what_it_is_to_show(
+def test_scenario_meets_its_expectations_on_local_processes(
     session: Session, name: str, tmp_path: Path
 ) -> None:
-    """Safety holds by every rule, every expectation is met, and what must happen did."""
+    """No rule is violated, every expectation is met, and every required event occurs."""
     path = FOLDER / f"{name}.yaml"
     if name == "degrade" and not THOROUGH:
         path = measures_less(path, tmp_path)
@@ -107,8 +107,8 @@ def test_a_scenario_shows_on_local_processes_what_it_is_to_show(
 
 
 @pytest.mark.parametrize("name", on_processes())
-def test_a_broken_variant_breaks_its_rule_first_and_is_caught(session: Session, name: str) -> None:
-    """The rule that its author named, not one that follows from it."""
+def test_broken_variant_violates_its_expected_rule_first(session: Session, name: str) -> None:
+    """The first violation is the one that the scenario names, not a consequence of it."""
     scenario = read_scenario(BROKEN / f"{name}.yaml")
     result = session.play(scenario, "local", scenario.node_counts[0])
     assert result.verdict.verdict == VIOLATED, told(result)
@@ -122,8 +122,8 @@ def test_a_broken_variant_breaks_its_rule_first_and_is_caught(session: Session, 
     assert conformance["departure_count"] > 0, told(result)
 
 
-def test_a_run_leaves_a_folder_that_can_be_judged_again(session: Session) -> None:
-    """All that the log format names is there, and `latest` points at it."""
+def test_run_directory_can_be_checked_again(session: Session) -> None:
+    """It has every file that the log format names, and `latest` points to it."""
     result = session.play(read_scenario(FOLDER / "crash-proposer.yaml"), "local", 5)
     folder = result.folder
     names = {path.name for path in folder.iterdir()}
@@ -156,8 +156,8 @@ def test_a_run_leaves_a_folder_that_can_be_judged_again(session: Session) -> Non
     assert verdict["world"] == "local"
 
 
-def test_a_node_that_stays_down_is_told_by_its_disk(session: Session, tmp_path: Path) -> None:
-    """How its last batch ended is read from the disk: the verdict is no `unknown`."""
+def test_disk_completes_the_log_of_a_node_that_stays_down(session: Session, tmp_path: Path) -> None:
+    """The disk shows how its last batch ended, so the verdict is not `unknown`."""
     file = tmp_path / "stays-down.yaml"
     file.write_text(STAYS_DOWN, encoding="utf-8")
     result = session.play(read_scenario(file), "local", 5)
@@ -168,10 +168,10 @@ def test_a_node_that_stays_down_is_told_by_its_disk(session: Session, tmp_path: 
     assert {one["of"] for one in lines if one["event"] == "disk_read"} == {"n4", "n5"}
 
 
-def test_a_step_that_waits_in_vain_fails_the_run_and_says_for_what(
+def test_wait_that_times_out_fails_the_run_and_names_the_condition(
     session: Session, tmp_path: Path
 ) -> None:
-    """The limit is reached, the faults are undone, and the run counts as not as expected."""
+    """The faults are undone, and the run counts as not meeting its expectations."""
     file = tmp_path / "vain.yaml"
     text = (FOLDER / "basic.yaml").read_text(encoding="utf-8")
     vain = "steps:\n  - pause: n3\n  - wait: {event: nack_sent, node: n2}\n    limit_s: 1\n"

@@ -1,4 +1,4 @@
-"""One lab over every world: the same words, the same moments, and worlds that lack something."""
+"""The scenario runner logs and times steps alike in every world, and reports missing features."""
 
 import contextlib
 import re
@@ -87,8 +87,8 @@ def faults_of(run):
     ]
 
 
-def test_every_fault_is_told_in_the_same_words_in_every_world(runs):
-    """Those of the network with their evidence."""
+def test_every_fault_is_logged_identically_in_every_world(runs):
+    """For network faults this includes the evidence."""
     faults = {name for name, verb in verbs.allowed(Place.FILE).items() if verb.role is Role.FAULT}
     assert faults <= {name for step in STEPS for name in step}
     virtual, real = map(faults_of, runs)
@@ -96,7 +96,7 @@ def test_every_fault_is_told_in_the_same_words_in_every_world(runs):
     assert virtual == real
 
 
-def test_real_processes_keep_the_evidence_of_the_release(runs):
+def test_real_processes_keep_the_released_evidence_text(runs):
     """A stored scenario may wait for it, as `partition` does."""
     lines = runs[1].world.logs()["orchestrator"]
     told = {re.split("[:;]", one.get("evidence", ""))[0] for one in lines}
@@ -111,15 +111,15 @@ def test_real_processes_keep_the_evidence_of_the_release(runs):
     }
 
 
-def test_a_step_fails_in_the_same_words(runs):
-    """And all before it came to their end."""
+def test_failed_step_has_the_same_reason_in_every_world(runs):
+    """All earlier steps were completed."""
     assert {run.failure for run in runs} == {
         f"step {len(STEPS)}: 1 messages were to be released, but 1 of them are not held"
     }
 
 
 def test_a_real_node_that_was_paused_gets_the_settings_that_it_missed(runs):
-    """As a simulated one has them."""
+    """A simulated node has them too."""
     changes = [one for one in runs[1].world.logs()["n2"] if one["event"] == "settings_changed"]
     assert (changes[0]["incarnation"], changes[0]["settings"]["patience_ms"]) == (1, 777)
 
@@ -148,8 +148,8 @@ def world_of(kind):
         (do.Fire("n1", "patience", "fruit"), "hand over"),
     ],
 )
-def test_a_world_says_what_it_lacks_before_the_first_step(action, what):
-    """And plays what needs none of it."""
+def test_world_reports_missing_features_before_the_first_step(action, what):
+    """It still runs scenarios that need none of them."""
     world = world_of(Bare)
     steps = [Step(do.Command("kill", ("n3",))), Step(do.Propose("apple", "n1", "apple", "fruit"))]
     player = Player(world)
@@ -161,8 +161,8 @@ def test_a_world_says_what_it_lacks_before_the_first_step(action, what):
 
 
 @pytest.mark.parametrize("kind", [VirtualWorld, Bare])
-def test_a_command_comes_at_its_line(kind):
-    """Or when nothing happens any more."""
+def test_scheduled_command_runs_at_its_event(kind):
+    """If that event never comes, the command runs once the cluster is idle."""
     world = world_of(kind)
     player = Player(world)
     script = [

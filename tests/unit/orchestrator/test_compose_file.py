@@ -1,4 +1,4 @@
-"""The compose files: one per number of nodes, all from one pure function."""
+"""The Compose files that one pure function generates for every cluster size."""
 
 import itertools
 import os
@@ -50,15 +50,13 @@ def read_once(node_count: int) -> dict[str, Any]:
 
 
 def test_the_committed_file_is_what_the_generator_writes(root: Path) -> None:
-    """A change by hand, or of the generator alone, is found (`make compose` mends it)."""
+    """If the file was edited or the generator changed, run `make compose`."""
     committed = (root / "docker-compose.yml").read_text(encoding="utf-8")
     assert committed == compose_document(5)
 
 
-def test_each_pair_has_a_cable_with_its_two_ends_on_it(
-    layout: Layout, document: dict[str, Any]
-) -> None:
-    """A pair's network holds the two nodes of the pair and nobody else."""
+def test_each_pair_of_nodes_has_its_own_network(layout: Layout, document: dict[str, Any]) -> None:
+    """No other node is on that network."""
     ends: dict[str, set[str]] = {}
     for service, body in document["services"].items():
         for network in body.get("networks", {}):
@@ -68,8 +66,8 @@ def test_each_pair_has_a_cable_with_its_two_ends_on_it(
     assert ends == {f"cable-{low}-{high}": {low, high} for low, high in pairs}
 
 
-def test_cables_are_internal_and_control_is_not(document: dict[str, Any]) -> None:
-    """A cable leads nowhere else; ports can only be published through a network that isn't internal."""
+def test_link_networks_are_internal_and_control_is_not(document: dict[str, Any]) -> None:
+    """Links lead nowhere else. Ports can only be published on a non-internal network."""
     internal = {name: body.get("internal", False) for name, body in document["networks"].items()}
     assert internal.pop("control") is False
     assert all(internal.values())
@@ -113,10 +111,8 @@ def test_every_address_is_a_host_of_its_network(document: dict[str, Any]) -> Non
     assert given
 
 
-def test_peers_are_found_at_their_own_end_of_the_shared_cable(
-    layout: Layout, document: dict[str, Any]
-) -> None:
-    """n1 asks n2 at n2's address on the cable n1-n2, where n2 listens."""
+def test_peers_are_addressed_on_their_shared_link(layout: Layout, document: dict[str, Any]) -> None:
+    """n1 calls n2 at n2's address on the link n1-n2, where n2 listens."""
     for node_id in layout.node_ids:
         body = document["services"][f"n{node_id}"]
         peers = dict(peer.split("=") for peer in body["environment"]["PAXOS_PEERS"].split(","))
@@ -131,17 +127,17 @@ def test_peers_are_found_at_their_own_end_of_the_shared_cable(
 def test_the_control_service_listens_on_the_control_network_only(
     document: dict[str, Any],
 ) -> None:
-    """On a cable, any peer could command any node."""
+    """On a link network, any peer could control the node."""
     for name, body in document["services"].items():
         if name != "format":
             address = body["networks"]["control"]["ipv4_address"]
             assert body["environment"]["PAXOS_CONTROL_LISTEN"] == f"{address}:7000"
 
 
-def test_control_refuses_every_address_of_every_peer_and_not_the_lab(
+def test_control_denies_all_peer_addresses_but_not_the_orchestrator(
     layout: Layout, document: dict[str, Any]
 ) -> None:
-    """The lab comes from the bridge, or on some rootless engines from the node's own address."""
+    """The orchestrator calls from the bridge, or on some rootless engines the node's address."""
     nodes = [document["services"][f"n{number}"] for number in layout.node_ids]
     for node, peer in itertools.permutations(nodes, 2):
         refused = list(map(IPv4Network, node["environment"]["PAXOS_CONTROL_REFUSES"].split(",")))
@@ -164,14 +160,14 @@ def test_state_is_on_named_volumes_only(document: dict[str, Any]) -> None:
 
 
 def test_ports_are_published_on_loopback_only(document: dict[str, Any]) -> None:
-    """Nothing of the lab is reachable from another machine."""
+    """No port is reachable from another machine."""
     ports = [port for body in document["services"].values() for port in body.get("ports", [])]
     assert len(ports) == 2 * (len(document["services"]) - 1)
     for port in ports:
         assert port.startswith("127.0.0.1:")
 
 
-def test_five_nodes_have_the_ports_that_are_easy_to_say() -> None:
+def test_five_nodes_have_the_default_ports() -> None:
     """Node 3's control port is 7003 and its public port 7103."""
     ports = parse(compose_document(5))["services"]["n3"]["ports"]
     assert ports == ["127.0.0.1:7003:7000", "127.0.0.1:7103:7100"]
@@ -206,7 +202,7 @@ def test_nodes_wait_until_all_directories_are_made(
 def test_everything_carries_the_labels_of_its_cluster(
     layout: Layout, document: dict[str, Any]
 ) -> None:
-    """The lab touches only what carries its label, so it labels all that it makes."""
+    """The orchestrator touches only labelled objects, so it must label all that it creates."""
     for kind in ("services", "networks", "volumes"):
         for name, body in document[kind].items():
             labels = body["labels"]
@@ -217,8 +213,8 @@ def test_everything_carries_the_labels_of_its_cluster(
         assert labels["lab.paxos.cable"] == cable.name
 
 
-def test_the_count_is_part_of_every_name(layout: Layout, document: dict[str, Any]) -> None:
-    """A cluster of five started as seven can choose twice, so seven has volumes of its own."""
+def test_cluster_size_is_part_of_every_name(layout: Layout, document: dict[str, Any]) -> None:
+    """Restarting five nodes as seven could choose a second value, so each size has its volumes."""
     prefix = f"paxos-lab-{layout.node_count}_"
     for kind in ("networks", "volumes"):
         for body in document[kind].values():
@@ -236,7 +232,7 @@ def test_no_key_that_one_of_the_two_composes_lacks(document: dict[str, Any]) -> 
 
 
 class TestHealth:
-    """What Docker asks each node, run here by a shell whose ``sleep`` only says so."""
+    """The health check, run by a shell in which ``sleep`` only prints its argument."""
 
     @staticmethod
     def visit(tmp_path: Path) -> tuple[bool, bool]:
@@ -251,14 +247,14 @@ class TestHealth:
         )
         return done.returncode == 0, done.stdout == "slept\n"
 
-    def test_a_healthy_node_is_seldom_visited(self, tmp_path: Path) -> None:
-        """It is seen at once after its start, and from then on visits last."""
+    def test_healthy_node_is_checked_rarely(self, tmp_path: Path) -> None:
+        """The first check returns at once, and later checks wait."""
         (tmp_path / "healthy").touch()
         assert self.visit(tmp_path) == (True, False)
         assert self.visit(tmp_path) == (True, True)
 
-    def test_one_that_no_longer_serves_is_found_out(self, tmp_path: Path) -> None:
-        """And it is looked at without delay until it serves again."""
+    def test_node_that_stops_serving_is_detected(self, tmp_path: Path) -> None:
+        """It is then checked without delay until it serves again."""
         assert self.visit(tmp_path) == (False, False)
         (tmp_path / "healthy").touch()
         self.visit(tmp_path)
@@ -289,14 +285,14 @@ def test_settings_move_addresses_and_ports() -> None:
         ({"PAXOS_LAB_PORT_BASE": "65500"}, "from 1024 to"),
     ],
 )
-def test_a_setting_that_cannot_be_used_is_named(environment: dict[str, str], sentence: str) -> None:
+def test_invalid_setting_is_named(environment: dict[str, str], sentence: str) -> None:
     """One sentence says which variable is wrong and what it must be."""
     with pytest.raises(ComposeError, match=sentence):
         ComposeSettings.from_environment(environment)
 
 
 def test_an_empty_environment_gives_the_defaults() -> None:
-    """A variable that is set to nothing counts as not set."""
+    """An empty variable counts as unset."""
     assert ComposeSettings.from_environment({}) == DEFAULT_SETTINGS
     assert ComposeSettings.from_environment({"PAXOS_LAB_PORT_BASE": ""}) == DEFAULT_SETTINGS
 

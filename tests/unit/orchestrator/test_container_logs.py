@@ -1,4 +1,4 @@
-"""Lines of containers come each once and in their order, whatever their streams leave out."""
+"""Container events arrive exactly once and in order, even if the log streams skip some."""
 
 import contextlib
 import threading
@@ -111,22 +111,22 @@ def received(engine: Engine) -> list[Line]:
         pytest.param([encode(ALL[0])[:20], encode(ALL[0])[20:]], id="nothing, but in pieces"),
     ],
 )
-def test_what_a_stream_leaves_out_is_fetched(pieces: list[bytes]) -> None:
-    """The numbers tell what is missing, and the engine still has it."""
+def test_events_that_a_stream_skips_are_fetched(pieces: list[bytes]) -> None:
+    """The sequence numbers show the gap, and the engine still has the events."""
     assert received(Engine(pieces)) == ALL
 
 
 @pytest.mark.parametrize("wanted", [700, 5_000])
-def test_a_drain_brings_all_that_was_asked_for_before_the_stream_begins(wanted: int) -> None:
-    """Streams of several nodes begin one after the other; what is there already is whole."""
+def test_drain_delivers_existing_events_before_the_stream_starts(wanted: int) -> None:
+    """The nodes' streams start one after another, and no existing event may be lost."""
     engine = Engine([])
     with following(engine, wanted) as (follower, lines):
         assert follower.drain("n1", LIMIT_S)
         assert lines == ALL[-wanted:]
 
 
-def test_a_drain_says_so_when_the_engine_is_gone() -> None:
-    """Then the log must not count as whole."""
+def test_drain_reports_failure_if_the_engine_is_gone() -> None:
+    """The log must then not count as complete."""
     engine = Engine([encode(ALL[0])])
     with following(engine) as (follower, _):
         assert engine.stream.given.wait(LIMIT_S)
@@ -134,8 +134,8 @@ def test_a_drain_says_so_when_the_engine_is_gone() -> None:
         assert not follower.drain("n1", LIMIT_S)
 
 
-def test_a_drain_says_so_when_the_lines_before_are_thrown_away() -> None:
-    """The engine keeps so many bytes; what it has left begins after the last line that is known."""
+def test_drain_reports_failure_if_the_log_was_rotated() -> None:
+    """The engine's log is limited in size, and now starts after the last known event."""
     engine = Engine([encode(ALL[0])])
     engine.kept = ALL[600:]
     with following(engine) as (follower, lines):

@@ -1,4 +1,4 @@
-"""The engine is the one that the ``docker`` command would take."""
+"""The orchestrator uses the same engine as the ``docker`` command."""
 
 import contextlib
 import gc
@@ -49,7 +49,7 @@ def add_context(config: Path, name: str, address: str, *, is_current: bool = Fal
 
 
 def test_a_context_names_the_engine(config: Path, engine: str) -> None:
-    """Docker Desktop, Colima and rootless engines are found so."""
+    """Docker Desktop, Colima and rootless engines are found this way."""
     add_context(config, "colima", engine, is_current=True)
     assert engine_answers()
     with contextlib.closing(connect()) as api:
@@ -59,7 +59,7 @@ def test_a_context_names_the_engine(config: Path, engine: str) -> None:
 def test_the_environment_comes_first(
     config: Path, engine: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """In the order in which the command looks."""
+    """The order is that of the ``docker`` command."""
     add_context(config, "other", "unix:///nowhere.sock", is_current=True)
     assert not engine_answers()
     monkeypatch.setenv("DOCKER_HOST", engine)
@@ -71,8 +71,8 @@ def test_the_environment_comes_first(
     assert engine_address() == "unix:///var/run/docker.sock"
 
 
-def test_a_context_that_is_not_there_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
-    """With what lists those that are."""
+def test_missing_context_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The error names the command that lists the contexts."""
     monkeypatch.setenv("DOCKER_CONTEXT", "gone")
     assert not engine_answers()
     with pytest.raises(LabError, match="context 'gone' does not exist: `docker context ls`"):
@@ -82,7 +82,7 @@ def test_a_context_that_is_not_there_is_named(monkeypatch: pytest.MonkeyPatch) -
 # The SDK leaves its socket to the collector where nobody answers.
 @pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning")
 def test_an_engine_that_does_not_answer_is_named(config: Path) -> None:
-    """So that one sees which of several it was."""
+    """The error shows which of several engines was tried."""
     add_context(config, "stopped", "unix:///nowhere.sock", is_current=True)
     with pytest.raises(LabError, match=r"no Docker engine answers at unix:///nowhere\.sock"):
         connect()
@@ -101,17 +101,17 @@ def test_an_engine_that_does_not_answer_is_named(config: Path) -> None:
         ("ssh://ann@192.0.2.7", "192.0.2.7"),
     ],
 )
-def test_an_address_tells_whether_the_engine_is_here(
+def test_address_shows_whether_the_engine_is_local(
     address: str | None, machine: str | None
 ) -> None:
-    """By what this machine knows of itself; nothing is sent."""
+    """The check uses only local information and sends nothing."""
     assert other_machine(address) == machine
 
 
-def test_nothing_begins_on_an_engine_of_another_machine(
+def test_nothing_starts_on_a_remote_engine(
     engine: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Its nodes could not be asked; but what is there can be taken down."""
+    """Its nodes would be unreachable, but existing clusters can be taken down."""
     monkeypatch.setenv("DOCKER_HOST", engine)
     for module in ("backends.docker.engine", "backends.docker.cluster"):
         monkeypatch.setattr(f"orchestrator.{module}.other_machine", lambda _address: "nas")

@@ -1,4 +1,4 @@
-"""The images of the nodes, built as machines and networks let one; ``docker`` is pretended."""
+"""Building the node images on restricted machines and networks, with a fake ``docker``."""
 
 import importlib.util
 import re
@@ -45,10 +45,10 @@ def tree(tmp_path: Path) -> Path:
         ("Error response from daemon: no such host", "To fix it: "),
     ],
 )
-def test_a_pull_that_fails_is_told_in_its_own_words(
+def test_failed_pull_is_reported_with_the_docker_error(
     programs: Programs, last_line: str, way_out: str
 ) -> None:
-    """With a way out that this system has: no apt-get is named on a Mac."""
+    """The advice fits the system: apt-get is not suggested on a Mac."""
     programs.add("docker", f"{NO_IMAGE}\necho Pulling\n{WARNING}\necho '{last_line}' >&2\nexit 1")
     with pytest.raises(ImageError, match=way_out) as caught:
         images.base_image(print)
@@ -76,14 +76,14 @@ def test_a_missing_program_is_named(programs: Programs) -> None:
 @pytest.mark.parametrize(
     ("said", "machine"), [("arm64", "aarch64"), ("amd64", "x86_64"), ("riscv64", "riscv64")]
 )
-def test_a_warning_is_no_answer(
+def test_docker_warning_is_not_taken_for_the_architecture(
     programs: Programs,
     tree: Path,
     monkeypatch: pytest.MonkeyPatch,
     said: str,
     machine: str,
 ) -> None:
-    """Wheels are chosen by what the engine says, not by what the command complains of."""
+    """Wheels are chosen from the command's standard output, not its standard error."""
     programs.add("docker", f"{WARNING}\necho {said}")
     programs.add("python")
     monkeypatch.setattr(sys, "executable", "python")
@@ -95,7 +95,7 @@ def test_a_warning_is_no_answer(
 def test_a_python_without_pip_makes_one_for_the_wheels(
     programs: Programs, tree: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """As in the environments of uv; where it cannot, a sentence says what is missing."""
+    """uv's environments have no pip. If none can be created, the error says what is missing."""
     monkeypatch.setattr(importlib.util, "find_spec", lambda _name: None)
     monkeypatch.setattr(sys, "executable", "python")
     programs.add("docker", "echo amd64")
@@ -110,10 +110,10 @@ def test_a_python_without_pip_makes_one_for_the_wheels(
     assert not Path(programs.calls[-2].split()[-1]).exists(), "it is made for the moment"
 
 
-def test_a_build_without_a_network_gets_its_wheels_from_here(
+def test_offline_build_uses_wheels_from_the_host(
     programs: Programs, tree: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """And the next build finds them, and does not try without."""
+    """The next build uses them at once."""
     stamp = tree / "wheelhouse" / ".filled-from"
     refusal = f"[ -e {stamp} ] || {{ echo 'RUN python -m pip install: code 1' >&2; exit 1; }}"
     programs.add("docker", f'case "$*" in build*) {refusal};; *) echo amd64;; esac')

@@ -1,4 +1,4 @@
-"""Clusters on engines and with Composes as people have them; both are pretended."""
+"""Starting clusters on different Docker engines and Compose versions, both faked."""
 
 import contextlib
 import gc
@@ -91,10 +91,10 @@ def refusal(tmp_path: Path) -> str:
 
 
 @pytest.mark.usefixtures("sound_disks")
-def test_what_compose_1_would_replace_goes_first(
+def test_outdated_containers_are_removed_before_compose_1_runs(
     tmp_path: Path, engine: Engine, programs: Programs
 ) -> None:
-    """On a newer engine it can't replace, and leaves the old one under another name."""
+    """On a newer engine it cannot replace them, and leaves the old ones under other names."""
     add_compose(programs, "exit 1")
     for name in NAMES:
         engine.add(
@@ -111,15 +111,15 @@ def test_what_compose_1_would_replace_goes_first(
 
 @pytest.mark.usefixtures("sound_disks")
 def test_compose_2_replaces_by_itself(tmp_path: Path, engine: Engine, programs: Programs) -> None:
-    """Nothing is taken from it."""
+    """No container is removed in advance."""
     add_compose(programs, "exit 1", "v2.24.5")
     engine.add("containers", f"{NAME}_n1", labels("old"))
     refusal(tmp_path)
     assert removed(engine) == []
 
 
-def test_a_container_under_another_name_is_taken_down(tmp_path: Path, engine: Engine) -> None:
-    """It is known by its labels; one of another cluster is left."""
+def test_renamed_container_is_taken_down(tmp_path: Path, engine: Engine) -> None:
+    """It is recognised by its labels. A container of another cluster is left alone."""
     engine.add("containers", f"0123456789ab_{NAME}_n2", labels())
     engine.add(
         "containers", "0123456789ab_other-3_n2", {**labels(), "com.docker.compose.project": ""}
@@ -128,10 +128,10 @@ def test_a_container_under_another_name_is_taken_down(tmp_path: Path, engine: En
     assert removed.containers == (f"0123456789ab_{NAME}_n2",)
 
 
-def test_an_engine_that_never_answers_keeps_nobody_for_long(
+def test_hung_engine_times_out_quickly(
     engine: Engine, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    """Its address is shown meanwhile; what an engine does later may take its time."""
+    """Its address is shown meanwhile. Later calls get a longer timeout."""
     monkeypatch.setattr("orchestrator.backends.docker.engine._FIRST_LIMIT_S", 0.2)
     answer = engine.answer
 
@@ -187,20 +187,18 @@ def test_limits_that_the_engine_lacks_are_left_out(
     ],
 )
 @pytest.mark.usefixtures("engine")
-def test_a_hint_is_given_where_one_helps(
+def test_compose_error_gets_a_hint_if_one_is_known(
     tmp_path: Path, programs: Programs, said: str, hint: str
 ) -> None:
-    """And none where none is known."""
+    """An unknown error gets none."""
     add_compose(programs, f"echo '{said}' >&2; exit 1")
     told = refusal(tmp_path)
     assert hint in told
     assert said in told
 
 
-def test_a_compose_that_is_too_old_is_told_so(
-    tmp_path: Path, engine: Engine, programs: Programs
-) -> None:
-    """Before it says that it can't read the file."""
+def test_old_compose_is_rejected(tmp_path: Path, engine: Engine, programs: Programs) -> None:
+    """This happens before Compose fails to parse the file."""
     add_compose(programs, "exit 1", "1.25.0")
     assert "version 1.25.0, but 1.29 or newer is needed" in refusal(tmp_path)
     assert engine.changes == []
@@ -222,7 +220,7 @@ def test_clean_is_advised_for_a_lost_disk_only(
     *,
     advised: bool,
 ) -> None:
-    """It deletes what acceptors promised, and helps against nothing else."""
+    """It deletes the acceptors' promises, and fixes no other problem."""
     add_compose(programs, "exit 1", "2.24.5")
 
     def refuse(*_: object) -> None:
@@ -236,10 +234,10 @@ def test_clean_is_advised_for_a_lost_disk_only(
 
 
 @pytest.mark.usefixtures("sound_disks")
-def test_nodes_that_serve_elsewhere_are_told_apart(
+def test_unreachable_healthy_nodes_are_reported(
     tmp_path: Path, engine: Engine, programs: Programs
 ) -> None:
-    """A lab in a container that was given its host's engine can't reach their ports."""
+    """An orchestrator in a container that uses the host's engine cannot reach their ports."""
     add_compose(programs, "exit 0")
     for name in NAMES:
         engine.add("containers", f"{NAME}_{name}", labels())
@@ -264,10 +262,10 @@ def strangers(tmp_path: Path, engine: Engine, programs: Programs) -> Places:
     return theirs
 
 
-def test_a_cluster_of_another_home_is_left_alone(
+def test_cluster_of_another_lab_directory_is_left_alone(
     tmp_path: Path, engine: Engine, strangers: Places
 ) -> None:
-    """Whoever would hurt it is told whose it is, and three ways to go on."""
+    """The error names the owner and the ways to continue."""
     ours = Places(tmp_path / "ours")
     ways = rf"lab in {strangers.home} on .*WORLD=local.* PAXOS_LAB_PROJECT.* PAXOS_LAB_TAKE_OVER=1"
     with pytest.raises(LabError, match=ways):
@@ -283,10 +281,10 @@ def test_a_cluster_of_another_home_is_left_alone(
 
 
 @pytest.mark.parametrize("disks", [0, 2])
-def test_a_cluster_that_compose_refuses_to_make_leaves_nothing(
+def test_failed_compose_start_of_a_new_cluster_leaves_nothing(
     tmp_path: Path, engine: Engine, programs: Programs, monkeypatch: pytest.MonkeyPatch, disks: int
 ) -> None:
-    """Nobody else is told that it is somebody's; a disk that was there before is kept."""
+    """No owner record remains. A disk that existed before is kept."""
     for name in NAMES[1 : 1 + disks]:
         engine.add("volumes", f"{NAME}_{name}", labels())
     before = set(engine.things["volumes"])
@@ -306,10 +304,10 @@ def test_a_cluster_that_compose_refuses_to_make_leaves_nothing(
         assert refusal(tmp_path / "ours") == "Compose refused"
 
 
-def test_a_home_that_was_moved_keeps_its_cluster(
+def test_moved_lab_directory_keeps_its_cluster(
     tmp_path: Path, engine: Engine, strangers: Places
 ) -> None:
-    """And so does one whose state was deleted; with the last disk the note goes, too."""
+    """So does one whose state was deleted. The owner record goes with the last disk."""
     moved = Places(strangers.home.rename(tmp_path / "moved"))
     assert len(everything(moved, [3], engine=True, images=False).containers) == 4
     assert len(everything(strangers, [3], engine=True, images=False).containers) == 4
@@ -321,7 +319,7 @@ def test_a_home_that_was_moved_keeps_its_cluster(
 def test_a_cluster_can_be_taken_over(
     tmp_path: Path, engine: Engine, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Then it is as those of old releases are, which nobody has noted: one's own."""
+    """It then has no owner record, like a cluster from an old release."""
     monkeypatch.setenv(HOME_VARIABLE, str(tmp_path / "ours"))
     with pytest.raises(LabError, match="PAXOS_LAB_TAKE_OVER=1"):
         app.main(["down", "--nodes", "3"], standalone_mode=False)
@@ -332,10 +330,10 @@ def test_a_cluster_can_be_taken_over(
     assert len(engine.things["volumes"]) == 4
 
 
-def test_a_scenario_for_several_sizes_is_played_on_those_that_are_there(
+def test_scenario_for_several_sizes_runs_on_those_that_exist(
     engine: Engine, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """So a series with WORLD=docker gets past it; and what is left out is told."""
+    """A series with WORLD=docker therefore continues, and reports the skipped sizes."""
     sizes, basic = (read_scenario(find_scenario(name)) for name in ("sizes", "basic"))
     for name in NAMES:
         engine.add("containers", f"{NAME}_{name}", labels(), "exited")
