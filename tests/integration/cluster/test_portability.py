@@ -216,7 +216,7 @@ class TestPlaces:
                     cluster.own()
             finally:
                 os.seteuid(0)
-        assert re.search("belongs to root, as after `sudo make`", str(refused.value))
+        assert re.search("belongs to root, probably after `sudo make`", str(refused.value))
         assert re.search(f"`sudo chown -R nobody {home}`", str(refused.value))
 
     @pytest.mark.skipif(os.geteuid() != 0, reason="only root can be somebody else for a moment")

@@ -95,7 +95,7 @@ def test_docker_warning_is_not_taken_for_the_architecture(
 def test_a_python_without_pip_makes_one_for_the_wheels(
     programs: Programs, tree: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """uv's environments have no pip. If none can be created, the error says what is missing."""
+    """Environments of uv have no pip. If none can be created, the error says what is missing."""
     monkeypatch.setattr(importlib.util, "find_spec", lambda _name: None)
     monkeypatch.setattr(sys, "executable", "python")
     programs.add("docker", "echo amd64")
