@@ -1,4 +1,4 @@
-"""Why, on a terminal: the checker's answers for one line of a log, or for all."""
+"""The output of ``check --why``: the checker's explanations of one event, or of all events."""
 
 from collections.abc import Sequence
 from pathlib import Path
@@ -16,14 +16,14 @@ _INDENT: Final = " " * 13
 
 
 def why_text(paths: Sequence[str | Path], wanted: str, width: int = WIDTH) -> str:
-    """The answers of a run's folder or log files, for a terminal.
+    """Return the explanations for a run directory or for log files, formatted for a terminal.
 
     Args:
         paths: as for ``check``.
-        wanted: the name of a line, ``n1/2/41``; or ``all``.
+        wanted: an event ID such as ``n1/2/41``, or ``all``.
 
     Raises:
-        LabError: it is no log, or nothing can be said of that line.
+        LabError: the paths are not a log, or there is no explanation for that event.
     """
     try:
         log = load(*paths, also=ALSO)

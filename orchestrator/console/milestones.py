@@ -1,6 +1,6 @@
-"""What turns a run though no single line says so: a majority of promises, and one of disks.
+"""Milestones that no single event states: a majority of Promises, and a chosen value.
 
-Each is told at the line that completes it, in the words that the page has for it.
+Each is attached to the event that completes it, with the same sentence as in the web UI.
 """
 
 from collections.abc import Iterable
@@ -11,17 +11,17 @@ from paxos.events import Line, ballot_key, line_id, narrate, narrate_turn
 
 @dataclass(frozen=True, slots=True)
 class Turn:
-    """A sentence, and how much it decides, as the catalogue weighs those of lines."""
+    """A sentence and its importance, on the scale of the event catalogue's weights."""
 
     text: str
     weight: int
 
 
 def turns(lines: Iterable[Line]) -> dict[str, Turn]:
-    """By the name of a line what it completes, or begins.
+    """Return the milestones of a run, by the ID of the event that completes or starts each.
 
     Args:
-        lines: those of a run, each behind what it follows from.
+        lines: the run's events, each after its cause.
     """
     found: dict[str, Turn] = {}
     node_count = 0
@@ -59,7 +59,7 @@ def turns(lines: Iterable[Line]) -> dict[str, Turn]:
                     )
                     found[name] = Turn(text, 2 if outbid else 1)
             case "node_started":
-                # What it has on disk it reads next; a hurt one may have lost it.
+                # The node reports its disk next. A damaged disk may have lost the value.
                 for there in disks.values():
                     there.discard(node)
             case "state_persisted" | "state_recovered" if line.get("accepted") is not None:
@@ -81,7 +81,7 @@ def turns(lines: Iterable[Line]) -> dict[str, Turn]:
                 value = instance, repr(line["value"])
                 known.add(value)
                 if value in chosen:
-                    # That it is chosen has been said; who knows it first is worth less.
+                    # The choice has been reported, so the first learner matters less.
                     found[name] = Turn(narrate(line), 1)
             case _:
                 pass

@@ -1,11 +1,11 @@
-"""The story of a run on a terminal, line by line as the lines arrive.
+"""Prints each event of a run as it arrives, for ``-v`` and ``logs``.
 
-A sentence is printed once its line is here, never before. Lines of several
-nodes arrive in bursts; each waits for a moment, so that a cause of another
-node's can be told first, and a fan-out (five Prepares) as one sentence.
+An event is printed only after it has arrived. Events of several nodes arrive in bursts.
+Each one waits for a moment, so that its cause at another node can be printed first, and
+so that a broadcast (five Prepares) can be printed as one sentence.
 
-The time beside a sentence is that of the lab, when the line came: the clocks of
-nodes may be ahead of it or behind, and may jump.
+The time beside a sentence is when the event reached the orchestrator, because the nodes'
+clocks may be ahead or behind, and may jump.
 """
 
 import contextlib
@@ -23,9 +23,9 @@ from paxos.events import Line, bundled, level_of
 
 _WAIT_S: Final = 0.06
 _TAKEN_S: Final = 0.03
-"""What is at least so old is told with what has waited long enough."""
+"""Events of at least this age are printed together with those that have waited long enough."""
 LEVELS: Final = {"story": 0, "detail": 1, "quiet": 2}
-"""From which detail on a line of the catalogue's level is told."""
+"""For each level of the event catalogue, the lowest verbosity at which it is printed."""
 _INDENT: Final = " " * 11
 
 _STYLES: Final = {
@@ -48,14 +48,14 @@ _STYLES: Final = {
 }
 
 _CLAIMED_EXITS: Final = frozenset({0, 137})
-# Told by headings of their own, at the right moment and in another form.
+# These have their own headings, which are printed at another moment.
 _TOLD_ELSEWHERE: Final = frozenset(
     {"run_started", "run_finished", "log_closed", "expectation_checked"}
 )
 
 
 class _Console(Console):
-    """Ends the lab as a closed pipe ends any command: 1, which rich would say, is a verdict."""
+    """A console that exits like any command on a closed pipe. Rich's exit code 1 is a verdict."""
 
     def on_broken_pipe(self) -> None:
         with contextlib.suppress(SystemExit):
@@ -64,17 +64,17 @@ class _Console(Console):
 
 
 def make_console(*, stderr: bool = False, quiet: bool = False) -> Console:
-    """A console as wide as the terminal, up to a limit: colour only where it is wanted."""
+    """Return a console as wide as the terminal, up to a limit, with colour only where wanted."""
     console = _Console(stderr=stderr, highlight=False, soft_wrap=False, quiet=quiet)
     console.width = min(MOST_WIDTH, console.width) if console.is_terminal else WIDTH
     return console
 
 
 class Narrator:
-    """Prints a run's lines. A thread of its own does, so that no step waits for the terminal.
+    """Prints a run's events on its own thread, so that no step waits for the terminal.
 
     Args:
-        detail: 0 tells the story, 1 the details, too, 2 everything.
+        detail: 0 prints the main events, 1 adds details, and 2 prints everything.
     """
 
     def __init__(self, console: Console, detail: int = 0) -> None:
@@ -84,7 +84,7 @@ class Narrator:
         self._has_own_clock = False
         self._began_ns = 0
         self._latest_ns = 0
-        # When each line came, and the line with its time on the clock that counts.
+        # The arrival time of each event, and the event with the time that is printed.
         self._waiting: list[tuple[float, Line]] = []
         self._changed = threading.Condition()
         self._flushing = 0
@@ -94,7 +94,7 @@ class Narrator:
         self._thread.start()
 
     def begin(self, instances: Collection[int], began_ns: int | None = None) -> None:
-        """Tell of these instances, and count the time from now, or from a world's own clock."""
+        """Print events of these instances, with times counted from now or from ``began_ns``."""
         with self._changed:
             self._told = frozenset(instances)
             self._has_own_clock = began_ns is not None
@@ -102,24 +102,24 @@ class Narrator:
             self._latest_ns = self._began_ns
 
     def put(self, lines: list[Line]) -> None:
-        """Take lines, from any thread."""
+        """Queue events for printing. Any thread may call this."""
         came_ns = time.monotonic_ns()
         with self._changed:
             for line in lines:
-                # One that is not told may be what ties one that is to its cause.
+                # A hidden event may be the link between a printed event and its cause.
                 if "cause" in line or self._is_told(line):
                     own: Line = {} if self._has_own_clock else {"at_ns": came_ns}
                     if "rule" in line:
-                        # Each way has a rule of its own name; a fan-out is one sentence.
+                        # Each direction has its own rule name, which would split a broadcast.
                         own["rule"] = ""
                     self._waiting.append((came_ns / 1e9, {**line, **own}))
             self._changed.notify_all()
 
     def flush(self) -> None:
-        """Return when everything that was taken is printed.
+        """Wait until all queued events are printed.
 
         Raises:
-            Exception: the error of which the narrator's thread has ended.
+            Exception: the error that ended the printing thread.
         """
         with self._changed:
             self._flushing += 1
@@ -131,8 +131,8 @@ class Narrator:
                 raise self._failure
 
     def _is_told(self, line: Line) -> bool:
-        # What changes nothing belongs to the details, and so do the lab's own probes,
-        # and exits that are claimed as faults, with their code.
+        # These count as details: ignored messages, the orchestrator's own probes, and exits
+        # that a fault event already reports.
         minor = (
             "ignored" in line
             or line.get("kind") == "probe"
@@ -147,7 +147,7 @@ class Narrator:
     def _run(self) -> None:
         try:
             self._print_all()
-        except Exception as error:  # The root of a thread: whoever flushes it is told.
+        except Exception as error:  # The top of a thread. flush() raises the error.
             with self._changed:
                 self._failure = error
                 self._changed.notify_all()
@@ -165,14 +165,14 @@ class Narrator:
                     continue
                 ripe = list(self._take())
                 self._printing = True
-            # A reader that has gone (`| head`) must not keep a run from its end: rich
-            # ends the thread then, and whoever flushes would wait for ever.
+            # A closed pipe (`| head`) must not keep a run from finishing. Rich would end this
+            # thread, and flush() would then wait forever.
             with contextlib.suppress(OSError, SystemExit):
                 for bundle in bundled(ripe):
                     self._print(bundle.lines[0], bundle.text)
 
     def _take(self) -> Iterator[Line]:
-        """What has waited long enough and what leads to it, each with all of its fan-out."""
+        """Yield the events that have waited long enough, with their causes and broadcasts."""
         until_s = time.monotonic() - (0 if self._flushing else _TAKEN_S)
         came_s = {id(line): at for at, line in self._waiting}
         merged = merge(line for _, line in self._waiting)
@@ -195,7 +195,7 @@ class Narrator:
             for row in wrapped(sentence, self._console.width, first="> ", later="  "):
                 self._console.print(Text(row, "bold"), soft_wrap=True)
             return
-        # A cause may have come later than its effect.
+        # A cause may have arrived later than its effect.
         self._latest_ns = max(self._latest_ns, line["at_ns"])
         milliseconds = (self._latest_ns - self._began_ns) // 1_000_000
         rows = wrapped(sentence, self._console.width - len(_INDENT)) or [""]
@@ -206,10 +206,9 @@ class Narrator:
 
 
 def _rest_of_fan_out(line: Line, following: list[Line]) -> Iterator[Line]:
-    """Take out of ``following`` what goes on with the fan-out that ``line`` began.
+    """Remove and yield the events in ``following`` that continue the broadcast of ``line``.
 
-    Only as long as the node's own next line belongs to it: the order of a
-    node's lines is never changed.
+    It stops at the node's first other event, so the order of a node's events never changes.
     """
     for other in list(following):
         if other["node"] != line["node"]:

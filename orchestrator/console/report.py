@@ -1,4 +1,4 @@
-"""Headings, tables and last words of runs, as wide as the console."""
+"""The headings, tables and verdicts of runs, formatted for the width of the console."""
 
 import shlex
 from collections.abc import Mapping, Sequence
@@ -39,29 +39,29 @@ _FIGURE_HEADINGS: Final = {
 
 
 def paragraph(console: Console, text: str, style: str = "", indent: str = "") -> None:
-    """Print a text in rows that fit; a command or a path stands in one piece."""
+    """Print wrapped text, without breaking a command or a path."""
     for row in wrapped(typed(text), console.width, first=indent):
         whole(console, row, style)
 
 
 def whole(console: Console, row: str, style: str = "") -> None:
-    """Print what is to be copied, or was made to fit, as one row."""
+    """Print one row without wrapping it, because it is to be copied or already fits."""
     console.print(Text(row, style), soft_wrap=True)
 
 
 def new_table(*columns: str | Column) -> Table:
-    """A table of the form that :func:`show_table` measures."""
+    """Return an empty table in the style that :func:`show_table` measures."""
     return Table(*columns, box=box.SIMPLE_HEAD, pad_edge=False)
 
 
 def show_table(console: Console, table: Table) -> None:
-    """Print a table, or, where the console has no room for its words, each row as a sentence."""
+    """Print a table, or one sentence for each row if the console is too narrow."""
     room = console.width - _between(len(table.columns))
     ranges = [_range(console, column) for column in table.columns]
     if sum(one.minimum for one in ranges) > room:
         _show_rows(console, table)
         return
-    # Left to itself, rich takes from the widest column, be it a single word.
+    # By default rich shrinks the widest column, even if that splits a word.
     room -= sum(one.minimum for one in ranges)
     for column, one in zip(table.columns, ranges, strict=True):
         more = min(room, one.maximum - one.minimum)
@@ -71,7 +71,7 @@ def show_table(console: Console, table: Table) -> None:
 
 
 def _between(count: int) -> int:
-    """What stands between so many columns of a table with a simple head, and around them."""
+    """Return the width of the padding and borders of a table with this many columns."""
     return 3 * count - 1
 
 
@@ -93,7 +93,7 @@ def _show_rows(console: Console, table: Table) -> None:
 def show_opening(
     console: Console, scenario: Scenario, world: str, node_count: int, *, asks: bool = True
 ) -> None:
-    """The title of a scenario and, where somebody has time for it, its question."""
+    """Print the title of a scenario and, if ``asks`` is set, its question to the reader."""
     console.print()
     console.rule(Text(f"{scenario.name}, {node_count} nodes, {world}", "bold"), align="left")
     paragraph(console, scenario.title + ".", "bold")
@@ -113,7 +113,7 @@ def show_opening(
 
 
 def show_digest(console: Console, digest: Digest, *, counts_rest: bool) -> None:
-    """What decided a run, under the steps in which it did; and how much there is besides."""
+    """Print a summary of a run and, optionally, how many events it leaves out."""
     if digest.rows:
         console.print()
     for row, is_step in digest.rows:
@@ -134,7 +134,7 @@ def show_closing(
     in_full: bool = False,
     with_notice: bool = True,
 ) -> None:
-    """What was expected, all of it or what was not met; the figures, and what to notice."""
+    """Print the expectations (all, or only the unmet ones), the measurements and the notice."""
     findings = result.findings if in_full else result.unmet
     if findings:
         console.print()
@@ -154,7 +154,7 @@ def show_closing(
 def show_verdict(
     console: Console, result: Result, *, in_full: bool = False, with_proof: bool = True
 ) -> None:
-    """Whether safety held, in a sentence or rule by rule; for a broken variant, what it broke."""
+    """Print whether safety held, in one sentence or rule by rule, and what a variant violated."""
     verdict = result.verdict
     style = _STYLES[verdict.verdict]
     if in_full:
@@ -192,7 +192,7 @@ def _caught(result: Result) -> str:
 
 
 def show_row(console: Console, result: Result, name_width: int) -> None:
-    """What became of a run of many, in a row."""
+    """Print the result of one of several runs in a single row."""
     name = f"{f'{result.scenario}, {result.node_count} nodes':<{name_width}}"
     if result.breaks is not None:
         caught = f"caught: {rule_label(result.breaks)}" if result.caught else _caught(result)
@@ -204,7 +204,7 @@ def show_row(console: Console, result: Result, name_width: int) -> None:
 
 
 def show_results(console: Console, results: Sequence[Result], *, with_table: bool = True) -> None:
-    """One table of verdicts, a row a run, the figures, and what was not as expected."""
+    """Print a table with a row for each run, then the measurements and unmet expectations."""
     numbers = [Column(name, justify="right") for name in ("rules", "events", "as expected", "time")]
     table = new_table(Column("scenario", no_wrap=True), "safety", *numbers)
     for result in results:
@@ -240,7 +240,7 @@ def show_results(console: Console, results: Sequence[Result], *, with_table: boo
 
 
 def show_caught(console: Console, results: Sequence[Result], *, with_table: bool = True) -> None:
-    """Which scenario of a broken variant broke which rule first."""
+    """Print which rule each scenario of a broken variant violated first."""
     headings = "scenario", "expected", "violated first", "agreement", "caught"
     table = new_table(*(Column(heading, no_wrap=True) for heading in headings))
     for result in results:
@@ -261,13 +261,13 @@ def show_caught(console: Console, results: Sequence[Result], *, with_table: bool
 
 
 def _name(result: Result, results: Sequence[Result]) -> str:
-    """A scenario's name, with the number of nodes where it ran on several."""
+    """Return a scenario's name, with the number of nodes if it ran on several sizes."""
     sizes = {other.node_count for other in results if other.scenario == result.scenario}
     return result.scenario if len(sizes) == 1 else f"{result.scenario} ({result.node_count})"
 
 
 def show_sum(console: Console, results: Sequence[Result]) -> None:
-    """The verdict over all runs, in a sentence; what else is wrong stands before it."""
+    """Print the verdict over all runs in one sentence, after any other problems."""
     departed = [result.scenario for result in results if result.verdict.departed]
     if departed:
         text = f"The log DIFFERS from a replay of the protocol core in {', '.join(departed)}."
@@ -291,7 +291,7 @@ def show_sum(console: Console, results: Sequence[Result]) -> None:
 
 
 def figures_table(figures: Mapping[str, Figures]) -> Table:
-    """The measured rows of a run."""
+    """Return a table of the measurements of a run."""
     numbers = [Column(name, justify="right", no_wrap=True) for name in _FIGURE_HEADINGS.values()]
     table = new_table("", *numbers)
     for row, found in figures.items():
@@ -306,7 +306,7 @@ def _figure(name: str, found: float | None) -> str:
 
 
 def show_places(console: Console, results: Sequence[Result], state_places: Sequence[str]) -> None:
-    """Where the logs and the disks are."""
+    """Print where the logs and the disks are."""
     folder = results[-1].folder
     whole(console, f"Logs: {Places.shown(folder.parent if len(results) > 1 else folder)}")
     for place in dict.fromkeys(state_places):
@@ -314,7 +314,7 @@ def show_places(console: Console, results: Sequence[Result], state_places: Seque
 
 
 def show_next(console: Console, results: Sequence[Result]) -> None:
-    """One step that leads on: to the proof where something is wrong, else to the page."""
+    """Suggest a next command: the evidence if something went wrong, otherwise the web UI."""
     wrong = next((result for result in results if result.exit_code), None)
     if wrong is None:
         whole(console, typed("Next: `make web` shows every message in your browser."))

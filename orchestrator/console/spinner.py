@@ -1,4 +1,4 @@
-"""What takes a while says so, to whoever sits there and waits."""
+"""A spinner for slow work."""
 
 import contextlib
 import sys
@@ -7,14 +7,14 @@ from collections.abc import Iterator
 
 @contextlib.contextmanager
 def waiting(what: str) -> Iterator[None]:
-    """Show on a terminal what is done, and that it goes on; nothing of it stays.
+    """Show a spinner with this text on a terminal, and remove it afterwards.
 
-    It goes where errors go, so that a program that reads the output gets nothing of it.
+    It is written to standard error, so a program that reads the output does not see it.
     """
     if not sys.stderr.isatty():
         yield
         return
-    from orchestrator.console.narrator import make_console  # noqa: PLC0415 - slow to load, for a pipe
+    from orchestrator.console.narrator import make_console  # noqa: PLC0415 - slow, and a pipe needs none
 
     with make_console(stderr=True).status(what):
         yield

@@ -1,8 +1,8 @@
-"""What decided a run, in as many rows as there is room for.
+"""A summary of a run in a few sentences, which ``paxos-lab try`` quotes for a failed check.
 
-The catalogue gives each sentence a weight. Of several that weigh the same the
-first of its kind comes before the second of another: a duel of forty ballots
-takes no more room than one of two.
+The event catalogue gives each sentence a weight. Among sentences of equal weight, the first
+of each kind comes before the second of any kind, so a duel of forty ballots takes no more
+room than a duel of two.
 """
 
 from collections import Counter
@@ -16,18 +16,18 @@ from paxos.checker import merge
 from paxos.events import Line, bundled, line_id, narrate, weight_of
 
 _CHOSEN: Final = "value_learned"
-"""The first to learn a value tells that it is chosen; what the others learn turns nothing."""
+"""Only the first node that learns a value is mentioned."""
 _OFTEN: Final = 4
-"""So many of one kind tell what there is to be told of it."""
+"""The largest number of sentences of one kind."""
 
 
 @dataclass(frozen=True, slots=True)
 class Point:
-    """A turning point.
+    """An event that matters for the outcome of a run.
 
     Attributes:
-        step: of which step of the scenario, in its own words; may be empty.
-        rank: the lower, the sooner it is told: what it weighs, then how often its like has been.
+        step: the heading of the scenario's step in which it happened; may be empty.
+        rank: its negated weight, and how many of its kind came before. The lowest is kept first.
     """
 
     step: str
@@ -37,18 +37,18 @@ class Point:
 
 @dataclass(frozen=True, slots=True)
 class Digest:
-    """Rows to be printed, those of steps apart, and how many turning points have no room."""
+    """The rows to print, each with whether it is a heading, and how many events did not fit."""
 
     rows: tuple[tuple[str, bool], ...]
     left_out: int
 
 
 def digest(lines: Iterable[Line], instances: Collection[int], room: int, width: int) -> Digest:
-    """Choose what is told of a run.
+    """Choose the sentences that summarise a run.
 
     Args:
-        lines: all of them, in any order.
-        room: how many rows there may be.
+        lines: all events of the run, in any order.
+        room: the largest number of rows.
     """
     points = list(_points(lines, instances))
     told: set[int] = set()
@@ -78,7 +78,7 @@ def _points(lines: Iterable[Line], instances: Collection[int]) -> Iterator[Point
     known: set[tuple[int, str]] = set()
     counts: Counter[str] = Counter()
     chosen = []
-    ordered = list(_with_wishes(merge(lines)))
+    ordered = list(_with_proposals(merge(lines)))
     more = turns(ordered)
     for line in ordered:
         if line["event"] == "step_started":
@@ -87,7 +87,7 @@ def _points(lines: Iterable[Line], instances: Collection[int]) -> Iterator[Point
         if is_foreign or not (weight_of(line) or line_id(line) in more):
             continue
         if line.get("mechanism") == "failpoint":
-            # The node said so in its last line, and where.
+            # The node's last event already reports this, and names the failpoint.
             continue
         if line["event"] == _CHOSEN:
             value = (line["instance"], repr(line["value"]))
@@ -106,8 +106,8 @@ def _points(lines: Iterable[Line], instances: Collection[int]) -> Iterator[Point
         counts[kind] += 1
 
 
-def _with_wishes(lines: Sequence[Line]) -> Iterator[Line]:
-    """The lines, with what a client wishes in the step that asked: nodes hear of it later."""
+def _with_proposals(lines: Sequence[Line]) -> Iterator[Line]:
+    """Yield the events, moving each proposal to the step that made it. It arrives later."""
     heard = {
         line["cause"]: line
         for line in lines
@@ -121,7 +121,7 @@ def _with_wishes(lines: Sequence[Line]) -> Iterator[Line]:
 
 
 def _joined(lines: Iterable[Line]) -> Iterator[Line]:
-    """The lines, with one fault that came to several nodes, each in its turn, as one."""
+    """Yield the events, merging consecutive equal faults at several nodes into one."""
     last: Line | None = None
     for line in lines:
         if last is not None and _without_target(last) == _without_target(line):

@@ -1,4 +1,4 @@
-"""A scenario in virtual time, on a cluster that lacks what a real one lacks. Nothing is kept."""
+"""A simulated dry run of a scenario, with the same nodes missing as in a real cluster."""
 
 from dataclasses import replace
 
@@ -10,7 +10,7 @@ from paxos.simulator.player import play
 
 
 def rehearse(scenario: Scenario, roster: Membership, seed: int) -> set[int]:
-    """What fails: expectations by their place, from 1, and 0 for the steps."""
+    """Return what fails: 0 for the steps, and the position of each unmet expectation, from 1."""
     before = [do.Step(action) for action in _losses(roster)]
     played = play(replace(scenario, steps=(*before, *scenario.steps)), len(roster.members), seed)
     lines = Lines(played.instances)
@@ -23,7 +23,7 @@ def rehearse(scenario: Scenario, roster: Membership, seed: int) -> set[int]:
 
 
 def _losses(roster: Membership) -> list[do.Action]:
-    """What makes such a cluster of a whole one."""
+    """Return the faults that turn a complete cluster into one with this membership."""
     losses: list[do.Action] = []
     for node in roster.voteless:
         losses += [

@@ -1,4 +1,4 @@
-"""Instances that a run may take for itself: nobody has heard of them."""
+"""Finds unused instance numbers for a run."""
 
 from collections.abc import Sequence
 from functools import partial
@@ -9,13 +9,13 @@ from orchestrator.utils.errors import LabError
 
 
 def first_free(clients: Clients, nodes: Sequence[str], count: int) -> int:
-    """The first of so many instances of which no node has heard.
+    """Return the first of ``count`` consecutive instances that no node has seen.
 
-    They stand above all that was used, and a client may have used the last one
-    there is: then they stand in the lower half of the numbers, and so on.
+    They follow the highest instance in use. If a client has used the last possible number,
+    the search continues in the lower half of the numbers, and so on.
 
     Raises:
-        LabError: there is no such place.
+        LabError: there is no such range.
     """
     limit, highest = NUMBER_LIMIT + 1, 0
     while limit > count:

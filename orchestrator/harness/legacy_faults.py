@@ -1,4 +1,4 @@
-"""The faults of :mod:`paxos.lab.faults`, called as they were released."""
+"""The faults of :mod:`paxos.lab.faults`, with the constructor of release 0.1.0."""
 
 from collections.abc import Callable, Mapping
 
@@ -11,7 +11,7 @@ from paxos.lab import faults
 
 
 class Faults(faults.Faults):
-    """Those of real nodes; ``settle`` gives one that was started again its settings."""
+    """Faults on real nodes. ``settle`` applies the run's settings to a restarted node."""
 
     def __init__(
         self,

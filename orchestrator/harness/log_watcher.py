@@ -1,4 +1,4 @@
-"""The lines of one run as they arrive: kept, searched, waited for, and told on."""
+"""Collects the events of one run as they arrive, so that steps can search and wait for them."""
 
 import threading
 import time
@@ -18,22 +18,22 @@ _LOOK_EVERY_S: Final = 0.25
 
 @dataclass(slots=True)
 class Start:
-    """Where the run's log of a node begins: the last line that it had written before."""
+    """The position in a node's log at which a run starts."""
 
     incarnation: int
     seq: int
 
 
 class Watch:
-    """Takes the lines of all nodes and of the lab, from any thread.
+    """Receives the events of all nodes and of the orchestrator, from any thread.
 
-    A line of the lab is told here which lines of the nodes had come before it:
-    no clock of theirs could tell.
+    It stamps each event of the orchestrator with the node events that arrived before it,
+    because the nodes' clocks cannot give that order.
 
     Args:
-        instances: the run's instances, by the scenario's names; they need no numbers
-            before the run begins.
-        tell: also gets every line of the run; the narrator.
+        instances: the run's instances, by their names in the scenario. They need no numbers
+            until the run starts.
+        tell: also receives every event of the run, for printing.
     """
 
     def __init__(self, instances: Mapping[str, int], tell: Sink | None = None) -> None:
@@ -46,7 +46,7 @@ class Watch:
         self._changed = threading.Condition()
 
     def put(self, lines: list[Line]) -> None:
-        """Take lines; those of one node must come in their order, repeats are left out."""
+        """Add events. Each node's events must arrive in order; duplicates are dropped."""
         with self._changed:
             if not self._begun:
                 self._early.extend(lines)
@@ -55,7 +55,7 @@ class Watch:
             self._changed.notify_all()
 
     def begin(self, starts: Mapping[str, Start]) -> None:
-        """Say where the run begins at each node; what came before is left out."""
+        """Set where the run starts in each node's log. Earlier events are dropped."""
         with self._changed:
             self.lines = Lines(self.lines.instances)
             self._starts = dict(starts)
@@ -64,7 +64,7 @@ class Watch:
             self._early = []
 
     def wait_for(self, look: Callable[[Lines], _Got | None], limit_s: float) -> _Got | None:
-        """Look at the run's lines until something is found or the time is up."""
+        """Call ``look`` on the run's events until it finds something or the time is up."""
         deadline = time.monotonic() + limit_s
         with self._changed:
             while True:
@@ -75,7 +75,7 @@ class Watch:
                 self._changed.wait(min(left_s, _LOOK_EVERY_S))
 
     def wait_until_at(self, node: str, incarnation: int, seq: int, limit_s: float) -> bool:
-        """Wait until a node's lines up to this one are here; whether that came true."""
+        """Wait for a node's events up to this one, and return whether they arrived."""
 
         def there(_lines: Lines) -> bool | None:
             own = self._by_node.get(node)
@@ -85,12 +85,12 @@ class Watch:
         return self.wait_for(there, limit_s) is not None
 
     def of_node(self, node: str) -> list[Line]:
-        """The run's lines of one node so far."""
+        """Return one node's events so far."""
         with self._changed:
             return list(self._by_node.get(node, ()))
 
     def nodes(self) -> list[str]:
-        """Who has written lines of this run."""
+        """Return the nodes that have logged events in this run."""
         with self._changed:
             return sorted(self._by_node)
 

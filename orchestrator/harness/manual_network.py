@@ -1,10 +1,9 @@
-"""The network and the clock of a run in manual mode: what waits, and who gets it when.
+"""The network and clock of a run with manual delivery.
 
-Nodes that are marked unsafe hand over every message and every timer
-(``node/rpc/manual_transport.py``). Here the messages are kept, also those whose sender has
-ended since, and a step of the scenario gives one to its addressee. After each
-step every node that it touched has come to rest and has handed over what it
-sent; so which message is the oldest does not depend on how fast anybody is.
+In this mode, nodes hand over every message and timer (``node/rpc/manual_transport.py``).
+This module keeps the messages, even after their sender has exited, and a step of the
+scenario delivers one of them. After each step, every affected node is idle and has handed
+over what it sent. So which message is the oldest does not depend on any node's speed.
 """
 
 import time
@@ -25,17 +24,17 @@ _END_LIMIT_S: Final = 5.0
 
 @dataclass(slots=True)
 class _Waiting:
-    """A message that was sent, and whether somebody got it."""
+    """A message that was sent, and whether it has been delivered."""
 
     message: control_pb2.HandedMessage
     delivered: bool = False
 
 
 class ManualNetwork:
-    """Delivers messages and lets timers run out, one at a time.
+    """Delivers messages and fires timers, one at a time.
 
     Args:
-        instances: the scenario's names of instances.
+        instances: the instance numbers, by their names in the scenario.
     """
 
     def __init__(self, cluster: Cluster, clients: Clients, instances: Mapping[str, int]) -> None:
@@ -47,15 +46,15 @@ class ManualNetwork:
         self._timers: dict[str, list[control_pb2.HandedTimer]] = {}
 
     def started(self, node: str, limit_s: float) -> None:
-        """A node began another incarnation, which counts its messages anew."""
+        """Register a restart. The new incarnation numbers its messages from the start."""
         self._taken.pop(node, None)
         self.settle(node, limit_s)
 
     def settle(self, node: str, limit_s: float) -> None:
-        """Take what a node has sent until it has nothing more to do, or has ended.
+        """Collect the messages that a node sends, until it is idle or has exited.
 
         Raises:
-            LabError: it does neither.
+            LabError: it does neither in time.
         """
         deadline = time.monotonic() + limit_s
         while True:
@@ -74,10 +73,10 @@ class ManualNetwork:
                 return
 
     def deliver(self, deliver: Deliver, limit_s: float) -> None:
-        """Give a message to its addressee; returns when all its effects are done, or it has ended.
+        """Deliver a message, and wait until the recipient is idle or has exited.
 
         Raises:
-            LabError: no message fits, or the addressee is down.
+            LabError: no message matches, or the recipient is down.
         """
         found = next((one for one in self._waiting if self._fits(one, deliver)), None)
         if found is None:
@@ -88,7 +87,7 @@ class ManualNetwork:
         self.settle(deliver.to, limit_s)
 
     def fire(self, fire: Fire, limit_s: float) -> None:
-        """Let a timer run out; returns when all effects are done, or the node has ended.
+        """Fire a timer, and wait until the node is idle or has exited.
 
         Raises:
             LabError: no such timer is set, or the node is down.
@@ -111,7 +110,7 @@ class ManualNetwork:
         return found == wanted and deliver.fits(carried_by(message_in(one)))
 
     def messages(self, instance: str, *, delivered: bool = False) -> list[str]:
-        """Those of an instance that wait, or were delivered, in words."""
+        """Describe the pending messages of an instance, or the delivered ones."""
         return [
             in_words(one.message)
             for one in self._waiting
@@ -132,7 +131,7 @@ class ManualNetwork:
 
 
 def in_words(message: control_pb2.HandedMessage) -> str:
-    """A message in words: ``promise 2.n2 (accepted 1.n1) from n1 to n2``."""
+    """Describe a message, for example ``promise 2.n2 (accepted 1.n1) from n1 to n2``."""
     words = [message.kind]
     if message.HasField("ballot"):
         words.append(_ballot(message.ballot))
@@ -148,4 +147,4 @@ def _ballot(ballot: paxos_pb2.Ballot) -> str:
 
 
 SETTLE_LIMIT_S: Final = CALL_TIMEOUT_S
-"""How long a node may take to come to rest where no step says how long."""
+"""How long a node may take to become idle, if the step sets no limit."""

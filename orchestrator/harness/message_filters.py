@@ -1,8 +1,7 @@
-"""The rules in force, for all gates together.
+"""The active rules of all nodes' message filters (gates).
 
-A node's gate knows one list of rules, which is replaced as a whole. Here is
-the table that those lists are made from: it outlives the restart of a node,
-which comes back with an empty gate.
+A node's filter has one list of rules, which is always replaced as a whole. The lists are
+built from the table here, because a restarted node comes back with an empty filter.
 """
 
 from collections.abc import Iterable, Mapping
@@ -18,17 +17,17 @@ from paxos.scenario.model import GateRule
 
 
 def rules_of(rule: GateRule, instances: Mapping[str, int]) -> list[control_pb2.GateRule]:
-    """The wire rules of one rule of a scenario: one for each pair of source and addressee.
+    """Convert a scenario's rule to gRPC rules, one for each pair of sender and recipient.
 
-    Every node gets all of them: a request is judged at its sender and a reply
-    at its addressee, so each message still meets each rule once.
+    Every node gets all of them. A request is filtered at its sender and a reply at its
+    recipient, so each message still meets each rule once.
     """
     instance = 0 if rule.instance is None else instances[rule.instance]
     return [wire_rule(part) for part in scripted.rules_of(rule, instance)]
 
 
 def rules_of_cut(name: str, pairs: Iterable[Pair]) -> list[control_pb2.GateRule]:
-    """The wire rules that lose everything between these pairs, both ways."""
+    """Return the gRPC rules that drop everything between these pairs, in both directions."""
     return [
         control_pb2.GateRule(
             name=f"{name} {source}-{to}",
@@ -43,17 +42,17 @@ def rules_of_cut(name: str, pairs: Iterable[Pair]) -> list[control_pb2.GateRule]
 
 @dataclass(slots=True)
 class GateTable:
-    """Every rule in force, by its name."""
+    """The active rules, by name."""
 
     clients: Clients
     rules: dict[str, list[control_pb2.GateRule]] = field(default_factory=dict)
 
     def flat(self) -> list[control_pb2.GateRule]:
-        """The list that each node gets."""
+        """Return the list that each node gets."""
         return [rule for rules in self.rules.values() for rule in rules]
 
     def set_at(self, nodes: Iterable[str]) -> None:
-        """Bring these nodes up to date.
+        """Send the current rules to these nodes.
 
         Raises:
             NodeSilent: one of them did not answer.

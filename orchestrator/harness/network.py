@@ -1,4 +1,4 @@
-"""The links between real nodes: cables where there are some, and the gates."""
+"""Network faults on real nodes, through Docker networks or the nodes' message filters."""
 
 import contextlib
 import time
@@ -20,10 +20,10 @@ _PROBE_MS: Final = 150
 
 
 class Network:
-    """Cuts links and rules over messages; confirms each by asking the nodes.
+    """Cuts links and installs filter rules, and verifies each change by asking the nodes.
 
     Args:
-        instances: the scenario's names of instances.
+        instances: the instance numbers, by their names in the scenario.
     """
 
     def __init__(self, cluster: Cluster, clients: Clients, instances: Mapping[str, int]) -> None:
@@ -35,7 +35,7 @@ class Network:
         self._rules: dict[str, GateRule] = {}
 
     def cut(self, name: str, pairs: Sequence[Pair]) -> None:
-        """Cut links: their cables where the world has some, else by the gates at both ends."""
+        """Cut links: by disconnecting Docker networks, or else by filters at both ends."""
         self._cuts[name] = pairs
         if self._cluster.cables is None:
             self._gates.rules[name] = rules_of_cut(name, pairs)
@@ -44,7 +44,7 @@ class Network:
             self._cluster.cables.unplug(pairs)
 
     def mend(self, name: str, pairs: Sequence[Pair]) -> list[Way]:
-        """End a cut; returns when every link that is no longer cut is ready, with their ways."""
+        """Undo a cut, wait for the restored links, and return their directions."""
         with _without(self._cuts, name):
             free = [pair for pair in pairs if pair not in self._cut_now()]
             if self._cluster.cables is None:
@@ -56,7 +56,7 @@ class Network:
         return both_ways(pair for pair in free if pair not in self._cut_one_way_now())
 
     def set_rule(self, rule: GateRule) -> int:
-        """Put a rule in force at every node that runs; how many these are."""
+        """Install a rule at every running node, and return the number of those nodes."""
         self._rules[rule.name] = rule
         self._gates.rules[rule.name] = rules_of(rule, self._instances)
         nodes = running(self._cluster)
@@ -67,7 +67,7 @@ class Network:
         return len(nodes)
 
     def end_rule(self, rule: GateRule) -> int:
-        """End a rule; how many messages it held, which its end alone would not let go."""
+        """Remove a rule, release the messages that it held, and return their number."""
         ended = self._gate_names(rule.name)
         with _without(self._rules, rule.name), _without(self._gates.rules, rule.name):
             nodes = running(self._cluster)
@@ -78,7 +78,7 @@ class Network:
             return sum(at_once(lambda n: self._release(n, ended, Release(rule.name)), holding))
 
     def release(self, release: Release) -> int:
-        """Let the first held messages that fit go on, node by node; how many there were."""
+        """Release the oldest matching held messages, node by node, and return their number."""
         assert release.first is not None, "all go with the end of their rule"
         count, rules = 0, self._gate_names(release.name)
         for node in running(self._cluster):
@@ -86,10 +86,10 @@ class Network:
         return count
 
     def probe(self, ways: Sequence[Way], *, answered: bool) -> int:
-        """Probe until every probe ends as it should; how many ways could be asked.
+        """Probe links until each gives the expected result, and return how many were probed.
 
         Raises:
-            LabError: one goes on ending otherwise.
+            LabError: a probe keeps giving the other result.
         """
         up = set(running(self._cluster))
         ways = [way for way in ways if way[0] in up and way[1] in up]
@@ -111,11 +111,11 @@ class Network:
         return len(ways)
 
     def bring_up_to_date(self, nodes: Iterable[str]) -> None:
-        """Give nodes that could not hear, or have forgotten, the rules in force."""
+        """Send the active rules to nodes that were paused or have restarted."""
         self._gates.set_at(nodes)
 
     def await_links(self) -> int:
-        """Wait until every link that is not cut is ready; how many these are."""
+        """Wait until every link that is not cut is ready, and return their number."""
         cut = self._cut_now() | self._cut_one_way_now()
         return await_links(self._cluster, self._clients, cut, LINKS_LIMIT_S)
 
@@ -131,17 +131,17 @@ class Network:
         return {pair for pairs in self._cuts.values() for pair in pairs}
 
     def _cut_one_way_now(self) -> set[Pair]:
-        """The links of which gates lose one direction: neither end calls such a link ready."""
+        """Return the links that are cut in one direction. Neither end reports them as ready."""
         rules = [rule for rule in self._rules.values() if rule.loses_all]
         return {pair_of(*way) for rule in rules for way in rule.ways(self._cluster.members)}
 
 
 @contextlib.contextmanager
 def _without(table: dict[str, Any], name: str) -> Iterator[None]:
-    """Take an entry out; it is back when what is done meanwhile breaks off.
+    """Remove an entry, and put it back if the block raises.
 
-    A heal that fails half-way, or meets Ctrl-C, is done again by the ledger,
-    which must find what there is to heal.
+    The ledger retries a heal that failed half-way or was interrupted, and must then still
+    find the entry.
     """
     before = dict(table)
     with contextlib.ExitStack() as broken_off:

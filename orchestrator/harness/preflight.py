@@ -1,7 +1,7 @@
-"""A scenario on a cluster that is not whole: played by those who are there, or not at all.
+"""Preflight check that a scenario can run while some nodes are unavailable.
 
-Which nodes a story needs stands in no single step: it follows from what is held, cut,
-counted and expected. So it is rehearsed in virtual time, where to wait in vain is free.
+No single step says which nodes a scenario needs. That follows from what it holds, cuts,
+counts and expects. So the scenario is first run in the simulator, where a timeout is free.
 """
 
 from collections.abc import Iterable
@@ -17,10 +17,10 @@ _SEEDS: Final = range(3)
 
 
 class NodesUnavailable(LabError):
-    """A scenario needs a node that stays out, or the vote of one that has none.
+    """A scenario needs a node that is unavailable, or the vote of a non-voting node.
 
     Attributes:
-        lack: what it needs, in a sentence without the way out.
+        lack: a sentence that says what is needed, without the advice.
     """
 
     def __init__(self, scenario: do.Scenario, roster: Membership, needed: Iterable[str]) -> None:
@@ -36,10 +36,10 @@ class NodesUnavailable(LabError):
 
 
 def cast(scenario: do.Scenario, roster: Membership) -> do.Scenario:
-    """The scenario in which "all" are those that take part.
+    """Return the scenario with "all" narrowed to the available nodes.
 
     Raises:
-        NodesUnavailable: they can't play it.
+        NodesUnavailable: those nodes cannot run it.
     """
     if roster.is_whole:
         return scenario
@@ -48,18 +48,18 @@ def cast(scenario: do.Scenario, roster: Membership) -> do.Scenario:
         raise NodesUnavailable(scenario, roster, needed)
     if _falls_short(scenario, roster):
         lacking = [node for node in roster.members if node not in roster.voters]
-        alone = [node for node in lacking if _falls_short(scenario, _but_for(node, roster))]
+        alone = [node for node in lacking if _falls_short(scenario, _lacking_only(node, roster))]
         raise NodesUnavailable(scenario, roster, alone or lacking)
     return _narrowed(scenario, roster)
 
 
 def is_virtual(action: do.Action) -> bool:
-    """Whether only the simulator can carry it out; :data:`ONLY_VIRTUAL` says so."""
+    """Return whether only the simulator can carry out an action; see :data:`ONLY_VIRTUAL`."""
     return isinstance(action, do.DiskFault) and action.fault == "recover"
 
 
 def commanded(action: do.Action) -> tuple[str, ...]:
-    """The nodes whose very process a step is about."""
+    """Return the nodes whose processes a step acts on."""
     match action:
         case do.Propose() | do.Measure():
             return (action.at,)
@@ -72,7 +72,7 @@ def commanded(action: do.Action) -> tuple[str, ...]:
 
 
 def _falls_short(scenario: do.Scenario, roster: Membership) -> bool:
-    """Whether something fails that would not on a whole cluster."""
+    """Return whether something fails that would succeed on a complete cluster."""
     from orchestrator.harness.dry_run import rehearse  # noqa: PLC0415 - slow to load, seldom needed
 
     whole = Membership(roster.world, roster.members)
@@ -83,8 +83,8 @@ def _falls_short(scenario: do.Scenario, roster: Membership) -> bool:
     return False
 
 
-def _but_for(node: str, roster: Membership) -> Membership:
-    """A cluster that is whole but for one node."""
+def _lacking_only(node: str, roster: Membership) -> Membership:
+    """Return a membership in which only this node is unavailable or non-voting."""
     if node in roster.out:
         return replace(roster, out={node: roster.out[node]}, voteless=())
     return replace(roster, out={}, voteless=(node,))

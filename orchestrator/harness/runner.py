@@ -1,4 +1,4 @@
-"""Before and after a run on real nodes: the cluster made whole, and the run's piece of each log."""
+"""Runs a scenario on real nodes, and marks which part of each node's log belongs to the run."""
 
 import contextlib
 import secrets
@@ -25,11 +25,11 @@ from paxos.scenario import Scenario
 _DRAIN_LIMIT_S: Final = 10.0
 _EXIT_LIMIT_S: Final = 1.0
 _NOT_STARTED: Final = -1
-"""Stands for the exit code of a node that has no process in a run."""
+"""The exit code that is logged for a node that was never started in a run."""
 
 
 class RealRun(RunRecord):
-    """A run whose lines arrive from other processes."""
+    """A run whose events arrive from other processes."""
 
     def __init__(
         self, scenario: Scenario, run: str, instances: dict[str, int], world: RealWorld
@@ -39,7 +39,7 @@ class RealRun(RunRecord):
 
 
 def _was_read(played: RealRun, node: str) -> bool:
-    """Whether the log says already what a node's last incarnation left on its disk."""
+    """Return whether the log already has the disk contents of a node's last incarnation."""
     own = played.watch.of_node(node)
     last = own[-1]["incarnation"] if own else int(played.pieces[node][-1]["incarnation"] or 0)
     return any(
@@ -49,10 +49,10 @@ def _was_read(played: RealRun, node: str) -> bool:
 
 
 class Runner:
-    """Plays scenarios on one cluster, one after another.
+    """Runs scenarios on one cluster, one after another.
 
     Args:
-        tell: gets every line of a run as it arrives.
+        tell: receives every event of a run as it arrives.
     """
 
     def __init__(self, cluster: Cluster, clients: Clients, tell: Sink | None = None) -> None:
@@ -71,24 +71,24 @@ class Runner:
         on_begin: Callable[[Sequence[int]], None] = lambda _instances: None,
         brake: Brake | None = None,
     ) -> RealRun:
-        """Play one scenario; faults are undone when this returns, and when it raises.
+        """Run one scenario. All faults are undone when this returns or raises.
 
-        The first interrupt ends the steps, and the run is what had happened
-        (``is_interrupted``). The second one ends this, too.
+        The first interrupt stops the steps and returns the run so far, with ``is_interrupted``
+        set. A second interrupt raises.
 
         Args:
-            scenario: what to play; the cluster has a number of nodes that it is for.
-            on_begin: called once with the numbers of the instances that the
-                scenario names, before their first line.
-            brake: of whoever goes on to keep the run.
+            scenario: must be written for the cluster's number of nodes.
+            on_begin: called once with the numbers of the scenario's named instances, before
+                their first event.
+            brake: the interrupt handler of a caller that goes on to save the run.
 
         Raises:
-            LabError: the cluster is not as it must be, or a fault could not be undone.
+            LabError: the cluster is not healthy, or a fault could not be undone.
         """
         if brake is None:
             with braked() as own:
                 return self.play(scenario, run, on_begin, own)
-        # They get their numbers when the run begins.
+        # These numbers are replaced when the run starts.
         instances = number_instances(scenario, 1)
         watch = Watch(instances, self._tell)
         world = RealWorld(self._cluster, self._clients, watch, manual=scenario.manual)
@@ -113,20 +113,20 @@ class Runner:
     def _begin(
         self, played: RealRun, on_begin: Callable[[Sequence[int]], None] = lambda _instances: None
     ) -> None:
-        # A line of this node must be written after the follower began to look:
-        # the piece of its log begins with it, and says of which run it is.
+        # Make each node log an event after the follower has started. That event starts the
+        # run's part of the node's log, and identifies the run.
         identity = secrets.token_hex(8)
         seqs = at_once(lambda node: self._clients.set_gate(node, [], identity), self._present)
         infos = self._number_instances(played)
         on_begin([played.instances[name] for name in played.scenario.instances])
-        # Inside the piece, so that a replay through the core knows of it.
+        # Done within the run's part of the log, so that a replay knows the settings.
         if played.scenario.settings:
             played.world.control.configure(dict(played.scenario.settings))
         starts = {
             node: (info.incarnation, seq)
             for node, info, seq in zip(self._present, infos, seqs, strict=True)
         }
-        # A replay must know them, and the piece may lack the line that names them.
+        # A replay needs the settings, and the run may not include the event that lists them.
         played.settings = {
             node: {field.name: value for field, value in info.settings.ListFields()}
             for node, info in zip(self._present, infos, strict=True)
@@ -141,10 +141,10 @@ class Runner:
             played.journal.write("node_exited", of=node, exit_code=_NOT_STARTED, reason=reason)
 
     def _number_instances(self, played: RealRun) -> list[InfoReply]:
-        """Take instances that no node has heard of when its piece of the log begins.
+        """Choose instances that no node has seen when its part of the log starts.
 
         Returns:
-            What each node said of itself just then.
+            Each node's reply to ``Info`` at that moment.
         """
         nodes, count = self._present, len(played.instances)
         while True:
@@ -157,10 +157,10 @@ class Runner:
                 return infos
 
     def _restore_settings(self, played: RealRun) -> None:
-        """Let the run's settings end with it; a node that is down has none any more."""
+        """Undo the run's settings. A node that is down has already lost them."""
         first, last = min(played.instances.values()), max(played.instances.values())
         for node in running(self._cluster):
-            # What cannot be taken back now is, before the next run begins.
+            # If this fails, it is done before the next run starts.
             with contextlib.suppress(NodeSilent):
                 self._clients.restore_settings(node, first, last)
 
@@ -170,30 +170,29 @@ class Runner:
                 if failed := played.player.play_steps(played.scenario.steps):
                     played.failure = f"{failed}{self._ends(faults.down)}"
         except KeyboardInterrupt:
-            # Every fault is undone: what is left to do is to write down what happened.
+            # Every fault has been undone. All that remains is to record what happened.
             played.is_interrupted = True
             played.failure = "it was interrupted"
         played.player.finish(played.failure)
 
     def _end(self, played: RealRun, drain: Callable[[str, float], bool]) -> None:
-        """Name the last line of each node, wait for it, and read the disks of those down."""
+        """Find each node's last event and wait for it, and read the disks of stopped nodes."""
         lasts: dict[str, int | None] = dict.fromkeys(self._present)
         for node in self._present:
-            info = self._last_word(node)
+            info = self._final_info(node)
             if info is not None:
                 lasts[node] = info.seq
                 played.watch.wait_until_at(node, info.incarnation, info.seq, _DRAIN_LIMIT_S)
-            # Its disk says how its last batch ended, but nothing of lines
-            # that never came: without them its log must not count as whole.
-            # A disk that was hurt was read before that.
+            # The disk shows how the last batch ended, but not which events are missing. So it is
+            # read only if the whole log has arrived. A disk with an injected fault was read earlier.
             elif drain(node, _DRAIN_LIMIT_S) and not _was_read(played, node):
                 write_disk_read(self._cluster, played.journal, node)
         played.end(lasts)
-        self._let_ends_meet(played)
+        self._extend_to_consistent_cut(played)
         self._close_log(played)
 
-    def _last_word(self, node: str) -> InfoReply | None:
-        """What a node says of itself; ``None`` if it is down, or ends just now."""
+    def _final_info(self, node: str) -> InfoReply | None:
+        """Return a node's reply to ``Info``, or ``None`` if it is down or just exiting."""
         if self._cluster.condition(node) is not Condition.RUNNING:
             return None
         try:
@@ -203,10 +202,10 @@ class Runner:
                 raise
             return None
 
-    def _let_ends_meet(self, played: RealRun) -> None:
-        """Move the ends that nodes named to where no line within them quotes one behind them.
+    def _extend_to_consistent_cut(self, played: RealRun) -> None:
+        """Extend each node's part of the log until it includes every cause that others cite.
 
-        A cluster may run on meanwhile: another client's wish, a proposer that goes on.
+        The cluster may still be busy, with another client's request or a proposer's retry.
         """
         ends: dict[str, tuple[int, int]] = {}
         for node, pieces in played.pieces.items():
@@ -216,7 +215,7 @@ class Runner:
             lines = {node: played.watch.of_node(node) for node in self._cluster.members}
             later = ends_together(lines, ends)
             moved = {node: end for node, end in later.items() if end != ends[node]}
-            # What is quoted was written before; a line that does not come leaves a doubt.
+            # A cited event has been written. If it does not arrive, the verdict is unknown.
             if not moved or not all(
                 played.watch.wait_until_at(node, *end, _DRAIN_LIMIT_S)
                 for node, end in moved.items()
@@ -227,14 +226,14 @@ class Runner:
                 played.pieces[node][-1]["last"] = last
 
     def _close_log(self, played: RealRun) -> None:
-        """Say in the log itself what the run's table says, for whoever has the log alone."""
+        """Log what ``run.json`` says, so that the log can be checked without that file."""
         starts: dict[str, tuple[int, int]] = {}
         lines: list[Line] = []
         for node in self._present:
             pieces = played.pieces[node]
             own = played.watch.of_node(node)
-            # Where it begins and ends, whether those lines have come or not. What came
-            # from behind its end is hearsay.
+            # Record the first and last event, whether or not they have arrived. Events after
+            # the last one do not belong to the run.
             first, last = pieces[0]["first"], pieces[-1]["last"]
             assert first is not None, "every piece has a first line"
             starts[node] = (int(pieces[0]["incarnation"] or 0), first)
@@ -246,7 +245,7 @@ class Runner:
         played.journal.write(**closing_fields(lines, starts, played.instances))
 
     def _ends(self, expected: tuple[str, ...] = ()) -> str:
-        """Which nodes have ended though nobody meant them to, as a part of a sentence."""
+        """Return a clause that lists the nodes that exited unexpectedly."""
         text = ""
         for node in self._present:
             if node not in expected and self._cluster.condition(node) is Condition.EXITED:

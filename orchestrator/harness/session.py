@@ -1,4 +1,4 @@
-"""Playing scenarios from the command line: which world, which cluster, and what is shown."""
+"""Runs scenarios for the command line: opens the cluster, runs each one and prints the result."""
 
 import contextlib
 from collections.abc import Iterator, Sequence
@@ -26,9 +26,9 @@ from paxos.lab.run import RunRecord
 from paxos.scenario import Scenario
 
 VERDICT: Final = -1
-"""Only the verdict is told."""
+"""The verbosity at which only the verdict is printed."""
 BRIEF: Final = 0
-"""What decided the run is told, once it is done; above it every line, as it arrives."""
+"""The default verbosity: the message flow after the run. Higher ones print each event live."""
 
 SCREEN: Final = 45
 """The number of rows above which the message flow of a run leaves out whole ballots."""
@@ -36,18 +36,18 @@ SCREEN: Final = 45
 
 @dataclass(eq=False)
 class Session:
-    """One cluster at a time, kept while scenarios want the same.
+    """A series of runs. It keeps a cluster open while consecutive scenarios need the same one.
 
     Args:
-        detail: how much is told: ``VERDICT``, ``BRIEF``, 1 for every line with
-            details, 2 for everything.
-        in_full: every verdict is told rule by rule, not only in the table at the end.
-        rows: how many rows of a brief run tell its turning points; without any, it has
-            one row in all.
-        alone: there is one run, and :func:`show_end` tells its verdict, as the last thing.
-        seed: decides all chance in the world ``sim``; no other world takes one.
+        detail: the verbosity: ``VERDICT``, ``BRIEF``, 1 for every event with details, or 2 for
+            internal events too.
+        in_full: print every verdict rule by rule, not only in the final table.
+        rows: the number of rows above which a message flow is shortened. With 0, each run
+            gets a single row.
+        alone: there is only one run, and :func:`show_end` prints its verdict last.
+        seed: the seed of all randomness in the simulator. Real nodes take none.
+        keeps_disks: keep the disks of local processes for inspection.
         is_demo: each run has a numbered title and its own verdict, and no table follows.
-        keeps_disks: whether those of local processes stay, to be looked at.
     """
 
     places: Places
@@ -67,8 +67,8 @@ class Session:
         self.console = make_console(stderr=self.silent)
         self.results: list[Result] = []
         self.state_places: list[str] = []
-        is_told = not self.silent and self.detail > BRIEF
-        self._narrator = Narrator(self.console, self.detail) if is_told else None
+        is_printed = not self.silent and self.detail > BRIEF
+        self._narrator = Narrator(self.console, self.detail) if is_printed else None
         self._warned: list[str] = []
         self._status: Status | None = None
         self._key: tuple[str, int, Unsafe] | None = None
@@ -76,26 +76,26 @@ class Session:
         self._clients: Clients | None = None
 
     def say(self, text: str, style: str = "") -> None:
-        """Print a sentence, unless only a program listens, or somebody who wants the verdict."""
+        """Print a sentence, unless the output is JSON or only the verdict was requested."""
         if not self.silent and self.detail > VERDICT:
             report.paragraph(self.console, text, style)
 
     def play_all(self, plays: Sequence[tuple[Scenario, str, int]]) -> None:
-        """Play one after another; of several, those are left out that need a node that lacks.
+        """Run scenarios in order. If there are several, skip those that need an unavailable node.
 
         Raises:
-            LabError: as :meth:`play`, or none could be played.
+            LabError: as for :meth:`play`, or every scenario was skipped.
         """
         ways_out = []
         self._planned_count = len(plays)
         for play in plays:
             try:
                 self.play(*play)
-            except NodesUnavailable as miscast:
+            except NodesUnavailable as unavailable:
                 if len(plays) == 1:
                     raise
-                self._warn(f"Skipped: {miscast.lack}")
-                ways_out.append(miscast.way_out)
+                self._warn(f"Skipped: {unavailable.lack}")
+                ways_out.append(unavailable.way_out)
         if ways_out:
             told = f"{len(ways_out)} of {len(plays)} scenarios were skipped. {ways_out[0]}"
             if not self.results:
@@ -103,15 +103,15 @@ class Session:
             self._warn(told)
 
     def _warn(self, text: str) -> None:
-        """Print what a verdict can't be understood without; beside JSON, to standard error."""
+        """Print something that is needed to understand the verdict; with JSON, to stderr."""
         report.paragraph(self.console, text, "yellow")
 
     def play(self, scenario: Scenario, world: str, node_count: int) -> Result:
-        """Play one scenario, and judge it.
+        """Run one scenario and check its log.
 
         Raises:
-            LabError: the world is not as it must be.
-            KeyboardInterrupt: it was interrupted; what had happened has a folder like any run.
+            LabError: the cluster cannot run it.
+            KeyboardInterrupt: it was interrupted. The run so far is saved like any other.
         """
         is_shown = not self.silent and self.detail > (VERDICT if self.rows else BRIEF)
         is_brief_demo = self.is_demo and self.detail == BRIEF
@@ -143,7 +143,7 @@ class Session:
                 with_notice=self.detail > BRIEF or self.alone,
             )
             if not self.alone and (self.detail > BRIEF or result.exit_code):
-                # Of those that went well a table tells at the end.
+                # Runs that went well appear only in the final table.
                 self.console.print()
                 report.show_verdict(self.console, result, in_full=self.in_full)
         elif not self.silent and self.detail == BRIEF:
@@ -159,7 +159,7 @@ class Session:
         unsafe = Unsafe.of(scenario)
         cluster, clients = self._open(world, node_count, unsafe)
         scenario = cast(scenario, cluster.roster)
-        runner = Runner(cluster, clients, self._tell)
+        runner = Runner(cluster, clients, self._on_events)
         with braked() as brake:
             played = runner.play(scenario, run, self._begin, brake)
             result = collect(self.places, cluster, played)
@@ -171,7 +171,7 @@ class Session:
             self.say(f"Interrupted. The run so far is saved in {Places.shown(result.folder)}.")
             raise KeyboardInterrupt(UNDONE)
         if self.alone or not unsafe:
-            # Of many runs, what hurt its disks had some of its own, which no command reads.
+            # In a series, an unsafe run has its own disks, which no command reads.
             self.state_places.append(cluster.state_place + _reading(world, node_count, unsafe))
         return result, played
 
@@ -194,7 +194,7 @@ class Session:
 
     @contextlib.contextmanager
     def _waiting(self, scenario: Scenario) -> Iterator[None]:
-        """Show on a terminal that it goes on, where no line says so."""
+        """Show a spinner on a terminal, unless events are printed as they arrive."""
         if self._narrator is not None:
             yield
             return
@@ -205,7 +205,7 @@ class Session:
             self._status = None
 
     def close(self) -> None:
-        """Let go of the cluster."""
+        """Close the cluster."""
         try:
             if self._narrator is not None:
                 self._narrator.flush()
@@ -217,19 +217,19 @@ class Session:
             self._key = self._cluster = self._clients = None
 
     def _play_sim(self, scenario: Scenario, node_count: int, run: str) -> tuple[Result, RunRecord]:
-        from orchestrator.harness.simulation import play_sim  # noqa: PLC0415 - one world is loaded
+        from orchestrator.harness.simulation import play_sim  # noqa: PLC0415 - loaded only if used
 
         place, played = play_sim(scenario, node_count, self.seed, run)
         result = collect(self.places, place, played)
         if self._narrator is not None:
-            # At once, and in the order of the world's own clock.
+            # All at once, in the order of virtual time.
             lines = [line for own in played.world.logs().values() for line in own]
             named = [played.instances[name] for name in scenario.instances]
             self._narrator.begin(named, began_ns=min(line["at_ns"] for line in lines))
             self._narrator.put(lines)
         return result, played
 
-    def _tell(self, lines: list[Line]) -> None:
+    def _on_events(self, lines: list[Line]) -> None:
         if self._narrator is not None:
             self._narrator.put(lines)
         elif self._status is not None:
@@ -243,7 +243,7 @@ class Session:
 
     def _open(self, world: str, node_count: int, unsafe: Unsafe) -> tuple[Cluster, Clients]:
         key = (world, node_count, unsafe)
-        # A cluster whose disks were hurt serves one run.
+        # A cluster with disk faults is used for one run only.
         if self._key != key or unsafe.apart:
             self.close()
             if world == "local" and self.detail > BRIEF:
@@ -264,10 +264,10 @@ class Session:
 
     def _make(self, world: str, node_count: int, unsafe: Unsafe) -> Cluster:
         if world == "local":
-            from orchestrator.backends.local.cluster import LocalCluster  # noqa: PLC0415 - one world is loaded
+            from orchestrator.backends.local.cluster import LocalCluster  # noqa: PLC0415 - loaded only if used
 
             cluster = LocalCluster(self.places, node_count, unsafe, keeps_disks=self.keeps_disks)
-            # Before it is opened: a start that fails half-way ends what has begun.
+            # Set before opening, so that close() stops the nodes if the start fails half-way.
             self._cluster = cluster
             cluster.open()
             return cluster
@@ -284,7 +284,7 @@ class Session:
 
 
 def _reading(world: str, node_count: int, unsafe: Unsafe) -> str:
-    """How the disks are read: the command finds those of five nodes, and containers first."""
+    """Return the hint for reading the disks. By default ``state`` reads five containers."""
     if unsafe:
         return ""
     size = "" if node_count == DEFAULT_NODE_COUNT else f" NODES={node_count}"
@@ -292,15 +292,15 @@ def _reading(world: str, node_count: int, unsafe: Unsafe) -> str:
 
 
 def show_end(session: Session, again: str | None = None) -> int:
-    """The places, the verdict over all runs, and what to do next; the exit code of all together.
+    """Print the paths, the overall verdict and a next command. Return the overall exit code.
 
     Args:
-        again: the command that plays the same bytes once more, if there is one.
+        again: the command that repeats the run exactly, if there is one.
     """
     results, console = session.results, session.console
     if not session.silent and results:
-        is_told = session.detail > VERDICT
-        if is_told:
+        is_printed = session.detail > VERDICT
+        if is_printed:
             console.print()
             if len(results) > 1:
                 with_table = session.name_width == 0 and not session.is_demo
@@ -310,23 +310,23 @@ def show_end(session: Session, again: str | None = None) -> int:
                 console.print()
         if session.alone:
             report.show_verdict(
-                console, results[0], in_full=session.in_full and is_told, with_proof=is_told
+                console, results[0], in_full=session.in_full and is_printed, with_proof=is_printed
             )
         else:
             report.show_sum(console, results)
-        if is_told and again is not None:
+        if is_printed and again is not None:
             report.whole(console, f"Again: {again}")
-        elif is_told:
+        elif is_printed:
             report.show_next(console, results)
     codes = {result.exit_code for result in results}
     return next((code for code in (1, 3) if code in codes), 0)
 
 
 def counts_for(scenario: Scenario, wanted: Sequence[int]) -> list[int]:
-    """The sizes of cluster on which a scenario is to be played.
+    """Return the cluster sizes on which to run a scenario.
 
     Raises:
-        LabError: it is for none of those that are wanted.
+        LabError: it is written for none of the requested sizes.
     """
     if not wanted:
         return list(scenario.node_counts)

@@ -1,4 +1,4 @@
-"""The third world: scenarios in virtual time, judged and kept as those of the other two."""
+"""Runs a scenario in the simulator. The run is checked and saved like one on real nodes."""
 
 from dataclasses import dataclass, replace
 
@@ -11,17 +11,17 @@ from paxos.simulator.player import play as play_in_virtual_time
 
 @dataclass(frozen=True, slots=True)
 class Place:
-    """Where a run in virtual time was played, as far as its folder tells."""
+    """What a run directory records about the simulated cluster."""
 
     members: tuple[str, ...]
     world: str = WORLD
 
 
 def play_sim(scenario: Scenario, node_count: int, seed: int, run: str) -> tuple[Place, RunRecord]:
-    """Play a scenario in virtual time.
+    """Run a scenario in the simulator.
 
     Args:
-        run: the name of the run's folder; no line speaks of it.
+        run: the name of the run directory. It appears in no event.
 
     Raises:
         LabError: there is no such variant.

@@ -1,4 +1,4 @@
-"""Seeds, and what runs in virtual time: loaded by every process of a fuzz, so it loads little."""
+"""Random seeds and the lookup of variants. Every fuzzer process imports this, so it is small."""
 
 import secrets
 from typing import Final
@@ -9,16 +9,16 @@ from paxos.simulator.parts import Parts
 from paxos.variants import UnknownVariant
 
 MOST_SEED: Final = 2**32 - 1
-"""The largest seed that is chosen where none is given: short enough to be typed."""
+"""The largest seed that is picked at random. It is short enough to type."""
 
 
 def new_seed() -> int:
-    """A seed that nobody has chosen."""
+    """Return a random seed."""
     return secrets.randbelow(MOST_SEED) + 1
 
 
 def parts_of(variant: str | None) -> Parts:
-    """What runs: the correct protocol, or a broken variant by its name.
+    """Return the classes of the correct protocol, or of the broken variant with this name.
 
     Raises:
         LabError: there is no such variant.

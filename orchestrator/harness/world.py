@@ -1,4 +1,4 @@
-"""A cluster of real nodes, local processes or containers, as a world of the lab."""
+"""The :class:`paxos.lab.world.World` interface for real nodes: local processes or containers."""
 
 import contextlib
 import threading
@@ -29,7 +29,7 @@ _ON_DISK: Final = {"corrupt": corrupt_directory, "lose": empty_directory}
 
 
 class WatchedWorld(World):
-    """Clock and log of a world in real time, whose lines and answers come from other threads."""
+    """The clock and log of a real-time world, whose events and replies come from other threads."""
 
     def __init__(self, watch: Watch, journal: Journal | None = None) -> None:
         self.instances = watch.lines.instances
@@ -64,14 +64,14 @@ class WatchedWorld(World):
 
 
 class RealWorld(WatchedWorld):
-    """Acts through the cluster and its nodes' control service, and confirms by asking them.
+    """Injects faults through the backend and the control service, and verifies each of them.
 
     Args:
-        watch: has the run's instances, and gets the nodes' lines from whoever follows them.
-        journal: takes the lab's lines, if they are not for the watch.
+        watch: holds the run's instances, and receives the nodes' events from a follower.
+        journal: receives the orchestrator's events. By default they go to ``watch``.
 
     Attributes:
-        settings: those that the run has changed.
+        settings: the settings that the run has changed.
     """
 
     def __init__(
@@ -157,16 +157,16 @@ class RealWorld(WatchedWorld):
 
     def start(self, nodes: Sequence[str]) -> list[int]:
         self._cluster.start(nodes)
-        at_once(self._welcome, nodes)
+        at_once(self._configure_after_start, nodes)
         infos = at_once(self._clients.info, nodes)
         self._network.await_links()
         for node in nodes if self.manual else ():
             self._by_hand.started(node, SERVE_LIMIT_S)
         return [info.incarnation for info in infos]
 
-    def _welcome(self, node: str) -> None:
-        # Each as soon as it serves: one that is back must act under the run's
-        # rules, however long the others take.
+    def _configure_after_start(self, node: str) -> None:
+        # Each node is configured as soon as it serves, because it must follow the run's
+        # rules however long the others take to start.
         await_serving(self._cluster, self._clients, [node], SERVE_LIMIT_S)
         self._network.bring_up_to_date([node])
         self.give_settings(node)
@@ -205,7 +205,7 @@ class RealWorld(WatchedWorld):
             causes = (one.get("cause") for one in lines.of("propose_received"))
             return cause in causes or not client.is_alive()
 
-        # A daemon: a lab that is interrupted does not wait for its clients' answers.
+        # A daemon thread, so that an interrupted run does not wait for the reply.
         client = threading.Thread(target=call, name=f"client {cause}", daemon=True)
         client.start()
         if self.manual and not self.until_lines(is_taken, self.deadline(SERVE_LIMIT_S)):
@@ -219,7 +219,7 @@ class RealWorld(WatchedWorld):
         at_once(lambda node: self._configure(node, changes), running(self._cluster))
 
     def give_settings(self, node: str) -> None:
-        """Bring a node to all of the run's settings, in all of its instances."""
+        """Apply all of the run's settings to a node, in all of the run's instances."""
         if self.settings:
             self._configure(node, self.settings)
 
@@ -252,16 +252,16 @@ class RealWorld(WatchedWorld):
             return torn if fault.fault == "tear" else ""
         if self._cluster.condition(node) is not Condition.EXITED:
             raise LabError(f"{node} is running; kill or stop it before this disk fault")
-        # How the incarnation ended that was killed can't be read afterwards.
+        # Read it first, because the fault destroys the record of how the last incarnation ended.
         write_disk_read(self._cluster, self.journal, node)
         return self._cluster.hurt_disk(node, _ON_DISK[fault.fault])
 
 
 def write_disk_read(cluster: Cluster, journal: Journal, node: str) -> None:
-    """Say in the log what the disk of a node that is down holds.
+    """Log the contents of the disk of a node that is down.
 
     Raises:
-        LabError: it cannot be read.
+        LabError: the disk cannot be read.
     """
     found = cluster.read_disk(node)
     journal.write(

@@ -1,4 +1,4 @@
-"""What the commands that play scenarios do."""
+"""The implementation of ``demo``, ``scenario``, ``scenarios`` and ``broken``."""
 
 import contextlib
 import os
@@ -31,10 +31,10 @@ _INTRODUCTION: Final = (
 
 
 def run_demo(names: Sequence[str], node_count: int, detail: int) -> int:
-    """The headline scenarios on local processes; the exit code.
+    """Run the demo's scenarios on local processes, and return the exit code.
 
     Raises:
-        LabError: one of them is not for so many nodes.
+        LabError: one of them is not written for this number of nodes.
     """
     found = [read_scenario(find_scenario(name)) for name in names]
     for scenario in found:
@@ -67,11 +67,11 @@ def run_scenarios(
     *,
     as_json: bool,
 ) -> int:
-    """Play scenarios one after another; the exit code.
+    """Run scenarios in order, and return the exit code.
 
     Raises:
-        LabError: a seed is given for a world of real processes, or a scenario
-            or its world is not as it must be.
+        LabError: a seed was given for real nodes, a scenario is invalid, or its cluster is
+            not available.
     """
     if seed is not None and world != "sim":
         raise LabError("a seed only applies to the simulator; add WORLD=sim or `--world sim`")
@@ -89,7 +89,7 @@ def run_scenarios(
         try:
             sizes = counts_for(scenario, chosen.counts)
         except LabError as error:
-            # One of many is left out, and the others are played.
+            # Skip this scenario, and run the others.
             left_out[scenario.name] = error
             continue
         whys += [chosen.why] if world is None else []
@@ -142,11 +142,11 @@ def _name_width(plays: Sequence[tuple[Scenario, int]]) -> int:
 
 
 def _replay(names: Sequence[str], counts: Sequence[int], variant: str | None, seed: int) -> str:
-    """The command that plays the same bytes again."""
+    """Return the command that repeats a simulated run exactly."""
     settings = {"WORLD": "sim", "NODES": next(iter(counts), None), "VARIANT": variant, "SEED": seed}
     given = {name: value for name, value in settings.items() if value is not None}
     if len(names) == 1 and names[0].lower().endswith(_FILES):
-        # make plays none. And `logs/latest` is another folder after the next run.
+        # make cannot run a file. Links are resolved because `logs/latest` moves on.
         file = shlex.quote(os.path.relpath(os.path.realpath(names[0])))
         flags = (f"--{name.lower()} {value}" for name, value in given.items())
         return command(" ".join(["paxos-lab scenario", file, *flags]))
@@ -155,7 +155,7 @@ def _replay(names: Sequence[str], counts: Sequence[int], variant: str | None, se
 
 
 def run_broken(detail: int, *, as_json: bool) -> int:
-    """Every scenario that breaks the protocol on purpose; 0 when each breach was caught."""
+    """Run every scenario of a broken variant. Return 0 if each violation was caught."""
     scenarios = [read_scenario(find_scenario(name)) for name in broken_names()]
     session = Session(Places.from_environment(), detail, silent=as_json, rows=0, keeps_disks=False)
     session.name_width = _name_width([(one, one.node_counts[0]) for one in scenarios])

@@ -1,4 +1,4 @@
-"""The command line as a user meets it: the demo, its story, and every way to end."""
+"""The demo and the scenario commands as a user runs them: their output and their exit codes."""
 
 import functools
 import json
@@ -145,7 +145,7 @@ def test_demo_is_short_and_ends_with_the_verdict_and_a_next_step(
     assert "`make state WORLD=local` reads them." in first.stdout
 
 
-def test_what_is_told_fits_80_columns_and_a_pipe_gets_no_escape(
+def test_demo_fits_80_columns_and_writes_no_escapes_to_a_pipe(
     first: "subprocess.CompletedProcess[str]",
 ) -> None:
     """A pipe is no terminal. A path or a command may stand out, for it is in one piece."""
@@ -230,7 +230,7 @@ def test_a_violation_ends_with_1_and_quotes_its_evidence(tmp_path: Path, call: C
     assert "Caught: R6 (durable before reply) was violated first" in told
 
 
-def test_what_is_broken_on_purpose_leaves_logs_alone(
+def test_broken_keeps_its_logs_but_not_its_disks(
     tmp_path: Path, call: Called, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Nobody needs the disks of some forty clusters; the end says where the logs are."""
@@ -272,7 +272,7 @@ def test_a_wrong_call_ends_with_2_and_a_sentence(
     assert "Traceback" not in complaint
 
 
-def test_of_many_scenarios_those_that_fit_are_played(call: Called) -> None:
+def test_scenarios_skips_those_for_another_cluster_size(call: Called) -> None:
     """Most are written for five nodes; that is said, and no reason to end."""
     code, told, _ = call("scenarios", "--world", "sim", "--nodes", "9")
     assert code == 0
@@ -280,9 +280,7 @@ def test_of_many_scenarios_those_that_fit_are_played(call: Called) -> None:
     assert "Safety held" in told
 
 
-def test_of_many_runs_one_row_says_where_the_disks_are(
-    call: Called, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_series_of_runs_names_the_disks_once(call: Called, monkeypatch: pytest.MonkeyPatch) -> None:
     """Those that a run hurt are its own, and no command reads them."""
     monkeypatch.setattr(catalog, "scenario_names", lambda: ["basic", "disk-faults"])
     code, told, _ = call("scenarios", "--world", "local")
@@ -324,7 +322,7 @@ def test_the_list_shows_scenarios_and_what_breaks_them(
 
 
 @pytest.mark.parametrize("shell", ["bash", "zsh", "fish"])
-def test_a_shell_is_given_what_it_needs(call: Called, shell: str) -> None:
+def test_completion_prints_a_script_for_each_shell(call: Called, shell: str) -> None:
     """`paxos-lab completion SHELL` prints it."""
     code, script, _ = call("completion", shell)
     assert code == 0

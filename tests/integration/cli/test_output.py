@@ -1,4 +1,4 @@
-"""What reaches a terminal, a pipe, or a poor encoding: whole, and never a traceback."""
+"""Output to a terminal, a pipe or a limited encoding is complete and never a traceback."""
 
 import io
 import os
@@ -37,7 +37,7 @@ def lab(home: Path, *words: str, **variables: str) -> "subprocess.CompletedProce
 
 
 @pytest.mark.parametrize("width", [20, 33, 60])
-def test_a_command_and_a_path_stand_in_one_piece(width: int) -> None:
+def test_commands_and_paths_are_not_wrapped(width: int) -> None:
     """Whoever copies one gets all of it."""
     path = "logs/20261222-095438-a-scenario-with-a-long-name"
     rows = wrapped(f"The disks are there: {COMMAND} reads them, and the log is {path}.", width)
@@ -47,7 +47,7 @@ def test_a_command_and_a_path_stand_in_one_piece(width: int) -> None:
 
 
 @pytest.mark.parametrize("words", range(12))
-def test_a_command_stands_in_one_piece_beside_the_address_of_the_page(words: int) -> None:
+def test_command_beside_the_web_address_is_not_wrapped(words: int) -> None:
     """Wherever in its row it begins."""
     rows = _row("Live", f"{'word ' * words}{COMMAND} takes local processes.").splitlines()
     assert any(COMMAND in row for row in rows)
@@ -55,7 +55,7 @@ def test_a_command_stands_in_one_piece_beside_the_address_of_the_page(words: int
 
 
 @pytest.mark.parametrize("width", [60, 80, 100])
-def test_a_text_takes_the_width_that_there_is(width: int) -> None:
+def test_text_uses_the_available_width(width: int) -> None:
     """Rows fill it, and none is wider."""
     out = io.StringIO()
     paragraph(Console(file=out, width=width), "word " * 60)
@@ -128,7 +128,7 @@ def test_an_interrupt_is_quiet_from_the_start(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     "words", [("--help",), ("--version",), ("list",), ("explore", "--help"), ("whatif", "-h")]
 )
-def test_what_is_waited_for_loads_little(tmp_path: Path, words: tuple[str, ...]) -> None:
+def test_quick_commands_import_no_heavy_modules(tmp_path: Path, words: tuple[str, ...]) -> None:
     """Neither numpy, the wire, the engine's client nor the drawing of tables."""
     program = (
         "import sys\n"
@@ -154,7 +154,7 @@ def test_what_is_waited_for_loads_little(tmp_path: Path, words: tuple[str, ...])
 @pytest.mark.parametrize(
     "words", [("list",), ("scenario", "competing", "--world", "sim", "--seed", "1")]
 )
-def test_a_reader_who_has_gone_is_no_verdict(tmp_path: Path, words: tuple[str, ...]) -> None:
+def test_closed_pipe_does_not_exit_like_a_violation(tmp_path: Path, words: tuple[str, ...]) -> None:
     """`paxos-lab ... | head`: 1 would say that a rule was violated."""
     reading, writing = os.pipe()
     os.close(reading)
@@ -179,7 +179,7 @@ class Terminal(io.StringIO):
 
 
 @pytest.mark.parametrize("place", [Terminal, io.StringIO])
-def test_what_takes_a_while_says_so_on_a_terminal(
+def test_slow_work_shows_a_spinner_on_a_terminal(
     monkeypatch: pytest.MonkeyPatch, place: type[io.StringIO]
 ) -> None:
     """A pipe gets nothing of it."""
@@ -193,7 +193,7 @@ def test_what_takes_a_while_says_so_on_a_terminal(
 
 @pytest.mark.timeout(60)
 @pytest.mark.parametrize("world", ["sim", "local"])
-def test_an_error_of_the_one_who_tells_ends_the_command(
+def test_error_in_the_printing_thread_ends_the_command(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], world: str
 ) -> None:
     """A thread of its own tells, and whoever waits for it must not wait for ever."""

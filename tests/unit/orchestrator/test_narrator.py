@@ -1,4 +1,4 @@
-"""The story on the terminal: its order, its width, its colours, and what it leaves out."""
+"""Printing events live (order, width, colour), and the harness's watcher, journal and interrupts."""
 
 import io
 import time
@@ -47,20 +47,20 @@ def story(*lines: Line, detail: int = 0, console: Console | None = None) -> str:
     return out.getvalue()
 
 
-def test_a_cause_is_told_before_its_effect_whichever_came_first() -> None:
+def test_cause_is_printed_before_its_effect_in_any_arrival_order() -> None:
     """n2's line was read before n1's; both carry the time at which they were written."""
     told = story(promise("n2", 1, after_ms=5), prepare(1, "n2", after_ms=1))
     assert told.index("sends Prepare(1.n1) to n2") < told.index("n2 sends Promise")
 
 
-def test_a_fan_out_is_one_sentence_though_others_wrote_meanwhile() -> None:
+def test_broadcast_is_one_sentence_despite_events_of_other_nodes() -> None:
     """Three Prepares and an answer between them: the node's own order is kept."""
     told = story(prepare(1, "n1", 1), prepare(2, "n2", 3), promise("n4", 1, 2), prepare(3, "n3", 4))
     assert told.count("sends Prepare") == 1
     assert "n1 sends Prepare(1.n1) to n1, n2 and n3." in told
 
 
-def test_a_fan_out_that_its_own_node_broke_off_stays_in_two_sentences() -> None:
+def test_broadcast_interrupted_by_its_own_node_is_two_sentences() -> None:
     """What a node did in between is told in between."""
     told = story(
         prepare(1, "n2", 1), line("n1", 2, "node_stopped", 2, reason="x"), prepare(3, "n3", 3)
@@ -69,7 +69,7 @@ def test_a_fan_out_that_its_own_node_broke_off_stays_in_two_sentences() -> None:
     assert told.count("sends Prepare") == 2
 
 
-def test_lines_of_another_instance_and_details_are_not_told() -> None:
+def test_other_instances_and_details_are_not_printed() -> None:
     """A measured proposal, what is ignored, and the lab's probes belong to the details."""
     other = {**promise("n2", 1), "instance": 8}
     ignored = line(
@@ -149,7 +149,7 @@ def test_the_watch_leaves_out_what_came_before_the_run_and_what_comes_twice() ->
     assert watch.nodes() == ["n1"]
 
 
-def test_waiting_ends_with_the_line_and_not_with_the_limit() -> None:
+def test_wait_returns_as_soon_as_the_event_arrives() -> None:
     """A limit is a limit; and when it is reached nothing was found."""
     watch = Watch({"fruit": 7})
     watch.begin({"n1": Start(1, 1)})
@@ -172,7 +172,7 @@ def test_the_journal_numbers_without_a_gap_and_shortens_long_values() -> None:
     assert lines[0]["value"]["bytes"] == 300
 
 
-def test_an_interrupt_waits_until_what_must_not_be_broken_off_is_done() -> None:
+def test_interrupt_is_deferred_until_a_protected_block_ends() -> None:
     """Ctrl-C twice must not leave half of the faults behind."""
     import os  # noqa: PLC0415 - only here
     import signal  # noqa: PLC0415
@@ -190,7 +190,7 @@ def test_an_interrupt_waits_until_what_must_not_be_broken_off_is_done() -> None:
     assert signal.getsignal(signal.SIGINT) is signal.default_int_handler
 
 
-def test_a_block_within_another_leaves_an_interrupt_to_the_outer_one() -> None:
+def test_nested_protected_block_defers_the_interrupt_to_the_outer_one() -> None:
     """The rest of the outer one must be finished, too."""
     import os  # noqa: PLC0415 - only here
     import signal  # noqa: PLC0415
@@ -210,7 +210,7 @@ def test_a_block_within_another_leaves_an_interrupt_to_the_outer_one() -> None:
     assert done == ["inner", "outer"]
 
 
-def test_within_what_may_be_interrupted_a_block_raises_at_its_own_end() -> None:
+def test_protected_block_in_interruptible_code_raises_at_its_end() -> None:
     """Whatever is around: work that may be broken off is."""
     import os  # noqa: PLC0415 - only here
     import signal  # noqa: PLC0415
@@ -229,7 +229,7 @@ def test_within_what_may_be_interrupted_a_block_raises_at_its_own_end() -> None:
     assert done == ["block"]
 
 
-def test_after_the_first_interrupt_none_breaks_off_the_way_to_the_end() -> None:
+def test_cleanup_after_the_first_interrupt_is_not_interrupted() -> None:
     """The second one comes where the first one is on its way out."""
     import os  # noqa: PLC0415 - only here
     import signal  # noqa: PLC0415

@@ -1,4 +1,4 @@
-"""What is told of a run when nobody asks for every line: what decided it, on one screen."""
+"""The default output of a scenario, and the short summary that ``try`` quotes."""
 
 import json
 import re
@@ -87,7 +87,7 @@ def rows_of(lines: list[Line], room: int) -> list[str]:
     return [row.strip() for row, _ in digest(lines, begin["instances"].values(), room, 80).rows]
 
 
-def test_the_majorities_that_decide_are_told_and_nothing_twice() -> None:
+def test_summary_reports_both_majorities_once() -> None:
     """Of promises and of disks; the first is what the question of `basic` asks for."""
     rows = rows_of(story("basic"), 10)
     told = (
@@ -100,7 +100,7 @@ def test_the_majorities_that_decide_are_told_and_nothing_twice() -> None:
     assert len(set(plain)) == len(plain)
 
 
-def test_who_is_outbid_is_told_before_it_gives_up() -> None:
+def test_preemption_is_reported_before_the_proposer_gives_up() -> None:
     """Else the number that it must exceed comes from nowhere."""
     rows = rows_of(story("competing"), 10)
     outbid = rows.index("n5 has Promise(1.n5) from three of five. They now reject 1.n1.")
@@ -109,7 +109,7 @@ def test_who_is_outbid_is_told_before_it_gives_up() -> None:
     )
 
 
-def test_a_wish_is_told_under_the_step_that_has_it() -> None:
+def test_proposal_is_listed_under_the_step_that_made_it() -> None:
     """A node hears of it when the lab has gone on to the next step."""
     rows = rows_of(recorded("local-partition"), 40)
     step = next(at for at, row in enumerate(rows) if "smaller side n5 wants pear" in row)
@@ -125,14 +125,14 @@ def test_a_disk_that_forgot_does_not_count() -> None:
     assert third not in turns([*lines[:first], starts, *lines[first:]])
 
 
-def test_a_value_is_chosen_once_and_a_second_one_is_news() -> None:
+def test_each_learned_value_is_reported_once() -> None:
     """What other learners learn turns nothing, unless it is another value."""
     found = told(learned("n1", 1, "apple"), learned("n2", 1, "apple"), learned("n3", 1, "pear"))
     assert found.count("'apple' is chosen") == 1
     assert found.count("'pear' is chosen") == 1
 
 
-def test_the_choice_has_room_before_the_hundredth_refusal() -> None:
+def test_chosen_value_has_priority_over_repeated_nacks() -> None:
     """A duel does not push its end off the screen."""
     found = told(*(gives_up(seq) for seq in range(1, 100)), learned("n1", 100, "apple"), room=5)
     assert "'apple' is chosen" in found

@@ -114,7 +114,7 @@ def closed_by_runner(lines: list[Line], last: Mapping[str, int]) -> dict[str, in
     }
     cluster = cast("Any", SimpleNamespace(members=tuple(begins)))
     played = cast("RealRun", SimpleNamespace(watch=watch, pieces=pieces))
-    Runner(cluster, cast("Any", None))._let_ends_meet(played)
+    Runner(cluster, cast("Any", None))._extend_to_consistent_cut(played)
     return {node: own[0]["last"] or 0 for node, own in pieces.items()}
 
 
