@@ -1,9 +1,9 @@
-"""Scenarios: what a step commands, what it waits for, and what must have happened.
+"""The scenario format: its model, parser, event patterns and expectations.
 
-Plain data comes in (:func:`parse`; YAML is read in ``orchestrator/``, a page
-brings JSON), a checked :class:`Scenario` comes out, and :func:`judge` holds it
-against the lines of a run. :func:`read_step` reads one step that was given by
-hand. Nothing here acts: a world's runner does.
+:func:`parse` validates plain data (from YAML in ``orchestrator/``, or from JSON in the web UI)
+and returns a :class:`Scenario`. :func:`judge` checks its expectations against the events of a
+run. :func:`read_step` parses a single step from the command line or the web UI. This package
+runs nothing; :mod:`paxos.lab` does that.
 """
 
 from paxos.scenario.judge import Finding, Run, judge, learners

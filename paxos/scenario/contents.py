@@ -1,4 +1,4 @@
-"""What stands behind those verbs for which a plain record of fields is not enough."""
+"""Shapes for the step arguments that need more than a plain record of fields."""
 
 from collections.abc import Mapping
 from dataclasses import replace
@@ -9,7 +9,7 @@ from paxos.scenario import shapes
 from paxos.scenario.reading import DataNode, Fields, Names
 from paxos.scenario.shapes import BALLOT, MS, NODE, TEXT, TRUTH, Field, Shape, Values, record
 
-# --- settings: those that are given, in the order of the file -------------------------
+# --- settings: only those given, in file order ---------------------------------------
 
 SCHEMES: Final = ("rounds", "interleaved", "ranges")
 _SETTINGS: Final = record(
@@ -38,7 +38,7 @@ SETTINGS: Final = replace(
     _SETTINGS, kind="settings", read=_settings, write=lambda pairs, _: dict(pairs)
 )
 
-# --- cuts: each is read as the groups that can still talk -----------------------------
+# --- cuts: each is parsed into the groups that can still communicate -----------------
 
 _GROUPS: Final = shapes.listed(shapes.several(NODE), minItems=2)
 
@@ -71,7 +71,7 @@ ISOLATED: Final = replace(
     write=lambda groups, _: groups[0][0],
 )
 
-# --- a message: its kind says which fields it has -------------------------------------
+# --- messages: the kind determines the allowed fields --------------------------------
 
 _KIND: Final = Field("kind", shapes.choice(do.CARRIED), "The kind of the message.")
 _ENVELOPE: Final = (
@@ -115,14 +115,14 @@ _ANY_MESSAGE: Final = record(
 def _message(node: DataNode, names: Names) -> Values:
     kind = node.at("kind").data
     if node.data and kind not in tuple(_MESSAGES):
-        _ANY_MESSAGE.read(node, names)  # Refuses the kind, with all else that is wrong.
+        _ANY_MESSAGE.read(node, names)  # Raises for the kind and any other mistakes.
     kind = _KIND.shape.read(node.at("kind"), names)
     return {"ballot": None, **_MESSAGES[kind].read(node, names)}
 
 
 MESSAGE: Final = replace(_ANY_MESSAGE, read=_message)
 
-# --- an exit: the node alone, where a failpoint has ended it --------------------------
+# --- exits: a bare node name means an exit on a failpoint ----------------------------
 
 _CODE: Final = Field(
     "code",
@@ -147,19 +147,19 @@ EXIT: Final = replace(
     _EXIT, schema={"anyOf": [NODE.schema, _EXIT.schema]}, read=_read_exit, write=_write_exit
 )
 
-# --- fields that must go together -----------------------------------------------------
+# --- checks across fields ------------------------------------------------------------
 
 CHOOSING: Final = ("kinds", "from", "to")
 
 
 def check_release(given: Fields) -> None:
-    """Refuse a choice of messages that does not say how many."""
+    """Reject a ``release`` that selects messages without giving their number."""
     if "first" not in given and any(name in given for name in CHOOSING):
         raise given.error("`kinds`, `from` and `to` only work with a count: give `first`, too")
 
 
 def check_delay(given: Fields) -> None:
-    """Refuse a longest delay that is below the shortest."""
+    """Reject a maximum delay that is below the minimum."""
     least, most = given.data.get("delay_ms"), given.data.get("delay_most_ms")
     if isinstance(least, int) and isinstance(most, int) and 0 < most < least <= shapes.MOST_MS:
         given["delay_most_ms"].whole(least, shapes.MOST_MS)

@@ -1,4 +1,4 @@
-"""The tables of fields in ``docs/reference/scenario-format.md``; ``make schema`` writes them."""
+"""Generator of the tables in ``docs/reference/scenario-format.md``, run by ``make schema``."""
 
 from collections.abc import Iterable, Iterator
 from itertools import groupby
@@ -26,7 +26,7 @@ _MANUAL: Final = {None: "", True: " Only with `manual: true`.", False: " Not wit
 
 
 def with_fields(document: str) -> str:
-    """The document with fresh tables between its two marks."""
+    """Return the document with the text between its two markers regenerated."""
     before, after = document[: document.index(_BEGIN)], document[document.index(_END) :]
     return "\n\n".join([before + _BEGIN, *_paragraphs(), after])
 

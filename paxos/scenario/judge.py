@@ -1,4 +1,7 @@
-"""Whether a run did what its scenario expects, judged from the run's lines."""
+"""Evaluation of a scenario's expectations against the events of a run.
+
+The ``evidence`` texts are written to the log, so they must keep their wording.
+"""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -10,7 +13,7 @@ from paxos.scenario.pattern import Lines, sentence
 
 @dataclass(frozen=True, slots=True)
 class Finding:
-    """One expectation, or one thing that must happen, with what the log says of it."""
+    """The result of checking one expectation or ``must_happen`` entry, with its evidence."""
 
     expectation: str
     met: bool
@@ -19,13 +22,13 @@ class Finding:
 
 @dataclass(frozen=True, slots=True)
 class Run:
-    """What is known of a run when its steps are done.
+    """The facts about a finished run that expectations are checked against.
 
     Attributes:
-        members: the nodes of the cluster, by name.
-        lines: the run's lines, merged.
-        operations: the scenario's names of client operations and their numbers.
-        figures: the measured rows, by name: figure and number.
+        members: the names of the cluster's nodes.
+        lines: the run's merged events.
+        operations: the operation number of each named proposal.
+        figures: the statistics of each measured row, by row name and statistic name.
     """
 
     members: tuple[str, ...]
@@ -35,7 +38,7 @@ class Run:
 
 
 def judge(scenario: do.Scenario, run: Run) -> list[Finding]:
-    """Every expectation, then everything that must have happened, in the file's order."""
+    """Check the expectations, then the ``must_happen`` entries, in file order."""
     return [
         *(_expectation(expectation, run) for expectation in scenario.expectations),
         *(_happened(must, run.lines) for must in scenario.must_happen),
@@ -43,9 +46,9 @@ def judge(scenario: do.Scenario, run: Run) -> list[Finding]:
 
 
 def learners(lines: Lines, instance: str) -> dict[str, str]:
-    """Which nodes know a chosen value of an instance, and which value.
+    """Return the value that each node has learned in an instance.
 
-    A node knows it when it has learned it, or has read it from its disk again.
+    A node counts if it learned the value or recovered it from its disk after a restart.
     """
     number = lines.instances[instance]
     known: dict[str, str] = {}
@@ -55,8 +58,8 @@ def learners(lines: Lines, instance: str) -> dict[str, str]:
         if line["event"] == "value_learned":
             known[line["node"]] = _text(line["value"])
         else:
-            # A learned value is recorded without waiting for a sync: a crash
-            # may take it, and the node must learn it again.
+            # A learned value is written without a sync, so a crash can lose it and the
+            # node must learn it again.
             known.pop(line["node"], None)
             if line.get("learned") is not None:
                 known[line["node"]] = _text(line["learned"]["value"])

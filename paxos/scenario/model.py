@@ -1,9 +1,8 @@
-"""A scenario: one story that any world can play.
+"""Data classes for a scenario and its steps, independent of where it runs.
 
-What a step commands, what it waits for, what must have happened and what is
-expected. Everything is frozen and checked once, when it is read
-(:mod:`paxos.scenario.parse`); who plays it only carries it out. Nodes are
-named as in the log (``n1``), instances by the scenario's own words.
+All objects are immutable and are validated once, by :mod:`paxos.scenario.parse`, so the code that
+runs them need not check them again. Nodes have their log names (``n1``), and instances have the
+names that the scenario gives them.
 """
 
 from collections.abc import Iterator, Mapping
@@ -14,7 +13,7 @@ from paxos.events import failpoints, messages, node_key
 from paxos.scenario.pattern import Sight
 
 VERSION = 1
-"""The version of the file format that is read here."""
+"""The version of the file format that this code reads."""
 
 MESSAGE_KINDS = (*messages.KINDS, "probe")
 CARRIED = messages.CARRIED
@@ -37,12 +36,12 @@ FIGURES = (
 
 @dataclass(frozen=True, slots=True)
 class Propose:
-    """A client asks a node to have a value chosen.
+    """A client request that proposes a value at a node.
 
     Attributes:
-        name: names the client's operation for later steps and expectations.
-        background: the next step begins at once; :class:`Await` waits for the answer.
-        timeout_ms: how long the client waits for its answer.
+        name: how later steps and expectations refer to this proposal.
+        background: start the next step at once. :class:`Await` waits for the reply.
+        timeout_ms: how long the client waits for the reply.
     """
 
     name: str
@@ -55,17 +54,17 @@ class Propose:
 
 @dataclass(frozen=True, slots=True)
 class Await:
-    """Wait until these client operations have ended."""
+    """A wait for the replies to the named proposals."""
 
     names: tuple[str, ...]
 
 
 @dataclass(frozen=True, slots=True)
 class Wait:
-    """Wait until the run's lines show a sight.
+    """A wait for events that match a sequence of patterns.
 
     Attributes:
-        new: among the lines since the last command only: what it brought about.
+        new: match only events that were logged since the last command began.
     """
 
     sight: Sight
@@ -74,12 +73,12 @@ class Wait:
 
 @dataclass(frozen=True, slots=True)
 class Learned:
-    """Wait until these nodes know a chosen value.
+    """A wait for nodes to learn the chosen value.
 
     Attributes:
-        by: which nodes; empty: every node.
-        value: which value; ``None``: any.
-        row: instead of the instance: in every instance of a measured row.
+        by: the nodes; empty means all.
+        value: the value that they must learn; ``None`` means any.
+        row: if set, wait for every instance of this measured row instead of ``instance``.
     """
 
     by: tuple[str, ...]
@@ -90,21 +89,19 @@ class Learned:
 
 @dataclass(frozen=True, slots=True)
 class GateRule:
-    """A rule for the gates, in force until it is released or healed.
+    """A message filter rule, active until it is released or healed.
 
     Attributes:
-        action: ``hold``, ``drop``, ``delay``, ``duplicate``, ``reorder`` or
-            ``cut`` (one way).
-        sources: from these nodes; empty: from any.
-        to: to these nodes; empty: to any.
-        kinds: these kinds of messages; empty: every kind.
-        instance: of this instance only; ``None``: of every one.
-        percent: the share that ``drop`` loses, ``duplicate`` repeats, or
-            ``reorder`` lets others overtake.
-        delay_ms: the least that ``delay`` delays.
-        delay_most_ms: the most; for ``reorder`` how long a message waits at
-            most for the one that is to overtake it.
-        copies: how many times more ``duplicate`` lets a message pass.
+        action: ``hold``, ``drop``, ``delay``, ``duplicate``, ``reorder`` or ``cut`` (one way).
+        sources: the senders to match; empty means any.
+        to: the receivers to match; empty means any.
+        kinds: the message kinds to match; empty means any.
+        instance: the instance to match; ``None`` means any.
+        percent: the share of messages that ``drop``, ``duplicate`` or ``reorder`` affects.
+        delay_ms: the minimum delay, for ``delay``.
+        delay_most_ms: the maximum delay. For ``reorder``, the longest that a message waits for
+            another to overtake it.
+        copies: the number of extra copies, for ``duplicate``.
     """
 
     action: str
@@ -120,19 +117,19 @@ class GateRule:
 
     @property
     def loses_all(self) -> bool:
-        """Whether nothing passes on its ways, not even probes and signs of life."""
+        """Whether the rule blocks all traffic on its links, including probes and heartbeats."""
         return self.action == "cut" and not self.kinds and self.instance is None
 
     def ways(self, members: tuple[str, ...]) -> list[tuple[str, str]]:
-        """From which node to which other it acts."""
+        """Return the (sender, receiver) pairs to which the rule applies."""
         return [(a, b) for a in self.sources or members for b in self.to or members if a != b]
 
 
 def gate_text(rule: GateRule) -> str:
-    """What a rule of the gates is about, in words, the same in every world: ``accept from n1``.
+    """Describe a filter rule for the log, for example ``accept from n1``.
 
-    A seed played again gives the same bytes, so this text must stay as it is. What else a
-    rule does, its line tells from ``detail``.
+    Do not reword this text: replaying a seed must produce the same bytes. The rule's other
+    properties are in the event's ``detail`` field.
     """
     text = " and ".join(rule.kinds) if rule.kinds else "everything"
     if rule.sources:
@@ -149,20 +146,19 @@ def gate_text(rule: GateRule) -> str:
 
 @dataclass(frozen=True, slots=True)
 class Deliver:
-    """By hand: give a message that waits to its addressee. Ends when all its effects are done.
+    """Manual delivery of one pending message. The step ends when all its effects are done.
 
-    Of the messages that fit, the oldest that was not delivered before. What
-    is ``None`` is not asked for.
+    It selects the oldest matching message that has not been delivered yet. A field that is
+    ``None`` matches anything.
 
     Attributes:
-        kind: one of :data:`CARRIED`.
-        source: who sent it, maybe the addressee itself.
-        ballot: of the message; ``None`` where the kind has none.
-        value: of an ``accept``, ``accepted`` or ``learn``.
-        promised: what a ``nack`` says how high to go.
-        accepted: the ballot of the pair that a ``promise`` reports, or
-            :data:`NO_PAIR`.
-        again: the oldest that fits and *was* delivered before: a second time.
+        kind: a key of :data:`CARRIED`.
+        source: the sender, which may also be the receiver.
+        ballot: the message's ballot; ``None`` if its kind has none.
+        value: the value in an Accept, Accepted or Learn.
+        promised: the promised ballot that a Nack reports.
+        accepted: the accepted ballot that a Promise reports, or :data:`NO_PAIR`.
+        again: select the oldest matching message that *was* delivered, as a duplicate.
     """
 
     kind: str
@@ -176,16 +172,16 @@ class Deliver:
     instance: str = ""
 
     def fits(self, carried: dict[str, str]) -> bool:
-        """Whether a message that carries this has all that is asked for."""
+        """Return whether a message with these contents matches."""
         return all(getattr(self, name) in {None, carried.get(name)} for name in messages.MARKS)
 
     def envelope(self, instances: Mapping[str, int]) -> tuple[bool, str, int, int, int]:
-        """Whether the message was delivered before, its kind, sender, addressee and instance."""
+        """Return (already delivered, kind, sender, receiver, instance) of the wanted message."""
         ends = node_key(self.source), node_key(self.to)
         return self.again, self.kind, *ends, instances[self.instance]
 
     def lacking(self) -> str:
-        """What to say if there is no such message."""
+        """Return the error text for when no message matches."""
         at = "" if self.ballot is None else f" at {self.ballot}"
         how = "was delivered before" if self.again else "waits to be delivered"
         return f"no {self.kind}{at} from {self.source} to {self.to} {how}"
@@ -193,23 +189,23 @@ class Deliver:
 
 @dataclass(frozen=True, slots=True)
 class Fire:
-    """By hand: let one of the :data:`TIMERS` run out, the newest of its kind that is set."""
+    """Manual firing of the most recently set timer of a kind in :data:`TIMERS`."""
 
     node: str
     timer: str
     instance: str = ""
 
     def lacking(self) -> str:
-        """What to say if there is no such timer."""
+        """Return the error text for when no such timer is set."""
         return f"{self.node} has set no timer {self.timer}"
 
 
 @dataclass(frozen=True, slots=True)
 class Release:
-    """Let held messages go on.
+    """A release of held messages.
 
-    With ``first`` the rule stays and only the oldest ``first`` of those that
-    fit go; without it the rule ends and all that it holds goes.
+    With ``first``, that many of the oldest matching messages are released and the rule stays
+    active. Without it, all messages are released and the rule is removed.
     """
 
     name: str
@@ -219,7 +215,7 @@ class Release:
     to: tuple[str, ...] = ()
 
     def fits(self, kind: str, source: int, to: int) -> bool:
-        """Whether a held message is among those to choose from."""
+        """Return whether a held message matches."""
         return (
             (not self.kinds or kind in self.kinds)
             and (not self.sources or f"n{source}" in self.sources)
@@ -229,12 +225,12 @@ class Release:
 
 @dataclass(frozen=True, slots=True)
 class Cut:
-    """No message passes between nodes that share no group; a node may stand in several.
+    """A network cut: two nodes can communicate only if some group contains both.
 
     Attributes:
-        fault: what it is called: ``partition``, ``isolate`` or ``cut``.
-        name: names it for :class:`Heal`.
-        groups: who can still talk to whom.
+        fault: the kind of cut: ``partition``, ``isolate`` or ``cut``.
+        name: how :class:`Heal` refers to it.
+        groups: the sets of nodes that can still communicate. They may overlap.
     """
 
     fault: str
@@ -242,7 +238,7 @@ class Cut:
     groups: tuple[tuple[str, ...], ...]
 
     def pairs(self, members: tuple[str, ...]) -> tuple[tuple[str, str], ...]:
-        """The pairs of nodes that can no longer talk; a node in no group can with nobody."""
+        """Return the disconnected pairs. A node that is in no group is isolated."""
         return tuple(
             (low, high)
             for position, low in enumerate(members)
@@ -264,18 +260,18 @@ class Cut:
 
 @dataclass(frozen=True, slots=True)
 class Heal:
-    """End faults of the network by name; ``names`` empty: all of them."""
+    """The removal of the named network faults, or of all of them if ``names`` is empty."""
 
     names: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
 class Command:
-    """Do something to the processes of some nodes.
+    """An operation on the processes of some nodes.
 
     Attributes:
         verb: ``kill``, ``power_loss``, ``stop``, ``start``, ``pause`` or ``resume``.
-        nodes: which; empty: all.
+        nodes: the target nodes; empty means all.
     """
 
     verb: str
@@ -284,13 +280,13 @@ class Command:
 
 @dataclass(frozen=True, slots=True)
 class Failpoint:
-    """Arm a failpoint: the node kills itself when it gets there, once.
+    """A failpoint to arm: the node crashes the next time it reaches that point.
 
     Attributes:
         point: one of :data:`FAILPOINTS`.
-        kind: the input whose record is meant, or for ``between_sends`` the
-            kind of message that is being sent; empty: any.
-        power: it is a power loss that strikes, not a kill.
+        kind: the kind of input being handled or, for ``between_sends``, of the message being
+            sent. Empty means any.
+        power: crash by power loss instead of a kill.
     """
 
     node: str
@@ -302,16 +298,14 @@ class Failpoint:
 
 @dataclass(frozen=True, slots=True)
 class DiskFault:
-    """Something that a disk may do to a node.
+    """A fault to inject into a node's disk.
 
     Attributes:
-        fault: ``fail_sync`` (the next sync of the node, which runs, fails),
-            ``corrupt`` (one byte of the last record of its state is another) or
-            ``lose`` (its state directory is empty), for which the node is down;
-            or ``tear``: of what its next power loss takes some first part
-            stays, by chance where the disk is simulated, else the first byte.
-            In the simulator also ``recover``: a node whose disk is corrupt or lost
-            gets a new one, without a vote.
+        fault: on a running node, ``fail_sync`` makes the next sync fail, and ``tear`` makes the
+            next power loss keep a prefix of the unsynced data (of random length on a simulated
+            disk, otherwise one byte). On a node that is down, ``corrupt`` changes a byte of the
+            last record, and ``lose`` empties the state directory. In the simulator only,
+            ``recover`` replaces a corrupt or lost disk and makes the node non-voting.
     """
 
     node: str
@@ -320,10 +314,10 @@ class DiskFault:
 
 @dataclass(frozen=True, slots=True)
 class Exits:
-    """Wait until a node's process has ended without a command, and see how.
+    """A wait for a node to exit on its own.
 
     Attributes:
-        code: its exit code: 137 for a failpoint, 4 for a sync that failed.
+        code: the expected exit code: 137 for a failpoint, 4 for a failed sync.
     """
 
     node: str
@@ -332,25 +326,25 @@ class Exits:
 
 @dataclass(frozen=True, slots=True)
 class Refuses:
-    """Start a node that must refuse what its disk holds, and see that it does: exit code 3."""
+    """The start of a node that is expected to reject its disk and exit with code 3."""
 
     node: str
 
 
 @dataclass(frozen=True, slots=True)
 class Configure:
-    """Change settings of the run's instances at every node that runs."""
+    """A change of settings for the run's instances, on every running node."""
 
     settings: tuple[tuple[str, Any], ...]
 
 
 @dataclass(frozen=True, slots=True)
 class Measure:
-    """Propose many values, each in an instance of its own, and measure.
+    """A measurement of many proposals, each in its own instance.
 
     Attributes:
-        row: names the row of the table of figures.
-        every_ms: the pace at which clients come; 0: each after the one before it.
+        row: the name of the row in the results table.
+        every_ms: the interval between proposals. With 0, each waits for the previous reply.
     """
 
     row: str
@@ -383,12 +377,11 @@ Action = (
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    """One command or one wait.
+    """One action of a scenario: a command or a wait.
 
     Attributes:
-        say: a heading for those who watch; empty when the step goes on with
-            what the heading before it announced.
-        limit_s: how long it may take; to run into the limit is a failed step.
+        say: a heading to print; empty if the step belongs under the previous heading.
+        limit_s: the time limit. The step fails if it takes longer.
     """
 
     action: Action
@@ -398,7 +391,7 @@ class Step:
 
 @dataclass(frozen=True, slots=True)
 class Answer:
-    """What a client is told: the outcome, and perhaps the value and a part of the reason."""
+    """The expected reply to a client: its outcome, and optionally its value and reason."""
 
     of: str
     outcomes: tuple[str, ...]
@@ -409,7 +402,7 @@ class Answer:
 
 @dataclass(frozen=True, slots=True)
 class Knows:
-    """In the end these nodes know that the value is chosen; ``by`` empty: every node."""
+    """The expectation that nodes have learned a value by the end. Empty ``by`` means all."""
 
     by: tuple[str, ...]
     instance: str
@@ -418,7 +411,7 @@ class Knows:
 
 @dataclass(frozen=True, slots=True)
 class Measured:
-    """A figure of a row lies within bounds; ``None`` bounds nothing."""
+    """The expected bounds of a measured statistic. ``None`` means unbounded."""
 
     row: str
     figure: str
@@ -428,7 +421,7 @@ class Measured:
 
 @dataclass(frozen=True, slots=True)
 class Expectation:
-    """Something that holds in the end, with a sentence that says it."""
+    """A condition to check after the last step, with its description."""
 
     what: Answer | Knows | Measured
     fact: str
@@ -436,7 +429,7 @@ class Expectation:
 
 @dataclass(frozen=True, slots=True)
 class MustHappen:
-    """Something without which the run has shown nothing."""
+    """Events that the log must contain, to prove that the run tested what it was meant to."""
 
     sight: Sight
     fact: str
@@ -444,19 +437,19 @@ class MustHappen:
 
 @dataclass(frozen=True, slots=True)
 class Scenario:
-    """A whole scenario.
+    """A parsed and validated scenario.
 
     Attributes:
-        predict: what to ask oneself before it runs; empty where nothing is asked.
-        node_counts: the sizes of cluster that it is for; with several it runs on each.
-        instances: names of the instances that it uses; each run takes fresh ones.
-        settings: of its instances, at every node, by name.
-        notice: what to look at afterwards.
-        broken_by: names of variants that break what this shows.
-        variant: the broken variant that it runs with; ``None`` for the correct protocol.
-        breaks: the rule that the variant breaks first.
-        manual: every message, also a node's to itself, and every timer waits
-            until a step hands it over. Only nodes that are marked unsafe do so.
+        predict: a question for the reader to answer before the run; may be empty.
+        node_counts: the cluster sizes to run on, one run each.
+        instances: the names of its instances. Each run maps them to unused instance numbers.
+        settings: protocol settings for its instances on every node, by name.
+        notice: the lesson to print after the run; may be empty.
+        broken_by: the variants that break the property that it shows.
+        variant: the broken variant to run; ``None`` for the correct protocol.
+        breaks: the rule that the variant violates first.
+        manual: every timer and every message, even from a node to itself, waits for a step.
+            Only nodes that are marked unsafe support this.
         show: the events that the terminal must show, even when it shortens the run.
     """
 
@@ -482,7 +475,7 @@ class Scenario:
         object.__setattr__(self, "measures", proposals)
 
     def measurements(self) -> Iterator[Measure]:
-        """Its steps that measure; each of their proposals takes an instance of its own."""
+        """Yield the measure steps. Each of their proposals needs its own instance."""
         for step in self.steps:
             if isinstance(step.action, Measure):
                 yield step.action

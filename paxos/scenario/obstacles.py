@@ -1,6 +1,6 @@
-"""Can this be done now? What stands in the way of an action, in any world.
+"""Preconditions of actions: the reasons why one is not possible in a given cluster state.
 
-The fuzz skips such a command; the sandbox and a live run refuse it, each in its own words.
+The fuzzer skips such an action. The sandbox and a live run reject it with their own messages.
 """
 
 from collections.abc import Collection, Iterator, Mapping
@@ -18,14 +18,14 @@ NOTHING_IN_FORCE: Final = "nothing in force"
 
 @dataclass(frozen=True, slots=True)
 class ClusterState:
-    """As much of a cluster as decides what can be done to it.
+    """The part of a cluster's state that determines which actions are possible.
 
     Attributes:
-        nodes: how each is: ``running``, ``paused`` or ``down``.
-        cuts: the names of those in force.
-        rules: the names of the gates' rules in force.
-        dying: the nodes at which a failpoint has struck, and which are about to end.
-        reaches_paused: whether anything but ``resume`` can be done to a paused node.
+        nodes: each node's state: ``running``, ``paused`` or ``down``.
+        cuts: the names of the active cuts.
+        rules: the names of the active message filter rules.
+        dying: the nodes that have hit a failpoint and are about to exit.
+        reaches_paused: whether a paused node accepts commands other than ``resume``.
     """
 
     nodes: Mapping[str, str]
@@ -36,14 +36,14 @@ class ClusterState:
 
 
 class Obstacle(NamedTuple):
-    """What is so (how a node is, or one of the words above), and of which node or fault."""
+    """An unmet precondition (a node state or a constant above) and its node or fault name."""
 
     reason: str
     name: str = ""
 
 
 def obstacles(action: do.Action, state: ClusterState) -> Iterator[Obstacle]:
-    """All that stands in the way of an action; nothing if it can be done."""
+    """Yield every unmet precondition of an action, or nothing if it is possible."""
     match action:
         case do.Heal(names):
             in_force = {*state.cuts, *state.rules}
@@ -56,7 +56,7 @@ def obstacles(action: do.Action, state: ClusterState) -> Iterator[Obstacle]:
             needs = verb_of(action).needs
             for node in nodes:
                 yield from _at_node(node, needs, state)
-                # One that is about to end is left to it: its log must tell of that end.
+                # Let a node that hit a failpoint exit by itself, so that its log records why.
                 if RUNNING in needs and node in state.dying:
                     yield Obstacle(DYING, node)
         case do.DiskFault(node, fault):
@@ -68,7 +68,7 @@ def obstacles(action: do.Action, state: ClusterState) -> Iterator[Obstacle]:
 
 
 def able_nodes(command: do.Command, state: ClusterState) -> tuple[str, ...]:
-    """What ``all`` means in a command: the nodes to which it can be done."""
+    """Expand ``all`` in a command to the nodes on which the command is possible."""
     return tuple(n for n in state.nodes if not any(obstacles(replace(command, nodes=(n,)), state)))
 
 

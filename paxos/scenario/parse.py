@@ -1,4 +1,4 @@
-"""From plain data, as YAML or JSON give it, to a checked scenario."""
+"""The parser that turns plain data from YAML or JSON into a validated scenario."""
 
 from contextlib import suppress
 from dataclasses import replace
@@ -15,9 +15,9 @@ from paxos.scenario.shapes import NUMBER, TEXT, TRUTH, Field, choice, listed, re
 from paxos.scenario.steps import STEPS
 
 NODE_COUNTS = (3, 4, 5, 7, 9)
-"""The sizes of cluster; 4 shows what is wrong with even ones, and has no containers."""
+"""The supported cluster sizes. 4 shows the drawback of even sizes, and has no Docker set-up."""
 RULES = (*RULEBOOK, "liveness")
-"""What a scenario with a broken variant may break first."""
+"""The allowed values of ``breaks``."""
 
 
 def _node_counts(node: DataNode, _names: Names) -> tuple[int, ...]:
@@ -168,14 +168,14 @@ FILE: Final = record(
 
 
 def parse(name: str, data: object) -> Scenario:
-    """Read and check a scenario.
+    """Parse and validate a scenario.
 
     Args:
-        name: what it is called: the file's name without its suffix.
-        data: mappings, lists, texts, numbers and truths, as read from the file.
+        name: the scenario's name, which is the file name without its suffix.
+        data: the mappings, lists, strings, numbers and booleans read from the file.
 
     Raises:
-        ScenarioError: the first thing that is wrong, with its place; it has the ``others``.
+        ScenarioError: the first mistake and its location. ``others`` lists the rest.
     """
     values = FILE.read(DataNode(data), _names(DataNode(data)))
     del values["version"]
@@ -184,10 +184,10 @@ def parse(name: str, data: object) -> Scenario:
 
 
 def _names(file: DataNode) -> FileNames:
-    """What the file may speak of.
+    """Return the nodes and instances to which the file may refer.
 
-    Nothing is refused here. Where the field that says it is wrong, all is allowed that it
-    might have said: else one mistake would be told again at every step.
+    If the field that defines them is invalid, allow everything that it might have meant.
+    Otherwise that one mistake would be reported again at every step.
     """
     top = file.fields_as_meant(tuple(one.name for one in FILE.fields), Errors())
 
@@ -212,7 +212,7 @@ def _expectation(values: shapes.Values) -> do.Expectation:
 
 
 def describe(what: Answer | Knows | Measured) -> str:
-    """The sentence of an expectation that brings none of its own."""
+    """Return the default description of an expectation that has no ``fact``."""
     match what:
         case Answer(of, outcomes, value, yours):
             text = f"the client of {of} is answered {' or '.join(outcomes)}"

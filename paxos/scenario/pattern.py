@@ -1,9 +1,8 @@
-"""Patterns over the lines of a log: what a step waits for and what must have happened.
+"""Matching of event patterns against a log, for ``wait``, ``must_happen`` and ``show``.
 
-A pattern names an event and conditions on its fields. A *sight* is a list of
-patterns whose lines stand in this order; names bound by one are compared by
-the next, so that "the ballot after the restart is above the one before it"
-can be said in two lines.
+A pattern is an event type with conditions on its fields. A ``Sight`` is a sequence of patterns
+that must match in order. One pattern can set a variable and a later one can compare with it, so
+two patterns can express "the ballot after the restart is higher than the one before it".
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -13,38 +12,38 @@ from typing import Any
 from paxos.events import Line, LogFormatError, ballot_key
 
 Bindings = Mapping[str, Any]
-"""What ``$names`` stand for, once a line has bound them."""
+"""The values of the ``$name`` variables that matched events have set."""
 
 
 @dataclass(frozen=True, slots=True)
 class Is:
-    """The field is one of these. ``None`` fits one that is null or absent."""
+    """The condition that a field equals one of these values. ``None`` matches null or missing."""
 
     values: tuple[Any, ...]
 
 
 @dataclass(frozen=True, slots=True)
 class Given:
-    """The field is there and not null."""
+    """The condition that a field is present and not null."""
 
 
 @dataclass(frozen=True, slots=True)
 class Named:
-    """The field is what ``$name`` stands for; the first line that fits binds it."""
+    """The condition that a field equals ``$name``. The first match sets the variable."""
 
     name: str
 
 
 @dataclass(frozen=True, slots=True)
 class Above:
-    """The field, a ballot or an integer, is above what ``$name`` stands for."""
+    """The condition that a ballot or integer field is higher than ``$name``."""
 
     name: str
 
 
 @dataclass(frozen=True, slots=True)
 class Contains:
-    """The field, a list or a text, contains this."""
+    """The condition that a list or string field contains ``part``."""
 
     part: str
 
@@ -54,14 +53,15 @@ Condition = Is | Given | Named | Above | Contains
 
 @dataclass(frozen=True, slots=True)
 class Pattern:
-    """Lines of one event whose fields meet every condition.
+    """An event type with conditions that its fields must meet.
 
     Attributes:
-        conditions: by path (``accepted.value``), in the order of the file.
-        count: how many such lines it takes.
-        each: when given, they must differ in this field: "from three nodes".
-        absent: the pattern is turned round: no such line may stand between
-            the sight's line before it and the one behind it.
+        conditions: (field path, condition) pairs in file order. A path may be nested, as in
+            ``accepted.value``.
+        count: the number of matching events needed.
+        each: a field in which those events must differ, to express "from three nodes".
+        absent: negate the pattern. No matching event may occur between the matches of the
+            previous and the next pattern.
     """
 
     event: str
@@ -72,18 +72,18 @@ class Pattern:
 
 
 Sight = tuple[Pattern, ...]
-"""Patterns whose lines follow one another; other lines may stand between them."""
+"""Patterns that must match in order. Other events may occur between the matches."""
 
 
 @dataclass(slots=True)
 class Lines:
-    """The lines that a run has seen, in order, and quick to search by event.
+    """The events of a run, in order and indexed by event type.
 
-    Only lines that speak of one of ``instances``, or of none, are kept:
-    another run's may arrive late on a cluster that runs on.
+    Events of instances outside ``instances`` are discarded, because a long-lived cluster may
+    still log events from an earlier run.
 
     Attributes:
-        instances: the scenario's names of instances and their numbers.
+        instances: the instance number for each of the scenario's instance names.
     """
 
     instances: Mapping[str, int]
@@ -95,7 +95,7 @@ class Lines:
         self._numbers = frozenset(self.instances.values())
 
     def extend(self, lines: Iterable[Line]) -> None:
-        """Add lines behind those that are there."""
+        """Append events."""
         for line in lines:
             instance = line.get("instance")
             if instance is None or instance in self._numbers:
@@ -103,20 +103,19 @@ class Lines:
                 self.all.append(line)
 
     def find(self, sight: Sight, start: int = 0) -> tuple[Line, ...] | None:
-        """The earliest lines that fit a sight, or ``None``.
+        """Return the earliest events that match a sequence of patterns, or ``None``.
 
         Args:
-            start: how many lines, from the first, are not looked at.
+            start: the number of leading events to skip.
 
         Returns:
-            The lines of all its patterns in order; patterns that must be
-            absent contribute none.
+            The matched events in order. ``absent`` patterns contribute none.
         """
         places = self._find(tuple(sight), start - 1, {}, set())
         return None if places is None else tuple(self.all[place] for place in places)
 
     def of(self, *events: str) -> list[Line]:
-        """Every line of these events, in order."""
+        """Return all events of these types, in order."""
         places = [place for event in events for place in self._by_event.get(event, ())]
         return [self.all[place] for place in sorted(places)]
 
@@ -128,8 +127,8 @@ class Lines:
         if not rest:
             unseen = not any(self._seen(p, after, len(self.all), bound) for p in absent)
             return () if unseen else None
-        # Two ways to the same place with the same names bound end alike: this
-        # bounds the search, which else could try every combination.
+        # The result depends only on the position and the variables. Remembering failed states
+        # keeps the search from trying every combination.
         key = (len(sight), after, tuple(sorted((k, str(v)) for k, v in bound.items())))
         if key in tried:
             return None
@@ -172,12 +171,12 @@ class Lines:
         )
 
     def _bind(self, pattern: Pattern, line: Line, bound: Bindings) -> Bindings | None:
-        """The names bound once the line is taken, or ``None`` when it doesn't fit."""
+        """Match one event and return the updated variables, or ``None`` if it does not match."""
         names = bound
         for path, condition in pattern.conditions:
             found = look(line, path)
             if path == "instance" and isinstance(condition, Is):
-                # A file speaks of instances by name; the run knows their numbers.
+                # The file names its instances, but events carry their numbers.
                 if found not in {self.instances.get(value, value) for value in condition.values}:
                     return None
             elif isinstance(condition, Named) and condition.name not in names:
@@ -190,7 +189,7 @@ class Lines:
 
 
 def look(line: Any, path: str) -> Any:
-    """The field at a path of names joined by dots; ``None`` when it is not there."""
+    """Return the field at a dotted path, or ``None`` if it is missing."""
     for name in path.split("."):
         if not isinstance(line, dict) or name not in line:
             return None
@@ -231,7 +230,7 @@ def _above(found: Any, other: Any) -> bool:
 
 
 def sentence(sight: Sequence[Pattern]) -> str:
-    """A sight in words, for a step that waited in vain: ``nack_sent (node n2) x 3``."""
+    """Describe patterns for a logged failure, for example ``nack_sent (node n2) x 3``."""
     parts = []
     for pattern in sight:
         fields = ", ".join(f"{path} {_words(condition)}" for path, condition in pattern.conditions)

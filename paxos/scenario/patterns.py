@@ -1,4 +1,4 @@
-"""Patterns as they stand in a file, held against the catalogue of events."""
+"""Parsing and writing of event patterns, validated against the event catalogue."""
 
 from typing import Any, Final
 
@@ -17,7 +17,7 @@ OWN: Final = (
         "each", shapes.TEXT, "A field in which those events must differ, such as node.", None
     ),
 )
-"""The fields of a pattern that are no conditions."""
+"""The keys of a pattern that are not conditions."""
 _OWN: Final = tuple(one.name for one in OWN)
 CONDITIONS: Final = {
     "`apple`, `3`, `true`": "equals this value",
@@ -28,14 +28,14 @@ CONDITIONS: Final = {
     "`{above: $name}`": "is a higher ballot or integer than the variable",
     "`{contains: text}`": "is a string or list that contains this text",
 }
-"""How a condition is written, and what it says of a field of the event."""
+"""The syntax and meaning of each condition, for the reference page."""
 
 
 def read_sight(node: DataNode, instances: tuple[str, ...]) -> Sight:
-    """One pattern, or a list of patterns whose lines follow one another.
+    """Parse one pattern, or a list of patterns that must match in order.
 
     Raises:
-        ScenarioError: it is none; the path leads to what is wrong.
+        ScenarioError: a pattern is invalid. The error's path locates the mistake.
     """
     entries = list(node.items()) if isinstance(node.data, list) else [node]
     errors, patterns = Errors(), []
@@ -107,7 +107,7 @@ def _read_event(node: DataNode) -> str:
 
 
 def _check_path(place: DataNode, event: str | None, path: str, *beside: str) -> None:
-    """Refuse a field that the event does not have; of no known event nobody can tell."""
+    """Reject a field that the event type lacks. Skip the check if the type is unknown."""
     name = path.split(".", 1)[0]
     if event is not None and name not in (known := sorted(_fields_of(event))):
         advice = hint(name, [*known, *beside]) or f"; it has {', '.join(known)}"
@@ -174,7 +174,7 @@ def _write_condition(condition: Condition) -> Any:
 
 
 def pattern_schema() -> shapes.Schema:
-    """The JSON Schema of one pattern: an event, and conditions on the fields that it has."""
+    """Return the JSON Schema of one pattern: an event type and conditions on its fields."""
     paths = {event: "|".join(sorted({*_fields_of(event), *_OWN})) for event in CATALOGUE["events"]}
     return {
         "type": "object",

@@ -1,6 +1,6 @@
-"""Reading plain data (of YAML or JSON) with errors that know their place.
+"""Typed access to plain data from YAML or JSON, with errors that carry their location.
 
-Whatever finds the data to be other than it asks for raises a :class:`ScenarioError`.
+Every accessor raises :class:`ScenarioError` if the data does not have the requested type.
 """
 
 import re
@@ -21,16 +21,16 @@ _OUR_WORDS: Final = {
     "source": "from",
     "success": "ok",
 }
-"""What people write, and what it is called here, where no spelling would tell."""
+"""Synonyms that users write and their names in this format, which spelling cannot suggest."""
 
 
 class ScenarioError(ValueError):
-    """A scenario that cannot be read.
+    """A mistake in a scenario.
 
     Attributes:
-        path: the keys and positions that lead to the fault.
-        reason: what is wrong there, and what would be right.
-        others: what else is wrong in the same data.
+        path: the keys and list indexes that lead to the mistake.
+        reason: what is wrong and how to fix it.
+        others: the other mistakes in the same data.
     """
 
     def __init__(self, path: Path, reason: str) -> None:
@@ -41,15 +41,15 @@ class ScenarioError(ValueError):
 
 
 class NoTextError(ScenarioError):
-    """A text must stand here. Who knows how a number was spelled there may take it for one."""
+    """A string was expected. The YAML loader can retry with a number's original spelling."""
 
 
 class NotManualError(ScenarioError):
-    """`manual: true` is missing: one mistake, however many steps need it."""
+    """A step needs ``manual: true``. This is reported once, however many steps need it."""
 
 
 class Errors:
-    """Gathers what is wrong, so that reading goes on and all is told at once."""
+    """A collector that lets parsing continue, so that all mistakes are reported together."""
 
     def __init__(self) -> None:
         self._found: dict[object, ScenarioError] = {}
@@ -58,7 +58,7 @@ class Errors:
         return bool(self._found)
 
     def add(self, error: ScenarioError) -> None:
-        """Keep an error and those that it brings, each once."""
+        """Record an error and its ``others``, without duplicates."""
         for one in (error, *error.others):
             key = NotManualError if isinstance(one, NotManualError) else (one.path, one.reason)
             self._found.setdefault(key, one)
@@ -66,14 +66,14 @@ class Errors:
 
     @contextmanager
     def kept(self) -> Iterator[None]:
-        """An error ends this block and nothing else."""
+        """Record a ``ScenarioError`` from the block instead of propagating it."""
         try:
             yield
         except ScenarioError as error:
             self.add(error)
 
     def raise_any(self) -> None:
-        """Raise the first, which brings the others."""
+        """Raise the first recorded error, if any, with the rest as its ``others``."""
         if self._found:
             first, *others = self._found.values()
             first.others = tuple(others)
@@ -81,10 +81,10 @@ class Errors:
 
 
 def closest(word: object, known: Iterable[str]) -> str | None:
-    """The known word of which this is most likely a slip; capitals don't count."""
+    """Return the known word that ``word`` most likely misspells, ignoring case."""
     by_lower = {one.lower(): one for one in sorted(known)}
     slip = str(word)[:100].lower()
-    # Nodes have names too short to be like anything: "node 3" is told by its number.
+    # Node names are too short for fuzzy matching, so rewrite "node 3" to "n3".
     slip = re.sub(r"^node[ _-]?(?=\d)", "n", slip)
     if slip not in by_lower and _OUR_WORDS.get(slip) in by_lower:
         slip = _OUR_WORDS[slip]
@@ -93,7 +93,7 @@ def closest(word: object, known: Iterable[str]) -> str | None:
 
 
 def hint(word: object, known: Iterable[str], *, else_all: bool = False) -> str:
-    """The end of a reason: "; did you mean kill?", else perhaps all that there are."""
+    """Return a suffix such as "; did you mean kill?". ``else_all`` falls back to all choices."""
     words = list(known)
     if meant := closest(word, words):
         return f"; did you mean {meant}?"
@@ -101,7 +101,7 @@ def hint(word: object, known: Iterable[str], *, else_all: bool = False) -> str:
 
 
 def dotted(path: Path) -> str:
-    """A path as it is written: ``steps[2].propose.at``."""
+    """Format a path, for example ``steps[2].propose.at``."""
     text = ""
     for part in path:
         text += f"[{part}]" if isinstance(part, int) else f".{part}" if text else part
@@ -110,17 +110,17 @@ def dotted(path: Path) -> str:
 
 @dataclass(frozen=True, slots=True)
 class DataNode:
-    """One place in the data, and how it was reached."""
+    """A value in the data, with the path that leads to it."""
 
     data: Any
     path: Path = ()
 
     def error(self, reason: str) -> ScenarioError:
-        """The fault that is here."""
+        """Return an error located at this value."""
         return ScenarioError(self.path, reason)
 
     def fields(self, *known: str) -> "Fields":
-        """The data as a mapping with no other keys than these."""
+        """Return the data as a mapping that has only the ``known`` keys."""
         errors = Errors()
         fields = self.fields_as_meant(known, errors)
         errors.raise_any()
@@ -132,10 +132,10 @@ class DataNode:
         errors: Errors,
         guess: Callable[["DataNode"], str | None] = lambda _: None,
     ) -> "Fields":
-        """The same, but another key is kept as an error, and read as the one that was meant.
+        """Like :meth:`fields`, but record each unknown key as an error and try to correct it.
 
-        So a slip is one error, and no field is missing because of it. Where the spelling
-        does not tell what was meant, ``guess`` may, from what stands behind the key.
+        A misspelt key then causes one error, and no second one for a missing field. If the
+        spelling suggests nothing, ``guess`` can infer the field from the key's value.
         """
         if not isinstance(self.data, Mapping):
             raise self.error(f"this must be a mapping with fields from {', '.join(known)}")
@@ -159,12 +159,12 @@ class DataNode:
         return Fields(data, self.path, spelled)
 
     def at(self, key: object) -> "DataNode":
-        """What a mapping has under a key; its data is ``None`` where there is nothing."""
+        """Return the value under a key. Its ``data`` is ``None`` if the key is missing."""
         data = self.data.get(key) if isinstance(self.data, Mapping) else None
         return DataNode(data, (*self.path, str(key)))
 
     def words(self) -> set[str]:
-        """Every text in the data, keys too: all that it may name, however wrong it is."""
+        """Return every word in the keys and values: all names that invalid data might define."""
         if isinstance(self.data, Mapping):
             return DataNode([*self.data, *self.data.values()]).words()
         if isinstance(self.data, list):
@@ -172,7 +172,7 @@ class DataNode:
         return {str(self.data).strip(), *re.findall(r"[\w-]+", str(self.data))}
 
     def each(self, read: Callable[["DataNode"], Any]) -> tuple[Any, ...]:
-        """Read every entry of a list, also behind one that is wrong."""
+        """Parse every entry of a list, continuing after an invalid one."""
         errors, found = Errors(), []
         for entry in self.items():
             with errors.kept():
@@ -181,14 +181,14 @@ class DataNode:
         return tuple(found)
 
     def items(self) -> Iterator["DataNode"]:
-        """The entries of a list."""
+        """Yield the entries of a list."""
         if not isinstance(self.data, list):
             raise self.error("this must be a list: [a, b], or lines that begin with `- `")
         for position, entry in enumerate(self.data):
             yield DataNode(entry, (*self.path, position))
 
     def text(self, *, among: tuple[str, ...] = ()) -> str:
-        """The data as a text that is not empty; one of ``among`` when that is given."""
+        """Return the data as a non-empty string, which must be in ``among`` if that is given."""
         if not isinstance(self.data, str) or not self.data.strip():
             found = "but it is empty" if self.data is None else f"not {self.data!r}"
             raise NoTextError(self.path, f"this must be a string, {found}")
@@ -206,7 +206,7 @@ class DataNode:
         return self.data.strip()
 
     def whole(self, least: int, most: int) -> int:
-        """The data as an integer within bounds."""
+        """Return the data as an integer within inclusive bounds."""
         if not isinstance(self.data, int) or isinstance(self.data, bool):
             raise self.error(f"this must be a whole number, not {self.data!r}")
         if not least <= self.data <= most:
@@ -214,13 +214,13 @@ class DataNode:
         return self.data
 
     def truth(self) -> bool:
-        """The data as true or false."""
+        """Return the data as a boolean."""
         if not isinstance(self.data, bool):
             raise self.error(f"this must be true or false, not {self.data!r}")
         return self.data
 
     def texts(self, *, among: tuple[str, ...] = ()) -> tuple[str, ...]:
-        """The data as one text or a list of several."""
+        """Return one string or a non-empty list of strings as a tuple."""
         if isinstance(self.data, list):
             found = self.each(lambda entry: entry.text(among=among))
             if not found:
@@ -231,7 +231,7 @@ class DataNode:
 
 @dataclass(frozen=True, slots=True)
 class Fields:
-    """The fields of a mapping whose keys are known; ``spelled`` has those written otherwise."""
+    """A mapping with validated keys. ``spelled`` has the original form of corrected keys."""
 
     data: Mapping[Any, Any]
     path: Path
@@ -241,52 +241,52 @@ class Fields:
         return name in self.data
 
     def __getitem__(self, name: str) -> DataNode:
-        """A field that must be there."""
+        """Return a required field."""
         if name not in self:
             raise self.error(f"{name!r} is missing")
         return DataNode(self.data[name], (*self.path, self.spelled.get(name, name)))
 
     def error(self, reason: str) -> ScenarioError:
-        """The fault that is in the mapping as a whole."""
+        """Return an error located at the mapping itself."""
         return ScenarioError(self.path, reason)
 
     def text(self, name: str, default: str = "") -> str:
-        """A text, or the default when the field is missing."""
+        """Return a string field, or the default if it is missing."""
         return self[name].text() if name in self else default
 
     def whole(self, name: str, default: int, least: int, most: int) -> int:
-        """An integer, or the default when the field is missing."""
+        """Return an integer field, or the default if it is missing."""
         return self[name].whole(least, most) if name in self else default
 
     def truth(self, name: str, *, default: bool) -> bool:
-        """True or false, or the default when the field is missing."""
+        """Return a boolean field, or the default if it is missing."""
         return self[name].truth() if name in self else default
 
     def texts(self, name: str, *, among: tuple[str, ...] = ()) -> tuple[str, ...]:
-        """One text or several; none when the field is missing."""
+        """Return a field of one or more strings, or an empty tuple if it is missing."""
         return self[name].texts(among=among) if name in self else ()
 
 
 @dataclass(frozen=True, slots=True)
 class Names:
-    """The nodes and instances that a file may speak of, and whether it delivers by hand."""
+    """The nodes and instances to which a file may refer, and whether delivery is manual."""
 
     members: tuple[str, ...]
     instances: tuple[str, ...]
     manual: bool = False
 
     def node(self, node: DataNode) -> str:
-        """The name of one node."""
+        """Parse the name of one node."""
         return node.text(among=self.members)
 
     def nodes(self, fields: Fields, name: str) -> tuple[str, ...]:
-        """The names of several nodes; ``all`` and a missing field are no names."""
+        """Parse node names. ``all`` and a missing field both give an empty tuple."""
         if name not in fields or fields[name].data == "all":
             return ()
         return fields[name].texts(among=self.members)
 
     def instance(self, fields: Fields) -> str:
-        """The instance that is named, or the first one."""
+        """Return the named instance, or the first one by default."""
         if "instance" not in fields:
             return self.instances[0]
         return fields["instance"].text(among=self.instances)

@@ -1,4 +1,4 @@
-"""Names that one step of a file gives, and that later steps and expectations speak of."""
+"""Validation of names that one step defines and later steps or expectations use."""
 
 from dataclasses import dataclass, field, replace
 from typing import Final
@@ -10,11 +10,11 @@ from paxos.scenario.reading import DataNode, Errors, Names, hint
 
 @dataclass(frozen=True, slots=True)
 class FileNames(Names):
-    """With what the steps so far have begun.
+    """The nodes and instances, plus the names that earlier steps have defined.
 
     Attributes:
-        doubtful: the words of what could not be read. Any may be a name that it was to give,
-            so to speak of one is no further error.
+        doubtful: the words in steps that failed to parse. Any of them may have been meant to
+            define a name, so using one is not reported as a second error.
     """
 
     operations: set[str] = field(default_factory=set)
@@ -24,13 +24,13 @@ class FileNames(Names):
 
     @classmethod
     def of(cls, names: Names) -> "FileNames":
-        """These names; where they are not a file's, nothing has begun."""
+        """Return ``names`` as ``FileNames``, with no step names defined if it was not one."""
         return (
             names if isinstance(names, cls) else cls(names.members, names.instances, names.manual)
         )
 
     def take(self, step: DataNode, action: do.Action) -> None:
-        """Keep the name that a step gives, and refuse those that none before it gave."""
+        """Record the name that a step defines, and reject names that are not defined yet."""
         match action:
             case do.Propose(name=name):
                 if name in self.operations:
@@ -52,7 +52,7 @@ class FileNames(Names):
     def need(
         self, place: DataNode, known: set[str], gives: str, *names: str, words: tuple[str, ...] = ()
     ) -> None:
-        """Refuse each name that no step ``gives``; one of ``words`` may have been meant, too."""
+        """Reject unknown names. ``gives`` is their kind, and ``words`` are extra suggestions."""
         errors = Errors()
         for name in names:
             if name not in known and name not in self.doubtful:

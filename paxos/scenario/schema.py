@@ -1,7 +1,7 @@
-"""The JSON Schema of a scenario file, for editors; ``make schema`` writes it.
+"""The JSON Schema of a scenario file, for editors. ``make schema`` writes it.
 
-It is made of the shapes that the reader reads by. What depends on other places of a file
-(is there an ``n7``, a rule of that name, a hand to deliver?) only the reader can tell.
+It is built from the same shapes as the parser. Only the parser checks references across the file,
+such as whether ``n7`` or a named filter exists, or whether manual delivery is on.
 """
 
 import json
@@ -15,7 +15,7 @@ from paxos.scenario.verbs import VERBS
 
 
 def json_schema() -> dict[str, Any]:
-    """The schema, in the draft that most editors read."""
+    """Return the schema in draft 7, which most editors support."""
     return {
         "$schema": "http://json-schema.org/draft-07/schema#",
         "$comment": "Written by `make schema` from paxos/scenario/.",
@@ -26,11 +26,11 @@ def json_schema() -> dict[str, Any]:
 
 
 def _command() -> dict[str, Any]:
-    """The verbs that are commands: ``paxos-lab --help`` lists them from here."""
+    """List the steps that are also CLI commands. ``paxos-lab --help`` reads this list."""
     found = [verb for verb in VERBS.values() if verb.places != (Place.RECIPE,)]
     return {"oneOf": [{"const": verb.name, "description": verb.help} for verb in found]}
 
 
 def schema_text() -> str:
-    """What ``scenarios/schema.json`` holds, but for its last line break."""
+    """Return the contents of ``scenarios/schema.json`` without the final newline."""
     return json.dumps(json_schema(), indent=1)

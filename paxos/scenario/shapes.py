@@ -1,7 +1,7 @@
-"""The shapes that data in a scenario has: each knows how it is read, written and described.
+"""Shapes: the value types of the scenario format.
 
-A shape is said once, and gives the reader, the writer, the JSON Schema and what the page
-must know to offer it. A :func:`record` is a shape that is made of named fields.
+One definition of a shape provides its parser, its writer, its JSON Schema and the information
+for web UI forms. A :func:`record` is a shape that consists of named fields.
 """
 
 from collections.abc import Callable, Iterable, Mapping
@@ -13,7 +13,7 @@ from paxos.events import LogFormatError, ballot_key
 from paxos.scenario.reading import DataNode, Errors, Fields, Names, ScenarioError, hint
 
 Values = dict[str, Any]
-"""What was read of a record, by the attributes of its fields."""
+"""The parsed fields of a record, keyed by their attribute names in the model."""
 Schema = Mapping[str, Any]
 REQUIRED: Final = object()
 ALL: Final = "all"
@@ -25,16 +25,16 @@ def _plain(value: Any, names: Names) -> Any:
 
 @dataclass(frozen=True, slots=True)
 class Shape:
-    """What may stand at one place of a file.
+    """The type of a value in a scenario file.
 
     Attributes:
-        kind: what it is, for whoever offers it: ``text``, ``whole``, ``node``, ``record``, ...
-        schema: takes all that ``read`` takes, and refuses what is wrong in any scenario.
-        read: plain data to a value; raises a ``ScenarioError`` that knows the place.
-        write: that value back to plain data.
-        many: whether a list of its kind may stand there.
-        words: how values are told that are not told as they are written.
-        fields: those of a record.
+        kind: the type's name for forms and help: ``text``, ``whole``, ``node``, ``record``, ...
+        schema: accepts everything that ``read`` accepts, and rejects what no scenario allows.
+        read: parses plain data, or raises a ``ScenarioError`` with the location.
+        write: converts a parsed value back to plain data.
+        many: whether a list of such values is allowed.
+        words: display texts for keywords, such as "every node" for ``all``.
+        fields: the fields, if the shape is a record.
     """
 
     kind: str
@@ -48,12 +48,12 @@ class Shape:
 
 @dataclass(frozen=True, slots=True)
 class Field:
-    """A named place in a record.
+    """A named field of a record.
 
     Attributes:
-        default: its value where it is left out, or a function that makes it of the
-            required fields and the names; ``help`` then says how.
-        kept_as: what the model calls it, where that is not its name.
+        default: the value if the field is omitted, or a function that computes it from the
+            required fields and the names. ``help`` must explain a computed default.
+        kept_as: the attribute name in the model, if it differs from ``name``.
     """
 
     name: str
@@ -64,17 +64,17 @@ class Field:
 
     @property
     def attribute(self) -> str:
-        """What the model calls it."""
+        """The field's attribute name in the model."""
         return self.kept_as or self.name
 
     @property
     def schema(self) -> Schema:
-        """That of its shape, with its help, and its default where that can be written."""
+        """The shape's schema, plus the help text and any integer or boolean default."""
         default = {"default": self.default} if isinstance(self.default, int) else {}
         return {"description": self.help, **self.shape.schema, **default}
 
     def read(self, given: Fields, names: Names, values: Values) -> Any:
-        """Its value among what is given, or its default."""
+        """Parse the field's value, or return its default if it is omitted."""
         if self.name in given:
             return self.shape.read(given[self.name], names)
         if self.default is REQUIRED:
@@ -82,12 +82,12 @@ class Field:
         return self.usual(values, names)
 
     def usual(self, values: Values, names: Names) -> Any:
-        """Its default, beside these values."""
+        """Return the default, which may depend on the other values."""
         return self.default(values, names) if callable(self.default) else self.default
 
 
 def read_fields(fields: Iterable[Field], given: Fields, names: Names) -> Values:
-    """Read each field by itself; the required ones first, for defaults are made of them."""
+    """Parse all fields, starting with the required ones because defaults depend on them."""
     values: Values = {}
     errors = Errors()
     for one in sorted(fields, key=lambda one: one.default is not REQUIRED):
@@ -102,7 +102,7 @@ def read_fields(fields: Iterable[Field], given: Fields, names: Names) -> Values:
 def _missing_for(
     stray: DataNode, node: DataNode, fields: Iterable[Field], names: Names
 ) -> str | None:
-    """The one required field that is missing, if it would take what a stray key holds."""
+    """Guess what an unknown key means: the only missing required field, if the value fits it."""
     missing = [one for one in fields if one.default is REQUIRED and one.name not in node.data]
     if len(missing) == 1 and not isinstance(stray.data, list):
         with suppress(ScenarioError):
@@ -114,10 +114,10 @@ def _missing_for(
 def record(
     *fields: Field, check: Callable[[Fields], object] | None = None, **keywords: Any
 ) -> Shape:
-    """A mapping of these fields and no others; its value is :data:`Values`.
+    """Return the shape of a mapping with only these fields. It parses to :data:`Values`.
 
-    ``check`` refuses fields that don't go together, and ``keywords`` say so in the schema.
-    It is asked also where a field is wrong or missing.
+    ``check`` rejects invalid combinations of fields, and ``keywords`` express the same rule in
+    the schema. ``check`` runs even if a field is invalid or missing.
     """
 
     def read(node: DataNode, names: Names) -> Values:
@@ -129,7 +129,7 @@ def record(
         )
         with errors.kept():
             values = read_fields(fields, given, names)
-        # A key of which nobody knows what it means may be the one that a check would miss.
+        # Skip the check if a key is unrecognised: it may be the field that the check requires.
         if check is not None and len(given.data) == len(node.data):
             with errors.kept():
                 check(given)
@@ -137,7 +137,7 @@ def record(
         return values
 
     def write(values: Values, names: Names) -> dict[str, Any]:
-        # What is empty, and would be taken for granted, is left out.
+        # Omit empty values that equal the default.
         return {
             one.name: one.shape.write(value, names)
             for one in fields
@@ -156,19 +156,19 @@ def record(
 
 
 def whole(least: int, most: int) -> Shape:
-    """An integer within bounds."""
+    """Return the shape of an integer within inclusive bounds."""
     schema = {"type": "integer", "minimum": least, "maximum": most}
     return Shape("whole", schema, lambda node, _: node.whole(least, most))
 
 
 def choice(among: Iterable[str]) -> Shape:
-    """One of some words."""
+    """Return the shape of a string from a fixed set."""
     words = tuple(among)
     return Shape("choice", {"enum": list(words)}, lambda node, _: node.text(among=words))
 
 
 def listed(shape: Shape, **keywords: Any) -> Shape:
-    """A list; its value is a tuple."""
+    """Return the shape of a list, which parses to a tuple."""
     return Shape(
         "list",
         {"type": "array", "items": shape.schema, **keywords},
@@ -177,7 +177,7 @@ def listed(shape: Shape, **keywords: Any) -> Shape:
 
 
 def several(shape: Shape, **keywords: Any) -> Shape:
-    """One, or a list that is not empty; its value is a tuple."""
+    """Return the shape of one value or a non-empty list. Both parse to a tuple."""
     entries = listed(shape, minItems=1, **keywords)
 
     def read(node: DataNode, names: Names) -> Any:
@@ -191,7 +191,7 @@ def several(shape: Shape, **keywords: Any) -> Shape:
 
 
 def or_word(shape: Shape, word: str, value: Any, told: str = "") -> Shape:
-    """The same, or a word that stands for a value."""
+    """Extend a shape with a keyword, such as ``all``, that parses to ``value``."""
 
     def read(node: DataNode, names: Names) -> Any:
         try:
@@ -211,7 +211,7 @@ def or_word(shape: Shape, word: str, value: Any, told: str = "") -> Shape:
 
 
 def defined(name: str) -> Schema:
-    """Points to what the schema of a file defines once."""
+    """Return a reference to one of the schema's shared definitions."""
     return {"allOf": [{"$ref": f"#/definitions/{name}"}]}
 
 

@@ -1,4 +1,4 @@
-"""The steps of a scenario as they stand in a file: one verb each."""
+"""Parsing and writing of scenario steps."""
 
 from collections.abc import Mapping
 from dataclasses import replace
@@ -19,7 +19,7 @@ BESIDE: Final = (
     _SAY,
     Field("limit_s", shapes.whole(1, 600), "The step's time limit in seconds.", 15),
 )
-"""What may stand beside any verb."""
+"""The fields that any step may have besides its action."""
 NEW: Final = Field(
     "new", shapes.TRUTH, "For a wait: match only events since the last command began.", False
 )
@@ -28,11 +28,11 @@ _KEYS: Final = (*(one.name for one in (*BESIDE, NEW)), *VERBS)
 
 
 def read_steps(node: DataNode, names: Names) -> tuple[Step, ...]:
-    """Read a list of steps; one that repeats others becomes that many of them.
+    """Parse a list of steps, expanding each ``repeat``.
 
     Raises:
-        ScenarioError: a step has no verb or two, uses it wrongly, or speaks of
-            what no step before it began.
+        ScenarioError: a step has no action or several, has invalid arguments, or uses a name
+            that no earlier step defined.
     """
     steps = _read_list(node, FileNames.of(names))
     if not steps:
@@ -41,7 +41,7 @@ def read_steps(node: DataNode, names: Names) -> tuple[Step, ...]:
 
 
 STEPS: Final = shapes.Shape("steps", {"type": "array", "items": shapes.defined("step")}, read_steps)
-# Its steps are read once for each round, since a round may not give a name again.
+# The steps are parsed again for each repetition, so that a repeated name is detected.
 _ROUNDS: Final = shapes.record(
     _TIMES, Field("steps", replace(STEPS, read=lambda node, _: node), "The steps to repeat.")
 )
@@ -49,16 +49,15 @@ REPEAT: Final = Field("repeat", _ROUNDS, "Repeat a list of steps.", None)
 
 
 def read_step(data: object, names: Names) -> Step:
-    """Read one step by itself: a command given by hand.
+    """Parse a single step, such as a command from the CLI or the web UI.
 
-    Whether a fault or an operation that it names exists is not looked at: who
-    carries it out knows what is in force.
+    Names of faults and proposals are not validated, because only the caller knows which exist.
 
     Args:
-        data: the step as plain data, ``{"kill": "n1"}``.
+        data: the step as plain data, for example ``{"kill": "n1"}``.
 
     Raises:
-        ScenarioError: it has no verb or two, or uses it wrongly.
+        ScenarioError: the step has no action or several, or has invalid arguments.
     """
     try:
         return _read_step(DataNode(data), names)
@@ -78,7 +77,7 @@ def _read_entry(node: DataNode, names: FileNames) -> list[Step]:
             return _read_repeat(node, names)
         step = _read_step(node, names)
     except ScenarioError:
-        # A cut is called as its verb is.
+        # Include the corrected keys, because a cut is named after its step.
         names.doubtful.update(node.words(), filter(None, meant))
         raise
     names.take(node, step.action)
@@ -107,7 +106,7 @@ def _read_step(node: DataNode, names: Names) -> Step:
     errors = Errors()
     fields = node.fields_as_meant(_KEYS, errors)
     if len(fields.data) < len(node.data) and not any(verb in fields for verb in VERBS):
-        errors.raise_any()  # The key that is like no other stands for the verb.
+        errors.raise_any()  # The unknown key was probably meant as the action.
     with errors.kept():
         action = _read_action(fields, names, errors)
     with errors.kept():
@@ -117,7 +116,7 @@ def _read_step(node: DataNode, names: Names) -> Step:
 
 
 def _refuse_no_step(node: DataNode) -> None:
-    """Name the mistakes of which a list of all verbs would say nothing."""
+    """Give specific advice for common mistakes, where a list of all actions would not help."""
     if not isinstance(node.data, Mapping):
         raise node.error("a step must be a mapping, such as `kill: n1` or `heal: all`")
     for key, content in node.data.items():
@@ -161,16 +160,16 @@ def _read_action(fields: Fields, names: Names, errors: Errors) -> do.Action:
 
 
 def read_settings(node: DataNode) -> tuple[tuple[str, Any], ...]:
-    """Settings of instances, by name.
+    """Parse protocol settings into (name, value) pairs.
 
     Raises:
-        ScenarioError: there is no such setting, or its value is impossible.
+        ScenarioError: a setting is unknown or its value is invalid.
     """
     return tuple(contents.SETTINGS.read(node, Names((), ())))
 
 
 def write_step(step: Step, names: Names) -> dict[str, Any]:
-    """A step as plain data, from which :func:`read_step` makes the same again."""
+    """Convert a step to plain data. This is the inverse of :func:`read_step`."""
     verb = verbs.verb_of(step.action)
     data: dict[str, Any] = {"say": step.say} if step.say else {}
     data[verb.name] = verb.write(step.action, names)
@@ -182,7 +181,7 @@ def write_step(step: Step, names: Names) -> dict[str, Any]:
 
 
 def step_schema() -> shapes.Schema:
-    """The JSON Schema of one entry of a list of steps."""
+    """Return the JSON Schema of one entry in a list of steps."""
     ways = [Field(verb.name, verb.shape, verb.help, None) for verb in VERBS.values()]
     ways.append(REPEAT)
     return shapes.record(

@@ -1,4 +1,4 @@
-"""What is known of a verb: a row of the table in :mod:`paxos.scenario.verbs`."""
+""":class:`Verb`, the definition of one kind of step in :mod:`paxos.scenario.verbs`."""
 
 from collections.abc import Mapping
 from dataclasses import asdict, dataclass, field
@@ -15,7 +15,7 @@ UP: Final = (RUNNING, PAUSED)
 
 
 class Role(StrEnum):
-    """What a verb is for. What ``WAITS`` commands nothing, or takes time."""
+    """The category of a step. ``WAITS`` covers steps that only observe or that take time."""
 
     COMMAND = "command"
     FAULT = "fault"
@@ -25,7 +25,7 @@ class Role(StrEnum):
 
 
 class Place(StrEnum):
-    """Where steps are given."""
+    """A context in which steps are given: a scenario file, a live run or a sandbox recipe."""
 
     FILE = "file"
     LIVE = "live"
@@ -34,7 +34,7 @@ class Place(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Option:
-    """What can be chosen on the page; it stands for its name unless it has a ``value``."""
+    """One choice in a web UI form. Its value is ``name`` unless ``value`` is set."""
 
     name: str
     label: str
@@ -44,13 +44,13 @@ class Option:
 
 @dataclass(frozen=True, slots=True)
 class Input:
-    """How the page asks for a field.
+    """The web UI form control for one field.
 
     Attributes:
-        options: what there is to choose; none: whatever the field's shape allows.
-        blank: what leaving it out is called; empty: that is not offered.
-        first: what is filled in at first.
-        key: under which the page keeps what is filled in, where that is not the field's name.
+        options: the choices; if empty, anything that the field's shape allows.
+        blank: the label for leaving the field out; empty if that is not offered.
+        first: the initial value.
+        key: the key under which the web UI stores the input, if not the field's name.
     """
 
     field: str
@@ -64,12 +64,12 @@ class Input:
 
 @dataclass(frozen=True, slots=True)
 class Button:
-    """How the page offers a verb: by a click, or with ``inputs`` by a form.
+    """The web UI button for a step. If it has ``inputs``, it opens a form.
 
     Attributes:
-        group: ``node`` (at the chosen one), ``network``, ``rule`` (of the gates) or ``all``.
-        shown: at which nodes; none: at those that the verb needs.
-        confirmed: on containers it is done only after a yes.
+        group: ``node`` (the selected node), ``network``, ``rule`` (message filters) or ``all``.
+        shown: the node states in which it appears; if empty, those in the step's ``needs``.
+        confirmed: ask for confirmation when the nodes are containers.
     """
 
     group: str
@@ -82,21 +82,21 @@ class Button:
 
 @dataclass(frozen=True, slots=True)
 class Verb:
-    """One thing that a step can do.
+    """The definition of one kind of step, such as ``kill`` or ``propose``.
 
     Attributes:
-        content: what stands behind the verb: a record, or one field without its name.
-        action: the class of the model that is made of its fields. A verb that no file has
-            gives its fields as they are.
-        fixed: further attributes of the action; the first tells verbs of one class apart.
-        told: a step in words. ``{field}`` is its value and ``{field?}`` nothing; of
-            ``[one|other]`` the first is taken whose fields are all given, or none.
-        manual: whether it needs (``True``) or cannot have (``False``) every message
-            waiting for a hand.
-        needs: how the nodes that it acts on may be.
-        only: where it may be given, if not wherever its role allows.
-        stands_for: the two verbs that it is short for: one ends nodes, one starts them.
-        instead: what to do in a live run, which does not have it.
+        content: the step's argument: a record, or one field written without its name.
+        action: the model class built from the fields. Steps that files cannot use keep a dict.
+        fixed: constant attributes of the action. The first one distinguishes steps that share
+            a class.
+        told: the template that describes the step in the web UI. ``{field}`` inserts a value,
+            and ``{field?}`` requires one but inserts nothing. ``[one|other]`` becomes the first
+            alternative whose fields are all set, or nothing.
+        manual: whether it requires (``True``) or excludes (``False``) manual delivery.
+        needs: the states that its target nodes may be in.
+        only: the contexts that allow it, if they differ from the default for its role.
+        stands_for: the two steps that it abbreviates: one ends nodes, and one starts them.
+        instead: the advice to give in a live run, which does not support it.
     """
 
     name: str
@@ -115,40 +115,40 @@ class Verb:
 
     @property
     def places(self) -> tuple[Place, ...]:
-        """Where it may be given: only a file waits, and nothing is handed over live."""
+        """The contexts that allow it. Only files can wait; live runs have no manual delivery."""
         by_role = {Role.WAITS: (Place.FILE,), Role.BY_HAND: (Place.FILE, Place.RECIPE)}
         return self.only or by_role.get(self.role, tuple(Place))
 
     @property
     def shape(self) -> Shape:
-        """That of what stands behind it."""
+        """The shape of the step's argument."""
         return self.content.shape if isinstance(self.content, Field) else self.content
 
     @property
     def fields(self) -> tuple[Field, ...]:
-        """Its fields; the one, where it stands without its name."""
+        """The step's fields, including one that is written without its name."""
         return (self.content,) if isinstance(self.content, Field) else self.content.fields
 
     def read(self, node: DataNode, names: Names) -> Any:
-        """Its action, from what stands behind it; a ``ScenarioError`` if that is wrong."""
+        """Parse the step's argument into an action, or raise ``ScenarioError``."""
         found = self.shape.read(node, names)
         values = {self.content.attribute: found} if isinstance(self.content, Field) else found
         return self.action(**self.fixed, **values)
 
     def write(self, action: object, names: Names) -> Any:
-        """What stands behind it, as plain data, for one of its actions."""
+        """Convert an action back to the step's argument, as plain data."""
         values = {one.attribute: getattr(action, one.attribute) for one in self.fields}
         found = values[self.content.attribute] if isinstance(self.content, Field) else values
         return self.shape.write(found, names)
 
     def makes(self, action: object) -> bool:
-        """Whether an action is one of this verb."""
+        """Return whether an action belongs to this kind of step."""
         return isinstance(action, self.action) and all(
             getattr(action, name) == self.fixed[name] for name in list(self.fixed)[:1]
         )
 
     def as_json(self) -> dict[str, Any]:
-        """What the page needs to tell it and to offer it."""
+        """Return the data that the web UI needs to offer and describe this step."""
         return {
             "name": self.name,
             "role": self.role,

@@ -1,9 +1,10 @@
-"""Every verb of a step, said once.
+"""The table of all kinds of steps, which the code calls verbs.
 
-From this table a step is read and written (:mod:`paxos.scenario.steps`), allowed in a file, a
-live run or a recipe, held against the nodes (:mod:`paxos.scenario.obstacles`), described to
-editors (:mod:`paxos.scenario.schema`), and told and offered on the page, in the order in which
-it stands here. A new verb needs a row, its action in the model, and whoever carries that out.
+The table drives parsing and writing (:mod:`paxos.scenario.steps`), preconditions
+(:mod:`paxos.scenario.obstacles`), the JSON Schema (:mod:`paxos.scenario.schema`), the CLI's step
+commands, and the web UI's buttons, which appear in table order. It also says whether a file, a
+live run or a recipe may use a step. A new step needs a row here, an action class in the model,
+and code that performs the action.
 """
 
 from dataclasses import replace
@@ -63,7 +64,7 @@ def _label(name: str) -> str:
 
 
 def _process(name: str, does: str, needs: tuple[str, ...], told: str = "", **button: Any) -> Verb:
-    """A verb for the processes of some nodes."""
+    """Define a step that acts on node processes."""
     return Verb(
         name,
         Role.FAULT if RUNNING in needs else Role.REPAIR,
@@ -78,13 +79,13 @@ def _process(name: str, does: str, needs: tuple[str, ...], told: str = "", **but
 
 
 def _cut(name: str, does: str, content: Field, told: str, button: Button) -> Verb:
-    """A verb that cuts links; the cut is called as the verb is."""
+    """Define a step that cuts links. The cut is named after the step."""
     groups, fixed = replace(content, kept_as="groups"), {"fault": name, "name": name}
     return Verb(name, Role.FAULT, does, groups, do.Cut, fixed, told, button, manual=False)
 
 
 def _rule(name: str, does: str, told: str, *own: Field, ask: tuple[Input, ...] = ()) -> Verb:
-    """A verb that puts a rule of the gates in force."""
+    """Define a step that adds a message filter rule."""
     content = record(
         Field("name", TEXT, "A name for this message filter, used by release and heal."),
         _FROM,
@@ -105,7 +106,7 @@ def _rule(name: str, does: str, told: str, *own: Field, ask: tuple[Input, ...] =
 
 
 def _in_flight(name: str, does: str, told: str, content: shapes.Shape | Field = _MESSAGE) -> Verb:
-    """A verb for one message in flight, which only the sandbox can name."""
+    """Define a step for one message in flight, which only the sandbox can identify."""
     return Verb(name, Role.FAULT, does, content, told=told, manual=False, only=(Place.RECIPE,))
 
 
@@ -141,7 +142,7 @@ _TABLE: Final = (
             _AT,
             Field("value", TEXT, "The value to propose."),
             IN_INSTANCE,
-            # By hand no answer comes before the steps that bring it about.
+            # With manual delivery, no reply can arrive until later steps deliver the messages.
             Field(
                 "background",
                 TRUTH,
@@ -485,15 +486,15 @@ WAITS: Final = tuple(verb.name for verb in _TABLE if verb.role is Role.WAITS)
 
 
 def allowed(place: Place) -> dict[str, Verb]:
-    """The verbs that may be given there, by name."""
+    """Return the steps that a context allows, by name."""
     return {name: verb for name, verb in VERBS.items() if place in verb.places}
 
 
 def verb_of(action: do.Action) -> Verb:
-    """The verb by which an action is said."""
+    """Return the kind of step to which an action belongs."""
     return next(verb for verb in VERBS.values() if verb.makes(action))
 
 
 def for_page() -> list[dict[str, Any]]:
-    """``verbs.json``: all that can be commanded."""
+    """Return the contents of ``verbs.json``: every step except the waits."""
     return [verb.as_json() for verb in VERBS.values() if verb.role is not Role.WAITS]
