@@ -1,7 +1,7 @@
-"""Which scenarios there are, and the list of them, without reading a single step.
+"""The catalogue of bundled scenarios.
 
-Completion and ``list`` are waited for: all that is loaded here is a reader of
-YAML, and it is given the few lines before the steps.
+Shell completion and ``list`` must be fast, so this module does not import the scenario parser.
+It loads only the YAML before ``steps`` if that contains the title and the node count.
 """
 
 import re
@@ -22,14 +22,14 @@ _DEFAULT_NODE_COUNT: Final = 5
 
 
 def scenario_names() -> list[str]:
-    """The names of the scenarios of the correct protocol, in their order."""
+    """Return the names of the scenarios for the correct protocol, in teaching order."""
     found = [path.stem for path in FOLDER.glob("*.yaml")]
     order = {name: position for position, name in enumerate(ORDER)}
     return sorted(found, key=lambda name: (order.get(name, len(order)), name))
 
 
 def broken_names() -> list[str]:
-    """The names of the scenarios that break the protocol on purpose."""
+    """Return the names of the scenarios for deliberately broken variants."""
     return sorted(path.stem for path in BROKEN.glob("*.yaml"))
 
 
@@ -59,11 +59,11 @@ ORDER: Final = (
     "sizes",
     "tour",
 )
-"""From the easiest insight to the hardest; a new file comes last until it has a place."""
+"""The teaching order, easiest first. Scenarios that are not listed here sort last."""
 
 
 def print_scenarios(*, as_json: bool) -> None:
-    """Every scenario with its title; those that break the protocol apart."""
+    """Print every scenario's name and title, with the broken variants in their own section."""
     entries = [_entry(FOLDER / f"{name}.yaml") for name in scenario_names()]
     entries += [_entry(BROKEN / f"{name}.yaml") for name in broken_names()]
     if as_json:
@@ -77,17 +77,17 @@ def print_scenarios(*, as_json: bool) -> None:
         print("\nScenarios for deliberately broken variants:\n")
     for entry in entries:
         if entry["variant"] is not None:
-            # The title of a recorded counterexample says no more than its name.
+            # The title of a recorded counterexample only repeats its name.
             shortest = entry["name"].endswith("-shortest")
             title = "Shortest counterexample" if shortest else entry["title"]
             print(f"{entry['name']:<{width}}  {entry['breaks']}  {title}")
 
 
 def _entry(path: Path) -> dict[str, Any]:
-    """A scenario's name, title, sizes and variant.
+    """Return a scenario's name, title, cluster sizes and variant.
 
     Raises:
-        LabError: the file cannot be read, or is wrong.
+        LabError: the file is unreadable or invalid.
     """
     from ruamel.yaml import YAML  # noqa: PLC0415 - names alone need no reader
     from ruamel.yaml.error import YAMLError  # noqa: PLC0415

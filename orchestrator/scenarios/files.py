@@ -1,4 +1,4 @@
-"""Scenario files: YAML in, a checked scenario out, errors with file and line."""
+"""Finding, reading and writing scenario files. Errors give the file and line."""
 
 import os
 from collections.abc import Iterable
@@ -23,13 +23,13 @@ def read_scenario(path: Path) -> Scenario:
 
 
 def read_with_data(path: Path) -> tuple[Scenario, dict[str, Any]]:
-    """Read a scenario file; the scenario, and the plain data that it is made of.
+    """Read a scenario file, and return the scenario and its plain data.
 
     Raises:
-        LabError: it cannot be read or is wrong; the text has a row for each mistake, which
-            begins with ``file:line:`` and says why.
+        LabError: the file is unreadable or invalid. The message has one ``file:line: reason``
+            row for each mistake.
     """
-    # Not at the top: the command line answers faster without a YAML reader.
+    # Imported here because the YAML library slows down the start of every command.
     from orchestrator.scenarios.yaml_parser import Document  # noqa: PLC0415
 
     texts: set[DataPath] = set()
@@ -56,9 +56,10 @@ def read_with_data(path: Path) -> tuple[Scenario, dict[str, Any]]:
 def _meant_as_texts(
     errors: Iterable[ScenarioError], spellings: dict[DataPath, str]
 ) -> set[DataPath]:
-    """Where a number stands for a text: `value: 1_000` does, `timeout_ms: 1_000` does not.
+    """Return the paths of numbers to reread as strings: `value: 1_000`, not `timeout_ms: 1_000`.
 
-    A pattern takes both. There a value is a text if it is spelled as one of these.
+    A pattern accepts both types. A value in a pattern becomes a string if the same spelling is
+    used as a string elsewhere in the file.
     """
     wanted = {one.path for one in errors if isinstance(one, NoTextError)} & spellings.keys()
     words = {spellings[path] for path in wanted}
@@ -70,16 +71,16 @@ def _meant_as_texts(
 
 
 def schema_comment(path: Path) -> str:
-    """The first line of a scenario that is written there: it leads an editor to the schema."""
+    """Return the first line for a scenario at ``path``, which points editors to the schema."""
     folder = path.resolve().parent
-    # Within a clone it holds wherever that is moved, and in everybody else's.
+    # A relative path keeps working when the clone is moved, and in other clones.
     is_inside = not IS_INSTALLED and folder.is_relative_to(CODE)
     place = os.path.relpath(SCHEMA, folder) if is_inside else SCHEMA.as_uri()
     return f"# yaml-language-server: $schema={place}\n"
 
 
 def write_scenario(path: Path, data: dict[str, Any]) -> None:
-    """Write a scenario as YAML, a step a line."""
+    """Write a scenario as YAML, with one step per line."""
     from orchestrator.scenarios.yaml_parser import in_one_line, text_of  # noqa: PLC0415 - as above
 
     short = {key: in_one_line(data[key]) for key in ("instances", "settings") if key in data}
@@ -94,10 +95,10 @@ def has_yaml_suffix(name: str) -> bool:
 
 
 def find_scenario(name: str) -> Path:
-    """The file of a scenario, by its name or by its path.
+    """Return the path of a scenario, given a bundled scenario's name or a file name.
 
     Raises:
-        LabError: there is none; the text lists those that there are.
+        LabError: it does not exist. The message suggests a name or lists all of them.
     """
     given = Path(name)
     if has_yaml_suffix(name):
@@ -117,7 +118,7 @@ def find_scenario(name: str) -> Path:
 
 
 def _meant(given: Path) -> str:
-    """Which of the lab's scenarios, or of the files beside it, a wrong name is like."""
+    """Suggest a bundled scenario or a nearby file whose name is similar to ``given``."""
     known = {name: name for name in (*scenario_names(), *broken_names())}
     nearby = (path for path in given.parent.glob("*") if has_yaml_suffix(path.name))
     known |= {path.stem: str(path) for path in nearby}

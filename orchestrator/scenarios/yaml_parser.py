@@ -1,4 +1,4 @@
-"""YAML as plain data that still knows its lines, and how its numbers were spelled."""
+"""A YAML loader that keeps line numbers and the original spelling of numbers."""
 
 import io
 import re
@@ -29,7 +29,7 @@ _ADVICE: Final = {
 
 @dataclass(frozen=True, slots=True)
 class _Spelled:
-    """A number or a truth, as it stands in the file."""
+    """A number or boolean with its spelling in the file."""
 
     value: int | float
     text: str = field(compare=False)
@@ -39,7 +39,7 @@ class _Spelled:
 
 
 class _Constructor(RoundTripConstructor):
-    """Knows no dates, and keeps spellings."""
+    """A constructor that reads dates as strings and records the spelling of numbers."""
 
     def construct_mapping(self, node: Any, maptyp: Any, deep: bool = False) -> Any:  # type: ignore[override]
         try:
@@ -67,13 +67,13 @@ for _tag in ("int", "float", "bool"):
 
 
 class Document:
-    """A file of YAML.
+    """A parsed YAML file.
 
     Attributes:
-        spellings: of the numbers and truths that :meth:`plain` has met, by their places.
+        spellings: the source text of each number and boolean seen by :meth:`plain`, by path.
 
     Raises:
-        LabError: it cannot be read, or is no YAML.
+        LabError: the file is unreadable or is not valid YAML.
     """
 
     def __init__(self, path: Path) -> None:
@@ -88,7 +88,7 @@ class Document:
             raise LabError(f"{path}:{line}: invalid YAML: {reason}") from error
 
     def plain(self, texts: Collection[DataPath]) -> Any:
-        """Its data; at the places ``texts`` a number or truth is the text that spells it."""
+        """Return the plain data. Numbers and booleans at the paths in ``texts`` stay strings."""
 
         def at(data: Any, path: DataPath) -> Any:
             if isinstance(data, dict):
@@ -103,9 +103,9 @@ class Document:
         return at(self._data, ())
 
     def line_of(self, path: DataPath) -> int:
-        """The line, from 1, of the last place on a path that is there.
+        """Return the 1-based line of the deepest existing element on a path.
 
-        That of a step is its verb's, not its heading's.
+        For a step, this is the line of its action rather than of its ``say`` heading.
         """
         data, line = self._data, 0
         for part in path:
@@ -120,7 +120,7 @@ class Document:
 
 
 def _told(error: YAMLError, text: str) -> tuple[int, str]:
-    """The line at which the reader gave up, why, and what usually helps."""
+    """Return the line of a YAML error, and its reason with advice on the usual fix."""
     if isinstance(error, ReaderError):
         line = text.count("\n", 0, error.position) + 1
         return line, f"remove the control character U+{error.character:04X}"
@@ -139,7 +139,7 @@ def _told(error: YAMLError, text: str) -> tuple[int, str]:
 
 
 def in_one_line(data: Any) -> Any:
-    """The same data, to be written as ``{a: 1}`` or ``[1, 2]``."""
+    """Mark data to be written in flow style, as ``{a: 1}`` or ``[1, 2]``."""
     if isinstance(data, dict | list):
         data = CommentedMap(data) if isinstance(data, dict) else CommentedSeq(data)
         data.fa.set_flow_style()
@@ -147,7 +147,7 @@ def in_one_line(data: Any) -> Any:
 
 
 def text_of(data: Any) -> str:
-    """Data as YAML."""
+    """Serialise data as YAML."""
     writer, text = YAML(), io.StringIO()
     writer.width = 100
     writer.dump(data, text)
