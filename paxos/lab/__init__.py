@@ -1,6 +1,12 @@
-"""The lab: plays a script on any world, and tells what it does in the same words on each.
+"""The step runner, shared by the simulator, local processes and containers.
 
-``script`` what is played · ``run`` the player, and what is left of a run · ``stage`` one step ·
-``faults`` applied, told and undone, by the ``ledger`` · ``operations`` what clients ask ·
-``world`` all that the lab knows of processes, containers or virtual time.
+- ``script``: commands, each with the moment at which to run it.
+- ``run``: the script player and the record of a finished run.
+- ``stage``: execution of a single step.
+- ``faults``: fault injection, with the undo log in ``ledger``.
+- ``operations``: client requests and their replies.
+- ``world``: the interface that each backend implements.
+
+Step failures and the evidence of faults are written to the log, where stored scenarios match
+them. Do not reword those texts.
 """

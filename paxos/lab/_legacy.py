@@ -1,4 +1,4 @@
-"""Helpers for the adapters that accept the calls of release 0.1.0. See docs/reference/compatibility.md."""
+"""Helpers for adapters that accept 0.1.0 calls. See docs/reference/compatibility.md."""
 
 from functools import partial
 from typing import Any

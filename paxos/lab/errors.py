@@ -1,9 +1,9 @@
-"""How the lab and its worlds fail."""
+"""Exceptions of the step runner and its backends."""
 
 
 class NotPossible(Exception):
-    """What is asked for cannot be done as things are, or not in this world."""
+    """An action is impossible in the cluster's current state or on this backend."""
 
 
 class StepFailed(Exception):
-    """A step did not come to its end; the text says what it lacked."""
+    """A step did not complete. The message says why."""

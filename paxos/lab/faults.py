@@ -1,7 +1,7 @@
-"""Faults: each is a pair (apply, undo), told only once confirmed, undone on every exit.
+"""Fault injection. Each fault is logged only once it is confirmed, and is undone on every exit.
 
-The words of a fault are here, and the same in every world; what a world has to show for it
-stands behind them, after a semicolon. Old seeds and links give these words to the letter.
+The evidence texts defined here are the same on every backend. A backend's own evidence follows
+after a semicolon. Stored seeds and shared links depend on the exact wording.
 """
 
 from collections.abc import Iterable, Mapping, Sequence
@@ -27,12 +27,12 @@ _OF_DISK: Final = {
 
 
 class Faults:
-    """What is wrong with a world on purpose; leaving the context undoes all of it.
+    """The faults injected into a cluster. Leaving the context undoes all of them.
 
-    Whatever cannot be done, or not be confirmed, raises one of the world's errors.
+    A fault that cannot be applied or confirmed raises one of the world's ``errors``.
 
     Attributes:
-        cuts, rules: those in force, by name.
+        cuts, rules: the active cuts and message filter rules, by name.
     """
 
     def __init__(self, world: World) -> None:
@@ -51,32 +51,32 @@ class Faults:
         self.undo_all()
 
     def undo_all(self) -> None:
-        """End every fault, the last one first; nodes are started where the world runs on."""
+        """Undo every fault in reverse order. Restart nodes if the cluster outlives the run."""
         with self._world.undisturbed():
             self._ledger.undo_all(self._notice_ends)
 
     @property
     def in_force(self) -> tuple[str, ...]:
-        """The names of the cuts and rules in force."""
+        """The names of the active cuts and rules."""
         return (*self.cuts, *self.rules)
 
     @property
     def down(self) -> tuple[str, ...]:
-        """The nodes that have ended and were not started again."""
+        """The nodes that have exited and have not been restarted."""
         return tuple(self._down)
 
     # --- processes ------------------------------------------------------------------
 
     def kill(self, nodes: Sequence[str]) -> None:
-        """SIGKILL: memory is lost; what was written stays in the page cache."""
+        """Send SIGKILL. Memory is lost, and written data survives in the page cache."""
         self._end("kill", nodes)
 
     def power_loss(self, nodes: Sequence[str]) -> None:
-        """Memory is lost, and whatever was not synced."""
+        """Kill nodes and discard their unsynced writes."""
         self._end("power_loss", nodes)
 
     def stop(self, nodes: Sequence[str]) -> None:
-        """SIGTERM: the node finishes its batch and writes its last line."""
+        """Send SIGTERM. Each node finishes its batch and logs its last event."""
         self._end("stop", nodes)
 
     def _end(self, verb: str, nodes: Sequence[str]) -> None:
@@ -84,12 +84,12 @@ class Faults:
             began = self._world.now_ns()
             for node in group:
                 self._enter_down(node)
-            # A fault for each node: each is undone by itself.
+            # Log one fault per node, because each is undone separately.
             for node, exit_ in zip(group, self._world.end(verb, group), strict=True):
                 self._tell_end(node, verb, exit_, began)
 
     def start(self, nodes: Sequence[str]) -> None:
-        """Start nodes that are down; returns when they serve."""
+        """Start nodes that are down, and wait until they are ready."""
         for group in self._world.together(nodes):
             began, by = self._world.now_ns(), self._world.mechanism("start")
             for node, found in zip(group, self._world.start(group), strict=True):
@@ -102,7 +102,7 @@ class Faults:
                 self._tell(_UNDONE, fault, [node], f"it serves as incarnation {found}", began, by)
 
     def pause(self, nodes: Sequence[str]) -> None:
-        """Let nodes stand still. It is no crash: they forget nothing."""
+        """Freeze nodes. Unlike a crash, this keeps their memory."""
         for group in self._world.together(nodes):
             began = self._world.now_ns()
             for node in group:
@@ -112,7 +112,7 @@ class Faults:
                 self._tell(_APPLIED, "pause", [node], proof or "it stands still", began)
 
     def resume(self, nodes: Sequence[str]) -> None:
-        """End a pause."""
+        """Resume paused nodes."""
         began = self._world.now_ns()
 
         def tell(node: str, proof: str) -> None:
@@ -124,7 +124,7 @@ class Faults:
             self._world.resume(group, tell)
 
     def _end_pause(self, node: str) -> None:
-        # It may have been killed meanwhile, which ends a pause, too.
+        # The node may have been killed in the meantime, which also ends its pause.
         if node in self._paused and self._world.condition(node) != DOWN:
             self.resume([node])
 
@@ -133,14 +133,14 @@ class Faults:
         if self._world.outlives_run:
             self._ledger.enter(f"the end of {node}", partial(self.start, [node]))
 
-    # --- failpoints, disks, and ends without a command --------------------------------
+    # --- failpoints, disks and spontaneous exits --------------------------------------
 
     def failpoint(self, failpoint: do.Failpoint) -> None:
-        """Arm a failpoint. It is told as a fault once it has struck: see :meth:`await_exit`."""
+        """Arm a failpoint. :meth:`await_exit` logs it as a fault after it has fired."""
         node, control = failpoint.node, self._world.control
 
         def disarm() -> None:
-            # It may have struck though nobody waited for that.
+            # The failpoint may have fired even though no step waited for it.
             if not (node in self._down or control.disarm(node) or self.await_exit(node)):
                 raise self._error(f"{node} neither answers nor ends")
 
@@ -150,9 +150,9 @@ class Faults:
     def await_exit(
         self, node: str, limit_s: float = _END_LIMIT_S, code: int | None = None
     ) -> Exit | None:
-        """Wait until a failpoint or its disk has ended a node; ``None`` when it goes on.
+        """Wait for a node to exit on a failpoint or disk error. Return ``None`` if it does not.
 
-        It is an error if it ended with another exit code than one that is given.
+        If ``code`` is given, any other exit code is an error.
         """
         began = self._world.now_ns()
         exit_ = self._world.wait_exit(node, limit_s)
@@ -168,7 +168,7 @@ class Faults:
         return exit_
 
     def notice(self, node: str, limit_s: float) -> Exit | None:
-        """A node has ended by another's hand: say so, and bring it back in the end."""
+        """Log the exit of a node that was ended from outside, and schedule its restart."""
         exit_ = self._world.wait_exit(node, limit_s)
         if exit_ is not None:
             self._enter_down(node, "kill" if exit_.code == KILLED else "stop")
@@ -176,13 +176,13 @@ class Faults:
         return exit_
 
     def _notice_ends(self) -> bool:
-        """Take note of nodes that a failpoint has just ended; whether there was one."""
+        """Record nodes that just exited on a failpoint, and return whether there were any."""
         up = [n for n in self._world.members if n not in (*self._down, *self._world.absent)]
         exits = [self.await_exit(node, _NOTICE_LIMIT_S) for node in up]
         return any(exits)
 
     def refuses(self, node: str, limit_s: float = _END_LIMIT_S) -> Exit | None:
-        """Start a node and see it refuse its disk; ``None`` when it serves."""
+        """Start a node that should reject its disk. Return its exit, or ``None`` if it runs."""
         exit_ = self._world.disks.refusal(node, limit_s)
         if exit_ is None:
             self._paused.discard(node)
@@ -191,7 +191,7 @@ class Faults:
         return exit_
 
     def disk_fault(self, fault: do.DiskFault) -> None:
-        """Let the disk of a node fail, or change it while the node is down."""
+        """Inject a disk fault into a running node, or alter the disk of one that is down."""
         began, what = self._world.now_ns(), fault.fault
         words = self._world.disks.hurt(fault) or _OF_DISK[what]
         by = self._world.mechanism(what)
@@ -200,7 +200,7 @@ class Faults:
     # --- the network ------------------------------------------------------------------
 
     def cut(self, cut: do.Cut) -> None:
-        """Cut links, both ways."""
+        """Cut links in both directions."""
         began, links = self._world.now_ns(), self._world.links
         pairs = cut.pairs(self._world.members)
         self._ledger.enter(_key(cut.name), partial(self.heal, [cut.name]))
@@ -211,9 +211,9 @@ class Faults:
         self._tell_cut(_APPLIED, cut, pairs, f"{shape}; {probed}", began)
 
     def rule(self, rule: do.GateRule) -> None:
-        """Put a rule of the gates in force."""
+        """Activate a message filter rule."""
         began = self._world.now_ns()
-        # First of all: what no gate can be told is never in force.
+        # Check first, so that a rule which the backend cannot apply is never recorded as active.
         self._world.check(rule)
         self._ledger.enter(_key(rule.name), partial(self.heal, [rule.name]))
         self.rules[rule.name] = rule
@@ -223,7 +223,7 @@ class Faults:
         self._tell_rule(_APPLIED, rule, words, began)
 
     def heal(self, names: Iterable[str] = ()) -> None:
-        """End faults of the network by name, or all. One whose end breaks off stays in force."""
+        """Remove the named network faults, or all. A fault stays active if its removal fails."""
         for name in list(names) or self.in_force:
             if name in self.cuts:
                 self._end_cut(self.cuts[name])
@@ -231,7 +231,7 @@ class Faults:
                 self._end_rule(self.rules[name])
 
     def release(self, release: do.Release) -> None:
-        """Let held messages go on: the first few, or all with the end of their rule."""
+        """Release the first few held messages, or release all and remove their rule."""
         if release.first is None:
             if release.name in self.rules:
                 self._end_rule(self.rules[release.name])
@@ -261,7 +261,7 @@ class Faults:
         count = self._world.links.probe(ways, answered=answered)
         return f"all {count} probes over it {'answered' if answered else 'failed'}"
 
-    # --- lines ------------------------------------------------------------------------
+    # --- log events -------------------------------------------------------------------
 
     def _tell_exit(self, node: str, exit_: Exit, expected: int | None = None) -> None:
         self._world.tick()
@@ -311,7 +311,7 @@ class Faults:
         by: str = "",
         detail: Mapping[str, Any] | None = None,
     ) -> None:
-        """Fault, targets and detail are the same at both ends: a reader knows which is over."""
+        """Log a fault event. Apply and undo share fault, targets and detail, so they pair up."""
         self._world.write(
             event,
             fault=fault,
@@ -324,5 +324,5 @@ class Faults:
 
 
 def _key(name: str) -> str:
-    # A name is anybody's choice: no name can be another fault's entry of the ledger.
+    # Users choose fault names, so the prefix keeps them from colliding with other ledger keys.
     return f"the fault {name!r}"

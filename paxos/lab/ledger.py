@@ -1,4 +1,4 @@
-"""What is in force, and how it is undone."""
+"""The undo log for injected faults."""
 
 from collections.abc import Callable
 from dataclasses import dataclass, field
@@ -6,36 +6,36 @@ from dataclasses import dataclass, field
 
 @dataclass(slots=True)
 class Ledger:
-    """Every fault in force with its undoing, in the order in which they were applied.
+    """The active faults and their undo actions, in the order in which they were applied.
 
-    An undoing is entered *before* its fault is applied: one that was applied
-    in part, or whose confirmation failed, is undone as well.
+    An undo action is registered *before* its fault is applied, so a fault that was only partly
+    applied or could not be confirmed is undone too.
 
     Attributes:
-        errors: those of the world.
+        errors: the exception types that the world raises.
     """
 
     errors: tuple[type[Exception], ...]
     _undo: dict[str, Callable[[], object]] = field(default_factory=dict)
 
     def enter(self, key: str, undo: Callable[[], object]) -> None:
-        """Note how a fault that is about to be applied is undone."""
+        """Register the undo action of a fault that is about to be applied."""
         self._undo[key] = undo
 
     def strike(self, key: str) -> None:
-        """Forget a fault that is over."""
+        """Remove a fault that is no longer active."""
         self._undo.pop(key, None)
 
     def undo_all(self, notice: Callable[[], bool] = lambda: False) -> None:
-        """Undo every fault, the last one first.
+        """Undo every fault in reverse order.
 
         Args:
-            notice: looks, when an undoing fails, whether a node has ended meanwhile,
-                and takes note of it: then it is tried once more.
+            notice: called when an undo fails. It records any node that has exited in the
+                meantime and returns whether there was one. If so, the undo is retried once.
 
         Raises:
-            Exception: the first of the errors, if some could not be undone; all others
-                are, and the text names those that are left.
+            Exception: of the first type in ``errors``, naming the faults that could not be
+                undone. All other faults are undone first.
         """
         failures = []
         while self._undo:
@@ -50,12 +50,12 @@ class Ledger:
 
 
 def _tried(undo: Callable[[], object], errors: tuple[type[Exception], ...]) -> str | None:
-    """Undo one fault; what went wrong."""
+    """Undo one fault, and return the error text if that fails."""
     try:
         undo()
     except errors as error:
         return str(error)
     except Exception as error:
-        # The root of a task: whatever one undoing meets, the others must be tried.
+        # Catch everything, because the remaining faults must still be undone.
         return repr(error)
     return None

@@ -1,4 +1,4 @@
-"""What clients of a run asked for, and what they were told."""
+"""The client requests of a run and their replies."""
 
 from collections.abc import Collection
 from dataclasses import dataclass
@@ -12,16 +12,16 @@ from paxos.scenario.model import Propose
 
 @dataclass(slots=True, eq=False)
 class Operation:
-    """One client operation.
+    """One client request.
 
     Attributes:
-        number: counts the operations of a run, from 1.
-        name: the scenario's word for it.
-        ended_ns: when it ended; ``None`` while it waits.
-        outcome: ``ok``, ``failed`` or ``unknown``; empty while it waits.
-        told: the chosen value, if the client was told one.
-        yours: whether that is the client's own.
-        reason: why, if there is something to say.
+        number: its position among the run's requests, from 1.
+        name: its name in the scenario.
+        ended_ns: when it completed; ``None`` while it is pending.
+        outcome: ``ok``, ``failed`` or ``unknown``; empty while it is pending.
+        told: the chosen value in the reply, if any.
+        yours: whether that value is the one that this client proposed.
+        reason: an explanation of the outcome; may be empty.
     """
 
     number: int
@@ -38,19 +38,19 @@ class Operation:
 
     @property
     def latency_ms(self) -> float | None:
-        """From the call to its answer; ``None`` while it waits."""
+        """The time from request to reply; ``None`` while the request is pending."""
         return None if self.ended_ns is None else (self.ended_ns - self.invoked_ns) / MS
 
 
 class Operations:
-    """Begins client operations, and records both their ends."""
+    """The run's client, which sends requests and logs their start and completion."""
 
     def __init__(self, world: World) -> None:
         self._world = world
         self.all: list[Operation] = []
 
     def begin(self, wish: Propose) -> Operation:
-        """Ask a node to have a value chosen, without waiting for its answer."""
+        """Send a proposal to a node without waiting for the reply."""
         world = self._world
         number, instance = len(self.all) + 1, world.instances[wish.instance]
         operation = Operation(number, wish.name, wish.at, instance, wish.value, world.now_ns())
@@ -63,21 +63,21 @@ class Operations:
         return operation
 
     def named(self, name: str) -> Operation:
-        """The operation of a name that the script gave."""
+        """Return the request with this name."""
         return next(one for one in self.all if one.name == name)
 
     def await_all(self, names: Collection[str], limit_s: float) -> list[Operation]:
-        """Wait until the operations of these names have ended; those that have not in time."""
+        """Wait for the named requests, and return those that did not complete in time."""
         named = [one for one in self.all if one.name in names]
         self.wait(named, self._world.deadline(limit_s))
         return [one for one in named if not one.outcome]
 
     def wait(self, operations: Collection[Operation], until_ns: int) -> None:
-        """Wait until these have ended, or the time is up."""
+        """Wait until these requests complete or the deadline passes."""
         self._world.until(lambda: all(one.outcome for one in operations), until_ns)
 
     def give_up(self) -> None:
-        """Record what still waits as unknown: the run ends before its answer."""
+        """Complete all pending requests as ``unknown``, because the run is ending."""
         answer = ClientAnswer("unknown", reason="the run ended before the answer")
         with self._world.answering:
             for operation in self.all:
@@ -100,7 +100,7 @@ class Operations:
         )
 
     def history(self) -> list[dict[str, Any]]:
-        """The lines of ``history.jsonl``: each operation as invoked, then as it ended."""
+        """Return the entries of ``history.jsonl``: each request's invocation and completion."""
         entries = []
         for one in self.all:
             entries.append(_entry(one, "invoked", one.invoked_ns, to=one.node, value=one.value))

@@ -1,4 +1,4 @@
-"""A run from its first line to its last: the player of scripts, and what is left in the end."""
+"""The script player and the record of a finished run."""
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -12,14 +12,14 @@ from paxos.lab.world import MS, World
 from paxos.scenario import Scenario, Step
 
 Starts = Mapping[str, tuple[int, int]]
-"""For each node, incarnation and number of the run's first line."""
+"""For each node, the incarnation and sequence number of its first event in the run."""
 
 
 class Player:
-    """Gives each command of a script at its moment.
+    """A runner that performs each command of a script at its moment.
 
     Args:
-        rows: the names of the instances of each measured row.
+        rows: the instance names of each measured row.
     """
 
     def __init__(self, world: World, rows: Mapping[str, list[str]] | None = None) -> None:
@@ -35,7 +35,7 @@ class Player:
         settings: Mapping[str, Mapping[str, Any]],
         **more: str | None,
     ) -> None:
-        """Write the first line; ``heading`` is name, title and question of what is played."""
+        """Log ``run_started``. ``heading`` is the scenario's name, title and ``predict`` text."""
         world = self._world
         name, title, predict = heading
         world.write(
@@ -47,7 +47,7 @@ class Player:
             members=list(world.members),
             instances=dict(world.instances),
             predict=predict,
-            # So that the merged log is whole by itself, without the run's table.
+            # This makes the merged log self-contained, without run.json.
             begins={node: f"{node}/{at[0]}/{at[1]}" for node, at in starts.items()},
             settings=dict(settings),
             fresh=True,
@@ -55,7 +55,7 @@ class Player:
         )
 
     def play(self, script: Iterable[Cue[AnyStep]], give: Callable[[int, AnyStep], bool]) -> None:
-        """Play a script; ``give`` gets each command with its number, and says if it was done."""
+        """Run a script. ``give`` takes a command and its number, and returns whether it ran."""
         for number, (command, moment) in enumerate(script, start=1):
             if moment is not None:
                 self._reach(moment)
@@ -63,10 +63,10 @@ class Player:
                 self._commanded_at = self._world.line_count(of_lab=False)
 
     def play_steps(self, steps: Sequence[Step]) -> StepFailed | None:
-        """Play steps until one fails; that failure.
+        """Run steps until one fails, and return that failure, if any.
 
         Raises:
-            NotPossible: the world lacks what one of them needs; none was played.
+            NotPossible: the world does not support one of the steps. No step was run.
         """
         for step in steps:
             self._world.check(step.action)
@@ -77,7 +77,7 @@ class Player:
         return None
 
     def give(self, number: int, step: Step) -> bool:
-        """Say a step's heading, and perform it."""
+        """Log a step's heading and perform the step."""
         if step.say:
             self._world.begin_step()
             self._world.write("step_started", step=number, say=step.say)
@@ -85,7 +85,7 @@ class Player:
         return True
 
     def finish(self, failure: str | None) -> None:
-        """Give up the clients that still wait, and say how the run ended."""
+        """Abandon pending client requests and log ``run_finished``."""
         self._world.begin_step()
         self.stage.operations.give_up()
         self._world.write("run_finished", completed=failure is None, reason=failure or "")
@@ -101,31 +101,31 @@ class Player:
             self._look()
         self._note_wait(began_ns)
 
-    # --- for a player that writes down what it does ---------------------------------
+    # --- hooks for subclasses that record their steps -------------------------------
 
     def _perform(self, number: int, step: Step) -> None:
         self.stage.perform(number, step)
 
     def _look(self) -> None:
-        """Something has happened on the way to a moment."""
+        """React to progress while waiting for a command's moment."""
 
     def _note_wait(self, began_ns: int | None = None, /) -> None:
-        """A moment is reached."""
+        """React to the arrival of a command's moment."""
 
 
 @dataclass(slots=True)
 class RunRecord:
-    """What is left when the steps are done, well or badly.
+    """The record of a run, whether or not its steps succeeded.
 
     Attributes:
-        instances: the scenario's names of instances, and their numbers.
-        pieces: for each node, the stretches of its log that belong to the run.
-        settings: with which settings each node began it, as ``node_started`` names them.
-        command_count: how many commands a person gave, where no scenario was played.
-        failure: why it stopped early; ``None`` when every step came to its end.
-        left: what is in force still of what a person commanded, each in a clause.
-        is_interrupted: a person broke it off; what had happened is a run nevertheless.
-        elapsed_s: from the first line to the last.
+        instances: the instance number for each of the scenario's instance names.
+        pieces: for each node, the ranges of its log that belong to the run.
+        settings: each node's initial settings, named as in ``node_started``.
+        command_count: the number of user commands, if the run had no scenario.
+        failure: why the run stopped early; ``None`` if every step completed.
+        left: a short description of each user-injected fault that is still active.
+        is_interrupted: the user interrupted the run. The part before that is still recorded.
+        elapsed_s: the time from the first event to the last.
     """
 
     scenario: Scenario
@@ -142,24 +142,24 @@ class RunRecord:
 
     @property
     def world(self) -> World:
-        """Where it was played; it has the lines."""
+        """The world in which the run took place, which holds its events."""
         return self.player.stage.world
 
     @property
     def operations(self) -> Operations:
-        """What clients asked for."""
+        """The run's client requests."""
         return self.player.stage.operations
 
     @property
     def rows(self) -> dict[str, list[Operation]]:
-        """The operations of each measured row, by its name."""
+        """The client requests of each measured row, by row name."""
         return self.player.stage.measured
 
     def begin(self, starts: Starts, identity: str | None = None) -> None:
-        """Note where the log of each node begins, and write the first line."""
+        """Record where each node's log begins, and log ``run_started``."""
         for node, (incarnation, seq) in starts.items():
             self.pieces[node] = [{"incarnation": incarnation, "first": seq, "last": None}]
-        # No line of theirs belongs to the run; should one be quoted, it is missing.
+        # Absent nodes have no events in the run, so a reference to one counts as missing.
         self.pieces.update({node: [] for node in self.world.absent})
         scenario = self.scenario
         heading = scenario.name, scenario.title, scenario.predict
@@ -168,7 +168,7 @@ class RunRecord:
         )
 
     def end(self, lasts: Mapping[str, int | None]) -> None:
-        """Note each node's later incarnations, and its last line; ``None`` if it is down."""
+        """Record each node's later incarnations and its last event (``None`` if it is down)."""
         logs = self.world.logs()
         for node, last in lasts.items():
             pieces = self.pieces[node]

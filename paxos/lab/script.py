@@ -1,13 +1,15 @@
-"""A script: commands, each with its moment. All that is played is read into one.
+"""Scripts: lists of commands, each with the moment at which to run it.
+
+Every source of commands is converted to a script:
 
 ==========  ==========================================================================
-scenario    now, or at a sight: a ``wait``, which has a number and a heading of its own
-recipe      at a line of the run
-fuzz plan   so many lines after the command before
-live run    now
+scenario    each step at once; a ``wait`` is a separate step with a number and heading
+recipe      after a given number of events in the run
+fuzz plan   a given number of events after the previous command
+live run    at once
 ==========  ==========================================================================
 
-Whatever was played can be written as a scenario: :func:`sight_of` makes a sight of a line.
+Any run can be saved as a scenario, because :func:`sight_of` turns an event into a ``wait`` step.
 """
 
 from collections.abc import Iterable
@@ -19,17 +21,17 @@ from paxos.scenario import model as do
 from paxos.scenario.pattern import Is, Pattern
 
 AnyStep = TypeVar("AnyStep")
-"""A step, unless a format has commands that no scenario has."""
+"""The command type: ``Step``, unless a format has commands that scenarios lack."""
 
 LONGEST_WAIT_S: Final = 600
-"""How long a written command waits for its line: virtual time costs nothing."""
+"""The time limit of a saved wait. It can be long because virtual time is free."""
 
 
 class AtLine(NamedTuple):
-    """When there are so many lines; or earlier, if nothing happens any more within the limit.
+    """The moment when ``line`` events are logged, or earlier if no more occur within the limit.
 
     Attributes:
-        since_command: only the nodes' lines since the last command are counted.
+        since_command: count only node events since the last command.
     """
 
     line: int
@@ -38,34 +40,34 @@ class AtLine(NamedTuple):
 
 
 class Cue(NamedTuple, Generic[AnyStep]):
-    """A command and its moment; ``None``: as soon as the one before it is done."""
+    """A command and its moment. ``None`` means right after the previous command."""
 
     command: AnyStep
     moment: AtLine | None = None
 
 
 def script_of(steps: Iterable[Step]) -> list[Cue[Step]]:
-    """Steps that follow one another."""
+    """Return a script that runs the steps one after another."""
     return [Cue(step) for step in steps]
 
 
 def sight_of(line: Line) -> Step:
-    """The step that waits for this very line."""
+    """Return a step that waits for exactly this event."""
     place = tuple((name, Is((line[name],))) for name in ("node", "incarnation", "seq"))
     return Step(do.Wait((Pattern(line["event"], place),)), limit_s=LONGEST_WAIT_S)
 
 
 def row_names(measure: do.Measure) -> list[str]:
-    """The names of a measured row's instances."""
+    """Return the instance names of a measured row."""
     return [f"{measure.row} {number}" for number in range(1, measure.proposals + 1)]
 
 
 def rows_of(scenario: Scenario | None) -> dict[str, list[str]]:
-    """The names of the instances of each row that is measured."""
+    """Return the instance names of every measured row, by row name."""
     return {one.row: row_names(one) for one in scenario.measurements()} if scenario else {}
 
 
 def number_instances(scenario: Scenario, first: int) -> dict[str, int]:
-    """Fresh instances: those that the scenario names, then one for each measured proposal."""
+    """Number the scenario's named instances, then one instance per measured proposal."""
     names = [*scenario.instances, *(name for row in rows_of(scenario).values() for name in row)]
     return {name: number for number, name in enumerate(names, start=first)}

@@ -1,4 +1,4 @@
-"""One step, carried out. A wait is a wait for lines, and a limit is time on the world's clock."""
+"""Execution of a single step. Steps wait for events, with limits on the world's clock."""
 
 from collections.abc import Mapping
 
@@ -12,13 +12,13 @@ from paxos.scenario import model as do
 
 
 class Stage:
-    """Carries out the steps of one run.
+    """The executor of one run's steps.
 
     Args:
-        rows: the names of the instances of each measured row.
+        rows: the instance names of each measured row.
 
     Attributes:
-        measured: the operations of each measured row.
+        measured: the client requests of each measured row.
     """
 
     def __init__(self, world: World, rows: Mapping[str, list[str]]) -> None:
@@ -28,20 +28,20 @@ class Stage:
         self.measured: dict[str, list[Operation]] = {}
         self._rows = rows
         self._errors: tuple[type[Exception], ...] = (StepFailed, NotPossible, *world.errors)
-        # How many lines there were when the last command began.
+        # The number of events when the last command began.
         self._commanded_at = 0
 
     def perform(self, number: int, step: do.Step) -> None:
-        """Carry out one step.
+        """Perform one step.
 
         Raises:
-            StepFailed: it could not be done, or not within its limit.
+            StepFailed: the step was impossible or exceeded its time limit.
         """
         self.world.begin_step()
         self.carry_out(number, step)
 
     def carry_out(self, number: int, step: do.Step) -> None:
-        """The same, for one who has let the moment pass that lies before every step."""
+        """Like :meth:`perform`, for a caller that has already called ``world.begin_step``."""
         if not isinstance(step.action, (do.Wait, do.Await, do.Learned)):
             self._commanded_at = len(self.world.lines().all)
         try:
@@ -69,12 +69,12 @@ class Stage:
             case do.Fire():
                 self.world.hand.fire(action, limit_s)
             case _:
-                # What changes nodes or links is done whole, and then undone whole.
+                # Defer interrupts, so that a fault is never left half applied.
                 with self.world.undisturbed():
                     self.command(action, limit_s)
 
     def command(self, action: do.Action, limit_s: float = 0.0) -> None:
-        """Carry out what changes nodes or links."""
+        """Perform an action that changes nodes or links."""
         faults = self.faults
         match action:
             case do.GateRule():
@@ -140,7 +140,7 @@ class Stage:
             self._await((propose.name,), max(limit_s, propose.timeout_ms / 1000))
 
     def _measure(self, measure: do.Measure, limit_s: float) -> None:
-        """With a pace clients come whatever becomes of those before them, as real ones do."""
+        """Send the proposals. With ``every_ms``, do not wait for replies, as with real clients."""
         until_ns = self.world.deadline(max(limit_s, measure.timeout_ms / 1000))
         begun: list[Operation] = []
         for name in self._rows[measure.row]:

@@ -1,9 +1,9 @@
-"""The port: what the lab needs of a world.
+"""The interface between the step runner and a backend, which is called a world.
 
-Every world has a clock, a log, processes and clients. Links, control, disks and a hand are
-parts that it may lack: a script that needs one is refused before its first step. A world acts
-and confirms, or raises one of its errors; what is in force, how it is told and when it is undone
-is the lab's business. Nodes go by their names in the log (``n1``).
+Every world has a clock, a log, processes and clients. Control over links, nodes, disks and
+message delivery is optional, and a script that needs a missing part is rejected before its first
+step. A world performs and confirms an action or raises one of its errors. The runner tracks, logs
+and undoes faults. Nodes are identified by their log names (``n1``).
 """
 
 from abc import ABC, abstractmethod
@@ -23,12 +23,12 @@ KILLED: Final = 137
 REFUSED: Final = 3
 
 Way = tuple[str, str]
-"""From one node to another; as a pair, the two ends of a link, lower node first."""
+"""A (sender, receiver) pair. For an undirected link, the lower node comes first."""
 
 
 @dataclass(frozen=True, slots=True)
 class Exit:
-    """How a process ended: 137 is SIGKILL, as shells and Docker count."""
+    """The exit of a process. Code 137 means SIGKILL, as in shells and Docker."""
 
     code: int
     reason: str
@@ -37,13 +37,13 @@ class Exit:
 
 @dataclass(frozen=True, slots=True)
 class ClientAnswer:
-    """How a client's operation ended.
+    """The result of a client request.
 
     Attributes:
-        outcome: ``ok``, ``failed`` (it never will be chosen) or ``unknown``.
-        value: the chosen value, if one is known.
-        yours: whether it is the client's own.
-        reason: a sentence, for those that are not ok.
+        outcome: ``ok``, ``failed`` (the value will never be chosen) or ``unknown``.
+        value: the chosen value, if known.
+        yours: whether that value is the one that this client proposed.
+        reason: an explanation, if the outcome is not ``ok``.
     """
 
     outcome: str
@@ -53,72 +53,72 @@ class ClientAnswer:
 
 
 class Links(Protocol):
-    """What lies between the nodes. To end a cut or a rule may be tried again if it broke off."""
+    """Control over the network. Removing a cut or a rule can be retried after a failure."""
 
     def cut(self, name: str, pairs: Sequence[Way]) -> None:
-        """Cut links, both ways."""
+        """Cut links in both directions."""
 
     def mend(self, name: str, pairs: Sequence[Way]) -> list[Way]:
-        """End a cut; those of its ways over which a probe must pass now."""
+        """Remove a cut, and return the directions in which a probe must now succeed."""
 
     def probe(self, ways: Sequence[Way], *, answered: bool) -> int:
-        """Confirm that these ways carry, or do not; how many could be asked."""
+        """Confirm that these directions are open or blocked. Return the number probed."""
 
     def set_rule(self, rule: do.GateRule) -> int:
-        """Put a rule in force; how many gates confirm it."""
+        """Activate a rule, and return the number of message filters that confirmed it."""
 
     def end_rule(self, rule: do.GateRule) -> int:
-        """End a rule and let go what it holds; how many messages that were."""
+        """Remove a rule, release its held messages, and return their number."""
 
     def release(self, release: do.Release) -> int:
-        """Let the first of the held messages that fit go on; how many there were."""
+        """Release the oldest matching held messages, and return their number."""
 
 
 class Control(Protocol):
-    """What only a node that is made for the lab can be told."""
+    """Commands that only Paxos Lab's own nodes support."""
 
     def configure(self, changes: Mapping[str, Any]) -> None:
-        """Change settings of the run's instances, also for nodes that come back later."""
+        """Change the settings of the run's instances, also for nodes that restart later."""
 
     def arm(self, failpoint: do.Failpoint) -> None:
-        """Arm a failpoint, for once."""
+        """Arm a failpoint to fire once."""
 
     def disarm(self, node: str) -> bool:
-        """Disarm a node's failpoints; ``False`` if its end is to be waited for instead."""
+        """Disarm a node's failpoints. ``False`` means that the caller must wait for its exit."""
 
 
 class Disks(Protocol):
-    """Disks whose format the lab knows."""
+    """Access to disks that use Paxos Lab's storage format."""
 
     def hurt(self, fault: do.DiskFault) -> str:
-        """Let a disk do what disks do; what shows it, unless the fault says it all."""
+        """Inject a disk fault. Return its evidence, or an empty string for the default text."""
 
     def refusal(self, node: str, limit_s: float) -> Exit | None:
-        """Start a node that is to refuse its disk; how it ended, if it did."""
+        """Start a node that should reject its disk. Return its exit, or ``None`` if it runs."""
 
 
 class Hand(Protocol):
-    """Messages and timers that wait until they are handed over."""
+    """Manual delivery of messages and firing of timers."""
 
     def deliver(self, deliver: do.Deliver, limit_s: float) -> None:
-        """Give the oldest message that fits to its addressee, and let that settle."""
+        """Deliver the oldest matching message, and wait until the receiver has handled it."""
 
     def fire(self, fire: do.Fire, limit_s: float) -> None:
-        """Let a timer run out, and its node settle."""
+        """Fire a timer, and wait until its node has handled it."""
 
     def settle(self, node: str, limit_s: float) -> None:
-        """Wait until a node has carried out all effects, or has ended."""
+        """Wait until a node has carried out all pending effects or has exited."""
 
 
 class World(ABC):
-    """A cluster for the time of one run.
+    """A cluster for the duration of one run.
 
     Attributes:
-        instances: the script's names of instances, and their numbers.
+        instances: the instance number for each of the script's instance names.
         absent: the members that take no part in the run.
-        errors: by which it says that something was not done; the lab raises the first, too.
-        own_end: the fault that a start undoes where the node had ended by its own decision.
-        answering: is held while a client's answer is noted.
+        errors: the exception types for a failed action. The runner also raises the first one.
+        own_end: the fault that a restart undoes after a node has exited by its own decision.
+        answering: a lock that is held while a client's reply is recorded.
     """
 
     name: str
@@ -133,74 +133,74 @@ class World(ABC):
 
     @abstractmethod
     def now_ns(self) -> int:
-        """The time, which never goes back."""
+        """Return the monotonic time."""
 
     def deadline(self, limit_s: float) -> int:
-        """The time so many seconds from now."""
+        """Return the time ``limit_s`` seconds from now."""
         return self.now_ns() + round(limit_s * SECOND)
 
     def took_ms(self, began_ns: int) -> int:
-        """How long it took to apply or undo a fault."""
+        """Return the milliseconds that applying or undoing a fault took."""
         return round((self.now_ns() - began_ns) / MS)
 
     def tick(self) -> None:  # noqa: B027 - most clocks go by themselves
-        """Let a moment pass: what the lab says comes after what it saw."""
+        """Advance the clock slightly, so that the runner's next event follows what it observed."""
 
     def begin_step(self) -> None:
-        """Let the moment pass that lies before every step."""
+        """Advance the clock before a step."""
         self.tick()
 
     @abstractmethod
     def write(self, event: str, **fields: Any) -> str:
-        """Write a line of the lab's; its name."""
+        """Log a runner event and return its ID."""
 
     @abstractmethod
     def lines(self) -> Lines:
-        """The lines so far that concern the run's instances, to be searched."""
+        """Return the events so far that concern the run's instances, in searchable form."""
 
     @abstractmethod
     def logs(self) -> dict[str, list[Line]]:
-        """All lines of the run so far, by who wrote them."""
+        """Return all events of the run so far, grouped by the node that logged them."""
 
     def line_count(self, *, of_lab: bool) -> int:
-        """How many lines the run has, with or without those of the lab."""
+        """Return the number of events in the run. ``of_lab`` includes the runner's own."""
         return sum(len(own) for who, own in self.logs().items() if of_lab or who in self.members)
 
     @abstractmethod
     def until_lines(self, seen: Callable[[Lines], bool], until_ns: int) -> bool:
-        """Wait until the lines show something; whether they did in time."""
+        """Wait until ``seen`` accepts the events. Return whether that happened in time."""
 
     @abstractmethod
     def until(self, done: Callable[[], bool], until_ns: int) -> bool:
-        """Wait for something that answers to clients bring about; whether it came in time."""
+        """Wait for a condition on client replies. Return whether it became true in time."""
 
     def go_on(self, until_ns: int) -> bool:
-        """Wait for whatever happens next; whether anything did in time."""
+        """Wait for any progress. Return whether there was some in time."""
         count = len(self.lines().all)
         return self.until_lines(lambda lines: len(lines.all) > count, until_ns)
 
     def undisturbed(self) -> AbstractContextManager[None]:
-        """Within it, an interrupt waits."""
+        """Return a context in which interrupts are deferred."""
         return nullcontext()
 
     # --- processes and clients ----------------------------------------------------
 
     @property
     def outlives_run(self) -> bool:
-        """Whether it runs on, so that what was killed must be started in the end."""
+        """Whether the cluster keeps running, so that killed nodes must be restarted at the end."""
         return False
 
     def together(self, nodes: Sequence[str]) -> Iterable[Sequence[str]]:
-        """The groups in which a command is done to several nodes, and told."""
+        """Split nodes into the batches in which a command is applied and logged."""
         return [nodes]
 
     @abstractmethod
     def mechanism(self, fault: str) -> str:
-        """What makes a fault here: that of a process or a disk by its verb, or a ``cut``."""
+        """Return how this world implements a process fault, a disk fault or a ``cut``."""
 
     @abstractmethod
     def condition(self, node: str) -> str:
-        """``running``, ``paused`` or ``down``."""
+        """Return ``running``, ``paused`` or ``down``."""
 
     @abstractmethod
     def end(self, verb: str, nodes: Sequence[str]) -> list[Exit]:
@@ -208,64 +208,64 @@ class World(ABC):
 
     @abstractmethod
     def start(self, nodes: Sequence[str]) -> Sequence[int | Exit]:
-        """Start nodes under the rules in force; as which incarnation each serves, or its end."""
+        """Start nodes under the active rules. Return each one's incarnation, or its exit."""
 
     @abstractmethod
     def pause(self, nodes: Sequence[str]) -> list[str]:
-        """Let nodes stand still; what proves it of each, if it takes a proof."""
+        """Freeze nodes. Return evidence for each, or an empty string if none is needed."""
 
     @abstractmethod
     def resume(self, nodes: Sequence[str], tell: Callable[[str, str], None]) -> None:
-        """End a pause, and tell each node with its proof as soon as that is certain."""
+        """Resume nodes, and call ``tell`` with each node and its evidence once confirmed."""
 
     @abstractmethod
     def wait_exit(self, node: str, limit_s: float) -> Exit | None:
-        """Wait until a process has ended by itself; ``None`` when it did not."""
+        """Wait for a process to exit on its own. Return ``None`` if it does not."""
 
     def evidence(self, verb: str, exit_: Exit) -> str:
-        """What shows that a process was ended. Stored scenarios may wait for these words."""
+        """Return the evidence that a process exited. Stored scenarios may match this text."""
         reason = "power loss" if exit_.lost_power else exit_.reason
         if verb == "stop" and exit_.code == 0:
             reason = "it was asked to stop"
         return f"exit code {exit_.code} ({reason})"
 
     def complaint(self, node: str) -> str:  # noqa: ARG002
-        """The last words of a node that has ended."""
+        """Return the last error output of a node that has exited."""
         return ""
 
     @abstractmethod
     def ask(self, wish: do.Propose, cause: str, answer: Callable[[ClientAnswer], None]) -> None:
-        """Bring a node the wish that the line ``cause`` announced; the first answer counts."""
+        """Send the proposal logged as event ``cause``. Only the first ``answer`` call counts."""
 
-    # --- what a world may lack ----------------------------------------------------
+    # --- optional parts -----------------------------------------------------------
 
     @property
     def manual(self) -> bool:
-        """Whether every message and every timer waits for the hand."""
+        """Whether messages and timers wait for manual delivery."""
         return False
 
     @property
     def links(self) -> Links:
-        """For cuts and rules."""
+        """The interface for cuts and message filter rules."""
         raise self._lacks("get between its nodes")
 
     @property
     def control(self) -> Control:
-        """For settings and failpoints."""
+        """The interface for settings and failpoints."""
         raise self._lacks("give its nodes settings or failpoints")
 
     @property
     def disks(self) -> Disks:
-        """For faults of disks, a power loss among them."""
+        """The interface for disk faults, including power loss."""
         raise self._lacks("reach its nodes' disks")
 
     @property
     def hand(self) -> Hand:
-        """For messages and timers, one at a time."""
+        """The interface for manual delivery."""
         raise self._lacks("hand over messages and timers")
 
     def check(self, action: do.Action) -> None:
-        """Raise ``NotPossible`` if this world can never do that."""
+        """Raise ``NotPossible`` if this world does not support the action."""
         _part: object
         match action:
             case do.Cut() | do.GateRule() | do.Release():
@@ -284,5 +284,5 @@ class World(ABC):
 
 
 def both_ways(pairs: Iterable[Way]) -> list[Way]:
-    """There and back over each link."""
+    """Return both directions of each link."""
     return [way for low, high in pairs for way in ((low, high), (high, low))]
