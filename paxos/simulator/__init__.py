@@ -1,22 +1,24 @@
-"""The whole cluster in one process, in virtual time: a seed decides everything.
+"""A deterministic simulator that runs a whole cluster in one process, in virtual time.
 
-It drives the same core, storage and recorder as ``node/`` does, so what it
-logs is what a real cluster would log, and the same checker judges it. Nothing
-waits: time jumps from one event to the next. Latency, jitter and loss come
-from the seed (``paxos.chance``), so equal seeds and equal commands give equal
-bytes on every Python.
+It drives the same protocol core, storage and recorder as ``node/``, so it logs the same events as
+a real cluster and uses the same checker. Time jumps from one event to the next. Latency, jitter
+and loss come from the seed (``paxos.chance``), so the same seed and commands produce the same
+bytes on every Python version.
 
     world = World(seed=7, node_count=5)
     world.propose(0, node=1, value="apple")
     world.run()
     print(world.transcript())
 
-A kill may fall into a sync: what was written stays (the page cache outlives
-the process), what was not said was not heard. A power loss takes it.
+A node can be killed during a sync. Its write then survives, because the page cache outlives the
+process, but its reply is never sent. A power loss also discards the write.
 
-``world`` the clock and the commands · ``node`` a process · ``disk`` what
-outlives it · ``network`` links and travel · ``gate`` rules over messages ·
-``steps`` the core, each step computed once · ``conditions``.
+- ``world``: the clock and the commands.
+- ``node``, ``disk``: a process and its storage.
+- ``network``, ``gate``: links, message transport and message filters.
+- ``steps``: the cache of protocol transitions.
+- ``conditions``: latency, loss and sync times.
+- ``plan``, ``fuzz``, ``shrink``: the fuzzer.
 """
 
 from paxos.simulator.conditions import CALM, Conditions

@@ -1,4 +1,4 @@
-"""The clients of :mod:`paxos.lab.operations`, under their names and calls of release 0.1.0."""
+"""The 0.1.0 names and signatures of :mod:`paxos.lab.operations`."""
 
 from paxos.lab import operations
 from paxos.lab._legacy import Adapter, NumberedOperations

@@ -1,4 +1,4 @@
-"""What a world is like when nobody does anything to it, and what runs in it."""
+"""The baseline network and disk behaviour of a simulation, and helpers for settings."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
@@ -10,15 +10,15 @@ from paxos.protocol.config import CORE_NAMES
 
 @dataclass(frozen=True, slots=True)
 class Conditions:
-    """What the network and the disk of a world are like.
+    """The behaviour of the simulated network and disks when no fault is injected.
 
-    Each message takes a time of its own, so that one may overtake another.
+    Each message gets its own random latency, so messages can overtake each other.
 
     Attributes:
-        latency_least_us, latency_most_us: how long a message travels.
-        sync_least_us, sync_most_us: how long a sync takes.
-        loss_percent: how many of 100 messages are lost.
-        duplicate_percent: how many of 100 messages arrive twice.
+        latency_least_us, latency_most_us: the range of message latency.
+        sync_least_us, sync_most_us: the range of sync duration.
+        loss_percent: the percentage of messages that are lost.
+        duplicate_percent: the percentage of messages that arrive twice.
     """
 
     latency_least_us: int = 400
@@ -30,19 +30,19 @@ class Conditions:
 
 
 CALM: Final = Conditions()
-"""The conditions that hold unless others are asked for."""
+"""The default conditions."""
 
 
 def shown(settings: Settings) -> dict[str, Any]:
-    """The released name of :meth:`Settings.shown`."""
+    """Return ``settings.shown()``. This function was released under this name."""
     return settings.shown()
 
 
 def changed(settings: Settings, changes: Mapping[str, Any]) -> Settings:
-    """Settings with some of them changed.
+    """Return a copy of ``settings`` with some values changed.
 
     Args:
-        changes: by their public names, or the core's own.
+        changes: the new values, keyed by public name or by the protocol core's name.
     """
     fields = {CORE_NAMES.get(name, name): value for name, value in changes.items()}
     if "scheme" in fields:

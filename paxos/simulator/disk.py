@@ -1,4 +1,4 @@
-"""The disk of a simulated node: the real storage code over files in memory."""
+"""The disk of a simulated node: the real storage code on in-memory files."""
 
 from collections.abc import Callable, Mapping, Sequence
 from functools import lru_cache
@@ -15,30 +15,30 @@ from paxos.storage.segments import make_segment, segment_name
 from paxos.storage.virtual import Verb, VirtualFiles
 
 CLUSTER = "simulated"
-"""The cluster that the disks of a world are formatted for."""
+"""The cluster name with which simulated disks are formatted."""
 
 PeersHold = Callable[[], list[Mapping[int, Stored]]]
-"""Reads what the peers that can be reached hold, by instance."""
+"""A function that returns the stored state of each reachable peer, by instance."""
 
 
 @lru_cache(maxsize=256)
 def _formatted(
     keeping: Keeping, node_id: NodeId, members: tuple[NodeId, ...]
 ) -> tuple[tuple[str, bytes], ...]:
-    """What a directory holds that was formatted and never used: always the same."""
+    """Return the files of a freshly formatted directory, which are always the same."""
     files = VirtualFiles()
     keeping.format(files, CLUSTER, node_id, members)
     return tuple((name, files.read(name)) for name in files.names())
 
 
 _ENCODED: Final[dict[tuple[int, Entry, int | None], bytes]] = {}
-"""A record's bytes are a function of its number, what it says and its mark."""
+"""Encoded records, keyed by all that determines their bytes: number, entry and sync mark."""
 _ENCODED_LIMIT_COUNT: Final = 20_000
 _ENCODED_LINE_LIMIT_BYTES: Final = 512
 
 
 class _Remembering(Storage):
-    """The real storage, which encodes a record that some world has written before only once."""
+    """The real storage, with a process-wide cache of encoded records."""
 
     def _encode(self, entries: Sequence[Entry]) -> list[bytes]:
         lines = []
@@ -59,24 +59,23 @@ class _Remembering(Storage):
 def _first_open(
     node_id: NodeId, members: tuple[NodeId, ...]
 ) -> tuple[tuple[tuple[str, bytes], ...], SoundDirectory, Recovered]:
-    """What the first start of a node makes of its disk: always the same, as with every handler."""
+    """Return the result of a node's first start, which is deterministic and can be cached."""
     files = VirtualFiles(dict(_formatted(KEEPING, node_id, members)))
     _, recovered = KEEPING.open(files, CLUSTER, node_id, members)
     return tuple((name, files.read(name)) for name in files.names()), read_disk(files), recovered
 
 
 class SimulatedDisk:
-    """What outlives a node's process, and what may happen to it.
+    """A node's storage, which outlives its process, and the faults that it can suffer.
 
     Args:
-        keeping: how state is formatted and opened; a broken variant's, maybe.
-        members: the nodes that it was formatted for.
-        chance: decides what a power loss leaves of a write.
+        keeping: the functions that format and open storage, possibly from a broken variant.
+        members: the cluster members for which the disk is formatted.
+        chance: the random source that decides how much of a torn write survives.
 
     Attributes:
-        tears: whether the next power loss leaves some first part of what was
-            not synced, and not nothing.
-        lost_byte_count: how many bytes power losses have taken.
+        tears: whether the next power loss keeps a prefix of the unsynced data.
+        lost_byte_count: the total number of bytes lost to power losses.
     """
 
     def __init__(
@@ -93,7 +92,7 @@ class SimulatedDisk:
 
     @property
     def files(self) -> VirtualFiles:
-        """The directory; as it was formatted until something happens to it."""
+        """The state directory, which is formatted on first use."""
         if self._files is None:
             formatted = _formatted(self._keeping, self._node_id, self._members)
             self._files = VirtualFiles(dict(formatted), self._name)
@@ -104,10 +103,10 @@ class SimulatedDisk:
         return f"n{self._node_id}'s disk"
 
     def open(self, peers_hold: PeersHold) -> tuple[Storage, Recovered]:
-        """Begin the next incarnation.
+        """Open the storage for the node's next incarnation.
 
         Raises:
-            StorageError: the state is refused, or could not be read or written.
+            StorageError: the stored state is rejected, or reading or writing failed.
         """
         if self._files is None and self._keeping is KEEPING:
             return self._open_first()
@@ -119,21 +118,21 @@ class SimulatedDisk:
         return storage, recovered
 
     def _open_first(self) -> tuple[Storage, Recovered]:
-        """The first start, as it was computed once for all worlds of this process."""
+        """Perform the first start from the cache shared by all simulations in this process."""
         contents, opened, recovered = _first_open(self._node_id, self._members)
         self._files = VirtualFiles(dict(contents), self._name)
         return _Remembering(self._files, opened), recovered
 
     def read(self) -> Recovered:
-        """What it holds.
+        """Return the stored state.
 
         Raises:
-            StorageError: it cannot be read.
+            StorageError: the disk is unreadable.
         """
         return read_storage(self.files)
 
     def is_sound(self, *, with_promise: bool) -> bool:
-        """Whether it can be read, and holds a promise if it is to."""
+        """Return whether the disk is readable and, if ``with_promise``, holds a promise."""
         try:
             instances = self.read().instances
         except StorageError:
@@ -143,14 +142,14 @@ class SimulatedDisk:
         )
 
     def can_vote(self) -> bool:
-        """Whether it can be read, and is no replacement."""
+        """Return whether the disk is readable and is not a non-voting replacement."""
         try:
             return self.read().votes
         except StorageError:
             return False
 
     def lose_power(self) -> int:
-        """Undo what was not synced; how many bytes that were."""
+        """Discard unsynced writes and return the number of bytes lost."""
         lost = 0
 
         def keep(count: int) -> int:
@@ -165,29 +164,29 @@ class SimulatedDisk:
         return lost
 
     def end_process(self) -> None:
-        """The process that used it is gone; what it wrote stays."""
+        """Close the files of a process that has exited. Written data is kept."""
         self.files.kill()
         self.sync_fails = False
 
     def fail_sync(self) -> None:
-        """Let the next sync fail, and take for clean what it should have written."""
+        """Make the next sync fail and mark its unwritten pages as clean, as Linux may."""
         self.files.fail(Verb.SYNC)
         self.sync_fails = True
 
     def corrupt(self) -> str:
-        """Change a byte of the last acceptor record; where.
+        """Change a byte of the last acceptor record and return its location.
 
         Raises:
-            LookupError: there is no such record.
+            LookupError: there is no acceptor record.
         """
         return corrupt(self.files)
 
     def lose(self) -> None:
-        """Put an empty disk in its place."""
+        """Replace the disk with an empty one."""
         self.files.lose(emptied(self.files))
 
     def replace(self, starts: int) -> None:
-        """Put a disk without a vote in its place, for a node that was started so often."""
+        """Install a non-voting disk for a node that has been started ``starts`` times."""
         identity = derived_identity(CLUSTER, self._members)
         record = FormatRecord(
             CLUSTER, self._node_id, self._members, identity, votes=False, starts=starts

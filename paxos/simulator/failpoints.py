@@ -1,4 +1,4 @@
-"""Released names of what is in :mod:`paxos.faults.failpoints`."""
+"""Released aliases for names in :mod:`paxos.faults.failpoints`."""
 
 from paxos.events.failpoints import SIMULATED_WORDS
 from paxos.simulator import _legacy

@@ -1,4 +1,4 @@
-"""The faults of :mod:`paxos.lab.faults`, called as they were released."""
+"""The released names and signatures of :mod:`paxos.lab.faults`."""
 
 from collections.abc import Mapping, Sequence
 from functools import partial
@@ -13,7 +13,7 @@ as_text = gate_text
 
 
 class Faults(faults.Faults):
-    """Those of a simulated cluster."""
+    """The faults of a simulated cluster."""
 
     def __init__(self, world: World, instances: Mapping[str, int]) -> None:
         super().__init__(virtual := VirtualWorld(world, instances))

@@ -1,12 +1,11 @@
-"""Seeds in bulk: each is a plan of clients and faults, run, put right, and judged.
+"""The fuzzer: for each seed, run a random plan of proposals and faults, heal, and check.
 
-After the commands of a plan everything that is wrong is put right, and two
-more clients ask in each instance. Then every node that runs must have learned
-a value in every instance within :data:`LIVENESS_S` of virtual time: a run that
-is safe and never decides is a finding, too.
+After the plan's commands, all faults are healed and, in most plans, two more clients propose in
+each instance. Every running node must then learn a value in every instance within
+:data:`LIVENESS_S` of virtual time, so a run that is safe but never decides also fails.
 
-Every *always* has its *sometimes*: :class:`Tally` counts in how many seeds
-anything happened, for a protocol that does nothing breaks no rule.
+A protocol that does nothing violates no safety rule. :class:`Tally` therefore also counts the
+seeds in which each situation in :data:`SOMETIMES` occurred.
 """
 
 import gc
@@ -35,20 +34,20 @@ from paxos.simulator.virtual import VirtualWorld
 from paxos.simulator.world import World
 
 LIVENESS_S: Final = 120
-"""How long it may take, once nothing is wrong any more, until every node has learned.
+"""The time limit for every node to learn, after all faults are healed.
 
-A node that neither accepted nor was told asks its peers at intervals that
-double up to a minute; the rest is for the last clients.
+A node that missed the decision polls its peers at intervals that double up to one minute. The
+rest of the limit is for the final proposals.
 """
 
 LIVENESS_LINES: Final = 8_000
-"""How many lines that may take: a duel without an end has no time to wait for."""
+"""The event limit for the same phase, so that endlessly duelling proposers fail quickly."""
 
 LIVENESS: Final = "liveness"
-"""The name of the finding that a run is safe and does not decide."""
+"""The name of the failure in which a run is safe but does not decide."""
 
 _LAST_TIMEOUT_MS: Final = 60_000
-# By itself the collector looks only at what is young, and only when there is much of it.
+# Let the garbage collector run automatically only on young objects, and only rarely.
 _THRESHOLDS: Final = (30_000, 2, 1_000_000)
 _RUNS_A_YOUNG_COLLECTION: Final = 2
 _RUNS_A_COLLECTION: Final = 50
@@ -66,7 +65,7 @@ SOMETIMES: Final = (
     "a disk was hurt",
     "a start was refused",
 )
-"""What must happen in some seeds, or the fuzz has shown nothing."""
+"""The coverage goals. Each must occur in some seed for the fuzzing to be meaningful."""
 
 _WITHOUT_VOTE: Final = {
     "a node was recovered": "node_started",
@@ -77,19 +76,19 @@ _WITHOUT_VOTE: Final = {
     "a recovered node answered a client": "propose_answered",
 }
 SOMETIMES_RECOVERED: Final = (*SOMETIMES, *_WITHOUT_VOTE)
-"""The same where nodes are recovered."""
+"""The coverage goals when nodes are also recovered as non-voting."""
 
 
 @dataclass(frozen=True, slots=True)
 class Outcome:
-    """What became of one plan.
+    """The result of running one plan.
 
     Attributes:
-        rule: the rule that was broken first, :data:`LIVENESS`, or ``None``.
-        seen: which of :data:`SOMETIMES` the run shows.
-        steps: what was done, with the lines that each command waited for.
-        settled_s: how long it took to decide, once nothing was wrong; ``None``
-            if it never did, or too few nodes were left to decide.
+        rule: the first violated rule, :data:`LIVENESS`, or ``None``.
+        seen: the goals in :data:`SOMETIMES` that the run reached.
+        steps: the commands that ran, with a wait for the event that preceded each.
+        settled_s: the time to decide after healing. ``None`` if the run never decided or too
+            few nodes were left to do so.
     """
 
     plan: Plan
@@ -103,14 +102,14 @@ class Outcome:
 
 @dataclass(slots=True)
 class Tally:
-    """What many seeds have shown.
+    """Statistics over many seeds.
 
     Attributes:
-        line_count: how many lines they have logged.
-        unknown_count: in how many some rule could not be judged to the end.
-        seen: in how many each of :data:`SOMETIMES` was seen.
-        slowest_s: the longest that one of them took to decide.
-        facts: what they are to show.
+        line_count: the total number of events.
+        unknown_count: the number of seeds in which some rule could not be fully checked.
+        seen: the number of seeds that reached each coverage goal.
+        slowest_s: the longest time that a seed took to decide.
+        facts: the coverage goals.
     """
 
     seed_count: int = 0
@@ -129,7 +128,7 @@ class Tally:
         self.slowest_s = max(self.slowest_s, outcome.settled_s or 0.0)
 
     def merge(self, other: "Tally") -> None:
-        """Count the seeds of another."""
+        """Add the counts of another tally."""
         self.seed_count += other.seed_count
         self.line_count += other.line_count
         self.unknown_count += other.unknown_count
@@ -138,7 +137,7 @@ class Tally:
 
     @property
     def unseen(self) -> tuple[str, ...]:
-        """What no seed has shown."""
+        """The coverage goals that no seed reached."""
         return tuple(fact for fact in self.facts if not self.seen[fact])
 
 
@@ -149,7 +148,7 @@ def run_seed(
     *,
     recovers: bool = False,
 ) -> Outcome:
-    """Run and judge the plan of one seed; with ``recovers`` nodes lose their votes in it."""
+    """Run and check one seed's plan. With ``recovers``, some nodes become non-voting."""
     plan = make_plan(seed, node_counts, parts.settings)
     return run_plan(with_recoveries(plan) if recovers else plan, parts)
 
@@ -162,7 +161,7 @@ def find(
     *,
     recovers: bool = False,
 ) -> Outcome | None:
-    """The first of the seeds that shows something wrong, if any; see :func:`run_seed`."""
+    """Return the outcome of the first failing seed, if any. See :func:`run_seed`."""
     with rare_collections() as run_done:
         for seed in seeds:
             outcome = run_seed(seed, parts, node_counts, recovers=recovers)
@@ -175,7 +174,7 @@ def find(
 
 
 class _Garbage:
-    """Counts runs for the whole process: a sweep comes in blocks, each too short to collect."""
+    """A process-wide run counter, because a single batch of seeds is too short to collect in."""
 
     def __init__(self) -> None:
         self._run_count = self._cleared_count = 0
@@ -195,12 +194,13 @@ _GARBAGE: Final = _Garbage()
 
 @contextmanager
 def rare_collections() -> Iterator[Callable[[], None]]:
-    """Collect the garbage of many runs at once: a world dies whole, and looking costs half the time.
+    """Collect garbage only once per several runs, because collecting can take half the time.
 
-    Only what is new is looked at, not the remembered steps, until those are forgotten.
+    A simulation's objects all die together. Only young generations are scanned until the
+    transition cache is cleared, because the cached transitions are long-lived.
 
     Yields:
-        To be called after each run.
+        A function to call after each run.
     """
     thresholds = gc.get_threshold()
     gc.set_threshold(*_THRESHOLDS)
@@ -211,7 +211,7 @@ def rare_collections() -> Iterator[Callable[[], None]]:
 
 
 def run_plan(plan: Plan, parts: Parts = CORRECT) -> Outcome:
-    """Run a plan, put everything right, and judge what happened."""
+    """Run a plan, heal all faults, and check the log."""
     run = _Run(plan, parts)
     try:
         settled_s = run.perform()
@@ -232,7 +232,7 @@ def run_plan(plan: Plan, parts: Parts = CORRECT) -> Outcome:
 
 
 class _Run(Player):
-    """One plan in its world."""
+    """The execution of one plan in its own simulation."""
 
     def __init__(self, plan: Plan, parts: Parts) -> None:
         self.plan = plan
@@ -254,7 +254,7 @@ class _Run(Player):
         self._virtual.begin(plan.settings)
 
     def perform(self) -> float | None:
-        """Do all of it; how long it took to decide in the end, in seconds."""
+        """Run the plan, heal, and return the seconds that it then took to decide."""
         self.play(self.plan.script(), lambda _, action: self._do(action))
         self._put_right()
         return self._settle()
@@ -262,10 +262,10 @@ class _Run(Player):
     # --- one command at a time --------------------------------------------------------
 
     def _do(self, action: do.Action) -> bool:
-        """Carry out a command if it is possible now; whether it was."""
+        """Perform a command if it is possible now, and return whether it was."""
         self.world.tick()
         if not self._virtual.allows(action, self.stage.faults):
-            # The tick, too, must be told, so that a player's clock goes the same.
+            # Record the tick too, so that a replay's clock advances identically.
             self._note_wait()
             return False
         step = Step(action)
@@ -274,21 +274,21 @@ class _Run(Player):
         except StepFailed as failed:
             if not (isinstance(action, do.Command) and action.verb == "start"):
                 raise AssertionError(f"it was possible, and failed: {failed}") from failed
-            # Only a start may be refused.
+            # Only a start can fail here, when the node rejects its disk.
             step = Step(do.Refuses(action.nodes[0]))
         self.steps.append(step)
         return True
 
     def _note_wait(self, _began_ns: int | None = None) -> None:
-        """Note a wait for the last line of a node."""
+        """Record a step that waits for the latest node event."""
         lines = reversed(self.world.lines)
         line = next(line for line in lines if line["node"] != "orchestrator")
         self.steps.append(sight_of(line))
 
-    # --- the end ----------------------------------------------------------------------
+    # --- healing and the liveness check -----------------------------------------------
 
     def _put_right(self) -> None:
-        """End every fault; nodes with one that is still to come are started anew."""
+        """Heal all faults, and restart nodes that have a pending failpoint or sync failure."""
         for name in self.stage.faults.in_force:
             if name != WEATHER:
                 self._do(do.Heal((name,)))
@@ -297,18 +297,18 @@ class _Run(Player):
                 self._do(do.Command("resume", (node.name,)))
         for node in self.world.nodes.values():
             if node.dying:
-                # What it waits for arrives now, or is lost.
+                # The message that its failpoint waits for now arrives or is lost.
                 self._do(do.Exits(node.name))
             if node.up and (node.armed or node.disk.sync_fails):
                 self._do(do.Command("kill", (node.name,)))
                 if node.dying:
-                    # Its failpoint came in the moment before the kill, which was left out.
+                    # Its failpoint fired just before the kill, so the kill was skipped.
                     self._do(do.Exits(node.name))
             if not node.up:
                 self._do(do.Command("start", (node.name,)))
 
     def _settle(self) -> float | None:
-        """Let the last clients ask, and see how long it takes until every node has learned."""
+        """Send the final proposals, and return the time until every node has learned."""
         world = self.world
         up = [node for node in world.nodes.values() if node.up]
         voters = [node for node in up if node.votes]
@@ -319,8 +319,8 @@ class _Run(Player):
             return 0.0
         self.must_decide = True
         asked = self._last_asked(up) if self.plan.fresh else []
-        # No promise on its disk reminds a recovered node of an instance. If what it was
-        # told at its start was lost, it finds out when a client asks.
+        # A recovered node has no promise on disk to remind it of an instance. If the messages
+        # sent to it at start-up were lost, it learns the value only when a client asks.
         asked += [node for node in up if not node.votes and node not in asked]
         for name in names:
             for number, node in enumerate(asked, start=1):
@@ -333,17 +333,17 @@ class _Run(Player):
             if all(_knows(node, numbers) for node in up):
                 settled_s = (world.now_ns - began_ns) / SECOND
                 break
-        # A duel is not played again for longer than it was looked at.
+        # Replay a livelock only for as long as it was observed.
         limit_s = LIVENESS_S if settled_s is not None else (world.now_ns - began_ns) // SECOND + 1
         members = tuple(node.name for node in up)
         self.steps += [Step(do.Learned(members, name), limit_s=limit_s) for name in names]
         return settled_s
 
     def _to_be_decided(self, voters: Sequence[Node]) -> tuple[str, ...]:
-        """The instances in which a value must be learned now."""
+        """Return the instances in which a value must now be learned."""
         highest = self.world.nodes[self.plan.node_count]
         if self._in_ranges and not (self.plan.fresh and highest in voters):
-            # Safe and not live: only the node with the highest numbers can always go on.
+            # Ranges are safe but not live: only the node with the highest range always progresses.
             return ()
         if self.plan.fresh:
             return self.plan.instances
@@ -354,7 +354,7 @@ class _Run(Player):
         )
 
     def _last_asked(self, up: Sequence[Node]) -> list[Node]:
-        """Whom the last clients ask: two nodes, or the one that can always go on."""
+        """Return the nodes for the final proposals: two, or the one that always progresses."""
         if self._in_ranges:
             return [self.world.nodes[self.plan.node_count]]
         chance = Chance(~self.plan.seed)
@@ -363,7 +363,7 @@ class _Run(Player):
 
 
 def _pursues(node: Node, instance: int) -> bool:
-    """Whether a node pursues a client's value that it must not drop: one that it has sent."""
+    """Return whether a node has sent a client's value in an Accept and must keep trying."""
     state = node.states.get(instance)
     return state is not None and any(wish.sent for wish in state.instance.proposer.wishes)
 
@@ -381,7 +381,7 @@ def _events_without_vote(world: World) -> Iterator[str]:
 
 
 def _seen(world: World, verdict: Verdict) -> frozenset[str]:
-    """Which of :data:`SOMETIMES` a run shows."""
+    """Return the coverage goals that a run reached."""
     events = {line["event"] for line in world.lines}
     exits = {line["exit_code"] for line in world.lines if line["event"] == "node_exited"}
     facts = {

@@ -1,8 +1,7 @@
-"""The gate of a simulated node: carries out in virtual time what ``paxos/faults/gate.py`` decides.
+"""A simulated node's message filter, which applies the decisions of ``paxos/faults/gate.py``.
 
-A request is judged at its sender, before it travels; a reply at its
-addressee, once it has arrived. The lines of a judgment are those of the node
-that judges, and what it holds is lost when it ends.
+A request is filtered at its sender before it travels, and a reply at its receiver on arrival.
+The filtering node logs the decision, and its held messages are lost when it exits.
 """
 
 from collections.abc import Callable, Sequence
@@ -22,12 +21,12 @@ Rule, rules_of = _legacy.Rule, _legacy.rules_of
 _MS: Final = 1_000_000
 
 Go = Callable[[], None]
-"""Lets a message go on."""
+"""A callback that forwards a message."""
 
 
 @dataclass(slots=True, eq=False)
 class Held:
-    """A message that waits in a gate: under which rule, and how it goes on."""
+    """A held message, with the rule that holds it and the callback that forwards it."""
 
     passage: Passage
     rule: str
@@ -35,22 +34,22 @@ class Held:
 
 
 class Owner(Protocol):
-    """What a gate needs of its node."""
+    """The interface that a message filter needs from its node."""
 
     def write(self, fields: Line) -> None:
-        """Write a line."""
+        """Log an event."""
 
     def jitter_ns(self) -> int:
-        """A head start that no message of it can make up for on its way."""
+        """Return a delay that exceeds any difference between two message latencies."""
 
 
 class Gate:
-    """The gate of one node.
+    """The message filter of one node.
 
     Args:
-        node: whose gate; it writes the lines.
-        chance: decides drops, delays, copies and order.
-        later: lets something happen at the node after so many nanoseconds.
+        node: the owning node, which logs the filter's events.
+        chance: the random source for drops, delays, copies and reordering.
+        later: schedules a callback on the node after a delay in nanoseconds.
     """
 
     def __init__(
@@ -61,15 +60,15 @@ class Gate:
         self._later = later
         self._overtaking: gate.Overtaking[Held] = gate.Overtaking(chance)
         self.held: list[Held] = []
-        """What waits under a rule that holds, oldest first."""
+        """The messages kept by ``hold`` rules, oldest first."""
 
     def clear(self) -> None:
-        """Lose all that waits: the process has ended."""
+        """Discard all waiting messages, because the process has exited."""
         self.held.clear()
         self._overtaking.clear()
 
     def judge(self, rules: Sequence[gate.Rule], passage: Passage, go: Go) -> bool:
-        """Let a message go on at once, later, several times or never; whether it is lost."""
+        """Forward, delay, duplicate, hold or drop a message. Return whether it was dropped."""
         fate = gate.fate_of(passage, rules, self._chance)
         for line in fate.lines:
             self._node.write(line)
@@ -89,20 +88,20 @@ class Gate:
         return fate.count == 0
 
     def release(self, held: Held) -> None:
-        """Let a held message go on."""
+        """Forward a held message."""
         self.held.remove(held)
         self._node.write(held.passage.line("message_released", held.rule))
         held.go()
 
     def _mix(self, passage: Passage, rule: gate.Rule, go: Go) -> None:
-        """Overtake the message that waits for one, or wait for one to overtake this."""
+        """Let this message overtake a waiting one, or make it wait to be overtaken."""
         waiting = self._overtaking.overtaken_by(passage, rule)
         if waiting is not None:
             go()
             self._node.write(
                 waiting.passage.line("message_reordered", rule.name, behind=passage.message)
             )
-            # Each message travels for a time of its own: it must not overtake again.
+            # Latencies are random, so delay the overtaken message enough to keep it behind.
             self._later(self._node.jitter_ns(), waiting.go, ())
         elif self._overtaking.keeps(passage, rule, held := Held(passage, rule.name, go)):
             self._later(rule.delay_most_ms * _MS, self._give_up, (held, rule))

@@ -1,4 +1,4 @@
-"""The network of a world: links, cuts, travel, gates, and delivery by hand."""
+"""The simulated network: links, cuts, latency, message filters and manual delivery."""
 
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
@@ -14,14 +14,14 @@ from paxos.simulator.node import Node, Surroundings
 from paxos.simulator.steps import Given
 
 Way = tuple[NodeId, NodeId]
-"""From one node to another."""
+"""A (sender, receiver) pair."""
 
 _TO_SELF_NS: Final = 10_000
 
 
 @dataclass(slots=True, eq=False)
 class Sent:
-    """By hand: a message that waits for ever, and may be handed over more than once."""
+    """A message under manual delivery. It is kept forever and can be delivered repeatedly."""
 
     given: Given
     to: NodeId
@@ -30,33 +30,33 @@ class Sent:
 
 
 class NetworkSurroundings(Surroundings, Protocol):
-    """What the network needs of its world beyond what a node does."""
+    """The interface that the network needs from its world, beyond what a node needs."""
 
     nodes: dict[NodeId, Node]
 
     def running(self) -> list[Node]:
-        """The nodes whose processes run."""
+        """Return the nodes that are up and not paused."""
 
     def after(self, after_ns: int, action: Callable[..., None], *args: object) -> None:
-        """Put something on the agenda, so many nanoseconds from now."""
+        """Schedule a callback ``after_ns`` nanoseconds from now."""
 
     def latency_ns(self) -> int:
-        """How long the next message travels."""
+        """Draw the latency of the next message."""
 
     def ask(self, node: Node, instance: int, value: str, timeout_ms: int, cause: str) -> int:
-        """Give a client's wish to a node."""
+        """Pass a client request to a node."""
 
 
 class Network:
-    """Carries messages between the nodes of a world.
+    """The message transport between simulated nodes.
 
     Attributes:
-        cuts: the ways that are cut, by the name of what cut them; they overlap.
-        rules: the rules of the gates, by the name of the scenario's rule.
-        sent: in manual mode, every message that was ever sent.
-        awaited: by name of a message: whom it is for, and what happens once
-            it was received, or is lost.
-        last_lost: the name of the message that was lost last.
+        cuts: the blocked directions, by the name of the cut. Cuts may overlap.
+        rules: the message filter rules, by the name of the scenario's rule.
+        sent: with manual delivery, every message ever sent.
+        awaited: by message ID, the receiver and a callback for when the message has been
+            handled or lost.
+        last_lost: the ID of the most recently lost message.
     """
 
     def __init__(self, world: NetworkSurroundings) -> None:
@@ -70,14 +70,14 @@ class Network:
         self._flat: list[Rule] = []
         self._unplugged: frozenset[Way] = frozenset()
 
-    # --- travel -----------------------------------------------------------------
+    # --- transport --------------------------------------------------------------
 
     def transmit(self, sender: Node, given: Given, to: NodeId, name: str) -> None:
-        """Take a message for its addressee; nothing is promised."""
+        """Send a message, with no guarantee of delivery."""
         if self._world.manual:
             self.sent.append(Sent(given, to, name))
         elif self._flat and not given.is_reply:
-            # Behind the step that sends it, as on a node: its gate is no part of the step.
+            # As on a real node, the filter runs after the transition that sent the message.
             self._world.after(0, self._leave, sender, sender.incarnation, given, to, name)
         else:
             self._travel(sender.node_id, given, to, name)
@@ -94,7 +94,7 @@ class Network:
     def _travel(self, source: NodeId, given: Given, to: NodeId, name: str) -> None:
         world = self._world
         node, conditions = world.nodes[to], world.conditions
-        # A connection does not outlive the process at its end.
+        # A connection dies with the receiving process, so record its incarnation.
         arrival = node, node.incarnation, given, name
         if source == to:
             world.push(world.now_ns + _TO_SELF_NS, self._arrive, arrival)
@@ -116,7 +116,7 @@ class Network:
             self._lost(name)
         elif self._flat and given.is_reply:
             if node.paused:
-                # Its gate stands still, too.
+                # A paused node's filter is paused too.
                 node.later(0, self._arrive, (node, incarnation, given, name))
                 return
             passage = Passage(given.source, node.node_id, given.kind, given.instance, name)
@@ -127,7 +127,7 @@ class Network:
         elif node.votes:
             self._world.ask(node, wish.instance, wish.value, wish.timeout_ms, name)
         else:
-            # It lost its vote while the wish waited at a gate.
+            # The node became non-voting while the forwarded request waited in a filter.
             self._lost(name)
 
     def _lost(self, name: str) -> None:
@@ -136,24 +136,24 @@ class Network:
             self.received(name)
 
     def received(self, name: str) -> None:
-        """A message's addressee has done with it; or it is lost."""
+        """Run the callback, if any, for a message that has been handled or lost."""
         _, then = self.awaited.pop(name, (0, None))
         if then is not None:
             then()
 
     def addressee_ended(self, node: NodeId) -> None:
-        """A process is gone, and with it all that it was to do with what it received."""
+        """Treat all awaited messages to a node that has exited as lost."""
         for name in [name for name, (to, _) in self.awaited.items() if to == node]:
             self.received(name)
 
     # --- links --------------------------------------------------------------------
 
     def passes(self, source: NodeId, to: NodeId) -> bool:
-        """Whether a message may pass now, by cuts and unplugged ways."""
+        """Return whether no cut or one-way cut blocks this direction."""
         return (source, to) not in self._cut and (source, to) not in self._unplugged
 
     def linked(self, a: NodeId, b: NodeId) -> bool:
-        """Whether ``a`` finds ``b`` at the other end of its link."""
+        """Return whether the link from ``a`` to ``b`` is up."""
         nodes = self._world.nodes
         return (
             nodes[a].up
@@ -164,40 +164,40 @@ class Network:
         )
 
     def reachable(self, node: NodeId) -> tuple[NodeId, ...]:
-        """The peers that a node's links are up to, in order; by hand, all of them."""
+        """Return the peers whose links are up, in order. With manual delivery, return all."""
         peers = [peer for peer in self._world.members if peer != node]
         if self._world.manual:
             return tuple(peers)
         return tuple(peer for peer in peers if self.linked(node, peer))
 
     def voters(self, node: NodeId) -> tuple[NodeId, ...]:
-        """Those of them that vote; by hand none, for a hand carries no wishes."""
+        """Return the reachable voters. Manual delivery cannot forward requests, so it has none."""
         world = self._world
         peers = () if world.manual else self.reachable(node)
         return tuple(peer for peer in peers if world.nodes[peer].votes)
 
     def cut(self, name: str, ways: Iterable[Way]) -> None:
-        """Cut some ways, beside whatever other cuts there are; one of this name is replaced."""
+        """Add a cut of these directions, replacing any cut with the same name."""
         before = self._links()
         self.cuts[name] = frozenset(ways)
         self._links_changed(before)
 
     def mend(self, name: str) -> frozenset[Way]:
-        """End a cut; the ways that were cut by it."""
+        """Remove a cut and return the directions that it blocked."""
         before = self._links()
         mended = self.cuts.pop(name)
         self._links_changed(before)
         return mended
 
     def set_rule(self, rule: GateRule, instance: int) -> None:
-        """Put a rule in force at every gate; ``instance`` 0 for every one."""
+        """Activate a rule in every filter. ``instance`` 0 matches all instances."""
         before = self._links()
         self.rules[rule.name] = rules_of(rule, instance)
         self._links_changed(before)
         self._tell_gates()
 
     def end_rule(self, name: str) -> int:
-        """End a rule, and let go what it holds; how many messages that were."""
+        """Remove a rule, release its held messages, and return their number."""
         before = self._links()
         ended = {rule.name for rule in self.rules.pop(name)}
         self._links_changed(before)
@@ -205,14 +205,14 @@ class Network:
         released = 0
         for node in self._world.running():
             for held in [held for held in node.gate.held if held.rule in ended]:
-                # To let one go may end the node that holds the next.
+                # Releasing one message can crash the node that holds the next.
                 if held in node.gate.held:
                     node.gate.release(held)
                     released += 1
         return released
 
     def held_by(self, name: str) -> list[tuple[Node, Held]]:
-        """What the gates hold under a rule: node by node, oldest first."""
+        """Return the messages held under a rule, by node and then oldest first."""
         ruled = {rule.name for rule in self.rules.get(name, ())}
         return [
             (node, held)
@@ -222,7 +222,7 @@ class Network:
         ]
 
     def greet(self, node: Node) -> None:
-        """A node has started: it gets the rules in force, and links come up at both ends."""
+        """Give a newly started node the active rules, and bring its links up at both ends."""
         if self._flat:
             self._tell_gate(node)
         for peer in self._world.members:
@@ -259,9 +259,9 @@ class Network:
             self._found(a, b)
 
     def _found(self, at: NodeId, peer: NodeId) -> None:
-        """A link came up: what was missed is told, and asked for."""
+        """Bring a link up, and exchange what each side missed while it was down."""
         if self._world.manual:
-            # By hand nothing moves by itself.
+            # With manual delivery, nothing is sent automatically.
             return
         node = self._world.nodes[at]
         question = node.link_found(peer)

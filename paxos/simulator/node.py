@@ -1,4 +1,4 @@
-"""One simulated process: the driver in virtual time, and what ends it."""
+"""A simulated node process: the protocol driver in virtual time, with crashes and pauses."""
 
 from collections import deque
 from collections.abc import Callable, Mapping
@@ -27,26 +27,26 @@ _shown: Final = lru_cache(maxsize=1)(protocol.Settings.shown)
 
 
 class Transport(Protocol):
-    """What a node needs of the network, which is :class:`paxos.simulator.network.Network`."""
+    """The interface that a node needs from :class:`paxos.simulator.network.Network`."""
 
     awaited: dict[str, tuple[protocol.NodeId, Callable[[], None]]]
     last_lost: str
 
     def transmit(self, sender: "Node", given: steps.Given, to: protocol.NodeId, name: str) -> None:
-        """Take a message for its addressee."""
+        """Send a message."""
 
     def received(self, name: str) -> None:
-        """A message's addressee has done with it."""
+        """Report that the receiver has handled a message."""
 
     def reachable(self, node: protocol.NodeId) -> tuple[protocol.NodeId, ...]:
-        """The peers that a node's links are up to."""
+        """Return the peers whose links to a node are up."""
 
     def voters(self, node: protocol.NodeId) -> tuple[protocol.NodeId, ...]:
-        """Those of them that vote."""
+        """Return the reachable peers that vote."""
 
 
 class Surroundings(Protocol):
-    """What a node needs of its world, which is :class:`paxos.simulator.World`."""
+    """The interface that a node needs from :class:`paxos.simulator.World`."""
 
     chance: Chance
     members: tuple[protocol.NodeId, ...]
@@ -62,41 +62,40 @@ class Surroundings(Protocol):
 
     @property
     def network(self) -> Transport:
-        """What carries messages."""
+        """The message transport."""
 
     def push(self, at_ns: int, action: Callable[..., None], args: tuple[Any, ...]) -> None:
-        """Put something on the agenda."""
+        """Schedule a callback."""
 
     def sync_ns(self) -> int:
-        """How long the next sync takes."""
+        """Draw the duration of the next sync."""
 
     def unheard_of(self, number: int, node: protocol.NodeId) -> steps.State:
-        """The state of an instance that a node has not heard of yet."""
+        """Return the initial state of an instance that is new to a node."""
 
     def peers_hold(self, node: protocol.NodeId) -> list[Mapping[int, protocol.Stored]]:
-        """What the disks of a node's peers hold."""
+        """Return the stored state of a node's peers."""
 
     def answered(self, node: "Node", answer: protocol.Answer) -> None:
-        """A node has answered a client."""
+        """Report that a node has replied to a client."""
 
     def ended(self, node: "Node") -> None:
-        """A node's process is gone."""
+        """Report that a node's process has exited."""
 
 
 class Node:
-    """One process and the disk that outlives it.
+    """One node process and its disk.
 
-    It takes one input at a time, writes the input's line, adopts the state,
-    carries the effects out in order, and does not touch its next input while
-    a sync is under way.
+    For each input, the node logs an event, adopts the new state and carries out the effects in
+    order. It does not handle the next input while a sync is in progress.
 
     Attributes:
-        incarnation: how often it was started.
-        states: what it remembers of each instance.
-        votes: what its disk said at its last start.
-        exit: how it ended last: code and reason, as seen from outside.
-        request_count: how many wishes of clients it was given, over all its starts.
-        dying: whether one has struck and waits for the message that it lets arrive.
+        incarnation: the number of times that it has been started.
+        states: its in-memory state of each instance.
+        votes: whether it votes, as read from its disk at the last start.
+        exit: the exit code and reason of its last exit.
+        request_count: the number of client requests received, over all incarnations.
+        dying: whether a failpoint has fired and is waiting for one last message to arrive.
     """
 
     def __init__(self, world: Surroundings, node_id: protocol.NodeId, disk: SimulatedDisk) -> None:
@@ -120,27 +119,27 @@ class Node:
         self._storage: Storage | None = None
         self.request_count = 0
         self._inbox: deque[tuple[steps.Given, str | None]] = deque()
-        # A timer's number tells a running one from one that was set anew.
+        # The number distinguishes the current timer from an earlier one with the same key.
         self._timers: dict[tuple[int, protocol.Timer, int], int] = {}
         self._timer_count = 0
-        # What would have happened while it was paused.
+        # The callbacks that came due while the node was paused.
         self._deferred: list[tuple[object, ...]] = []
 
-    # --- what goes in ---------------------------------------------------------
+    # --- inputs ---------------------------------------------------------------
 
     def give(self, given: steps.Given, cause: str | None = None) -> None:
-        """Queue an input, with the name of the line that caused it."""
+        """Queue an input, with the ID of the event that caused it."""
         self._inbox.append((given, cause))
         if not self.busy:
             self.work()
 
     def next_request(self) -> int:
-        """A number for a client's wish."""
+        """Return the next client request number."""
         self.request_count += 1
         return self.request_count
 
     def work(self) -> None:
-        """Take the next inputs, unless the node is at work, paused or down."""
+        """Handle queued inputs, unless the node is busy, paused or down."""
         inbox = self._inbox
         while inbox and self.up and not self.busy and not self.paused:
             given, cause = inbox.popleft()
@@ -155,7 +154,7 @@ class Node:
     # --- effects --------------------------------------------------------------
 
     def _carry_out(self, step: steps.CachedStep, at: int, cause: str | None) -> None:
-        """Carry out the effects from ``at`` on; a sync takes its time and the rest waits for it."""
+        """Carry out the effects from index ``at``. Effects after a sync wait until it is done."""
         for act in step.acts[at:] if at else step.acts:
             if type(act) is steps.SendAct or type(act) is steps.PassAct:
                 self._stamp(act.line)
@@ -181,7 +180,7 @@ class Node:
             self._stop()
 
     def _persist(self, step: steps.CachedStep, place: int, cause: str | None) -> bool:
-        """Write a record; whether the rest has to wait, or there is none."""
+        """Write a record. Return whether the remaining effects are postponed or cancelled."""
         act = step.acts[place]
         assert isinstance(act, steps.PersistAct), "only a record is written"
         storage = self._storage
@@ -238,7 +237,7 @@ class Node:
             self.give(steps.TABLE.given(protocol.TimeoutFired(*key, reachable)))
 
     def fire(self, timer: protocol.Timer, instance: int) -> bool:
-        """Let the newest timer of a kind run out by hand; whether there is one."""
+        """Fire the most recently set timer of a kind, and return whether there was one."""
         keys = [key for key in self._timers if key[0] == instance and key[1] is timer]
         if not keys:
             return False
@@ -246,10 +245,10 @@ class Node:
         self._time_out(key, self._timers[key])
         return True
 
-    # --- start and end ----------------------------------------------------------
+    # --- start and exit ---------------------------------------------------------
 
     def start(self) -> bool:
-        """Start from the disk; whether that was not refused."""
+        """Start from the disk. Return ``False`` if the stored state is rejected."""
         world = self.world
         try:
             self._storage, recovered = self.disk.open(lambda: world.peers_hold(self.node_id))
@@ -287,7 +286,7 @@ class Node:
         return True
 
     def ask_to_stop(self) -> None:
-        """SIGTERM: it finishes what it does, writes its last line and ends."""
+        """Simulate SIGTERM: finish the current input, log ``node_stopped`` and exit."""
         self.stopping = True
         if not self.busy:
             self._stop()
@@ -297,17 +296,17 @@ class Node:
         self.end(EXIT_STOPPED, "it was asked to stop")
 
     def _fail(self, error: StorageError) -> None:
-        """A failed write or sync ends the process: it is never tried again."""
+        """Exit after a failed write or sync, which is never retried."""
         self.write({"event": "node_stopped", "reason": str(error)})
         self.end(EXIT_DISK_FAILED, str(error))
 
     def lose_power(self) -> None:
-        """What was not synced is undone, and the process ends."""
+        """Discard unsynced writes and exit."""
         self.write({"event": "power_lost", "bytes": self.disk.lose_power(), "names": 0})
         self.end(EXIT_KILLED, "power loss")
 
     def end(self, code: int, reason: str) -> None:
-        """The process is gone: memory, queue, timers and what its gate held."""
+        """End the process, discarding its memory, input queue, timers and held messages."""
         self.disk.end_process()
         self._storage = None
         self.states = {}
@@ -323,7 +322,7 @@ class Node:
     # --- failpoints -----------------------------------------------------------
 
     def arm(self, armed: Armed) -> None:
-        """Arm a failpoint, for once."""
+        """Arm a failpoint to fire once."""
         self.armed.append(armed)
         self.write(armed.armed_line(SIMULATED_WORDS))
 
@@ -334,7 +333,7 @@ class Node:
         return armed is not None
 
     def _dies_sending(self, step: steps.CachedStep, place: int) -> bool:
-        """Whether the process ends behind this message: at once, or when it has arrived."""
+        """Return whether a failpoint ends the process after this message is sent or arrives."""
         act = step.acts[place]
         assert isinstance(act, steps.SendAct), "only a message is sent"
         instance, kind = step.given.instance, act.given.kind
@@ -348,12 +347,12 @@ class Node:
         if armed is None or not more:
             return False
         network, name = self.world.network, f"{self.prefix}{self.seq}"
-        # Behind a wall a message is lost as it leaves.
+        # Across a partition, the message is lost immediately, so there is nothing to wait for.
         if self.world.manual or network.last_lost == name:
             self._strike(armed, instance)
             return True
-        # It goes on meanwhile, for the message may be to this very node; the
-        # rest of the step is never done.
+        # The node keeps handling inputs until then, because the message may be to itself. The
+        # remaining effects of this transition are never carried out.
         self.armed.remove(armed)
         self.dying = True
         incarnation = self.incarnation
@@ -375,11 +374,11 @@ class Node:
     # --- pause ------------------------------------------------------------------
 
     def pause(self) -> None:
-        """Stand still; messages and timers wait. It is no crash."""
+        """Freeze the node. Its memory is kept, and messages and timers wait."""
         self.paused = True
 
     def resume(self) -> None:
-        """Go on."""
+        """Resume the node and run the callbacks that came due during the pause."""
         self.paused = False
         deferred, self._deferred = self._deferred, []
         for args in deferred:
@@ -387,7 +386,7 @@ class Node:
         self.work()
 
     def later(self, after_ns: int, action: object, args: tuple[object, ...]) -> None:
-        """Schedule what the process does itself: its end takes it along, a pause delays it."""
+        """Schedule a callback of this process. An exit cancels it, and a pause delays it."""
         world = self.world
         world.push(world.now_ns + after_ns, self._act, (self.incarnation, action, args))
 
@@ -399,20 +398,20 @@ class Node:
             return
         action(*args)  # type: ignore[operator]
 
-    # --- links and lines ----------------------------------------------------------
+    # --- links and log events -----------------------------------------------------
 
     def jitter_ns(self) -> int:
-        """A head start that no message can make up for on its way."""
+        """Return a delay that exceeds any difference between two message latencies."""
         conditions = self.world.conditions
         return (conditions.latency_most_us - conditions.latency_least_us + 1) * 1_000
 
     def link_lost(self, peer: protocol.NodeId) -> None:
-        """The link to a peer is gone."""
+        """Log that the link to a peer is down."""
         if self.up:
             self._stamp(_about("link_down", "peer", peer), "reason", "no answer")
 
     def link_found(self, peer: protocol.NodeId) -> str:
-        """A link came up: tell what the peer missed; the line that asks it what was missed here."""
+        """Resend what a reconnected peer missed. Return the ID of the ``status_sent`` event."""
         self._stamp(_about("link_up", "peer", peer))
         for number in sorted(self.states):
             if not self.states[number].settled:
@@ -421,7 +420,7 @@ class Node:
         return f"{self.prefix}{self.seq}"
 
     def answer_all(self, source: protocol.NodeId, learned: set[int], question: str) -> None:
-        """Answer a question about all instances: what is learned here and not there."""
+        """Answer a status request with the values that this node has learned and the peer lacks."""
         self._stamp(_about("status_received", "source", source), "cause", question)
         for number, state in sorted(self.states.items()):
             if number not in learned and state.learned:
@@ -430,11 +429,11 @@ class Node:
                 )
 
     def write(self, fields: Line, cause: str | None = None) -> None:
-        """Write a line of this node; its name is then ``prefix`` and ``seq``."""
+        """Log an event of this node. Its ID is then ``prefix`` followed by ``seq``."""
         self._stamp(steps.BLANK | fields, "cause", cause)
 
     def _stamp(self, form: Line, name: str = "", field: object = None) -> None:
-        """Write a line that has a blank header, with one more field unless that is ``None``."""
+        """Log a copy of ``form`` with its header filled in, plus ``field`` unless it is None."""
         self.seq += 1
         world = self.world
         world.line_count += 1
@@ -451,5 +450,5 @@ class Node:
 
 @cache
 def _about(event: str, name: str, peer: protocol.NodeId) -> Line:
-    """The form of a line that tells nothing but a peer: each start makes six for each."""
+    """Return a cached event template that only names a peer. Each start logs six per peer."""
     return steps.BLANK | {"event": event, name: protocol.node_name(peer)}

@@ -1,4 +1,4 @@
-"""What a world runs: the correct protocol, or a broken variant of it."""
+"""The implementation that a simulation runs: the correct protocol or a broken variant."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -12,11 +12,11 @@ from paxos.storage import KEEPING, Keeping
 
 @dataclass(frozen=True, slots=True)
 class Parts:
-    """The parts that a broken variant may replace; whoever runs one hands them in.
+    """The components that a broken variant can replace. The caller supplies them.
 
     Attributes:
-        settings: settings that differ from the defaults, by name.
-        name: the variant's; ``None`` for the correct protocol.
+        settings: the settings that differ from the defaults, by name.
+        name: the variant's name; ``None`` for the correct protocol.
     """
 
     roles: Roles = ROLES
@@ -26,13 +26,13 @@ class Parts:
 
     @property
     def are_own(self) -> bool:
-        """Whether they are somebody's own classes, and no variant of the lab."""
+        """Whether these are a user's own classes rather than a bundled variant."""
         return self.name == OWN_CLASSES
 
     def core_settings(self, changes: Mapping[str, Any] | None = None) -> Settings:
-        """The settings of its instances, with the changes of a scenario on top."""
+        """Return the protocol settings with a scenario's changes applied on top."""
         return changed(changed(Settings(), self.settings), changes or {})
 
 
 CORRECT: Final = Parts()
-"""The protocol as it should be."""
+"""The correct protocol."""

@@ -1,34 +1,32 @@
-"""A plan of commands, made of a seed: what goes wrong, and when.
+"""Random fuzz plans: the proposals and faults for a seed, and their timing.
 
-There are three styles. *Free*: things go wrong while messages move by
-themselves. *One by one*: the gates hold every message and let each go in an
-order that chance makes, which latencies alone would hardly ever bring about.
-*Rivals*: several clients at once on a network that is slow, loses Accepts and
-repeats itself, so that old answers meet new ballots.
+There are three styles. *Free* injects faults while messages flow normally. *One by one* holds
+every message and releases them in random order, which reaches interleavings that random latency
+alone would rarely produce. *Rivals* runs several clients at once on a slow network that loses
+Accepts and duplicates messages, so that old replies meet new ballots.
 
-A command comes when so many lines have been written since the one before it:
-so it falls into the midst of what happens, wherever that is, and what it does
-can be told as a scenario, which waits for that very line. The ranges:
+Each command runs a given number of events after the previous one. It can therefore land in the
+middle of any exchange, and it can be saved as a scenario that waits for that event. The ranges:
 
 =====================  =========================================================
-nodes                  those asked for, or 3, 4 or 5
+nodes                  as requested, or 3, 4 or 5
 instances              1, sometimes 2
-clients                2 to 6, at any node, each with a value of its own; in
-                       most plans two more when nothing is wrong any more
+clients                2 to 6, at any node, each with a different value; in most
+                       plans, two more after all faults are healed
 number scheme          rounds, interleaved or ranges
 own ballots            on; off in a third of the plans
-patience               50, 150 or 400 ms; of rivals 30, 60 or 120 ms
-commands               up to 16 beside the clients', or one by one up to 90
-lines between two      0 to 40, or one by one 0 to 3
-processes              kill, power loss, stop, pause; and start, resume
+phase timeout          50, 150 or 400 ms; for rivals 30, 60 or 120 ms
+commands               up to 16 rounds of faults; for one by one up to 90
+events between two     0 to 40; for one by one 0 to 3
+processes              kill, power loss, stop, pause, start, resume
 failpoints             every point and kind, as a kill or a power loss
-links                  partition, isolation, one link, one way; overlapping
-messages               hold and release, lose 5 to 60 %, delay up to 200 ms,
-                       duplicate up to 3 times, overtake
-disks                  a torn write; a sync that fails; a corrupt last record or
-                       a lost disk, on no more nodes than may fail
-weather                in a quarter of the plans Accepts take 100 to 300 ms
-                       from the first line to the last
+links                  partition, isolation, one link, one way; may overlap
+messages               hold and release, drop 5 to 60 %, delay up to 200 ms,
+                       deliver up to 3 times, reorder
+disks                  torn write; failed sync; a corrupt last record or a lost
+                       disk, on no more nodes than the cluster tolerates
+slow Accepts           in a quarter of the free plans, Accepts take 100 to 300 ms
+                       for the whole run
 =====================  =========================================================
 """
 
@@ -47,10 +45,10 @@ NODE_COUNTS: Final = (3, 3, 4, 5)
 INSTANCES: Final = ("fruit", "drink")
 VALUES: Final = ("apple", "pear", "kiwi", "lemon", "mango", "olive")
 WEATHER: Final = "weather"
-"""The name of the rule that stays in force to the end."""
+"""The name of the rule that delays Accepts and is never healed."""
 
 ONE_BY_ONE: Final = "one-by-one"
-"""The name of the rule that holds every message, where they go one by one."""
+"""The name of the rule that holds all messages in the one-by-one style."""
 
 _STYLES: Final = ("free", "one by one", "rivals")
 _MOST_COMMANDS: Final = 16
@@ -65,11 +63,11 @@ _TIMEOUTS_MS: Final = (300, 2_000, 20_000)
 
 @dataclass(frozen=True, slots=True)
 class PlanEntry:
-    """Something to do.
+    """One command of a plan.
 
     Attributes:
-        after: so many lines after the command before it.
-        action: what to do; it is left out where it cannot be done.
+        after: the number of events to wait after the previous command.
+        action: the command. It is skipped if it is not possible at that moment.
     """
 
     after: int
@@ -78,15 +76,15 @@ class PlanEntry:
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """What is done in one run.
+    """The commands and settings of one fuzzer run.
 
     Attributes:
-        seed: decides whatever chance decides in the world.
-        instances: the names of the instances.
-        settings: of the instances, by name.
-        commands: in order. When they are done, what is wrong is put right.
-        fresh: whether clients ask anew when nothing is wrong any more. Without
-            them the old ones' values must be chosen that are still pursued.
+        seed: the seed for all randomness in the simulation.
+        instances: the instance names.
+        settings: the protocol settings, by name.
+        commands: the commands in order. All faults are healed after the last one.
+        fresh: whether new clients propose after healing. If not, only instances in which a
+            proposer still pursues an earlier value must decide.
     """
 
     seed: int
@@ -98,11 +96,11 @@ class Plan:
 
     @property
     def members(self) -> tuple[str, ...]:
-        """The nodes, by name."""
+        """The names of the nodes."""
         return tuple(node_name(number) for number in range(1, self.node_count + 1))
 
     def script(self) -> list[Cue[do.Action]]:
-        """Its commands, none of which waits for longer than a scenario could."""
+        """Return the commands as a script whose waits fit within a scenario's time limit."""
         limit_ms = (LONGEST_WAIT_S - 1) * 1_000
         return [
             Cue(one.action, AtLine(one.after, limit_ms, since_command=True) if one.after else None)
@@ -113,14 +111,14 @@ class Plan:
 def make_plan(
     seed: int, node_counts: Sequence[int] = NODE_COUNTS, settings: Mapping[str, Any] | None = None
 ) -> Plan:
-    """The plan of a seed.
+    """Generate the plan for a seed.
 
     Args:
-        seed: decides the plan, and by another stream what happens in it.
-        node_counts: how many nodes it may be for.
-        settings: settings that are given, and left alone.
+        seed: determines the plan and, through a separate random stream, the simulation.
+        node_counts: the cluster sizes to choose from.
+        settings: fixed settings, which the plan does not override.
     """
-    # Its own stream: the world's chance begins with the seed itself.
+    # Use a separate stream, because the simulation uses the seed itself.
     chance = Chance(~seed)
     node_count = chance.among(node_counts)
     instances = INSTANCES[: chance.among((1, 1, 1, 2))]
@@ -129,7 +127,7 @@ def make_plan(
     if style != "free":
         instances = instances[:1]
     if style == "rivals" and chance.percent(50):
-        # In a larger cluster two ballots can each leave a value that the other did not meet.
+        # In a larger cluster, two ballots can each leave a value that the other did not see.
         node_count = max(node_counts)
     own: dict[str, Any] = {
         "number_scheme": chance.among(("rounds", "rounds", "interleaved", "ranges")),
@@ -156,11 +154,12 @@ def make_plan(
 
 
 def with_recoveries(plan: Plan) -> Plan:
-    """The same plan, in whose midst nodes lose their disks, are recovered, and are asked.
+    """Insert commands that destroy disks, recover the nodes as non-voting, and propose to them.
 
-    With the disks that the plan hurts itself they may be too many: then a recovery is refused.
+    Together with the plan's own disk faults this may leave too few voters. The recovery is then
+    skipped.
     """
-    # A third stream, so that the plan and its world draw what they always drew.
+    # Use a third stream, so that existing seeds keep their plans and simulations.
     chance = Chance(plan.seed ^ _RECOVERIES)
     maker = _Maker(chance, plan.node_count, plan.instances)
     commands = list(plan.commands)
@@ -172,7 +171,7 @@ def with_recoveries(plan: Plan) -> Plan:
 
 @dataclass(slots=True)
 class _Maker:
-    """Draws commands, and remembers what it meant to bring about."""
+    """A generator of random commands, which tracks the faults that it has planned."""
 
     chance: Chance
     node_count: int
@@ -185,7 +184,7 @@ class _Maker:
     rule_count: int = 0
 
     def free(self) -> list[PlanEntry]:
-        """All commands, where messages move by themselves."""
+        """Generate a plan in which messages flow normally."""
         chance = self.chance
         actions: list[do.Action] = []
         if chance.percent(25):
@@ -202,10 +201,10 @@ class _Maker:
         return [PlanEntry(self._lines(), action) for action in actions]
 
     def rivals(self, *, alone: bool) -> list[PlanEntry]:
-        """All commands, where several clients ask at once on a bad network.
+        """Generate a plan in which several clients compete on a bad network.
 
-        When nobody asks anew, few are left ``alone`` with refusals that come
-        late: what they make of those decides whether they ever get anywhere.
+        ``alone`` means that no new clients propose at the end. The plan then has few clients and
+        late Nacks, so progress depends on how the proposers handle those Nacks.
         """
         chance = self.chance
         actions: list[do.Action] = []
@@ -238,12 +237,12 @@ class _Maker:
             commands += [
                 PlanEntry(chance.between(5, 60), action) for action in group if action is not None
             ]
-        # Long enough for several ballots of each.
+        # Wait long enough for several ballots from each proposer.
         commands.append(PlanEntry(chance.between(50, 400), do.Heal(("slow",))))
         return commands
 
     def one_by_one(self) -> list[PlanEntry]:
-        """All commands, where messages are let go one by one."""
+        """Generate a plan that releases messages one at a time."""
         chance = self.chance
         kinds = (*_PHASES, "learn", "learned", "status") if chance.percent(60) else _PHASES
         values = list(VALUES)
@@ -271,7 +270,7 @@ class _Maker:
         return commands
 
     def recovery(self, value: str) -> list[PlanEntry]:
-        """A node loses its disk and comes back without a vote, and a client asks it."""
+        """Generate commands that destroy a disk, recover its node, and propose to that node."""
         node = self._node()
         actions = (
             do.Command(self.chance.among(("kill", "power_loss")), (node,)),
@@ -293,11 +292,11 @@ class _Maker:
         )
 
     def _lines(self) -> int:
-        # Near ones more often: the first lines of a step are where it can be cut.
+        # Prefer short gaps, because a node can be interrupted in a transition's first events.
         return self.chance.between(0, self.chance.among((0, 6, 15, _MOST_LINES)))
 
     def _draw(self) -> list[do.Action]:
-        """Something that goes wrong or is put right; or what only together does harm."""
+        """Draw one fault or repair, or a group of commands that only matter together."""
         if self.chance.percent(10):
             return self._disk_trouble()
         makers = (
@@ -447,14 +446,14 @@ class _Maker:
         return do.DiskFault(self._node(), "tear")
 
     def _disk_trouble(self) -> list[do.Action]:
-        """A fault of a disk with what it takes to meet it, and a start behind it."""
+        """Draw a disk fault, the commands that expose it, and a restart."""
         fault = self.chance.among(("tear", "fail_sync", "fail_sync", "corrupt", "lose"))
         node = self._node()
         start = do.Command("start", (node,))
         if fault in {"tear", "fail_sync"}:
-            # What was not written only a power loss can take.
+            # Only a power loss discards data that never reached the disk.
             return [do.DiskFault(node, fault), do.Command("power_loss", (node,)), start]
-        # No more disks than nodes that may fail: with more of them nothing need be decided.
+        # Damage no more disks than the cluster tolerates, or it would not have to decide.
         if node not in self.hurt:
             if len(self.hurt) >= tolerated(self.node_count):
                 return []
@@ -474,7 +473,7 @@ class _Maker:
         return self._taken(members), self.chance.among(members)
 
     def _some(self) -> tuple[str, ...]:
-        """Anybody, or some of the nodes."""
+        """Draw a random subset of the nodes. An empty tuple matches any node."""
         if self.chance.percent(40):
             return ()
         return tuple(node for node in self._members() if self.chance.percent(50))

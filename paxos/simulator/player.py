@@ -1,4 +1,4 @@
-"""A scenario, played in virtual time from its first line to its last."""
+"""Execution of a scenario in the simulator."""
 
 from dataclasses import dataclass, field
 
@@ -14,21 +14,21 @@ from paxos.simulator.virtual import VirtualWorld
 from paxos.simulator.world import World
 
 WORLD = VirtualWorld.name
-"""What this world is called on the command line and in a run's table."""
+"""The simulator's name on the command line and in ``run.json``."""
 
 
 @dataclass(slots=True)
 class SimulatedRun:
-    """What is left when the steps are done, well or badly.
+    """The result of a simulated run, whether or not its steps succeeded.
 
     Attributes:
-        instances: the scenario's names of instances, and their numbers.
-        starts: for each node, incarnation and number of the run's first line.
-        settings: those of each node when the run began, by name.
-        lines: the run's lines, in the order in which they were written.
-        rows: the operations of each measured row.
-        failure: why it stopped early; ``None`` when every step came to its end.
-        record: what a folder is made from, as in any world.
+        instances: the instance number for each of the scenario's instance names.
+        starts: for each node, the incarnation and sequence number of its first event.
+        settings: each node's settings at the start of the run.
+        lines: the run's events, in the order in which they were logged.
+        rows: the client requests of each measured row.
+        failure: why the run stopped early; ``None`` if every step completed.
+        record: the backend-independent record from which the run directory is written.
     """
 
     scenario: Scenario
@@ -44,12 +44,12 @@ class SimulatedRun:
 
     @property
     def members(self) -> tuple[str, ...]:
-        """The nodes, by name."""
+        """The names of the nodes."""
         return tuple(node.name for node in self.world.nodes.values())
 
     @property
     def elapsed_s(self) -> float:
-        """How much virtual time has passed."""
+        """The elapsed virtual time."""
         return self.world.now_ns / 1e9
 
 
@@ -60,10 +60,10 @@ def play(
     parts: Parts = CORRECT,
     conditions: Conditions = CALM,
 ) -> SimulatedRun:
-    """Play a scenario.
+    """Run a scenario in the simulator.
 
     Args:
-        parts: what runs; the variant that the scenario names, if it names one.
+        parts: the implementation to run. It must be the scenario's variant, if it has one.
     """
     assert parts.name == scenario.variant, f"{scenario.name} is for {scenario.variant}"
     world = World(
@@ -76,13 +76,13 @@ def play(
         variant=parts.name,
         manual=scenario.manual,
     )
-    # The run begins when every node serves and every link is ready, as in any world.
+    # As on every backend, the run begins once all nodes and links are ready.
     world.run()
     first = len(world.lines)
     instances = script.number_instances(scenario, 1)
     virtual = VirtualWorld(world, instances)
     player = Player(virtual, script.rows_of(scenario))
-    # No clock in its name: the same seed and commands are the same bytes.
+    # The name has no timestamp, so the same seed and commands produce the same bytes.
     name = f"{scenario.name}-{node_count}-seed-{seed}"
     record = RunRecord(scenario, name, instances, player, settings=virtual.settings)
     record.begin(virtual.starts)

@@ -1,4 +1,4 @@
-"""What was done in a run, as a scenario that does it again: plain data, ready for YAML or JSON."""
+"""Export of a fuzzer run as a scenario that reproduces it."""
 
 from typing import Any
 
@@ -10,10 +10,10 @@ from paxos.simulator.parts import Parts
 
 
 def as_scenario(outcome: Outcome, parts: Parts) -> dict[str, Any]:
-    """A scenario that does what was done, and must end as that ended.
+    """Return the plain data of a scenario that repeats the run and has the same result.
 
-    It is to be played with the seed of the plan, in virtual time: there each
-    command comes at the very line that it came at.
+    Run it in the simulator with the plan's seed. Each command then follows exactly the same event
+    as in the original run.
     """
     plan, rule = outcome.plan, rule_label(str(outcome.rule))
     what = "decides too late" if outcome.rule == LIVENESS else f"violates {rule}"

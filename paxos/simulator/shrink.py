@@ -1,9 +1,8 @@
-"""From a plan that shows something wrong to the least of it that still does.
+"""Reduction of a failing fuzz plan to a minimal one that still fails.
 
-Delta debugging (Zeller, Hildebrandt: "Simplifying and Isolating Failure-
-Inducing Input", 2002) over the list of commands: ever smaller pieces are left
-out, as long as the same rule breaks first. Then what is around the commands:
-settings, weather, and the lines between them.
+This is delta debugging (Zeller, Hildebrandt: "Simplifying and Isolating Failure-Inducing Input",
+2002) on the list of commands: ever smaller chunks are removed as long as the same rule is violated
+first. Settings and the gaps between commands are then reduced too.
 """
 
 from collections.abc import Callable, Sequence
@@ -19,17 +18,17 @@ from paxos.simulator.player import SimulatedRun, play
 from paxos.simulator.saved import as_scenario
 
 RUN_LIMIT: Final = 2_000
-"""How many plans are tried at most."""
+"""The maximum number of plans to try."""
 
 _Thing = TypeVar("_Thing")
 
 
 @dataclass(frozen=True, slots=True)
 class Shrunk:
-    """The least that was found.
+    """The smallest failing plan that was found.
 
     Attributes:
-        complete: whether nothing more can be left out, one thing at a time.
+        complete: whether removing any single element would make the failure disappear.
     """
 
     outcome: Outcome
@@ -38,7 +37,7 @@ class Shrunk:
 
 
 class _Limit(Exception):
-    """No more plans may be tried."""
+    """The run limit was reached."""
 
 
 def shrink(
@@ -47,12 +46,12 @@ def shrink(
     progress: Callable[[int, int], None] = lambda _runs, _commands: None,
     run_limit: int = RUN_LIMIT,
 ) -> Shrunk:
-    """Leave out of a plan whatever its violation does not need.
+    """Remove everything from a plan that its violation does not need.
 
     Args:
-        found: what was found; its rule is not ``None``.
-        progress: told how many plans were tried and how many commands are left.
-        run_limit: how many plans are tried at most.
+        found: the failing outcome. Its ``rule`` must not be ``None``.
+        progress: called with the number of plans tried and of commands left.
+        run_limit: the maximum number of plans to try.
     """
     assert found.rule is not None, "there is something to shrink"
     with rare_collections() as run_done:
@@ -69,16 +68,16 @@ def shrink(
 
 
 def replayed(outcome: Outcome, parts: Parts) -> SimulatedRun:
-    """The saved form of a run, played as anybody would play it."""
+    """Save a run as a scenario and run that scenario, as a user would."""
     scenario = parse("found", as_scenario(outcome, parts))
     return play(scenario, outcome.plan.node_count, outcome.plan.seed, parts)
 
 
 def reproduces(outcome: Outcome, parts: Parts) -> bool:
-    """Whether the saved form of a run ends as the run did.
+    """Return whether the scenario saved from a run fails in the same way.
 
-    It seldom does not: where a command came when nothing happened any more,
-    but a paused node still had something to do, the saved one comes sooner.
+    It rarely differs. If a command came when the cluster was idle but a paused node still had
+    work to do, the saved command comes earlier.
     """
     played = replayed(outcome, parts)
     if outcome.rule == LIVENESS:
@@ -89,7 +88,7 @@ def reproduces(outcome: Outcome, parts: Parts) -> bool:
 
 @dataclass(slots=True)
 class _Shrinker:
-    """Tries plans, and keeps the smallest that breaks the same rule."""
+    """A search that keeps the smallest plan that violates the same rule."""
 
     best: Outcome
     parts: Parts
@@ -99,7 +98,7 @@ class _Shrinker:
     run_count: int = 0
 
     def plan(self, plan: Plan) -> bool:
-        """Whether a plan breaks the same rule first; then it is the best."""
+        """Try a plan. If it violates the same rule first, keep it and return ``True``."""
         if self.run_count >= self.run_limit:
             raise _Limit
         self.run_count += 1
@@ -112,11 +111,11 @@ class _Shrinker:
         return breaks
 
     def commands(self, commands: Sequence[PlanEntry]) -> bool:
-        """The same for the plan with these commands."""
+        """Try the best plan so far with these commands."""
         return self.plan(replace(self.best.plan, commands=tuple(commands)))
 
     def conditions(self) -> None:
-        """Leave out settings, one by one, and lines between commands."""
+        """Try removing each setting and each gap between commands."""
         for setting in self.best.plan.settings:
             left = tuple(one for one in self.best.plan.settings if one != setting)
             self.plan(replace(self.best.plan, settings=left))
@@ -128,7 +127,7 @@ class _Shrinker:
 
 
 def _ddmin(things: Sequence[_Thing], fails: Callable[[Sequence[_Thing]], bool]) -> Sequence[_Thing]:
-    """The part of some things of which nothing can be left out, so that it still fails."""
+    """Return a failing subsequence from which no single element can be removed."""
     pieces = 2
     while len(things) >= 1:
         size = max(1, len(things) // pieces)

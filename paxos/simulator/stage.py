@@ -1,4 +1,4 @@
-"""The stage of :mod:`paxos.lab.stage`, called as it was released."""
+"""The released names and signatures of :mod:`paxos.lab.stage`."""
 
 from collections.abc import Mapping
 
@@ -13,7 +13,7 @@ carried_by = recorder.carried_by
 
 
 class Stage(stage.Stage):
-    """That of a simulated cluster."""
+    """The step executor of a simulated cluster."""
 
     def __init__(
         self, world: World, instances: Mapping[str, int], rows: Mapping[str, list[str]]

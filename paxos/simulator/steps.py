@@ -1,13 +1,11 @@
-"""Steps of the core, each computed once: a handler is a function of (state, input).
+"""A cache of protocol transitions. Handlers are pure functions of (state, input).
 
-A world meets the same few states again and again, and so do the worlds of
-many seeds. So every state that was met keeps, for each input that it was
-given, the state that followed and the effects with their lines, ready to be
-carried out. Nothing is guessed: an input that a state was never given goes to
-the core and to the recorder.
+A simulation revisits the same few states, and so do simulations with other seeds. Each state
+therefore stores, for every input that it has seen, the next state and the effects with their log
+events. An input that is new to a state always goes to the real protocol core and recorder.
 
-States and inputs that are equal are one object here, so that a step is found
-by identity, without hashing a state again.
+Equal states and inputs are interned, so a transition is found by identity without hashing the
+state again.
 """
 
 from dataclasses import dataclass
@@ -19,21 +17,20 @@ from paxos.protocol.kinds import REPLIES, input_kind, instance_of
 from paxos.recorder import record
 
 STATE_LIMIT: Final = 5_000
-"""How many states are kept; with one more all are forgotten, and met anew."""
+"""The maximum number of cached states. The whole cache is cleared when it is full."""
 
 BLANK: Final[Line] = dict.fromkeys(HEADER) | {"v": SCHEMA_VERSION}
-"""A header to be filled in. Each line here has one: a copy is cheaper than a new line."""
+"""An empty event header. Templates include it, because copying is cheaper than building."""
 
 
 class Given:
-    """An input. Equal ones are one object.
+    """An interned input.
 
     Attributes:
-        kind: its name as failpoints know it; of a message, the message's.
-        source: who sent the message; 0 for what is no message.
-        is_reply: whether it answers a request, so that its addressee's gate is
-            the one that judges it.
-        timer: the timer that ran out, if it is one.
+        kind: the name by which failpoints match it. For a message, the message kind.
+        source: the sender, or 0 if the input is not a message.
+        is_reply: whether it answers a request, in which case the receiver filters it.
+        timer: the timer that fired, if the input is a timeout.
     """
 
     __slots__ = ("input", "instance", "is_reply", "kind", "source", "timer")
@@ -53,7 +50,7 @@ class Given:
 
 @dataclass(slots=True, eq=False)
 class SendAct:
-    """Send a message: its line, and the input that it is at its addressee."""
+    """A message to send, with its log event and the input that the receiver gets."""
 
     line: Line
     to: protocol.NodeId
@@ -63,7 +60,7 @@ class SendAct:
 
 @dataclass(slots=True, eq=False)
 class PersistAct:
-    """Write a record; with ``sync`` its line follows the sync, else it precedes the write."""
+    """A record to write. It is logged after the sync or, without ``sync``, before the write."""
 
     line: Line
     records: tuple[protocol.Record]
@@ -72,7 +69,7 @@ class PersistAct:
 
 @dataclass(slots=True, eq=False)
 class SetTimerAct:
-    """Set a timer."""
+    """A timer to set."""
 
     line: Line
     key: tuple[int, protocol.Timer, int]
@@ -82,7 +79,7 @@ class SetTimerAct:
 
 @dataclass(slots=True, eq=False)
 class CancelTimerAct:
-    """Cancel a timer."""
+    """A timer to cancel."""
 
     line: Line
     key: tuple[int, protocol.Timer, int]
@@ -90,7 +87,7 @@ class CancelTimerAct:
 
 @dataclass(slots=True, eq=False)
 class AnswerAct:
-    """Answer a client."""
+    """A reply to a client."""
 
     line: Line
     answer: protocol.Answer
@@ -98,7 +95,7 @@ class AnswerAct:
 
 @dataclass(slots=True, eq=False)
 class PassAct:
-    """Pass a wish on: it travels like a message, and is numbered anew where it arrives."""
+    """A client request to forward. It travels like a message, and the receiver renumbers it."""
 
     line: Line
     to: protocol.NodeId
@@ -106,15 +103,15 @@ class PassAct:
 
 
 Act = SendAct | PersistAct | SetTimerAct | CancelTimerAct | AnswerAct | PassAct
-"""An effect with its line, ready to be carried out."""
+"""An effect with its log event, ready to be carried out."""
 
 
 @dataclass(slots=True, eq=False)
 class CachedStep:
-    """What the core made of one input.
+    """The protocol core's result for one input.
 
     Attributes:
-        line: the input's, without its cause.
+        line: the input's log event, without its ``cause``.
         acts: the effects, in order.
     """
 
@@ -125,7 +122,7 @@ class CachedStep:
 
 
 class State:
-    """A state of one instance, and what became of each input that it was given."""
+    """An interned state of one instance, with the cached result of each input."""
 
     __slots__ = ("instance", "learned", "settled", "steps")
 
@@ -137,10 +134,10 @@ class State:
 
 
 class StepCache:
-    """Every state and input that was met.
+    """All interned states and inputs.
 
     Attributes:
-        cleared_count: how often all were forgotten.
+        cleared_count: the number of times that the cache has been cleared.
     """
 
     def __init__(self) -> None:
@@ -150,14 +147,14 @@ class StepCache:
         self._givens: dict[protocol.Input, Given] = {}
 
     def state(self, instance: protocol.Instance) -> State:
-        """The one object that stands for this state."""
+        """Return the interned object for a state."""
         if len(self._states) >= STATE_LIMIT:
-            # Whoever still holds one keeps its steps: they stay right.
+            # States that are still referenced keep their transitions, which remain valid.
             self._states.clear()
             self._givens.clear()
             self._firsts.clear()
             self.cleared_count += 1
-        # Hashed once: that costs more than a State that is not needed.
+        # Hash only once, because hashing costs more than an unused State object.
         return self._states.setdefault(instance, State(instance))
 
     def first(
@@ -168,7 +165,7 @@ class StepCache:
         settings: protocol.Settings,
         roles: protocol.Roles,
     ) -> State:
-        """The state of an instance that a node has not heard of yet."""
+        """Return the initial state of an instance that is new to a node."""
         key = number, node, members, settings, roles
         found = self._firsts.get(key)
         if found is None:
@@ -176,14 +173,14 @@ class StepCache:
         return found
 
     def given(self, given: protocol.Input) -> Given:
-        """The one object that stands for this input."""
+        """Return the interned object for an input."""
         found = self._givens.get(given)
         if found is None:
             found = self._givens[given] = Given(given)
         return found
 
     def step(self, before: State, given: Given) -> CachedStep:
-        """What the core makes of an input."""
+        """Return the transition for an input, computing it on first use."""
         step = before.steps.get(given)
         if step is None:
             step = before.steps[given] = self._compute(before, given)
@@ -200,7 +197,7 @@ class StepCache:
         acts = [
             self._act(effect, BLANK | line, node, answers=answers, is_last=sends[-1:] == [place])
             for place, (effect, line) in enumerate(zip(effects, recorded.effects, strict=True))
-            # An Ignore has no line and asks for nothing.
+            # An Ignore effect has no event and needs no action.
             if line is not None
         ]
         return CachedStep(BLANK | recorded.given, self.state(after), tuple(acts), given)
@@ -235,7 +232,7 @@ class StepCache:
 
 
 TABLE: Final = StepCache()
-"""That of this process: what one world has met is ready for the next."""
+"""The process-wide cache, shared by all simulations."""
 
 
 Step, Table = CachedStep, StepCache  # Released under these names.

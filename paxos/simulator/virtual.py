@@ -1,6 +1,6 @@
-"""The simulator as a world of the lab.
+"""The simulator's implementation of :class:`paxos.lab.world.World`.
 
-Old seeds and links count lines: what is done here keeps its order, to the tick.
+Stored seeds and shared links count events, so the order of actions and clock ticks must not change.
 """
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
@@ -25,15 +25,15 @@ from paxos.simulator.node import Node
 from paxos.simulator.world import World
 
 _GRACE_MS: Final = 1_000
-"""How much longer than its time-out a client waits, for the answer is on its way."""
+"""How long a client waits beyond its timeout, because the reply may be in transit."""
 
 
 class VirtualWorld(lab.World):
-    """A simulated cluster from now on. It is all of its parts itself.
+    """A simulated cluster from the current moment on. It implements all optional parts itself.
 
     Attributes:
-        starts: for each node, incarnation and number of the run's first line.
-        settings: those of each node when the run began.
+        starts: for each node, the incarnation and sequence number of its first event.
+        settings: each node's settings at the start of the run.
     """
 
     name = "sim"
@@ -52,7 +52,7 @@ class VirtualWorld(lab.World):
         self._waiting: dict[tuple[str, int], tuple[str, Callable[[ClientAnswer], None]]] = {}
 
     def begin(self, settings: Sequence[tuple[str, Any]]) -> None:
-        """Let each node's log begin with a line, however soon it is killed; then set settings."""
+        """Log one event per node, so that even a node killed at once has a log. Apply settings."""
         for node in self._world.running():
             node.write({"event": "gate_changed", "rules": []})
         if settings:
@@ -68,17 +68,17 @@ class VirtualWorld(lab.World):
     def manual(self) -> bool:
         return self._world.manual
 
-    # --- what can be seen beforehand ------------------------------------------------
+    # --- preconditions --------------------------------------------------------------
 
     def state(self, faults: Faults) -> ClusterState:
-        """How things are."""
+        """Return the current state of the nodes and faults."""
         nodes = {name: self.condition(name) for name in self.members}
         dying = [name for name, node in self._nodes.items() if node.dying]
         return ClusterState(nodes, faults.cuts, faults.rules, dying)
 
     def allows(self, action: do.Action, faults: Faults) -> bool:
-        """Whether a command can be carried out as things are."""
-        # A plan may heal where nothing is wrong, and pause a node on its way to its end.
+        """Return whether a command is possible now."""
+        # A plan may heal when no fault is active, and may pause a node that is about to exit.
         pauses = isinstance(action, do.Command) and action.verb == "pause"
         harmless = DYING if pauses else NOTHING_IN_FORCE
         if any(found.reason != harmless for found in obstacles(action, self.state(faults))):
@@ -201,7 +201,7 @@ class VirtualWorld(lab.World):
         if not node.up:
             answer(ClientAnswer("failed", reason=f"{node.name} is down"))
             return
-        # Before the node may take it: its answer may come at once.
+        # Register first, because the node may reply immediately.
         world.on_answer, world.on_end = self._answered, self._ended
         self._waiting[node.name, node.request_count + 1] = wish.value, answer
         world.ask(node, self.instances[wish.instance], wish.value, wish.timeout_ms, cause)
@@ -314,14 +314,14 @@ class VirtualWorld(lab.World):
         return ""
 
     def _against_recovery(self, node: Node) -> str:
-        """Why a node gets no new disk; empty if it does."""
+        """Return why a node's disk cannot be replaced, or an empty string if it can."""
         if node.up or node.disk.is_sound(with_promise=False):
             return "its disk is sound"
         nodes = self._nodes.values()
         left, quorum = sum(one.disk.can_vote() for one in nodes), majority(len(nodes))
         return f"{left} would be left to vote, and it takes {quorum}" if left < quorum else ""
 
-    # --- the hand -----------------------------------------------------------------------
+    # --- manual delivery ----------------------------------------------------------------
 
     def deliver(self, deliver: do.Deliver, limit_s: float) -> None:
         until_ns = self.deadline(limit_s)

@@ -1,4 +1,4 @@
-"""A simulated cluster: its clock, its agenda, its nodes and its log."""
+"""A simulated cluster with its clock, event queue, nodes and log."""
 
 import heapq
 from collections.abc import Callable, Iterable, Mapping, Sequence
@@ -32,20 +32,20 @@ __all__ = ["CLUSTER", "World"]
 
 
 class World:
-    """A simulated cluster. Commands are given with their time; :meth:`run` lets time pass.
+    """A simulated cluster. Commands are scheduled for a time, and :meth:`run` advances the clock.
 
     Args:
-        settings: of every instance, until they are changed.
-        roles: what plays the roles; a broken variant's, maybe.
-        keeping: how state is kept; a broken variant's, maybe.
-        variant: the name of what is broken, for the log.
-        manual: whether every message and timer waits until it is handed over.
-        keeps_log: whether lines are kept. Without, there is nothing to judge.
+        settings: the initial settings of every instance.
+        roles: the acceptor, proposer and learner classes, possibly from a broken variant.
+        keeping: the storage functions, possibly from a broken variant.
+        variant: the name of the broken variant, for the log.
+        manual: whether messages and timers wait for manual delivery.
+        keeps_log: whether events are stored. Without them, the run cannot be checked.
 
     Attributes:
-        lines: the log so far, in the order in which the lines were written.
-        line_count: how many lines the nodes have written, kept or not.
-        nodes: by number.
+        lines: the events so far, in the order in which they were logged.
+        line_count: the number of node events, whether stored or not.
+        nodes: the nodes, by number.
     """
 
     def __init__(
@@ -92,54 +92,54 @@ class World:
     def propose(
         self, at_ms: int, node: NodeId, value: str, *, instance: int = 1, timeout_ms: int = 5_000
     ) -> None:
-        """A client asks ``node`` to have ``value`` chosen."""
+        """Propose ``value`` at ``node``, as a client."""
         if not isinstance(value, str):
             raise TypeError(f"the value must be a string, not {value!r}")
         self._at(at_ms, self._propose, *self._known(node), value, instance, timeout_ms)
 
     def kill(self, at_ms: int, *nodes: NodeId) -> None:
-        """Memory is lost; what was written to the disk stays, synced or not."""
+        """Kill nodes. Memory is lost, and written data survives even if it was not synced."""
         for node in self._known(*nodes):
             self._at(at_ms, self._kill, node)
 
     def power_loss(self, at_ms: int, *nodes: NodeId, tears: bool = False) -> None:
-        """Memory is lost, and so is whatever was not synced; some first part may survive a tear."""
+        """Kill nodes and discard unsynced writes. With ``tears``, a prefix may survive."""
         for node in self._known(*nodes):
             self._at(at_ms, self._power_loss, node, tears)
 
     def stop(self, at_ms: int, *nodes: NodeId) -> None:
-        """SIGTERM: a node finishes what it does and ends."""
+        """Stop nodes as SIGTERM does: each finishes its current input and exits."""
         for node in self._known(*nodes):
             self._at(at_ms, self._stop, node)
 
     def start(self, at_ms: int, *nodes: NodeId) -> None:
-        """A node starts from its disk."""
+        """Start nodes from their disks."""
         for node in self._known(*nodes):
             self._at(at_ms, self.start_now, node)
 
     def pause(self, at_ms: int, node: NodeId) -> None:
-        """A node stands still; messages and timers wait for it. It is no crash."""
+        """Freeze a node. Its memory is kept, and messages and timers wait for it."""
         self._at(at_ms, self._pause, *self._known(node))
 
     def resume(self, at_ms: int, node: NodeId) -> None:
-        """A paused node goes on."""
+        """Resume a paused node."""
         self._at(at_ms, self._resume, *self._known(node))
 
     def partition(self, at_ms: int, *sides: Iterable[NodeId]) -> None:
-        """Cut every pair of nodes that are on different sides."""
+        """Cut the links between nodes that are on different sides."""
         shape = [sorted(side) for side in sides]
         self._at(at_ms, self._partition, shape)
 
     def cut(self, at_ms: int, name: str, *ways: Way) -> None:
-        """Cut some ways: one way of a link, or both if both are named."""
+        """Block the given (sender, receiver) directions. Give both to cut a link entirely."""
         self._at(at_ms, self._cut, name, ways)
 
     def heal(self, at_ms: int) -> None:
-        """Mend every cut."""
+        """Remove every cut."""
         self._at(at_ms, self._heal)
 
     def _known(self, *nodes: NodeId) -> tuple[NodeId, ...]:
-        """Refuse a wrong node where it is named, and not when its command's time has come."""
+        """Reject an unknown node now, rather than later when its command runs."""
         for node in nodes:
             if node not in self.members:
                 raise KeyError(
@@ -150,10 +150,9 @@ class World:
     # --- time ---------------------------------------------------------------------
 
     def run(self, until_ms: int = 60_000) -> None:
-        """Let time pass until nothing is left to happen, or until ``until_ms``.
+        """Advance the clock until nothing is scheduled or ``until_ms`` is reached.
 
-        A node that cannot find out what is chosen never stops asking, so a
-        run without a limit might not end.
+        The limit is needed because a node that cannot learn the chosen value polls forever.
         """
         agenda, until_ns, pop = self._agenda, until_ms * _MS, heapq.heappop
         while agenda and agenda[0][0] <= until_ns:
@@ -161,9 +160,9 @@ class World:
             action(*args)
 
     def advance(self, until_ns: int) -> bool:
-        """Let the next thing happen; ``False`` if there is none until then.
+        """Run the next scheduled callback, if one is due by ``until_ns``.
 
-        The time is then ``until_ns``: waiting in vain takes all of it.
+        Otherwise advance the clock to ``until_ns`` and return ``False``.
         """
         agenda = self._agenda
         if not agenda or agenda[0][0] > until_ns:
@@ -174,22 +173,22 @@ class World:
         return True
 
     def tick(self) -> None:
-        """Let a microsecond pass: what a runner says comes after what it saw."""
+        """Advance by one microsecond, so that the runner's next event follows what it observed."""
         until_ns = self.now_ns + 1_000
         while self.advance(until_ns):
             pass
 
     def next_ns(self) -> int | None:
-        """When the next thing happens; ``None`` if nothing will."""
+        """Return the time of the next scheduled callback, or ``None``."""
         return self._agenda[0][0] if self._agenda else None
 
     def run_until(self, seen: Callable[[Line], bool], until_ms: int = 60_000) -> Line:
-        """Let time pass until a line is written that ``seen`` accepts; return that line.
+        """Advance the clock until an event satisfies ``seen``, and return that event.
 
-        Commands given next with a time that has passed are carried out at once.
+        Later commands whose time has already passed run immediately.
 
         Raises:
-            TimeoutError: no such line was written in time.
+            TimeoutError: no such event was logged in time.
         """
         looked = len(self.lines)
         while self.advance(until_ms * _MS):
@@ -200,32 +199,32 @@ class World:
         raise TimeoutError(f"no matching event within {until_ms} ms of virtual time")
 
     def push(self, at_ns: int, action: Callable[..., None], args: tuple[Any, ...]) -> None:
-        """Put something on the agenda. What has the same time happens in the order of its coming."""
+        """Schedule a callback. Callbacks with equal times run in the order of scheduling."""
         self._event_count += 1
         heapq.heappush(self._agenda, (at_ns, self._event_count, action, args))
 
     def after(self, after_ns: int, action: Callable[..., None], *args: object) -> None:
-        """Put something on the agenda, so many nanoseconds from now."""
+        """Schedule a callback ``after_ns`` nanoseconds from now."""
         self.push(self.now_ns + after_ns, action, args)
 
     def _at(self, at_ms: int, action: Callable[..., object], *args: object) -> None:
         self.push(max(round(at_ms * _MS), self.now_ns), action, args)  # type: ignore[arg-type]
 
     def sync_ns(self) -> int:
-        """How long the next sync takes."""
+        """Draw the duration of the next sync."""
         conditions = self.conditions
         return self.chance.between(conditions.sync_least_us, conditions.sync_most_us) * 1_000
 
     def latency_ns(self) -> int:
-        """How long the next message travels."""
+        """Draw the latency of the next message."""
         conditions = self.conditions
         return self.chance.between(conditions.latency_least_us, conditions.latency_most_us) * 1_000
 
     def close(self) -> None:
-        """Let go of nodes, disks and agenda; only the log is of use afterwards.
+        """Free the nodes, disks and event queue. Only the log remains usable.
 
-        Nobody has to. But the parts of a world refer to each other, so that only
-        the collector would free them, later and at a higher price.
+        This is optional. The objects form reference cycles, so otherwise the garbage collector
+        frees them later and at a higher cost.
         """
         if not self.nodes:
             return
@@ -236,14 +235,14 @@ class World:
         self.on_answer = self.on_end = None
         del self.network
 
-    # --- what one can see -----------------------------------------------------------
+    # --- inspection -----------------------------------------------------------------
 
     def log(self) -> bytes:
-        """All lines in their canonical bytes."""
+        """Return the log as canonical JSON Lines."""
         return b"".join(encode(line) for line in self.lines)
 
     def transcript(self, levels: Sequence[str] = ("story",)) -> str:
-        """The run in sentences, one a line, each with its virtual time in milliseconds."""
+        """Return the run as one sentence per line, each with its virtual time in milliseconds."""
         told = [line for line in self.lines if level_of(line) in levels]
         return "".join(
             f"{bundle.lines[0]['at_ns'] // 1000 / 1000:9.3f}  {bundle.text}\n"
@@ -251,9 +250,9 @@ class World:
         )
 
     def verdict(self) -> Verdict:
-        """What the rules say of the run so far, with the disks of nodes that are down.
+        """Check the run so far, including the disks of nodes that are down.
 
-        The log stays as it is, so a run is the same whether it is asked or not.
+        This leaves the log unchanged, so calling it does not affect the run.
         """
         if not self.keeps_log:
             raise ValueError("there is no log to check: create the World with keeps_log=True")
@@ -268,39 +267,39 @@ class World:
             self._seq = seq
 
     def running(self) -> list[Node]:
-        """The nodes whose processes run, paused ones left out, in order."""
+        """Return the nodes that are up and not paused, in order."""
         return [node for node in self.nodes.values() if node.up and not node.paused]
 
     def instance(self, node: NodeId, number: int = 1) -> Instance | None:
-        """A node's memory of an instance; ``None`` if it is down or never heard of it."""
+        """Return a node's state of an instance; ``None`` if it is down or has not heard of it."""
         self._known(node)
         state = self.nodes[node].states.get(number)
         return None if state is None else state.instance
 
     def chosen_by(self, node: NodeId, number: int = 1) -> str | None:
-        """The value that a node has learned, if it has."""
+        """Return the value that a node has learned, or ``None``."""
         instance = self.instance(node, number)
         if instance is None or instance.learner.learned is None:
             return None
         return instance.learner.learned.value
 
     def read_disks(self) -> None:
-        """Log what the disks of nodes that are down hold, so that their logs count as complete.
+        """Log the disk contents of nodes that are down, so that their logs count as complete.
 
-        A disk that cannot be read is left out.
+        Unreadable disks are skipped.
         """
         for node in self.nodes.values():
             if not node.up:
                 self.read_disk(node)
 
     def read_disk(self, node: Node) -> None:
-        """Log what the disk of a node that is down holds, if it can be read."""
+        """Log the disk contents of a node that is down, if the disk is readable."""
         try:
             recovered = node.disk.read()
         except StorageError:
             return
         if node.votes and not recovered.votes:
-            # A new disk tells nothing of how the last process ended.
+            # A replacement disk says nothing about the last process's final state.
             return
         self.tell(
             {
@@ -314,7 +313,7 @@ class World:
             }
         )
 
-    # --- commands, carried out ------------------------------------------------------
+    # --- command implementations ----------------------------------------------------
 
     def _propose(self, to: NodeId, value: str, instance: int, timeout_ms: int) -> None:
         self._operations += 1
@@ -338,7 +337,7 @@ class World:
         )
 
     def ask(self, node: Node, instance: int, value: str, timeout_ms: int, cause: str) -> int:
-        """Give a client's wish to a node; the number of the request."""
+        """Pass a client request to a node, and return the request number."""
         request = node.next_request()
         node.give(TABLE.given(ProposeRequested(instance, request, value, timeout_ms)), cause)
         return request
@@ -361,7 +360,7 @@ class World:
             self.nodes[target].ask_to_stop()
 
     def start_now(self, target: NodeId) -> bool:
-        """Start a node that is down; whether it is up then."""
+        """Start a node that is down, and return whether it is now up."""
         node = self.nodes[target]
         if node.up:
             return True
@@ -412,22 +411,22 @@ class World:
             self._fault("fault_undone", fault, targets, {}, "every link is back")
             self.network.mend(name)
 
-    # --- what nodes ask of their world ------------------------------------------------
+    # --- callbacks from nodes ---------------------------------------------------------
 
     def unheard_of(self, number: int, node: NodeId) -> State:
-        """The state of an instance that a node has not heard of yet."""
+        """Return the initial state of an instance that is new to a node."""
         roles = self.roles.of_node(votes=self.nodes[node].votes)
         return TABLE.first(number, node, self.members, self.settings, roles)
 
     def configure(self, settings: Settings) -> None:
-        """Change the settings of every instance at every node, of those to come, too."""
+        """Change the settings of all current and future instances on every node."""
         self.settings = settings
         for node in self.nodes.values():
             for number, state in node.states.items():
                 node.states[number] = TABLE.state(state.instance.with_settings(settings))
 
     def peers_hold(self, node: NodeId) -> list[Mapping[int, Stored]]:
-        """What the disks of a node's peers hold, of those that can be reached."""
+        """Return the stored state of a node's reachable peers."""
         return [
             self.nodes[peer].disk.read().instances
             for peer in self.members
@@ -435,12 +434,12 @@ class World:
         ]
 
     def answered(self, node: Node, answer: Answer) -> None:
-        """A node has answered a client."""
+        """Report a node's reply to a client."""
         if self.on_answer is not None:
             self.on_answer(node, answer)
 
     def ended(self, node: Node) -> None:
-        """A node's process is gone: its peers lose their links, its clients their calls."""
+        """Handle a node's exit: its peers' links go down and its clients' calls end."""
         if not self.manual:
             for peer in self.members:
                 if peer != node.node_id:
@@ -449,7 +448,7 @@ class World:
             self.on_end(node)
         self.network.addressee_ended(node.node_id)
 
-    # --- lines ------------------------------------------------------------------------
+    # --- log events -------------------------------------------------------------------
 
     def _fault(
         self, event: str, fault: str, targets: list[NodeId], detail: dict[str, Any], evidence: str
@@ -466,7 +465,7 @@ class World:
         detail: Mapping[str, Any],
         evidence: str,
     ) -> None:
-        """Log that a fault is in force, or over."""
+        """Log that a fault was applied or undone."""
         self.tell(
             {
                 "event": event,
@@ -480,7 +479,7 @@ class World:
         )
 
     def tell(self, fields: Line) -> str:
-        """Write a line of the runner's; return its name."""
+        """Log a runner event and return its ID."""
         self._seq += 1
         if self.keeps_log:
             self.lines.append(
