@@ -84,7 +84,7 @@ class Document:
         try:
             self._data = reader.load(text)
         except YAMLError as error:
-            line, reason = _told(error, text)
+            line, reason = _explain(error, text)
             raise LabError(f"{path}:{line}: invalid YAML: {reason}") from error
 
     def plain(self, texts: Collection[DataPath]) -> Any:
@@ -119,7 +119,7 @@ class Document:
         return line + 1
 
 
-def _told(error: YAMLError, text: str) -> tuple[int, str]:
+def _explain(error: YAMLError, text: str) -> tuple[int, str]:
     """Return the line of a YAML error, and its reason with advice on the usual fix."""
     if isinstance(error, ReaderError):
         line = text.count("\n", 0, error.position) + 1

@@ -18,7 +18,7 @@ _APPLIED: Final = "fault_applied"
 _UNDONE: Final = "fault_undone"
 _END_LIMIT_S: Final = 60.0
 _NOTICE_LIMIT_S: Final = 0.5
-_OF_DISK: Final = {
+_DISK_EVIDENCE: Final = {
     "fail_sync": "its next sync fails",
     "tear": "its next power loss leaves some first part of what is not synced",
     "lose": "its directory is empty",
@@ -86,7 +86,7 @@ class Faults:
                 self._enter_down(node)
             # Log one fault per node, because each is undone separately.
             for node, exit_ in zip(group, self._world.end(verb, group), strict=True):
-                self._tell_end(node, verb, exit_, began)
+                self._log_kill(node, verb, exit_, began)
 
     def start(self, nodes: Sequence[str]) -> None:
         """Start nodes that are down, and wait until they are ready."""
@@ -94,12 +94,14 @@ class Faults:
             began, by = self._world.now_ns(), self._world.mechanism("start")
             for node, found in zip(group, self._world.start(group), strict=True):
                 if isinstance(found, Exit):
-                    self._tell_exit(node, found)
+                    self._log_exit(node, found)
                     raise self._error(f"{node} did not start: {found.reason}")
                 self._ledger.strike(f"the end of {node}")
                 self._paused.discard(node)
                 fault = self._down.pop(node, "kill")
-                self._tell(_UNDONE, fault, [node], f"it serves as incarnation {found}", began, by)
+                self._log_fault(
+                    _UNDONE, fault, [node], f"it serves as incarnation {found}", began, by
+                )
 
     def pause(self, nodes: Sequence[str]) -> None:
         """Freeze nodes. Unlike a crash, this keeps their memory."""
@@ -109,7 +111,7 @@ class Faults:
                 self._paused.add(node)
                 self._ledger.enter(f"the pause of {node}", partial(self._end_pause, node))
             for node, proof in zip(group, self._world.pause(group), strict=True):
-                self._tell(_APPLIED, "pause", [node], proof or "it stands still", began)
+                self._log_fault(_APPLIED, "pause", [node], proof or "it stands still", began)
 
     def resume(self, nodes: Sequence[str]) -> None:
         """Resume paused nodes."""
@@ -118,7 +120,7 @@ class Faults:
         def tell(node: str, proof: str) -> None:
             self._ledger.strike(f"the pause of {node}")
             self._paused.discard(node)
-            self._tell(_UNDONE, "pause", [node], proof or "it goes on", began)
+            self._log_fault(_UNDONE, "pause", [node], proof or "it goes on", began)
 
         for group in self._world.together(nodes):
             self._world.resume(group, tell)
@@ -162,9 +164,9 @@ class Faults:
         self._ledger.strike(f"the failpoint at {node}")
         if exit_.code == KILLED and code in {None, KILLED}:
             verb = "power_loss" if exit_.lost_power else "kill"
-            self._tell_end(node, verb, exit_, began, "failpoint")
+            self._log_kill(node, verb, exit_, began, "failpoint")
         else:
-            self._tell_exit(node, exit_, code)
+            self._log_exit(node, exit_, code)
         return exit_
 
     def notice(self, node: str, limit_s: float) -> Exit | None:
@@ -172,7 +174,7 @@ class Faults:
         exit_ = self._world.wait_exit(node, limit_s)
         if exit_ is not None:
             self._enter_down(node, "kill" if exit_.code == KILLED else "stop")
-            self._tell_exit(node, exit_)
+            self._log_exit(node, exit_)
         return exit_
 
     def _notice_ends(self) -> bool:
@@ -187,15 +189,15 @@ class Faults:
         if exit_ is None:
             self._paused.discard(node)
         else:
-            self._tell_exit(node, exit_, REFUSED)
+            self._log_exit(node, exit_, REFUSED)
         return exit_
 
     def disk_fault(self, fault: do.DiskFault) -> None:
         """Inject a disk fault into a running node, or alter the disk of one that is down."""
         began, what = self._world.now_ns(), fault.fault
-        words = self._world.disks.hurt(fault) or _OF_DISK[what]
+        evidence = self._world.disks.hurt(fault) or _DISK_EVIDENCE[what]
         by = self._world.mechanism(what)
-        self._tell(_APPLIED, "disk_fault", [fault.node], words, began, by, {"fault": what})
+        self._log_fault(_APPLIED, "disk_fault", [fault.node], evidence, began, by, {"fault": what})
 
     # --- the network ------------------------------------------------------------------
 
@@ -208,7 +210,7 @@ class Faults:
         links.cut(cut.name, pairs)
         shape = " | ".join(", ".join(group) for group in cut.groups)
         probed = self._probed(both_ways(pairs), answered=False)
-        self._tell_cut(_APPLIED, cut, pairs, f"{shape}; {probed}", began)
+        self._log_cut(_APPLIED, cut, pairs, f"{shape}; {probed}", began)
 
     def rule(self, rule: do.GateRule) -> None:
         """Activate a message filter rule."""
@@ -217,10 +219,10 @@ class Faults:
         self._world.check(rule)
         self._ledger.enter(_key(rule.name), partial(self.heal, [rule.name]))
         self.rules[rule.name] = rule
-        words = f"{do.gate_text(rule)}; {self._world.links.set_rule(rule)} gates confirm it"
+        evidence = f"{do.gate_text(rule)}; {self._world.links.set_rule(rule)} gates confirm it"
         if rule.loses_all:
-            words = self._probed(rule.ways(self._world.members), answered=False)
-        self._tell_rule(_APPLIED, rule, words, began)
+            evidence = self._probed(rule.ways(self._world.members), answered=False)
+        self._log_rule(_APPLIED, rule, evidence, began)
 
     def heal(self, names: Iterable[str] = ()) -> None:
         """Remove the named network faults, or all. A fault stays active if its removal fails."""
@@ -242,20 +244,20 @@ class Faults:
 
     def _end_cut(self, cut: do.Cut) -> None:
         began, pairs = self._world.now_ns(), cut.pairs(self._world.members)
-        words = self._probed(self._world.links.mend(cut.name, pairs), answered=True)
+        evidence = self._probed(self._world.links.mend(cut.name, pairs), answered=True)
         del self.cuts[cut.name]
         self._ledger.strike(_key(cut.name))
-        self._tell_cut(_UNDONE, cut, pairs, words, began)
+        self._log_cut(_UNDONE, cut, pairs, evidence, began)
 
     def _end_rule(self, rule: do.GateRule) -> None:
         began = self._world.now_ns()
         released = self._world.links.end_rule(rule)
         del self.rules[rule.name]
         self._ledger.strike(_key(rule.name))
-        words = f"{do.gate_text(rule)} may pass again"
+        evidence = f"{do.gate_text(rule)} may pass again"
         if rule.action == "hold":
-            words = f"{released} held messages go on"
-        self._tell_rule(_UNDONE, rule, words, began)
+            evidence = f"{released} held messages go on"
+        self._log_rule(_UNDONE, rule, evidence, began)
 
     def _probed(self, ways: Sequence[Way], *, answered: bool) -> str:
         count = self._world.links.probe(ways, answered=answered)
@@ -263,7 +265,7 @@ class Faults:
 
     # --- log events -------------------------------------------------------------------
 
-    def _tell_exit(self, node: str, exit_: Exit, expected: int | None = None) -> None:
+    def _log_exit(self, node: str, exit_: Exit, expected: int | None = None) -> None:
         self._world.tick()
         self._world.write("node_exited", of=node, exit_code=exit_.code, reason=exit_.reason)
         if expected not in {None, exit_.code}:
@@ -272,19 +274,21 @@ class Faults:
                 + "; ".join(filter(None, (exit_.reason, self._world.complaint(node))))
             )
 
-    def _tell_end(self, node: str, verb: str, exit_: Exit, began: int, by: str = "") -> None:
+    def _log_kill(self, node: str, verb: str, exit_: Exit, began: int, by: str = "") -> None:
         self._down[node] = verb
-        self._tell_exit(node, exit_)
-        self._tell(_APPLIED, verb, [node], self._world.evidence(verb, exit_), began, by)
+        self._log_exit(node, exit_)
+        self._log_fault(_APPLIED, verb, [node], self._world.evidence(verb, exit_), began, by)
 
-    def _tell_cut(
-        self, event: str, cut: do.Cut, pairs: Sequence[Way], words: str, began: int
+    def _log_cut(
+        self, event: str, cut: do.Cut, pairs: Sequence[Way], evidence: str, began: int
     ) -> None:
         targets = cut.groups[0] if cut.fault == "isolate" else {n for pair in pairs for n in pair}
         detail = {"groups": [list(g) for g in cut.groups], "pairs": [list(p) for p in pairs]}
-        self._tell(event, cut.fault, targets, words, began, self._world.mechanism("cut"), detail)
+        self._log_fault(
+            event, cut.fault, targets, evidence, began, self._world.mechanism("cut"), detail
+        )
 
-    def _tell_rule(self, event: str, rule: do.GateRule, words: str, began: int) -> None:
+    def _log_rule(self, event: str, rule: do.GateRule, evidence: str, began: int) -> None:
         fields = {
             "rule": rule.name,
             "action": rule.action,
@@ -299,14 +303,14 @@ class Faults:
         targets = rule.sources or rule.to or self._world.members
         fault = "cut one way" if rule.action == "cut" else rule.action
         detail = {name: found for name, found in fields.items() if found}
-        self._tell(event, fault, targets, words, began, "gate", detail)
+        self._log_fault(event, fault, targets, evidence, began, "gate", detail)
 
-    def _tell(
+    def _log_fault(
         self,
         event: str,
         fault: str,
         targets: Iterable[str],
-        words: str,
+        evidence: str,
         began: int,
         by: str = "",
         detail: Mapping[str, Any] | None = None,
@@ -318,7 +322,7 @@ class Faults:
             targets=sorted(targets, key=node_key),
             mechanism=by or self._world.mechanism(fault),
             detail=detail or {},
-            evidence=words,
+            evidence=evidence,
             elapsed_ms=self._world.took_ms(began),
         )
 

@@ -124,10 +124,10 @@ class Stage:
 
         if not self.world.until_lines(all_know, self.world.deadline(limit_s)):
             known = learners(self.world.lines(), instances[0])
-            told = ", ".join(f"{node} {value}" for node, value in sorted(known.items()))
+            summary = ", ".join(f"{node} {value}" for node, value in sorted(known.items()))
             raise StepFailed(
                 f"after {limit_s:g} s not all of {', '.join(sorted(wanted, key=node_key))} "
-                f"had learned {learned.value or 'a value'}; known: {told or 'nothing'}"
+                f"had learned {learned.value or 'a value'}; known: {summary or 'nothing'}"
             )
 
     def _propose(self, propose: do.Propose, limit_s: float) -> None:
@@ -144,8 +144,8 @@ class Stage:
         until_ns = self.world.deadline(max(limit_s, measure.timeout_ms / 1000))
         begun: list[Operation] = []
         for name in self._rows[measure.row]:
-            wish = do.Propose(name, measure.at, name, name, timeout_ms=measure.timeout_ms)
-            begun.append(self.operations.begin(wish))
+            request = do.Propose(name, measure.at, name, name, timeout_ms=measure.timeout_ms)
+            begun.append(self.operations.begin(request))
             if measure.every_ms:
                 self.world.until(lambda: False, begun[-1].invoked_ns + measure.every_ms * MS)
             else:

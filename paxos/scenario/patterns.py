@@ -75,8 +75,8 @@ def _read_pattern(node: DataNode, instances: tuple[str, ...], *, absent: bool) -
             "such as {event: value_learned, node: n1}"
         )
     errors = Errors()
-    slip = None if "event" in node.data else closest("event", map(str, node.data))
-    mine = {key: data for key, data in node.data.items() if key in (*_OWN, slip)}
+    typo = None if "event" in node.data else closest("event", map(str, node.data))
+    mine = {key: data for key, data in node.data.items() if key in (*_OWN, typo)}
     given = DataNode(mine, node.path).fields_as_meant(_OWN, errors)
     with errors.kept():
         own = shapes.read_fields(OWN, given, Names((), ()))

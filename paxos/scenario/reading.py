@@ -12,7 +12,7 @@ from typing import Any, Final
 
 Path = tuple[str | int, ...]
 
-_OUR_WORDS: Final = {
+_SYNONYMS: Final = {
     "chosen": "learned",
     "crash": "kill",
     "from": "source",
@@ -83,12 +83,12 @@ class Errors:
 def closest(word: object, known: Iterable[str]) -> str | None:
     """Return the known word that ``word`` most likely misspells, ignoring case."""
     by_lower = {one.lower(): one for one in sorted(known)}
-    slip = str(word)[:100].lower()
+    typo = str(word)[:100].lower()
     # Node names are too short for fuzzy matching, so rewrite "node 3" to "n3".
-    slip = re.sub(r"^node[ _-]?(?=\d)", "n", slip)
-    if slip not in by_lower and _OUR_WORDS.get(slip) in by_lower:
-        slip = _OUR_WORDS[slip]
-    close = get_close_matches(slip, by_lower, 1, cutoff=0.65)
+    typo = re.sub(r"^node[ _-]?(?=\d)", "n", typo)
+    if typo not in by_lower and _SYNONYMS.get(typo) in by_lower:
+        typo = _SYNONYMS[typo]
+    close = get_close_matches(typo, by_lower, 1, cutoff=0.65)
     return by_lower[close[0]] if close else None
 
 

@@ -102,7 +102,7 @@ def _read_repeat(node: DataNode, names: FileNames) -> list[Step]:
 
 
 def _read_step(node: DataNode, names: Names) -> Step:
-    _refuse_no_step(node)
+    _reject_common_mistakes(node)
     errors = Errors()
     fields = node.fields_as_meant(_KEYS, errors)
     if len(fields.data) < len(node.data) and not any(verb in fields for verb in VERBS):
@@ -115,7 +115,7 @@ def _read_step(node: DataNode, names: Names) -> Step:
     return Step(action, beside["say"], float(beside["limit_s"]))
 
 
-def _refuse_no_step(node: DataNode) -> None:
+def _reject_common_mistakes(node: DataNode) -> None:
     """Give specific advice for common mistakes, where a list of all actions would not help."""
     if not isinstance(node.data, Mapping):
         raise node.error("a step must be a mapping, such as `kill: n1` or `heal: all`")

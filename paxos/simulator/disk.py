@@ -37,7 +37,7 @@ _ENCODED_LIMIT_COUNT: Final = 20_000
 _ENCODED_LINE_LIMIT_BYTES: Final = 512
 
 
-class _Remembering(Storage):
+class _CachingStorage(Storage):
     """The real storage, with a process-wide cache of encoded records."""
 
     def _encode(self, entries: Sequence[Entry]) -> list[bytes]:
@@ -112,7 +112,7 @@ class SimulatedDisk:
             return self._open_first()
         storage, recovered = self._keeping.open(self.files, CLUSTER, self._node_id, self._members)
         if type(storage) is Storage:
-            storage.__class__ = _Remembering
+            storage.__class__ = _CachingStorage
         if self._keeping.copy is not None:
             recovered = self._keeping.copy(storage, recovered, peers_hold())
         return storage, recovered
@@ -121,7 +121,7 @@ class SimulatedDisk:
         """Perform the first start from the cache shared by all simulations in this process."""
         contents, opened, recovered = _first_open(self._node_id, self._members)
         self._files = VirtualFiles(dict(contents), self._name)
-        return _Remembering(self._files, opened), recovered
+        return _CachingStorage(self._files, opened), recovered
 
     def read(self) -> Recovered:
         """Return the stored state.

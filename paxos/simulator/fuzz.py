@@ -256,7 +256,7 @@ class _Run(Player):
     def perform(self) -> float | None:
         """Run the plan, heal, and return the seconds that it then took to decide."""
         self.play(self.plan.script(), lambda _, action: self._do(action))
-        self._put_right()
+        self._heal_all()
         return self._settle()
 
     # --- one command at a time --------------------------------------------------------
@@ -287,7 +287,7 @@ class _Run(Player):
 
     # --- healing and the liveness check -----------------------------------------------
 
-    def _put_right(self) -> None:
+    def _heal_all(self) -> None:
         """Heal all faults, and restart nodes that have a pending failpoint or sync failure."""
         for name in self.stage.faults.in_force:
             if name != WEATHER:
@@ -365,7 +365,7 @@ class _Run(Player):
 def _pursues(node: Node, instance: int) -> bool:
     """Return whether a node has sent a client's value in an Accept and must keep trying."""
     state = node.states.get(instance)
-    return state is not None and any(wish.sent for wish in state.instance.proposer.wishes)
+    return state is not None and any(request.sent for request in state.instance.proposer.wishes)
 
 
 def _knows(node: Node, instances: Iterable[int]) -> bool:

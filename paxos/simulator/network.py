@@ -122,10 +122,10 @@ class Network:
             passage = Passage(given.source, node.node_id, given.kind, given.instance, name)
             if node.gate.judge(self._flat, passage, partial(node.give, given, name)):
                 self._lost(name)
-        elif type(wish := given.input) is not ProposeRequested:
+        elif type(request := given.input) is not ProposeRequested:
             node.give(given, name)
         elif node.votes:
-            self._world.ask(node, wish.instance, wish.value, wish.timeout_ms, name)
+            self._world.ask(node, request.instance, request.value, request.timeout_ms, name)
         else:
             # The node became non-voting while the forwarded request waited in a filter.
             self._lost(name)
@@ -194,14 +194,14 @@ class Network:
         before = self._links()
         self.rules[rule.name] = rules_of(rule, instance)
         self._links_changed(before)
-        self._tell_gates()
+        self._log_rules_everywhere()
 
     def end_rule(self, name: str) -> int:
         """Remove a rule, release its held messages, and return their number."""
         before = self._links()
         ended = {rule.name for rule in self.rules.pop(name)}
         self._links_changed(before)
-        self._tell_gates()
+        self._log_rules_everywhere()
         released = 0
         for node in self._world.running():
             for held in [held for held in node.gate.held if held.rule in ended]:
@@ -224,17 +224,17 @@ class Network:
     def greet(self, node: Node) -> None:
         """Give a newly started node the active rules, and bring its links up at both ends."""
         if self._flat:
-            self._tell_gate(node)
+            self._log_rules(node)
         for peer in self._world.members:
             if peer != node.node_id and self.linked(node.node_id, peer):
                 self._found(node.node_id, peer)
                 self._found(peer, node.node_id)
 
-    def _tell_gates(self) -> None:
+    def _log_rules_everywhere(self) -> None:
         for node in self._world.running():
-            self._tell_gate(node)
+            self._log_rules(node)
 
-    def _tell_gate(self, node: Node) -> None:
+    def _log_rules(self, node: Node) -> None:
         rules = [rule.fields(simulated=True) for rule in self._flat]
         node.write({"event": "gate_changed", "rules": rules})
 

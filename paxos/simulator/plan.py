@@ -135,7 +135,7 @@ def make_plan(
         "patience_ms": chance.among((30, 60, 120) if style == "rivals" else (50, 150, 400)),
     }
     given = {PUBLIC_NAMES.get(name, name) for name in settings or {}}
-    maker = _Maker(chance, node_count, instances)
+    maker = _PlanGenerator(chance, node_count, instances)
     match style:
         case "rivals":
             commands = maker.rivals(alone=not fresh)
@@ -161,7 +161,7 @@ def with_recoveries(plan: Plan) -> Plan:
     """
     # Use a third stream, so that existing seeds keep their plans and simulations.
     chance = Chance(plan.seed ^ _RECOVERIES)
-    maker = _Maker(chance, plan.node_count, plan.instances)
+    maker = _PlanGenerator(chance, plan.node_count, plan.instances)
     commands = list(plan.commands)
     for number in range(chance.between(1, max(1, tolerated(plan.node_count)))):
         place = chance.between(1, len(commands))
@@ -170,7 +170,7 @@ def with_recoveries(plan: Plan) -> Plan:
 
 
 @dataclass(slots=True)
-class _Maker:
+class _PlanGenerator:
     """A generator of random commands, which tracks the faults that it has planned."""
 
     chance: Chance
@@ -188,7 +188,7 @@ class _Maker:
         chance = self.chance
         actions: list[do.Action] = []
         if chance.percent(25):
-            actions.append(self._weather())
+            actions.append(self._slow_accepts())
         values = list(VALUES)
         clients = chance.between(2, 6)
         actions.append(self._propose(values.pop(0)))
@@ -254,7 +254,7 @@ class _Maker:
             PlanEntry(0, self._propose(values.pop(0))) for _ in range(chance.between(2, 3))
         ]
         for _ in range(chance.between(_LEAST_ONE_BY_ONE, _MOST_ONE_BY_ONE)):
-            actions: list[do.Action | None] = [self._let_one_go()]
+            actions: list[do.Action | None] = [self._release_one()]
             if chance.percent(12):
                 makers = (self._kill, self._start, self._start, self._failpoint)
                 actions = [chance.among(makers)()]
@@ -281,7 +281,7 @@ class _Maker:
         )
         return [PlanEntry(self._lines(), action) for action in actions]
 
-    def _let_one_go(self) -> do.Action:
+    def _release_one(self) -> do.Action:
         chance = self.chance
         return do.Release(
             ONE_BY_ONE,
@@ -434,7 +434,7 @@ class _Maker:
         self.cuts = [cut for cut in self.cuts if cut != name]
         return do.Heal((name,))
 
-    def _weather(self) -> do.Action:
+    def _slow_accepts(self) -> do.Action:
         least_ms = self.chance.between(100, 300)
         return do.GateRule(
             "delay", WEATHER, kinds=("accept",), delay_ms=least_ms, delay_most_ms=least_ms

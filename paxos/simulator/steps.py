@@ -222,9 +222,9 @@ class StepCache:
             case protocol.CancelTimer(instance, timer, token):
                 return CancelTimerAct(line, (instance, timer, token))
             case protocol.Pass(instance, request, to, value, timeout_ms):
-                wish = Given(protocol.ProposeRequested(instance, request, value, timeout_ms))
-                wish.source = node
-                return PassAct(line, to, wish)
+                forwarded = Given(protocol.ProposeRequested(instance, request, value, timeout_ms))
+                forwarded.source = node
+                return PassAct(line, to, forwarded)
             case protocol.Answer():
                 return AnswerAct(line, effect)
             case _:

@@ -212,11 +212,11 @@ class VirtualWorld(lab.World):
     def _answered(self, node: Node, answer: Answer) -> None:
         if (node.name, answer.request) not in self._waiting:
             return
-        wished, tell = self._waiting.pop((node.name, answer.request))
+        proposed, tell = self._waiting.pop((node.name, answer.request))
         if answer.outcome is Outcome.CHOSEN:
             assert answer.learned is not None, "a chosen value is told"
             value = answer.learned.value
-            tell(ClientAnswer("ok", value, value == wished, answer.reason))
+            tell(ClientAnswer("ok", value, value == proposed, answer.reason))
         else:
             tell(ClientAnswer(str(answer.outcome), reason=answer.reason))
 

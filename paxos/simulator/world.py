@@ -243,10 +243,10 @@ class World:
 
     def transcript(self, levels: Sequence[str] = ("story",)) -> str:
         """Return the run as one sentence per line, each with its virtual time in milliseconds."""
-        told = [line for line in self.lines if level_of(line) in levels]
+        shown = [line for line in self.lines if level_of(line) in levels]
         return "".join(
             f"{bundle.lines[0]['at_ns'] // 1000 / 1000:9.3f}  {bundle.text}\n"
-            for bundle in bundled(told)
+            for bundle in bundled(shown)
         )
 
     def verdict(self) -> Verdict:
@@ -392,16 +392,16 @@ class World:
             for b in other
         ]
         everyone = sorted(node for side in sides for node in side)
-        told = f"no message crosses {shape}"
-        self._fault("fault_applied", "partition", everyone, {"sides": names}, told)
+        shown = f"no message crosses {shape}"
+        self._fault("fault_applied", "partition", everyone, {"sides": names}, shown)
         self.network.cut("partition", {*ways, *self.network.cuts.get("partition", ())})
 
     def _cut(self, name: str, ways: tuple[Way, ...]) -> None:
         pairs = [[node_name(a), node_name(b)] for a, b in ways]
         shape = ", ".join(f"{a} to {b}" for a, b in pairs)
         ends = sorted({node for way in ways for node in way})
-        told = f"no message passes from {shape}"
-        self._fault("fault_applied", "cut one way", ends, {"ways": pairs}, told)
+        shown = f"no message passes from {shape}"
+        self._fault("fault_applied", "cut one way", ends, {"ways": pairs}, shown)
         self.network.cut(name, ways)
 
     def _heal(self) -> None:
