@@ -16,14 +16,14 @@ HOW_TO = (ROOT / "docs/how-to/write-a-scenario.md").read_text(encoding="utf-8")
 EXAMPLES = re.findall(r"```yaml\n(.*?)```", HOW_TO, re.DOTALL)
 
 
-def test_every_verb_and_failpoint_is_explained() -> None:
-    """The reference of the file format leaves none out."""
+def test_every_step_and_failpoint_is_documented() -> None:
+    """The docs mention each one by name."""
     for word in (*VERBS, "repeat", *model.FAILPOINTS):
         assert f"`{word}" in HOW_TO + DOCUMENT, word
 
 
-def test_the_tables_of_fields_are_fresh() -> None:
-    """They are made of what the reader reads by."""
+def test_field_tables_are_up_to_date() -> None:
+    """They are generated from the parser's own definitions."""
     is_fresh = with_fields(DOCUMENT) == DOCUMENT
     assert is_fresh, "run `make schema`"
 

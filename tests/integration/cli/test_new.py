@@ -1,4 +1,4 @@
-"""Writing one's own scenario: the template, its mistakes, and files as people save them."""
+"""Writing a scenario: the ``new`` template, error reporting, and file encodings."""
 
 import os
 import shlex
@@ -28,32 +28,32 @@ TEXT = TEMPLATE.read_text("utf-8")
 
 @pytest.fixture
 def path(tmp_path, monkeypatch):
-    """Of a scenario in the folder that one stands in."""
+    """The path of a scenario file in the current directory."""
     monkeypatch.chdir(tmp_path)
     return tmp_path / "mine.yaml"
 
 
 def read(path, text, encoding="utf-8"):
-    """The data of a text that is saved so."""
+    """Save the text in this encoding and return the parsed data."""
     path.write_bytes(text.encode(encoding))
     return read_with_data(path)[1]
 
 
 def errors(path, text, encoding="utf-8"):
-    """The rows with which it is refused."""
+    """Return the lines of the error that the text causes."""
     with pytest.raises(LabError) as refused:
         read(path, text, encoding)
     return str(refused.value).splitlines()
 
 
 def line_of(part):
-    """In the template."""
+    """Return the number of the template line that contains ``part``."""
     return TEXT[: TEXT.index(part)].count("\n") + 1
 
 
 @pytest.mark.parametrize("world", ["sim", "local"])
-def test_a_new_scenario_runs_by_the_command_that_is_told(path, world):
-    """Also with a blank in its name."""
+def test_new_scenario_runs_with_the_printed_command(path, world):
+    """The name may contain a space."""
     told = CliRunner().invoke(app, ["new", "my story"]).output.splitlines()
     (command,) = (shlex.split(row) for row in told if row.endswith(world))
     places = {"PAXOS_LAB_HOME": str(path.parent)}
@@ -64,14 +64,14 @@ def test_a_new_scenario_runs_by_the_command_that_is_told(path, world):
 
 @pytest.mark.parametrize("name", ["mine", "mine.yaml", "", "./", "nowhere/other"])
 def test_new_overwrites_nothing_and_needs_a_name(path, name):
-    """And leaves nothing behind."""
+    """A failed command leaves no file behind."""
     path.write_text("precious", "utf-8")
     assert isinstance(CliRunner().invoke(app, ["new", name]).exception, LabError)
     assert [one.read_text("utf-8") for one in path.parent.iterdir()] == ["precious"]
 
 
-def test_every_file_leads_an_editor_to_the_schema(path):
-    """New ones, those that the lab writes, and those that it has."""
+def test_every_scenario_file_points_to_the_schema(path):
+    """This covers new, exported and bundled files."""
     CliRunner().invoke(app, ["new", "mine"])
     data = read_with_data(path)[1]
     Draft7Validator(json_schema()).validate(data)
@@ -125,15 +125,15 @@ SLIPS = [
         ("heals.", "heals\x07", "U+0007"),
     ],
 )
-def test_one_mistake_is_one_error(path, right, wrong, reason):
-    """Nothing else is refused because of it."""
+def test_one_mistake_gives_one_error(path, right, wrong, reason):
+    """It causes no follow-on errors."""
     (row,) = errors(path, TEXT.replace(right, wrong, 1))
     assert row.startswith(f"{path}:{line_of(right)}: ")
     assert reason in row
 
 
-def test_all_mistakes_are_told_at_once(path):
-    """In the order of their lines."""
+def test_all_mistakes_are_reported_together(path):
+    """They are sorted by line."""
     text = TEXT
     for right, wrong, _ in SLIPS:
         text = text.replace(right, wrong, 1)
@@ -146,8 +146,8 @@ def test_all_mistakes_are_told_at_once(path):
     ("name", "meant"),
     [("basci", "basic"), ("basic.yaml", "basic"), ("mine", "mine.yaml"), ("mien.yml", "mine.yaml")],
 )
-def test_a_wrong_name_leads_to_the_right_one(path, name, meant):
-    """Of the lab's scenarios, or one's own."""
+def test_misspelt_name_gets_a_suggestion(path, name, meant):
+    """The suggestion is a bundled scenario or a local file."""
     path.touch()
     with pytest.raises(LabError, match=rf"did you mean {meant}\?"):
         find_scenario(name)
@@ -165,14 +165,14 @@ def test_yaml_suffix_is_recognised_in_any_case(path, name):
 
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "utf-16-be", "utf-32"])
 @pytest.mark.parametrize("end", ["\r\n", "\r", " \n"])
-def test_a_file_is_read_however_it_was_saved(path, encoding, end):
-    """As the same scenario."""
+def test_encoding_and_line_endings_do_not_change_the_scenario(path, encoding, end):
+    """A byte order mark, UTF-16, UTF-32, CRLF and CR are all accepted."""
     text = TEXT.replace("pear", "pêche")
     assert read(path, text.replace("\n", end), encoding) == read(path, text)
 
 
-def test_a_code_page_is_not_guessed(path):
-    """The line is that of the first byte in doubt."""
+def test_legacy_encoding_is_rejected(path):
+    """The error names the line of the first invalid byte."""
     (row,) = errors(path, TEXT.replace("heals", "héals").replace("\n", "\r\n"), "cp1252")
     assert row.startswith(f"{path}:{line_of('heals')}: ")
     assert row.endswith("save the file as UTF-8")
@@ -181,8 +181,8 @@ def test_a_code_page_is_not_guessed(path):
 @pytest.mark.parametrize(
     "value", ["2024-01-02", "2024-13-45", "1_000", "!!str 5", "007", "1.50", "3", "true", "0x_"]
 )
-def test_a_value_is_the_text_that_was_written(path, value):
-    """In steps, expectations and patterns; where a number belongs it stays one."""
+def test_value_keeps_its_original_spelling(path, value):
+    """This holds in steps, expectations and patterns. Numeric fields stay numbers."""
     text = TEXT.replace("at: n1", "at: n1, timeout_ms: 1_000")
     data = read(path, text.replace("value: apple", f"value: {value}"))
     assert data == read(path, text.replace("value: apple", f"value: '{value.split()[-1]}'"))

@@ -1,4 +1,4 @@
-"""Fuzzing: the correct protocol survives it, broken ones don't, and what is found is kept."""
+"""The fuzzer: the correct protocol passes, broken variants fail, and failures can be saved."""
 
 from collections.abc import Sequence
 from dataclasses import replace
@@ -38,7 +38,7 @@ outcome_of = cache(run_seed)
 
 
 def without_times(lines: Sequence[Line]) -> list[Line]:
-    """The lines of nodes, without what the runner's own lines and the clock decide."""
+    """Return the node events without the fields that depend on the runner or the clock."""
     return [
         {name: value for name, value in line.items() if name not in {"at_ns", "cause"}}
         for line in lines
@@ -49,8 +49,8 @@ def without_times(lines: Sequence[Line]) -> list[Line]:
 # --- always, sometimes, and in time -------------------------------------------------------
 
 
-def test_the_correct_protocol_survives_whatever_happens() -> None:
-    """*Always*: safe, and decided in time. *Sometimes*: everything that the fuzz is for."""
+def test_correct_protocol_is_safe_and_live_under_fuzzing() -> None:
+    """Every seed is safe and decides in time, and every coverage goal is reached."""
     tally = Tally()
     found = find(SEEDS, tally=tally)
     assert found is None, f"seed {found.plan.seed}: {found.rule}, {found.verdict.as_text()}"
@@ -63,14 +63,14 @@ def test_the_correct_protocol_survives_whatever_happens() -> None:
 
 
 @pytest.mark.parametrize("seed", ONCE_WRONG)
-def test_seeds_that_were_once_wrong_are_right(seed: int) -> None:
-    """A fixed bug leaves a seed."""
+def test_regression_seeds_pass(seed: int) -> None:
+    """Each seed once exposed a bug."""
     outcome = run_seed(seed)
     assert outcome.rule is None, (outcome.rule, outcome.verdict.as_text())
 
 
-def test_every_line_is_of_the_schema_and_every_step_the_cores() -> None:
-    """What the checker is spared to look at, and what conformance replays."""
+def test_events_match_the_schema_and_transitions_match_the_core() -> None:
+    """The fuzzer itself skips these two checks for speed."""
     for seed in range(1, 31 if THOROUGH else 13):
         lines = outcome_of(seed).lines
         for line in lines:
@@ -78,15 +78,15 @@ def test_every_line_is_of_the_schema_and_every_step_the_cores() -> None:
         assert not conform(lines).departures, seed
 
 
-def test_a_seed_is_a_run() -> None:
-    """The same plan, the same lines; another seed, others."""
+def test_seed_determines_the_run() -> None:
+    """The same seed gives the same plan and events, and another seed gives different ones."""
     assert make_plan(5) == make_plan(5)
     assert run_seed(5).lines == outcome_of(5).lines
     assert make_plan(5) != make_plan(6)
 
 
-def test_given_settings_are_left_alone() -> None:
-    """A variant that is made of a setting must not lose it to a plan."""
+def test_plan_does_not_override_fixed_settings() -> None:
+    """Some variants consist only of a setting."""
     assert "number_scheme" in dict(make_plan(1).settings)
     assert "number_scheme" not in dict(make_plan(1, settings={"scheme": "ranges"}).settings)
 
@@ -106,8 +106,8 @@ def test_a_protocol_that_does_nothing_is_not_live() -> None:
 # --- reduced and saved ----------------------------------------------------------------------
 
 
-def test_the_least_of_a_finding_breaks_the_same_rule() -> None:
-    """Nothing more can be left out, one command at a time."""
+def test_shrunk_plan_is_minimal_and_violates_the_same_rule() -> None:
+    """No single command can be removed."""
     parts = parts_of("number-reused")
     found = find(SEEDS, parts)
     assert found is not None
@@ -122,8 +122,8 @@ def test_the_least_of_a_finding_breaks_the_same_rule() -> None:
         assert outcome.rule != found.rule or not reproduces(outcome, parts)
 
 
-def test_a_reduction_ends_at_its_limit() -> None:
-    """It says so, and gives what it has."""
+def test_shrinking_stops_at_its_run_limit() -> None:
+    """It returns the best plan so far and marks it as incomplete."""
     parts = parts_of("number-reused")
     found = find(SEEDS, parts)
     assert found is not None
@@ -131,8 +131,8 @@ def test_a_reduction_ends_at_its_limit() -> None:
     assert (shrunk.complete, shrunk.run_count) == (False, 3)
 
 
-def test_a_saved_run_goes_line_by_line_as_the_run_went() -> None:
-    """Each command waits for the very line behind which it came."""
+def test_saved_scenario_replays_the_same_events() -> None:
+    """Each command waits for the event that preceded it in the original run."""
     same = 0
     for seed in range(1, 31):
         outcome = outcome_of(seed)
@@ -146,7 +146,7 @@ def test_a_saved_run_goes_line_by_line_as_the_run_went() -> None:
 
 
 def test_every_action_of_a_plan_can_be_saved() -> None:
-    """And is read back as what it was."""
+    """Each one parses back to the same action."""
     kinds = set()
     for seed in range(1, 31):
         outcome = outcome_of(seed)
@@ -168,8 +168,8 @@ def test_every_action_of_a_plan_can_be_saved() -> None:
     }
 
 
-def test_a_liveness_finding_fails_when_it_is_played() -> None:
-    """Its last step waits for what does not come."""
+def test_saved_liveness_failure_fails_on_replay() -> None:
+    """Its last step times out."""
     parts = parts_of("strict-accept")
     found = find(range(1, 10), parts)
     assert found is not None
@@ -179,8 +179,8 @@ def test_a_liveness_finding_fails_when_it_is_played() -> None:
     assert "had learned" in played.failure
 
 
-def test_a_command_that_is_not_possible_is_left_out() -> None:
-    """A start of a node that runs, a release of what nobody holds: no step, no line."""
+def test_impossible_command_is_skipped() -> None:
+    """Starting a running node or releasing nothing leaves no step and no event."""
     plan = replace(
         make_plan(1, (3,)),
         commands=(

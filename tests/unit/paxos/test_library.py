@@ -1,4 +1,4 @@
-"""``import paxos``, as a script of one's own does; ``test_installation.py`` runs those of the docs."""
+"""The public ``paxos`` library. ``test_installation.py`` runs the scripts in its guide."""
 
 import re
 import sys
@@ -11,7 +11,7 @@ from tests.support.library_scripts import DOCUMENT, SCRIPTS, printed
 
 
 def killed(seed=1):
-    """A world in which n2 was killed in the midst of a decision."""
+    """Return a world in which n2 was killed in the middle of a decision."""
     world = paxos.World(seed, 3)
     world.propose(0, 1, "äpple\u2028")
     world.kill(3 + seed % 9, 2)
@@ -19,8 +19,8 @@ def killed(seed=1):
     return world
 
 
-def test_the_public_names_are_those_that_the_page_shows():
-    """Each is there, and is held to its release under the name of its package."""
+def test_public_names_are_documented_and_released():
+    """Each name in ``__all__`` exists, is in the guide, and is in the released interface."""
     released = {name.rpartition(".")[2] for name in read_record()["python"]}
     for name in paxos.__all__:
         assert getattr(paxos, name).__name__ == name
@@ -30,16 +30,16 @@ def test_the_public_names_are_those_that_the_page_shows():
     assert len(SCRIPTS[0][1].splitlines()) <= 15
 
 
-def test_who_imports_a_part_loads_no_other(root):
-    """A node shares no code with its judge, also not by way of the package."""
+def test_importing_the_protocol_loads_no_checker_or_simulator(root):
+    """A node shares no code with the checker, even through the package's ``__init__``."""
     loaded = printed(root, sys.executable, "-c", "import sys, paxos.protocol; print(*sys.modules)")
     assert "paxos.protocol" in loaded
     assert not re.search(r"paxos\.(checker|simulator)", loaded)
 
 
 @pytest.mark.parametrize("seed", range(9))
-def test_a_world_is_judged_with_the_disks_of_those_that_are_down(seed):
-    """Its lines alone leave a doubt, which is not ok; and to ask changes no later line."""
+def test_verdict_includes_the_disks_of_nodes_that_are_down(seed):
+    """The events alone are inconclusive, and asking for a verdict changes no later event."""
     asked, unasked = killed(seed), killed(seed)
     assert not paxos.check_lines(asked.lines).ok
     assert asked.verdict().ok
@@ -51,8 +51,8 @@ def test_a_world_is_judged_with_the_disks_of_those_that_are_down(seed):
     assert asked.verdict().ok
 
 
-def test_a_world_without_a_log_says_why_it_has_no_verdict():
-    """Not `unknown`, which would send its user looking for lost lines."""
+def test_verdict_without_a_log_raises_a_clear_error():
+    """Returning `unknown` would make the user search for lost events."""
     with pytest.raises(ValueError, match="keeps_log"):
         paxos.World(1, keeps_log=False).verdict()
 
@@ -66,7 +66,7 @@ def test_a_world_without_a_log_says_why_it_has_no_verdict():
         lambda log: "\ufeff" + log.decode().replace("\n", "\r\n\n"),
     ],
 )
-def test_lines_are_judged_as_text_too(form):
+def test_check_lines_accepts_text_and_bytes(form):
     """A whole log or line by line, with the same verdict."""
     world = killed()
     assert (
@@ -74,7 +74,7 @@ def test_lines_are_judged_as_text_too(form):
     )
 
 
-def test_a_text_that_is_no_log_is_refused_with_its_line():
+def test_invalid_log_text_is_rejected_with_its_line():
     """A path is the likely mistake."""
     with pytest.raises(paxos.LogFormatError, match=r"line 1 of the input.*check_path"):
         paxos.check_lines("logs/latest")
@@ -83,8 +83,8 @@ def test_a_text_that_is_no_log_is_refused_with_its_line():
 
 
 @pytest.mark.parametrize("wrong", ["n1", 4, [1, 2]])
-def test_a_wrong_node_is_refused_where_it_is_named(wrong):
-    """And no part of its command is done."""
+def test_unknown_node_is_rejected_when_the_command_is_scheduled(wrong):
+    """No part of the command runs."""
     world = paxos.World(1, 3)
     with pytest.raises(KeyError, match="a number from 1 to 3"):
         world.kill(0, 2, wrong)
@@ -92,8 +92,8 @@ def test_a_wrong_node_is_refused_where_it_is_named(wrong):
     assert len(world.running()) == 3
 
 
-def test_a_time_may_be_a_fraction_and_a_value_must_be_a_text():
-    """Either would else fail far from the line that has it."""
+def test_time_may_be_fractional_and_value_must_be_a_string():
+    """Otherwise either would fail far from the call that caused it."""
     world = paxos.World(1, 3)
     with pytest.raises(TypeError, match="must be a string"):
         world.propose(0, 1, 5)

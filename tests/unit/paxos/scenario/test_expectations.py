@@ -1,4 +1,4 @@
-"""Sights and expectations, held against lines."""
+"""Matching of event patterns and evaluation of expectations."""
 
 from typing import Any
 
@@ -13,7 +13,7 @@ INSTANCES = {"fruit": 7, "other": 8}
 
 
 def line(event: str, seq: int, node: str = "n1", **fields: Any) -> Line:
-    """A line with its header; `seq` is its place, too."""
+    """Return an event with a header. `seq` is also its position."""
     header = {"v": 1, "node": node, "incarnation": 1, "seq": seq, "at_ns": seq, "event": event}
     return {**header, **fields}
 
@@ -31,21 +31,21 @@ def learned(seq: int, node: str, value: str = "apple", instance: int = 7) -> Lin
 
 
 def seen(sight: object, *lines: Line) -> list[int] | None:
-    """The places of the lines that fit a sight."""
+    """Return the positions of the events that match the patterns."""
     known = Lines(INSTANCES)
     known.extend(lines)
     found = known.find(read_sight(DataNode(sight), ("fruit", "other")))
     return None if found is None else [one["seq"] for one in found]
 
 
-def test_lines_of_a_sight_stand_in_its_order() -> None:
-    """What came before does not count as what came after."""
+def test_patterns_match_only_in_order() -> None:
+    """An earlier event cannot match a later pattern."""
     sight = [{"event": "prepare_sent"}, {"event": "value_learned"}]
     assert seen(sight, prepare(1, "1.n1"), learned(2, "n1")) == [1, 2]
     assert seen(sight, learned(1, "n1"), prepare(2, "1.n1")) is None
 
 
-def test_a_name_is_bound_by_the_first_line_and_compared_by_the_next() -> None:
+def test_variable_is_set_by_first_match_and_compared_by_the_next() -> None:
     """Ballots compare by round, then by node: 2.n1 is above 1.n5, and 10.n1 above 9.n1."""
     sight = [
         {"event": "prepare_sent", "node": "n1", "ballot": "$first"},
@@ -56,8 +56,8 @@ def test_a_name_is_bound_by_the_first_line_and_compared_by_the_next() -> None:
     assert seen(sight, prepare(1, "1.n1"), prepare(2, "1.n5", "n5")) == [1, 2]
 
 
-def test_a_binding_that_leads_nowhere_is_taken_back() -> None:
-    """The first line that fits need not be the one that the others go with."""
+def test_matcher_backtracks_from_a_failed_binding() -> None:
+    """The first matching event need not be the one that lets later patterns match."""
     sight = [
         {"event": "prepare_sent", "ballot": "$b"},
         {"event": "value_learned", "ballot": "$b"},
@@ -65,8 +65,8 @@ def test_a_binding_that_leads_nowhere_is_taken_back() -> None:
     assert seen(sight, prepare(1, "5.n1"), prepare(2, "1.n1"), learned(3, "n1")) == [2, 3]
 
 
-def test_count_and_each_ask_for_different_nodes() -> None:
-    """Three lines of one node are not three nodes."""
+def test_count_with_each_requires_distinct_nodes() -> None:
+    """Three events of one node do not count as three nodes."""
     sight = {"event": "value_learned", "count": 3, "each": "node"}
     assert seen(sight, learned(1, "n1"), learned(2, "n1"), learned(3, "n2")) is None
     assert seen(sight, learned(1, "n1"), learned(2, "n1"), learned(3, "n2"), learned(4, "n3")) == [
@@ -76,8 +76,8 @@ def test_count_and_each_ask_for_different_nodes() -> None:
     ]
 
 
-def test_absent_lines_may_not_stand_between() -> None:
-    """Before and after they may; at the end of a sight they may not come at all."""
+def test_absent_pattern_forbids_events_between_its_neighbours() -> None:
+    """They may occur before or after. A final `absent` forbids them until the end of the log."""
     sight = [
         {"event": "prepare_sent"},
         {"absent": {"event": "value_learned", "node": "n5"}},
@@ -92,7 +92,7 @@ def test_absent_lines_may_not_stand_between() -> None:
     assert seen(open_end, prepare(1, "1.n1"), learned(2, "n1")) is None
 
 
-def test_fields_may_be_null_given_one_of_several_or_contain_something() -> None:
+def test_each_kind_of_condition_matches() -> None:
     """The five forms of a condition, on one event each."""
     promise = line("promise_sent", 1, instance=7, to="n5", ballot="1.n5", accepted=None)
     fault = line("fault_applied", 2, fault="kill", targets=["n3", "n4"], evidence="exit code 137")
@@ -105,15 +105,15 @@ def test_fields_may_be_null_given_one_of_several_or_contain_something() -> None:
     assert seen({"event": "fault_applied", "evidence": {"contains": "137"}}, fault) == [2]
 
 
-def test_instances_are_spoken_of_by_name_and_others_are_not_seen() -> None:
-    """A line of another run's instance is no line of this one."""
+def test_instances_match_by_name_and_foreign_ones_are_ignored() -> None:
+    """Events of another run's instances are discarded."""
     sight = {"event": "prepare_sent", "instance": "other"}
     assert seen(sight, prepare(1, "1.n1", instance=7), prepare(2, "1.n1", instance=8)) == [2]
     assert seen({"event": "prepare_sent"}, prepare(1, "1.n1", instance=99)) is None
 
 
-def test_a_learned_value_that_a_crash_took_is_known_no_more() -> None:
-    """It is recorded without waiting for a sync: the recovery says whether it was kept."""
+def test_learned_value_lost_in_a_crash_no_longer_counts() -> None:
+    """It is written without a sync, so the recovery event decides whether it survived."""
     lost = line("state_recovered", 2, "n2", instance=7, learned=None)
     kept = line("state_recovered", 3, "n3", instance=7, learned={"value": "apple"})
     lines = Lines(INSTANCES)
@@ -142,7 +142,7 @@ def scenario(expectation: dict[str, Any]) -> Any:
 
 
 def findings(expectation: dict[str, Any], *lines: Line) -> list[tuple[str, bool]]:
-    """What is judged of that expectation, and of what must happen."""
+    """Return the results of the expectation and of `must_happen`."""
     known = Lines({"fruit": 7})
     known.extend(lines)
     run = Run(("n1", "n2", "n3"), known, {"apple": 1}, {"many": {"ok": 2.0, "p50_ms": None}})
@@ -160,7 +160,7 @@ def findings(expectation: dict[str, Any], *lines: Line) -> list[tuple[str, bool]
         ({"outcome": "ok", "reason": "blocked"}, False),
     ],
 )
-def test_an_answer_is_judged_by_outcome_value_owner_and_reason(
+def test_answer_expectation_checks_outcome_value_owner_and_reason(
     wanted: dict[str, Any], met: bool
 ) -> None:
     """Each of them can fail the expectation by itself."""
@@ -177,8 +177,8 @@ def test_an_answer_is_judged_by_outcome_value_owner_and_reason(
     assert findings({"answer": {"of": "apple", **wanted}}, answer)[0][1] is met
 
 
-def test_what_must_happen_fails_a_run_that_did_not_show_it() -> None:
-    """A scenario without its fact has shown nothing."""
+def test_must_happen_fails_when_its_events_are_missing() -> None:
+    """Otherwise a run could pass without reaching the situation under test."""
     every = {"learned": {"by": "all", "value": "apple"}, "fact": "all know"}
     lines = [learned(1, "n1"), learned(2, "n2"), learned(3, "n3")]
     assert findings(every, *lines) == [("all know", True), ("a fact", False)]
@@ -186,8 +186,8 @@ def test_what_must_happen_fails_a_run_that_did_not_show_it() -> None:
     assert findings(every, *lines, end) == [("all know", True), ("a fact", True)]
 
 
-def test_learning_is_judged_for_each_node_and_value() -> None:
-    """One that lacks it, and one that knows another value, fail it."""
+def test_learned_expectation_checks_each_node_and_value() -> None:
+    """It fails if a node learned nothing or learned another value."""
     every = {"learned": {"by": "all", "value": "apple"}}
     assert findings(every, learned(1, "n1"), learned(2, "n2"))[0][1] is False
     lines = [learned(1, "n1"), learned(2, "n2"), learned(3, "n3", "pear")]
@@ -195,8 +195,8 @@ def test_learning_is_judged_for_each_node_and_value() -> None:
     assert findings({"learned": {"by": ["n1", "n2"], "value": "apple"}}, *lines)[0][1] is True
 
 
-def test_figures_are_judged_by_their_bounds_and_a_missing_one_is_not_met() -> None:
-    """A p50 of nothing is no small p50."""
+def test_measured_expectation_checks_bounds_and_fails_without_data() -> None:
+    """A missing p50 does not satisfy an upper bound."""
     assert findings({"measured": {"row": "many", "figure": "ok", "least": 2}})[0][1] is True
     assert findings({"measured": {"row": "many", "figure": "ok", "most": 1}})[0][1] is False
     assert findings({"measured": {"row": "many", "figure": "p50_ms", "most": 9}})[0][1] is False

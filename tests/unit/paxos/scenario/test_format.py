@@ -1,4 +1,4 @@
-"""Scenario files: what is read, what is refused, and where the fault is said to be."""
+"""Parsing of scenario files, and the location and reason of each error."""
 
 from pathlib import Path
 from typing import Any
@@ -35,8 +35,8 @@ from tests.support.core.scenarios import SMALL, by_hand, changed, delivery, with
 
 
 @pytest.mark.parametrize("name", ORDER)
-def test_every_scenario_of_the_lab_is_there_and_is_read(name: str) -> None:
-    """A scenario has a question, steps, something that must happen, and something to notice."""
+def test_every_bundled_scenario_parses_and_is_complete(name: str) -> None:
+    """Bundled scenarios also fill in the optional teaching fields."""
     scenario = read_scenario(FOLDER / f"{name}.yaml")
     assert scenario.name == name
     assert scenario.predict
@@ -46,14 +46,14 @@ def test_every_scenario_of_the_lab_is_there_and_is_read(name: str) -> None:
     assert scenario.broken_by
 
 
-def test_the_list_names_every_file_once_and_in_the_order_of_the_lesson() -> None:
+def test_list_names_every_file_once_in_teaching_order() -> None:
     """`paxos-lab list` shows what is in the folder."""
     assert scenario_names()[: len(ORDER)] == list(ORDER)
     assert sorted(scenario_names()) == sorted(path.stem for path in FOLDER.glob("*.yaml"))
 
 
 def test_every_broken_scenario_names_the_rule_of_its_variant() -> None:
-    """A broken scenario runs a variant that there is; each rule is broken by some."""
+    """Each names an existing variant, and together they cover R1 to R7."""
     scenarios = [read_scenario(BROKEN / f"{name}.yaml") for name in broken_names()]
     for scenario in scenarios:
         assert scenario.variant is not None
@@ -62,13 +62,13 @@ def test_every_broken_scenario_names_the_rule_of_its_variant() -> None:
 
 
 def test_scenarios_name_only_variants_that_exist() -> None:
-    """`broken_by` leads somewhere."""
+    """Every name in `broken_by` is a known variant."""
     for name in scenario_names():
         assert set(read_scenario(FOLDER / f"{name}.yaml").broken_by) <= set(VARIANTS)
 
 
-def test_a_small_scenario_becomes_its_model() -> None:
-    """Names stand for instances, and a hold has its sources and kinds."""
+def test_small_scenario_parses_into_the_model() -> None:
+    """The default instance is filled in, and a hold keeps its senders and kinds."""
     scenario = parse("small", SMALL)
     assert scenario.instances == ("fruit",)
     assert scenario.steps[0].action == Propose("apple", "n1", "apple", "fruit")
@@ -205,10 +205,10 @@ def test_a_small_scenario_becomes_its_model() -> None:
         ),
     ],
 )
-def test_a_wrong_scenario_is_refused_with_place_and_reason(
+def test_invalid_scenario_is_rejected_with_path_and_reason(
     data: dict[str, Any], place: tuple[str | int, ...], reason: str
 ) -> None:
-    """The place is the path of keys and positions; the reason says what would be right."""
+    """The path lists keys and indexes, and the reason says how to fix the mistake."""
     with pytest.raises(ScenarioError) as refused:
         parse("wrong", data)
     assert refused.value.path == place
@@ -226,8 +226,8 @@ def test_a_partition_cuts_exactly_the_links_between_its_groups() -> None:
     assert link.pairs(members) == (("n2", "n4"),)
 
 
-def test_repeated_steps_become_as_many_steps_with_one_heading() -> None:
-    """A repetition is told once; what it waits for is what each round brings about."""
+def test_repeat_expands_into_steps_with_one_heading() -> None:
+    """The heading appears once, and each repetition keeps its `new` flag."""
     rounds = {
         "say": "twice",
         "repeat": {
@@ -248,8 +248,8 @@ def test_repeated_steps_become_as_many_steps_with_one_heading() -> None:
     ]
 
 
-def test_messages_and_timers_can_be_handed_over_one_by_one() -> None:
-    """A message is named by what tells it from others; nobody waits for an answer meanwhile."""
+def test_deliver_and_fire_steps_parse() -> None:
+    """Messages are selected by their contents, and proposals default to the background."""
     scenario = parse(
         "hand",
         by_hand(
@@ -277,8 +277,8 @@ def test_messages_and_timers_can_be_handed_over_one_by_one() -> None:
     ]
 
 
-def test_a_power_loss_is_a_command_and_a_way_to_strike() -> None:
-    """It takes what was not synced; a failpoint kills unless it says otherwise."""
+def test_power_loss_parses_as_a_step_and_as_a_failpoint_option() -> None:
+    """A failpoint kills unless `power` is set."""
     struck = {"node": "n1", "point": "after_reply", "kind": "accept"}
     steps = parse(
         "power",
@@ -306,8 +306,8 @@ def test_a_power_loss_is_a_command_and_a_way_to_strike() -> None:
     ]
 
 
-def test_gates_can_duplicate_and_reorder() -> None:
-    """Every message, unless a share is given; once more, unless a number is."""
+def test_duplicate_and_reorder_steps_have_defaults() -> None:
+    """The defaults are 100 percent and one extra copy."""
     steps = parse(
         "gates",
         changed(
@@ -327,7 +327,7 @@ def test_gates_can_duplicate_and_reorder() -> None:
 
 
 def test_measured_proposals_are_counted() -> None:
-    """Each takes an instance of its own, so their number must be known before."""
+    """Each needs its own instance, so the number must be known before the run."""
     scenario = parse(
         "m",
         with_step({"measure": {"row": "some", "at": "n1", "proposals": 7}}),
@@ -355,8 +355,8 @@ notice: that.
 """
 
 
-def test_a_wrong_file_is_refused_with_file_line_and_reason(tmp_path: Path) -> None:
-    """The line is that of the very word that is wrong."""
+def test_invalid_file_is_rejected_with_file_line_and_reason(tmp_path: Path) -> None:
+    """The line is that of the invalid value."""
     path = tmp_path / "wrong.yaml"
     path.write_text(FILE, encoding="utf-8")
     with pytest.raises(LabError) as refused:
@@ -378,8 +378,10 @@ def test_a_wrong_file_is_refused_with_file_line_and_reason(tmp_path: Path) -> No
         ("[" * 1000, 1, "nested too deeply"),
     ],
 )
-def test_the_line_of_the_fault_is_named(tmp_path: Path, text: str, line: int, reason: str) -> None:
-    """Also for what is no YAML, for a key that is there twice, and for an empty file."""
+def test_error_names_the_line_of_the_mistake(
+    tmp_path: Path, text: str, line: int, reason: str
+) -> None:
+    """This includes invalid YAML, duplicate keys and empty files."""
     path = tmp_path / "wrong.yaml"
     path.write_text(text, encoding="utf-8")
     with pytest.raises(LabError) as refused:
@@ -388,14 +390,14 @@ def test_the_line_of_the_fault_is_named(tmp_path: Path, text: str, line: int, re
     assert reason in str(refused.value)
 
 
-def test_a_name_that_is_none_lists_those_that_there_are() -> None:
-    """Whoever mistypes sees what to type."""
+def test_unknown_scenario_name_gets_a_suggestion() -> None:
+    """The error names the closest match."""
     with pytest.raises(LabError, match=r"there is no scenario 'partitoin'.*partition"):
         find_scenario("partitoin")
 
 
-def test_a_file_that_is_missing_or_no_text_is_refused_in_a_sentence(tmp_path: Path) -> None:
-    """No traceback for what a user may do."""
+def test_missing_or_binary_file_gives_a_plain_error(tmp_path: Path) -> None:
+    """The user sees a message, not a traceback."""
     with pytest.raises(LabError, match="cannot be read"):
         read_scenario(tmp_path / "none.yaml")
     (tmp_path / "binary.yaml").write_bytes(b"\xff\xfe\x00")

@@ -1,4 +1,4 @@
-"""Every scenario in virtual time: played, judged and kept as in the other worlds."""
+"""Every bundled scenario, run and checked in the simulator."""
 
 import contextlib
 import hashlib
@@ -29,19 +29,19 @@ SEEDS = range(1, 4 if THOROUGH else 2)
 
 @pytest.fixture(scope="module")
 def home(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """Where runs are kept."""
+    """The directory in which runs are stored."""
     return tmp_path_factory.mktemp("home")
 
 
 def told(result: Result) -> str:
-    """What is said of a run that went wrong."""
+    """Describe a failed run, for assertion messages."""
     unmet = [f"{finding.expectation}: {finding.evidence}" for finding in result.unmet]
     return "\n".join([result.verdict.as_text(), *unmet, str(result.folder)])
 
 
 @contextlib.contextmanager
 def session(home: Path, seed: int) -> Iterator[Session]:
-    """One that plays in virtual time."""
+    """Return a session that uses the simulator."""
     with contextlib.closing(Session(Places(home), silent=True, seed=seed)) as found:
         yield found
 
@@ -50,11 +50,11 @@ def session(home: Path, seed: int) -> Iterator[Session]:
 @pytest.mark.parametrize(
     "name", [name for name in scenario_names() if THOROUGH or name != "degrade"]
 )
-def test_a_scenario_shows_in_virtual_time_what_it_is_to_show(home: Path, name: str) -> None:
-    """Whatever the seed: safety holds, every expectation is met, and what must happen did.
+def test_scenario_passes_in_the_simulator(home: Path, name: str) -> None:
+    """For every seed, safety holds, all expectations are met and `must_happen` matches.
 
-    Each step was the core's. That each line is of the schema, the runner's and the gates'
-    included, is said by who judges them: one that is not leaves the verdict open.
+    Every transition must also match the protocol core. The checker validates all events against
+    the schema, including those of the runner and filters, and otherwise reports `unknown`.
     """
     scenario = read_scenario(FOLDER / f"{name}.yaml")
     for seed, count in product(SEEDS, scenario.node_counts):
@@ -69,8 +69,8 @@ def test_a_scenario_shows_in_virtual_time_what_it_is_to_show(home: Path, name: s
 
 
 @pytest.mark.parametrize("name", broken_names())
-def test_a_broken_variant_breaks_its_rule_first_in_virtual_time(home: Path, name: str) -> None:
-    """By hand or not: the same rule as on real nodes, and the checker says so from the log."""
+def test_broken_variant_violates_its_rule_first_in_the_simulator(home: Path, name: str) -> None:
+    """The checker finds the same rule as on real nodes, with or without manual delivery."""
     scenario = read_scenario(BROKEN / f"{name}.yaml")
     for seed in SEEDS:
         with session(home, seed) as found:
@@ -83,8 +83,8 @@ def test_a_broken_variant_breaks_its_rule_first_in_virtual_time(home: Path, name
         assert conformance["departure_count"] > 0, told(result)
 
 
-def test_a_run_leaves_the_folder_of_any_world(home: Path) -> None:
-    """Each node's log, the merged one, the clients' history, the verdict, and the latest."""
+def test_simulated_run_writes_the_usual_run_directory(home: Path) -> None:
+    """It has node logs, the merged log, the client history, the verdict and the `latest` link."""
     with session(home, 7) as found:
         result = found.play(read_scenario(FOLDER / "crash-minority.yaml"), "sim", 5)
     names = {path.name for path in result.folder.iterdir()}
@@ -105,7 +105,7 @@ def test_a_run_leaves_the_folder_of_any_world(home: Path) -> None:
 
 
 def test_equal_seeds_give_equal_bytes_whatever_the_clock_and_the_hash_seed(home: Path) -> None:
-    """Runs are named by the clock; nothing in their logs is."""
+    """Run directories are named by the clock, but their logs do not depend on it."""
     names = ("lossy", "crash-after-accept", "duel")
     program = (
         "import hashlib\n"
@@ -133,13 +133,13 @@ def test_equal_seeds_give_equal_bytes_whatever_the_clock_and_the_hash_seed(home:
     assert bytes_of[:2] == bytes_of[2:]
 
 
-def test_another_seed_is_another_run() -> None:
-    """Chance decides something."""
+def test_different_seed_gives_a_different_run() -> None:
+    """The seed actually affects the run."""
     assert log_of(played("basic", 1)) != log_of(played("basic", 2))
 
 
-def test_the_command_line_tells_the_seed_first_and_the_replay_last(home: Path) -> None:
-    """What is told, and how it ends, can be had again."""
+def test_cli_prints_the_seed_first_and_the_replay_command_last(home: Path) -> None:
+    """The user can reproduce the output."""
     runner = CliRunner(env={HOME_VARIABLE: str(home)})
     first = runner.invoke(app, ["scenario", "basic", "--world", "sim", "-v"])
     assert first.exit_code == 0, first.output
@@ -153,8 +153,8 @@ def test_the_command_line_tells_the_seed_first_and_the_replay_last(home: Path) -
     assert len(story) > 10
 
 
-def test_only_virtual_time_has_a_seed() -> None:
-    """A seed decides nothing about real processes."""
+def test_seed_is_rejected_outside_the_simulator() -> None:
+    """A seed has no effect on real processes."""
     result = CliRunner().invoke(app, ["scenario", "basic", "--world", "local", "--seed", "1"])
     assert result.exit_code != 0
     assert "a seed only applies to the simulator" in str(result.exception)
@@ -177,8 +177,8 @@ notice: nothing.
 """
 
 
-def test_to_wait_in_vain_takes_virtual_time_only() -> None:
-    """Ten minutes pass at once; the step says what it lacked."""
+def test_timed_out_wait_takes_only_virtual_time() -> None:
+    """Ten minutes pass at once, and the failure names the missing event."""
     from ruamel.yaml import YAML  # noqa: PLC0415
 
     run = play(parse("waits", YAML(typ="safe").load(WAITS)), 3, 1)
@@ -187,7 +187,7 @@ def test_to_wait_in_vain_takes_virtual_time_only() -> None:
 
 
 def test_a_row_is_measured_in_virtual_time() -> None:
-    """The clock of figures is the world's."""
+    """Statistics use the simulator's clock."""
     run = played("sizes", 1)
     (row,) = run.rows.values()
     assert [operation.outcome for operation in row] == ["ok"] * 10
@@ -195,8 +195,8 @@ def test_a_row_is_measured_in_virtual_time() -> None:
     assert all(1 < latency < 60 for latency in latencies_ms)
 
 
-def test_expectations_are_judged_from_the_lines_alone() -> None:
-    """The same judge as in the other worlds."""
+def test_expectations_are_checked_from_the_log_alone() -> None:
+    """The same code checks them on every backend."""
     run = played("partition", 3)
     lines = Lines(run.instances)
     lines.extend(merge(run.lines))

@@ -1,4 +1,4 @@
-"""The table of verbs, and what is made of it: writer, schema, the page's words and forms."""
+"""The table of steps and what is derived from it: writer, schema, web UI texts and forms."""
 
 import pytest
 from jsonschema import Draft7Validator
@@ -19,12 +19,12 @@ SCHEMA = Draft7Validator(json_schema())
 
 
 def page(*more, **asked):
-    """What the page makes of the table, with further verbs."""
+    """Run the web UI's JavaScript on the table, optionally with extra steps."""
     table = [*verbs.for_page(), *(verb.as_json() for verb in more)]
     return ask_node("verbs.mjs", {"table": table, **asked})
 
 
-def test_the_schema_is_one_and_its_file_is_fresh():
+def test_schema_is_valid_and_its_file_is_up_to_date():
     """Editors read the file."""
     Draft7Validator.check_schema(json_schema())
     is_fresh = (FOLDER / "schema.json").read_text("utf-8") == schema_text() + "\n"
@@ -33,8 +33,8 @@ def test_the_schema_is_one_and_its_file_is_fresh():
 
 
 @pytest.mark.parametrize("path", sorted(FOLDER.rglob("*.yaml")), ids=lambda path: path.stem)
-def test_a_shipped_scenario_fits_the_schema_and_can_be_written_again(path):
-    """What is written of a step is read as that step."""
+def test_bundled_scenario_matches_the_schema_and_round_trips(path):
+    """Writing a step and parsing it gives the same step."""
     scenario, data = read_with_data(path)
     SCHEMA.validate(data)
     members = tuple(f"n{n + 1}" for n in range(min(scenario.node_counts)))
@@ -72,8 +72,8 @@ def test_a_shipped_scenario_fits_the_schema_and_can_be_written_again(path):
         by_hand(delivery(ballot="1")),
     ],
 )
-def test_a_planted_mistake_fails_the_schema_as_it_fails_the_reader(data):
-    """An editor marks what the lab would refuse."""
+def test_schema_and_parser_reject_the_same_mistakes(data):
+    """An editor flags what the parser would reject."""
     assert not SCHEMA.is_valid(data)
     with pytest.raises(ScenarioError):
         parse("wrong", data)
@@ -98,13 +98,13 @@ TOLD = {
 }
 
 
-def test_the_page_tells_steps_by_the_table():
-    """Defaults are filled in, what is not given is left out, and a value is only a value."""
+def test_web_ui_describes_steps_from_their_templates():
+    """Defaults are filled in, omitted fields are skipped, and values are not expanded."""
     assert page(steps=list(TOLD.values()))["told"] == list(TOLD)
 
 
 def test_forms_make_steps():
-    """Blank is left out, and numbers stay within their bounds."""
+    """Blank inputs are omitted, and numbers stay within their bounds."""
     forms = [
         ("reorder", {"percent": "700", "to": "n3", "from": ""}),
         ("failpoint", {}),
@@ -121,8 +121,8 @@ def test_forms_make_steps():
     ]
 
 
-def test_what_the_page_offers_is_what_the_fields_take():
-    """An input names a field, and each of its options is a value of it."""
+def test_form_options_are_valid_field_values():
+    """Each input names a field, and each of its options parses."""
     for verb in verbs.VERBS.values():
         for asked in verb.button.inputs if verb.button else ():
             field = Draft7Validator(verb.as_json()["fields"][asked.field]["schema"])
@@ -130,8 +130,8 @@ def test_what_the_page_offers_is_what_the_fields_take():
                 assert field.is_valid(option.name if option.value is None else option.value)
 
 
-def test_a_new_verb_needs_nothing_of_the_page():
-    """Its row is enough to offer it, to make its step and to tell that."""
+def test_new_step_needs_no_web_ui_change():
+    """Its table row is enough to offer, build and describe it."""
     content = shapes.record(
         shapes.Field("node", shapes.NODE, "Whose."), shapes.Field("by_ms", shapes.MS, "How far.")
     )
@@ -160,14 +160,14 @@ NODES = {"n1": "running", "n2": "paused", "n3": "down", "n4": "running"}
         ({"isolate": "n3"}, []),
     ],
 )
-def test_what_stands_in_the_way_is_named(step, found):
-    """Each obstacle, with its node or fault."""
+def test_unmet_preconditions_are_named(step, found):
+    """Each is reported with its node or fault."""
     state = ClusterState(NODES, cuts=["cut"], rules=["late"], dying=["n4"])
     assert list(obstacles(read_step(step, NAMES).action, state)) == found
 
 
-def test_all_means_the_nodes_that_a_world_can_reach():
-    """A real node that is paused is resumed before anything else."""
+def test_all_expands_to_the_nodes_that_accept_the_command():
+    """A paused real node accepts only `resume`."""
     kill, resume = (read_step({verb: "all"}, NAMES).action for verb in ("kill", "resume"))
     real = ClusterState(NODES, reaches_paused=False)
     assert able_nodes(kill, ClusterState(NODES)) == ("n1", "n2", "n4")
@@ -176,7 +176,7 @@ def test_all_means_the_nodes_that_a_world_can_reach():
 
 
 def test_the_table_agrees_with_the_core_and_the_catalogue():
-    """Its settings exist, and `deliver` can ask for all that tells messages apart."""
+    """Its settings exist, and `deliver` can select on every distinguishing message field."""
     assert {one.name for one in verbs.VERBS["configure"].shape.fields} <= set(CORE_NAMES)
     carried = {name for names in CARRIED.values() for name in names}
     assert carried <= {one.name for one in verbs.VERBS["deliver"].fields}

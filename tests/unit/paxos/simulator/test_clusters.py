@@ -1,7 +1,7 @@
-"""Whole clusters in virtual time: golden transcripts, equal bytes, a verdict for each.
+"""Simulated clusters: golden transcripts, determinism and safety.
 
-A golden transcript is re-recorded with ``GOLDEN=record make test``, and only
-committed if one can say why each line of it changed.
+Re-record a golden transcript with ``GOLDEN=record make test``. Commit it only if you can explain
+every changed line.
 """
 
 import hashlib
@@ -40,7 +40,7 @@ def competing(seed: int) -> World:
 
 
 def late_proposer(seed: int) -> World:
-    """A majority has accepted apple and nobody knows; a late proposer wanted pear."""
+    """A majority has accepted apple, no node has learned it, and a late client proposes pear."""
     world = World(seed)
     world.propose(0, 1, "apple")
     on_disk: set[str] = set()
@@ -79,7 +79,7 @@ def crash_majority(seed: int) -> World:
 
 
 def partition(seed: int) -> World:
-    """Three nodes on one side, two on the other; both propose; the wall falls."""
+    """Both sides of a three-two partition propose, and the partition then heals."""
     world = World(seed)
     world.partition(1, [1, 2, 3], [4, 5])
     world.propose(2, 1, "apple")
@@ -103,8 +103,8 @@ STORIES: dict[str, Callable[[int], World]] = {
 
 
 @pytest.mark.parametrize("name", STORIES)
-def test_a_story_reads_as_its_golden_transcript(name: str) -> None:
-    """Every line of a change to the protocol shows here, in words."""
+def test_run_matches_its_golden_transcript(name: str) -> None:
+    """Any change to the protocol's behaviour shows up here as text."""
     transcript = STORIES[name](7).transcript(("story", "detail"))
     file = GOLDEN / f"{name}.txt"
     if os.environ.get("GOLDEN") == "record":
@@ -114,8 +114,8 @@ def test_a_story_reads_as_its_golden_transcript(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", STORIES)
-def test_every_story_is_safe_chooses_a_value_and_everyone_learns_it(name: str) -> None:
-    """*Always*: safety holds. *Sometimes*, here every time: a value is chosen, and all learn it."""
+def test_every_run_is_safe_and_all_nodes_learn(name: str) -> None:
+    """Safety holds, a value is chosen, and every node learns it."""
     for seed in range(20):
         world = STORIES[name](seed)
         verdict = check_lines(world.lines)
@@ -125,8 +125,8 @@ def test_every_story_is_safe_chooses_a_value_and_everyone_learns_it(name: str) -
         assert learned <= {"apple", "pear"}, seed
 
 
-def test_every_line_of_every_story_is_of_the_schema() -> None:
-    """The simulator writes the one format."""
+def test_every_event_matches_the_schema() -> None:
+    """The simulator writes the same log format as real nodes."""
     for story in STORIES.values():
         for line in story(1).lines:
             assert problems(line) == []
@@ -140,7 +140,7 @@ Pinned: whatever changes it changes what every seed ever told of means. Say why.
 
 
 def digest(executable: str, hash_seed: str) -> str:
-    """The SHA-256 of the partition with seed 3, by some Python; empty if it is none of ours."""
+    """Return the SHA-256 of the partition log with seed 3; empty for an unsupported Python."""
     program = (
         "import hashlib, sys\n"
         "if sys.version_info < (3, 11): sys.exit()\n"
@@ -173,12 +173,12 @@ def test_equal_seeds_give_equal_bytes_on_every_python_with_any_hash_seed() -> No
     assert digests - {""} == {hashlib.sha256(partition(3).log()).hexdigest()}
 
 
-def test_a_seed_means_what_it_always_meant() -> None:
-    """A log that is replayed from a seed of last year must be last year's log."""
+def test_seed_gives_the_same_log_as_in_earlier_releases() -> None:
+    """Stored seeds must keep reproducing their runs."""
     assert hashlib.sha256(partition(3).log()).hexdigest().startswith(PARTITION_3)
 
 
-def test_the_late_proposer_wanted_pear_and_must_push_apple() -> None:
+def test_late_proposer_must_propose_the_chosen_value() -> None:
     """A chosen value binds every later proposal (§2.2, P2c)."""
     told = late_proposer(7)
     assert "must propose 'apple' instead of 'pear'" in told.transcript()
@@ -195,8 +195,8 @@ def test_a_minority_cannot_decide_and_a_majority_can() -> None:
         assert (world.chosen_by(1) == "apple") is decided
 
 
-def test_a_power_loss_before_the_sync_forgets_only_what_nobody_was_told() -> None:
-    """What no reply relied on binds nobody; what one did has been synced (§2.5)."""
+def test_power_loss_before_sync_loses_only_unacknowledged_state() -> None:
+    """Every reply is sent only after the state that it relies on is synced (§2.5)."""
     chosen = 0
     for seed in range(60):
         world = World(seed, 3, conditions=Conditions(sync_least_us=3_000, sync_most_us=9_000))
@@ -210,7 +210,7 @@ def test_a_power_loss_before_the_sync_forgets_only_what_nobody_was_told() -> Non
     assert chosen == 60
 
 
-def test_loss_and_repetition_delay_a_decision_and_change_nothing_else() -> None:
+def test_loss_and_duplication_only_delay_a_decision() -> None:
     """§2: messages "can take arbitrarily long to be delivered, can be duplicated, and can be lost"."""
     rough = Conditions(loss_percent=20, duplicate_percent=20)
     nacks = 0
@@ -225,8 +225,8 @@ def test_loss_and_repetition_delay_a_decision_and_change_nothing_else() -> None:
     assert nacks > 0
 
 
-def test_ranges_are_safe_and_starve() -> None:
-    """Once a majority has promised a number of the highest block, nobody else can win."""
+def test_range_numbering_is_safe_but_starves_lower_nodes() -> None:
+    """Once a majority has promised a ballot from the highest range, no other node can win."""
     world = World(5, settings=Settings(scheme=NumberScheme.RANGES))
     world.propose(0, 5, "pear")
     promises: set[str] = set()

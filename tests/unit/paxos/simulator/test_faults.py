@@ -1,4 +1,4 @@
-"""What may go wrong in a simulated world, and that it goes wrong as in a real one."""
+"""Faults in the simulator, which must behave like those in a real cluster."""
 
 from collections import Counter
 
@@ -26,17 +26,17 @@ SLOW_SYNCS = Conditions(sync_least_us=5_000, sync_most_us=5_000)
 
 
 def events(world: World, node: str = "") -> list[str]:
-    """The events of a world's lines, or of one node's."""
+    """Return the event types logged by all nodes, or by one."""
     return [line["event"] for line in world.lines if node in ("", line["node"])]
 
 
 def of(world: World, event: str) -> list[Line]:
-    """A world's lines of one event."""
+    """Return the events of one type."""
     return [line for line in world.lines if line["event"] == event]
 
 
 def assert_sound(world: World) -> None:
-    """Every line is of the schema, the rules hold, and every step is the core's."""
+    """Assert that events match the schema, safety holds, and transitions match the core."""
     for line in world.lines:
         assert problems(line) == []
     world.read_disks()
@@ -45,7 +45,7 @@ def assert_sound(world: World) -> None:
 
 
 def ready(node_count: int = 3, conditions: Conditions | None = None, seed: int = 1) -> World:
-    """A world whose nodes serve and whose links are up."""
+    """Return a world whose nodes are ready and whose links are up."""
     world = World(seed, node_count, conditions=conditions or Conditions())
     world.run()
     return world
@@ -57,14 +57,14 @@ def with_faults(world: World) -> Faults:
 
 
 def gate(action: str, **fields: object) -> do.GateRule:
-    """A rule of the gates."""
+    """Return a message filter rule."""
     return do.GateRule(action, str(fields.pop("name", action)), **fields)  # type: ignore[arg-type]
 
 
 # --- the network --------------------------------------------------------------------------
 
 
-def test_a_cut_of_one_way_leaves_the_other() -> None:
+def test_one_way_cut_leaves_the_other_direction_open() -> None:
     """n2's requests reach n1, whose answers are lost: n2 hears itself and n3 only."""
     world = ready()
     world.cut(0, "deaf", (1, 2))
@@ -80,8 +80,8 @@ def test_a_cut_of_one_way_leaves_the_other() -> None:
     assert_sound(world)
 
 
-def test_cuts_overlap_and_each_is_mended_by_itself() -> None:
-    """A way that two cuts share is open only when both are over."""
+def test_overlapping_cuts_heal_independently() -> None:
+    """A direction that two cuts block opens only when both are healed."""
     world = ready()
     world.network.cut("first", [(1, 2), (2, 1)])
     world.network.cut("second", [(1, 2), (1, 3)])
@@ -93,7 +93,7 @@ def test_cuts_overlap_and_each_is_mended_by_itself() -> None:
     assert Counter(events(world))["link_down"] == Counter(events(world))["link_up"] - 6
 
 
-def test_a_gate_loses_a_share_and_no_more() -> None:
+def test_drop_affects_only_matching_messages() -> None:
     """`drop` with 100 percent of a kind loses all of it and nothing else."""
     world = ready()
     with_faults(world).rule(gate("drop", kinds=("accept",), percent=100))
@@ -105,7 +105,7 @@ def test_a_gate_loses_a_share_and_no_more() -> None:
     assert_sound(world)
 
 
-def test_a_held_message_passes_when_it_is_released_and_not_before() -> None:
+def test_held_message_is_delivered_only_on_release() -> None:
     """Messages of a node to itself are held like any others; the oldest go first."""
     world = ready()
     faults = with_faults(world)
@@ -124,8 +124,8 @@ def test_a_held_message_passes_when_it_is_released_and_not_before() -> None:
     assert_sound(world)
 
 
-def test_what_a_node_holds_is_lost_with_it() -> None:
-    """A gate is a part of its process."""
+def test_held_messages_are_lost_when_their_node_exits() -> None:
+    """The message filter is part of the node's process."""
     world = ready()
     faults = with_faults(world)
     faults.rule(gate("hold", name="accepts", kinds=("accept",)))
@@ -153,7 +153,7 @@ def test_a_duplicate_is_answered_again_and_counted_once() -> None:
 
 
 def test_a_reordered_message_follows_the_one_that_overtook_it() -> None:
-    """n3 meets n1's Accept before its Prepare, and promises what it has accepted already."""
+    """n3 receives n1's Accept before its Prepare, and reports that value in its Promise."""
     for seed in range(10):
         world = ready(seed=seed)
         rule = gate("reorder", sources=("n1",), to=("n3",), percent=100, delay_most_ms=300)
@@ -170,7 +170,7 @@ def test_a_reordered_message_follows_the_one_that_overtook_it() -> None:
         assert_sound(world)
 
 
-def test_a_message_that_nobody_overtakes_goes_on_in_the_end() -> None:
+def test_reordered_message_is_delivered_after_the_maximum_delay() -> None:
     """`delay_most_ms` is the longest that it waits."""
     world = ready()
     with_faults(world).rule(gate("reorder", kinds=("promise",), percent=100, delay_most_ms=50))
@@ -183,8 +183,8 @@ def test_a_message_that_nobody_overtakes_goes_on_in_the_end() -> None:
 # --- processes ------------------------------------------------------------------------------
 
 
-def test_a_node_that_is_asked_to_stop_ends_its_step_and_says_so() -> None:
-    """SIGTERM in the middle of a sync: the sync is done, the reply leaves, then the last line."""
+def test_stopped_node_finishes_its_input_and_logs_the_stop() -> None:
+    """After SIGTERM during a sync, the node syncs, replies, and then logs its last event."""
     world = ready(conditions=SLOW_SYNCS)
     world.propose(0, 1, "apple")
     world.run_until(lambda line: line["event"] == "prepare_received" and line["node"] == "n2")
@@ -197,7 +197,7 @@ def test_a_node_that_is_asked_to_stop_ends_its_step_and_says_so() -> None:
     assert_sound(world)
 
 
-def test_a_kill_leaves_what_was_written_and_a_power_loss_takes_it() -> None:
+def test_kill_keeps_unsynced_writes_and_power_loss_discards_them() -> None:
     """The page cache outlives a process, not a power loss (§2.5 asks for stable storage)."""
     promised = {}
     for verb in ("kill", "power_loss"):
@@ -213,8 +213,8 @@ def test_a_kill_leaves_what_was_written_and_a_power_loss_takes_it() -> None:
     assert promised == {"kill": 1, "power_loss": 0}
 
 
-def test_a_tear_leaves_some_first_part_of_a_record_which_is_cut_off() -> None:
-    """A torn record was never told to anybody: a start cuts it and goes on."""
+def test_torn_record_is_truncated_at_start() -> None:
+    """A torn record was never acknowledged, so the node can drop it and continue."""
     torn = whole = 0
     for seed in range(40):
         world = ready(conditions=SLOW_SYNCS, seed=seed)
@@ -246,7 +246,7 @@ def test_a_tear_leaves_some_first_part_of_a_record_which_is_cut_off() -> None:
 def test_a_failpoint_ends_a_process_exactly_there(
     point: str, power: bool, recovered: bool, replied: bool
 ) -> None:
-    """What is on disk and what has left tell where a process ended, and how."""
+    """The disk contents and the sent messages show where and how the process ended."""
     world = ready()
     world.nodes[2].arm(armed_at(point, 1, "prepare", power))
     world.propose(0, 1, "apple")
@@ -274,8 +274,8 @@ def test_between_two_sends_the_first_arrives_and_the_second_is_never_sent() -> N
     assert_sound(world)
 
 
-def test_between_two_sends_nobody_waits_for_a_message_that_is_lost_at_once() -> None:
-    """The first goes to nobody, for the link is cut: the node ends all the same."""
+def test_between_sends_fires_at_once_if_the_first_message_is_lost() -> None:
+    """The link is cut, so the first message never arrives, and the node still exits."""
     world = ready()
     world.nodes[3].arm(armed_at("between_sends", 1, "prepare"))
     world.network.cut("wall", [(3, 1)])
@@ -288,7 +288,7 @@ def test_between_two_sends_nobody_waits_for_a_message_that_is_lost_at_once() -> 
 # --- disks ------------------------------------------------------------------------------------
 
 
-def test_a_node_whose_sync_fails_ends_and_is_never_heard() -> None:
+def test_node_exits_without_replying_when_sync_fails() -> None:
     """A failed sync is not tried again: the kernel may have dropped the page."""
     world = ready()
     world.nodes[2].disk.fail_sync()
@@ -306,7 +306,7 @@ def test_a_node_whose_sync_fails_ends_and_is_never_heard() -> None:
 
 
 @pytest.mark.parametrize("fault", ["corrupt", "lose"])
-def test_a_node_refuses_a_disk_that_is_not_its_own_any_more(fault: str) -> None:
+def test_node_rejects_a_corrupt_or_lost_disk(fault: str) -> None:
     """An acceptor that forgets a promise can let two values be chosen: it stays down."""
     world = ready()
     faults = with_faults(world)
@@ -324,8 +324,8 @@ def test_a_node_refuses_a_disk_that_is_not_its_own_any_more(fault: str) -> None:
     assert_sound(world)
 
 
-def test_a_fault_that_cannot_be_says_why() -> None:
-    """Nothing is claimed that was not done."""
+def test_impossible_fault_is_rejected_with_a_reason() -> None:
+    """No fault is logged unless it was applied."""
     world = ready()
     faults = with_faults(world)
     with pytest.raises(NotPossible, match="n1 runs, and its disk cannot lose"):
@@ -339,7 +339,7 @@ def test_a_fault_that_cannot_be_says_why() -> None:
 
 
 def test_a_pause_ends_with_the_process() -> None:
-    """Undoing the pause of a node that was killed meanwhile is nothing to do."""
+    """Undoing the pause of a node that has since been killed does nothing."""
     world = ready()
     faults = with_faults(world)
     faults.pause(["n2"])
@@ -353,8 +353,8 @@ def test_a_pause_ends_with_the_process() -> None:
 # --- memory -----------------------------------------------------------------------------------
 
 
-def test_a_change_of_settings_reaches_what_is_under_way() -> None:
-    """As the control service of a node does it."""
+def test_settings_change_applies_to_running_instances() -> None:
+    """This matches the control service of a real node."""
     world = World(1, 3, Settings(patience_ms=50_000))
     world.run()
     world.partition(0, [1], [2, 3])
@@ -366,8 +366,8 @@ def test_a_change_of_settings_reaches_what_is_under_way() -> None:
     assert instance.config.settings.patience_ms == 70
 
 
-def test_a_step_is_computed_once_and_carried_out_often() -> None:
-    """A handler is a function of (state, input): what it did once it does again."""
+def test_transition_is_computed_once_and_reused() -> None:
+    """Handlers are pure functions of (state, input), so their results can be cached."""
     first, second = World(3), World(3)
     for world in (first, second):
         world.propose(0, 1, "apple")
@@ -376,8 +376,8 @@ def test_a_step_is_computed_once_and_carried_out_often() -> None:
     assert first.nodes[1].states[1] is second.nodes[1].states[1]
 
 
-def test_a_world_without_a_log_goes_the_same_way() -> None:
-    """Lines are kept or not; they decide nothing."""
+def test_run_is_the_same_without_a_log() -> None:
+    """Storing events does not affect the run."""
     told, silent = World(9), World(9, keeps_log=False)
     for world in (told, silent):
         world.propose(0, 1, "apple")
@@ -392,7 +392,7 @@ def test_a_world_without_a_log_goes_the_same_way() -> None:
 
 
 def test_records_are_those_of_the_real_storage() -> None:
-    """The simulated disk holds what a node's own would hold, byte for byte of its format."""
+    """The simulated disk has the same byte format as a real node's."""
     world = ready()
     world.propose(0, 1, "apple")
     world.run()
@@ -403,7 +403,7 @@ def test_records_are_those_of_the_real_storage() -> None:
     assert b'"value":"apple"' in world.nodes[2].disk.files.read("segment-000001.jsonl")
 
 
-def test_a_first_start_that_was_remembered_is_what_the_storage_would_do() -> None:
+def test_cached_first_start_matches_the_real_storage() -> None:
     """The bytes on the disk, and what is appended to them."""
     disks = [SimulatedDisk(keeping, 2, (1, 2, 3), Chance(1)) for keeping in (KEEPING, Keeping())]
     for disk in disks:

@@ -1,4 +1,4 @@
-"""Delivery by hand: every message and every timer waits until a step hands it over."""
+"""Manual delivery in the simulator: every message and timer waits for a step."""
 
 import pytest
 
@@ -18,7 +18,7 @@ def stage_of(world: World) -> Stage:
 
 
 def by_hand(node_count: int = 3) -> tuple[World, Stage]:
-    """A world in which nothing moves by itself."""
+    """Return a world with manual delivery."""
     world = World(1, node_count, manual=True)
     return world, stage_of(world)
 
@@ -35,11 +35,11 @@ def deliver(kind: str, source: str, to: str, ballot: str = "1.n1", **more: objec
 
 
 def events(world: World) -> list[str]:
-    """The events of the nodes' lines."""
+    """Return the event types that the nodes logged."""
     return [line["event"] for line in world.lines]
 
 
-def test_nothing_moves_and_no_timer_runs_by_itself() -> None:
+def test_no_message_or_timer_proceeds_without_a_step() -> None:
     """An hour of virtual time changes nothing."""
     world, stage = by_hand()
     do_all(stage, APPLE)
@@ -72,8 +72,8 @@ def test_a_decision_can_be_delivered_message_by_message() -> None:
     assert check_lines(world.lines).verdict == "ok"
 
 
-def test_a_message_is_delivered_once_and_then_only_again() -> None:
-    """`again` hands over what was handed over before."""
+def test_second_delivery_requires_again() -> None:
+    """`again` selects a message that was already delivered."""
     _, stage = by_hand()
     do_all(stage, APPLE, deliver("prepare", "n1", "n2"))
     with pytest.raises(StepFailed, match=r"no prepare at 1.n1 from n1 to n2 waits"):
@@ -83,8 +83,8 @@ def test_a_message_is_delivered_once_and_then_only_again() -> None:
         do_all(stage, deliver("prepare", "n1", "n3", again=True))
 
 
-def test_what_a_message_carries_tells_it_from_others() -> None:
-    """A promise that reports nothing is none that reports a pair."""
+def test_deliver_selects_messages_by_their_contents() -> None:
+    """An empty Promise does not match one that reports an accepted value."""
     world, stage = by_hand()
     do_all(stage, APPLE, deliver("prepare", "n1", "n2"))
     with pytest.raises(StepFailed, match="no promise"):
@@ -94,7 +94,7 @@ def test_what_a_message_carries_tells_it_from_others() -> None:
 
 
 def test_a_message_outlives_the_process_that_sent_it() -> None:
-    """The network is whoever delivers."""
+    """Pending messages belong to the network, not to the sender."""
     world, stage = by_hand()
     do_all(stage, APPLE, do.Command("kill", ("n1",)), deliver("prepare", "n1", "n2"))
     assert world.nodes[2].states[1].instance.acceptor.promised.node_id == 1
@@ -103,7 +103,7 @@ def test_a_message_outlives_the_process_that_sent_it() -> None:
 
 
 def test_a_timer_runs_out_when_it_is_fired() -> None:
-    """Patience ends by hand: a higher ballot begins after the back-off, by hand too."""
+    """Firing the phase timeout and then the backoff timer starts a higher ballot."""
     world, stage = by_hand()
     do_all(stage, APPLE, do.Fire("n1", "patience", "fruit"), do.Fire("n1", "retry", "fruit"))
     prepares = [line["ballot"] for line in world.lines if line["event"] == "prepare_sent"]
@@ -112,8 +112,8 @@ def test_a_timer_runs_out_when_it_is_fired() -> None:
         do_all(stage, do.Fire("n1", "resend", "fruit"))
 
 
-def test_a_power_loss_by_failpoint_takes_what_was_written_and_not_synced() -> None:
-    """Persist before you reply: nothing had left, and nothing is there afterwards."""
+def test_power_loss_failpoint_discards_the_unsynced_write() -> None:
+    """No reply had been sent, so losing the record is safe."""
     world, stage = by_hand()
     do_all(
         stage,
