@@ -18,7 +18,8 @@ def parts_of(variant: str | None) -> Parts:
         return CORRECT
     if Parts(name=variant).are_own:
         raise UnknownVariant(
-            f"{variant} stands for the classes of a file, which only `paxos-lab try FILE` runs"
+            f"{variant} is not a variant: it marks a run of a user's own classes; "
+            "run them with `paxos-lab try FILE`"
         )
     found = load(variant)
     return Parts(found.roles, found.keeping, dict(found.settings), found.name)

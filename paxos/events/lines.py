@@ -89,7 +89,7 @@ def decode(data: bytes | str) -> Line:
         what = f"not JSON: {error}" if data.strip() else "it is blank"
         raise LogFormatError(what) from error
     if has_half_character(data, line):
-        raise LogFormatError("it holds half a character (a lone surrogate), which no text can")
+        raise LogFormatError("it contains a lone surrogate, which is not valid Unicode")
     found = problems(line)
     if found:
         raise LogFormatError("; ".join(found))
@@ -130,16 +130,16 @@ def problems(line: object) -> list[str]:
         if name not in line:
             found.append(f"{event} lacks {name}")
         elif not _is(kind, line[name]):
-            found.append(f"{event}.{name} is no {kind}: {_shown(line[name])}")
+            found.append(f"{event}.{name} is not a valid {kind}: {_shown(line[name])}")
     if line.get("v") != SCHEMA_VERSION and not found:
-        found.append(f"version {line['v']} is not {SCHEMA_VERSION}, the one read here")
+        found.append(f"version {line['v']} is not {SCHEMA_VERSION}, the supported log version")
     if not found and (line["incarnation"] < 1 or line["seq"] < 1):
         found.append(f"{event}: incarnation and seq count from 1")
     found.extend(f"{event} lacks {name}" for name in sorted(_REQUIRED[event] - line.keys()))
     for name, value in line.items():
         if name in fields:
             if not _is(fields[name], value):
-                found.append(f"{event}.{name} is no {fields[name]}: {_shown(value)}")
+                found.append(f"{event}.{name} is not a valid {fields[name]}: {_shown(value)}")
         elif name not in CATALOGUE["header"]:
             found.append(f"{event} has no field {name}")
     return found
@@ -168,7 +168,7 @@ def node_key(name: str) -> int:
         LogFormatError: it is not a node name.
     """
     if not _NODE.fullmatch(name) and name != "n0":
-        raise LogFormatError(f"no node's name: {name!r:.80}")
+        raise LogFormatError(f"invalid node name: {name!r:.80}")
     if name == "orchestrator":
         return 0
     return int(name[1:]) + (100 if name[0] == "g" else 0)
@@ -182,7 +182,7 @@ def ballot_key(ballot: str) -> tuple[int, int]:
     """
     match = _BALLOT.fullmatch(ballot)
     if match is None:
-        raise LogFormatError(f"no ballot: {ballot!r:.80}")
+        raise LogFormatError(f"invalid ballot: {ballot!r:.80}")
     return int(match[1]), node_key(match[2])
 
 

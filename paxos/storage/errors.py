@@ -16,10 +16,32 @@ SEE_TO_IT: Final = (
     "what is durable"
 )
 
+# Logged phrases, each with the wording that is displayed instead.
+_DISPLAYED: Final = {
+    f"A majority of the others goes on without it; {_FORMAT_ANEW}": (
+        "A majority of the other nodes can continue without it; the `recover` command brings it "
+        "back as a non-voting node"
+    ),
+    f"Nothing is tried again; {SEE_TO_IT}": f"The operation is not retried; {SEE_TO_IT}",
+    SEE_TO_IT: (
+        "check whether the disk is full, failing or read-only, then restart the node: it "
+        "continues from its durable state"
+    ),
+    "If this node had a state, it is lost: leave the node down, for an acceptor": (
+        "If this node had state, that state is lost: leave the node down, because an acceptor"
+    ),
+    "No crash does this": "A crash cannot cause this",
+    "No crash shortens a segment": "A crash cannot shorten a segment",
+    "something stands behind": "there is data after",
+}
+
 
 def advised(error: Exception) -> str:
     """Return an error's message as it is shown to the user of a real disk."""
-    return str(error).replace(_FORMAT_ANEW, "the command recover brings it back, without a vote")
+    text = str(error)
+    for logged, shown in _DISPLAYED.items():
+        text = text.replace(logged, shown)
+    return text
 
 
 class StorageError(Exception):

@@ -40,13 +40,13 @@ export const logWords = {
     /** @param {string | undefined} event as JSON */
     noEvent: (event) => `no such event: ${event ?? "none is named"}`,
     /** @param {unknown} found @param {number} read */
-    otherVersion: (found, read) => `version ${found} is not ${read}, the one read here`,
+    otherVersion: (found, read) => `version ${found} is not ${read}, the supported log version`,
     /** @param {string} event */
     noCount: (event) => `${event}: incarnation and seq count from 1`,
     /** @param {string} event @param {string} field */
     lacks: (event, field) => `${event} lacks ${field}`,
     /** @param {string} event @param {string} field @param {string} kind */
-    otherKind: (event, field, kind) => `${event}.${field} is no ${kind}`,
+    otherKind: (event, field, kind) => `${event}.${field} is not a valid ${kind}`,
     /** @param {string} event @param {string} field */
     unknown: (event, field) => `${event} has no field ${field}`,
   },

@@ -172,7 +172,7 @@ def test_second_replacement_keeps_both_old_disks(root, capsys):
     for number in (1, 2):
         damage(root / "n3")
         assert main(["read", str(root / "n3")]) == 3
-        assert "the command recover brings it back" in capsys.readouterr().err
+        assert "the `recover` command brings it back" in capsys.readouterr().err
         assert main([*command, "--above=0"]) == 0
         told = json.loads(capsys.readouterr().out)
         assert told == {"incarnation": number + 1, "aside": f"aside-{number}", "voters": [1, 2]}

@@ -212,7 +212,7 @@ class TestTheFormat:
     def test_a_time_that_no_clock_tells_is_refused_in_every_line(self, tmp_path: Path) -> None:
         """Also in one that no rule looks at."""
         (tmp_path / "events.jsonl").write_text(written(changed("gate_changed", at_ns=10**300)))
-        with pytest.raises(LogFormatError, match=r"gate_changed\.at_ns is no int"):
+        with pytest.raises(LogFormatError, match=r"gate_changed\.at_ns is not a valid int"):
             check_path(tmp_path)
 
 
@@ -253,7 +253,7 @@ class TestWhatIf:
     @pytest.mark.parametrize("detail", [{"sides": [["n1"], 5]}, [], {"fault": {}}])
     def test_a_garbled_fault_is_told(self, detail: Any) -> None:
         """Where lines are handed over that nobody has checked."""
-        with pytest.raises(WhatIfError, match=r"fault_applied\.detail is no fault"):
+        with pytest.raises(WhatIfError, match=r"fault_applied\.detail is not a valid fault"):
             whatif(changed("fault_applied", detail=detail), "end", instance=1)
 
     def test_a_disk_fault_that_says_nothing_is_not_played_by_hand(self) -> None:
@@ -302,8 +302,8 @@ class TestTables:
         lines = changed("run_started", instances={"a": {}})
         (tmp_path / "events.jsonl").write_text(written(lines))
         told = CliRunner().invoke(command_line, ["check", str(tmp_path)])
-        assert "run_started.instances is no numbers" in f"{told.output} {told.exception}"
-        with pytest.raises(LogFormatError, match=r"run_started\.instances is no numbers"):
+        assert "run_started.instances is not a valid numbers" in f"{told.output} {told.exception}"
+        with pytest.raises(LogFormatError, match=r"run_started\.instances is not a valid numbers"):
             check_lines(lines)
 
 
@@ -377,7 +377,7 @@ class TestServer:
         """422, never 500; where on this machine the logs lie is nobody's business."""
         app = create_app(logs)
         for run, file, words in (
-            ("clock", "columns.bin", "gate_changed.at_ns is no int"),
+            ("clock", "columns.bin", "gate_changed.at_ns is not a valid int"),
             ("clock", "why.json", "run: events.jsonl:"),
             (
                 "members",

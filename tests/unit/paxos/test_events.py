@@ -162,21 +162,21 @@ BAD = [
     ([], "a line must be a JSON object"),
     ({"event": 3}, "no such event: 3"),
     ({**PREPARE, "v": 2}, "version 2 is not 1"),
-    ({**PREPARE, "node": "n0"}, "node is no node"),
-    ({**PREPARE, "node": "g10"}, "node is no node"),
+    ({**PREPARE, "node": "n0"}, "node is not a valid node"),
+    ({**PREPARE, "node": "g10"}, "node is not a valid node"),
     ({**PREPARE, "incarnation": 0}, "count from 1"),
     ({**PREPARE, "seq": 0}, "count from 1"),
-    ({**PREPARE, "seq": True}, "seq is no int"),
-    ({**PREPARE, "at_ns": 1.5}, "at_ns is no int"),
-    ({**PREPARE, "instance": 0}, "instance is no instance"),
-    ({**PREPARE, "ballot": "3"}, "ballot is no ballot"),
-    ({**PREPARE, "ballot": "03.n5"}, "ballot is no ballot"),
-    ({**PREPARE, "ballot": "-1.n5"}, "ballot is no ballot"),
-    ({**PREPARE, "ballot": "3.n05"}, "ballot is no ballot"),
-    ({**PREPARE, "ballot": "3.n5\n"}, "ballot is no ballot"),
-    ({**PREPARE, "ballot": "٣.n5"}, "ballot is no ballot"),
-    ({**PREPARE, "ballot": "9" * 5000 + ".n5"}, "ballot is no ballot"),
-    ({**PREPARE, "to": None}, "to is no node"),
+    ({**PREPARE, "seq": True}, "seq is not a valid int"),
+    ({**PREPARE, "at_ns": 1.5}, "at_ns is not a valid int"),
+    ({**PREPARE, "instance": 0}, "instance is not a valid instance"),
+    ({**PREPARE, "ballot": "3"}, "ballot is not a valid ballot"),
+    ({**PREPARE, "ballot": "03.n5"}, "ballot is not a valid ballot"),
+    ({**PREPARE, "ballot": "-1.n5"}, "ballot is not a valid ballot"),
+    ({**PREPARE, "ballot": "3.n05"}, "ballot is not a valid ballot"),
+    ({**PREPARE, "ballot": "3.n5\n"}, "ballot is not a valid ballot"),
+    ({**PREPARE, "ballot": "٣.n5"}, "ballot is not a valid ballot"),
+    ({**PREPARE, "ballot": "9" * 5000 + ".n5"}, "ballot is not a valid ballot"),
+    ({**PREPARE, "to": None}, "to is not a valid node"),
     ({**PREPARE, "extra": 1}, "has no field extra"),
     ({name: PREPARE[name] for name in PREPARE if name != "to"}, "lacks to"),
     ({name: PREPARE[name] for name in PREPARE if name != "seq"}, "lacks seq"),
@@ -219,7 +219,7 @@ class TestReading:
         """JSON can spell one, and nobody could print or write what was read."""
         text = json.dumps({**PREPARE, "event": "step_started", "say": "@"}).replace("@", spelt)
         for data in (text, text.encode()):
-            with pytest.raises(LogFormatError, match="half a character"):
+            with pytest.raises(LogFormatError, match="lone surrogate"):
                 decode(data)
 
     def test_a_character_in_two_halves_is_a_text(self) -> None:
@@ -299,9 +299,9 @@ class TestNames:
     @pytest.mark.parametrize("name", ["", "n", "x1", "n01", "g0", "1", "n1 "])
     def test_what_is_no_name_is_refused(self, name: str) -> None:
         """And a ballot of such a node, too."""
-        with pytest.raises(LogFormatError, match="no node's name"):
+        with pytest.raises(LogFormatError, match="invalid node name"):
             node_key(name)
-        with pytest.raises(LogFormatError, match="no ballot"):
+        with pytest.raises(LogFormatError, match="invalid ballot"):
             ballot_key(f"1.{name}")
 
 

@@ -110,7 +110,7 @@ class TestNoLogs:
             ("\0\0\0\0\n", "not JSON"),
             ("\xff\n", "not JSON"),
             ("[" * 100_000 + "\n", "not JSON"),
-            ('{"event": "step_started", "say": "\\ud800"}\n', "half a character"),
+            ('{"event": "step_started", "say": "\\ud800"}\n', "lone surrogate"),
         ],
     )
     def test_another_kind_of_file_is_refused_with_its_line(
@@ -550,6 +550,6 @@ class TestEmptyLogs:
 
 def test_a_sentence_about_a_long_name_is_short() -> None:
     """A stranger's table may hold anything, and its sentence stands on a page."""
-    with pytest.raises(LogFormatError, match="no node's name") as raised:
+    with pytest.raises(LogFormatError, match="invalid node name") as raised:
         Run.parse({"members": ["n1", "9" * 5_000], "instances": {}, "pieces": {}})
     assert len(str(raised.value)) < 200
