@@ -76,13 +76,13 @@ def stored_fields(number: int, stored: protocol.Stored) -> Line:
 
 def carried_by(message: protocol.Message) -> dict[str, str]:
     """Return the fields that the ``deliver`` step matches. A proposal appears as its ballot."""
-    told = {}
+    fields_by_name = {}
     for name in CARRIED[message_kind(message)]:
         field = getattr(message, name)
         if isinstance(field, protocol.Proposal):
             field = field.ballot
-        told[name] = NO_PAIR if field is None else str(field)
-    return told
+        fields_by_name[name] = NO_PAIR if field is None else str(field)
+    return fields_by_name
 
 
 def _input_line(given: protocol.Input, before: protocol.Instance, after: protocol.Instance) -> Line:
@@ -114,7 +114,7 @@ def _input_line(given: protocol.Input, before: protocol.Instance, after: protoco
                 "timer": str(timer),
                 "token": token,
                 "reachable": _names(reachable),
-                **(_stuck(before, token) if timer is protocol.Timer.PATIENCE else {}),
+                **(_timeout_fields(before, token) if timer is protocol.Timer.PATIENCE else {}),
             }
         case protocol.LinkUp(instance, peer):
             return {"event": "link_up", "peer": protocol.node_name(peer), "instance": instance}
@@ -154,7 +154,7 @@ def _counted(message: protocol.Message, after: protocol.Instance) -> Line:
             return {}
 
 
-def _stuck(before: protocol.Instance, token: int) -> Line:
+def _timeout_fields(before: protocol.Instance, token: int) -> Line:
     """Return which acceptors have and have not replied to the ballot that timed out."""
     proposer, config = before.proposer, before.config
     if token != proposer.ballot.round:

@@ -13,7 +13,7 @@ State = dict[str, Any]
 
 _UNSEEN: Final = {"status": "unseen", "incarnation": 1, "ended_by": None, "gate": []}
 _CRASHES: Final = frozenset({"kill", "stop", "power_loss"})
-_WALLS: Final = frozenset({"isolate", "partition", "cut", "cut one way"})
+_LINK_FAULTS: Final = frozenset({"isolate", "partition", "cut", "cut one way"})
 
 
 def empty(members: Iterable[str] = ()) -> State:
@@ -31,7 +31,7 @@ def everybody_up(members: Iterable[str]) -> State:
 
 def follow(state: State, line: Line) -> State:
     """Return the state after one more event, which must be valid."""
-    state = _heard(state, line)
+    state = _with_writer_up(state, line)
     handler = _HANDLERS.get(line["event"])
     return state if handler is None else handler(state, line, line_id(line))
 
@@ -47,7 +47,7 @@ def gone_down(before: State, after: State) -> list[str]:
 
 def raises_wall(line: Line) -> bool:
     """Return whether the event is a fault that cuts links between nodes."""
-    return line["event"] == "fault_applied" and line["fault"] in _WALLS
+    return line["event"] == "fault_applied" and line["fault"] in _LINK_FAULTS
 
 
 def turned(state: State, name: str, kind: str, instance: int | None) -> State:
@@ -78,7 +78,7 @@ def _on_fault_applied(state: State, line: Line, name: str) -> State:
         return state
     if fault == "pause":
         return turned(_with_status(state, targets, "up", "paused"), name, "pause", None)
-    if fault in _WALLS:
+    if fault in _LINK_FAULTS:
         return turned(_with_cuts(state), name, "wall", None)
     return state
 
@@ -90,7 +90,7 @@ def _on_fault_undone(state: State, line: Line, name: str) -> State:
     if line["fault"] == "pause":
         resumed = _with_status(state, line["targets"], "paused", "up")
         return turned(resumed, name, "resume", None)
-    if line["fault"] in _WALLS:
+    if line["fault"] in _LINK_FAULTS:
         return turned(_with_cuts(state), name, "heal", None)
     return state
 
@@ -112,7 +112,7 @@ EVENTS: Final = frozenset(_HANDLERS)
 """The events that change node status or links. Others only show that their writer is alive."""
 
 
-def _heard(state: State, line: Line) -> State:
+def _with_writer_up(state: State, line: Line) -> State:
     """Mark the event's writer as up if this is its first event."""
     node = line["node"]
     if node == "orchestrator":
@@ -157,7 +157,7 @@ def _with_cuts(state: State) -> State:
     for fault in state["faults"]:
         if fault["fault"] == "cut one way":
             cuts.update(_one_way(fault, members))
-        elif fault["fault"] in _WALLS:
+        elif fault["fault"] in _LINK_FAULTS:
             pairs = _both_ways(fault, members)
             cuts.update((one, other) for one, other in pairs)
             cuts.update((other, one) for one, other in pairs)

@@ -59,7 +59,7 @@ def fold(state: State, line: Line) -> State:
     for node in cluster.gone_down(before, state):
         state = _lost_with_process(state, node)
     if cluster.raises_wall(line):
-        state = _lost_at_walls(state)
+        state = _lost_on_cut_links(state)
     event = line["event"]
     if handler := _HANDLERS.get(event):
         return handler(state, line, name)
@@ -67,7 +67,7 @@ def fold(state: State, line: Line) -> State:
         return _on_sent(state, line, name)
     if event.endswith("_received"):
         return _on_received(state, line, name)
-    return _remembered(state, line)
+    return _with_memory(state, line)
 
 
 def _on_run_started(state: State, line: Line, _name: str) -> State:
@@ -122,7 +122,7 @@ def _on_disk_read(state: State, line: Line, name: str) -> State:
 
 
 def _on_propose_received(state: State, line: Line, name: str) -> State:
-    return turned(_remembered(state, line), name, "propose", line["instance"])
+    return turned(_with_memory(state, line), name, "propose", line["instance"])
 
 
 def _on_state_persisted(state: State, line: Line, name: str) -> State:
@@ -199,7 +199,7 @@ def _on_sent(state: State, line: Line, name: str) -> State:
     }
     state = {**state, "messages": [*state["messages"], message]}
     if instance is not None:
-        state = _marks(state, kind, line, name)
+        state = _with_sent_message(state, kind, line, name)
     # Three messages are never received: one to a guest, which keeps no log; a reply
     # to a call that has already failed; and one over a cut link.
     if (
@@ -211,7 +211,7 @@ def _on_sent(state: State, line: Line, name: str) -> State:
     return state
 
 
-def _marks(state: State, kind: str, line: Line, name: str) -> State:
+def _with_sent_message(state: State, kind: str, line: Line, name: str) -> State:
     """Update the state of a ballot from a message that was sent."""
     instance, node, ballot = line["instance"], line["node"], line.get("ballot", NO_BALLOT)
     view = _ballot_of(state, instance, ballot)
@@ -225,7 +225,7 @@ def _marks(state: State, kind: str, line: Line, name: str) -> State:
             refused_by = _added(view["refused_by"], node)
             return _with_ballot(state, instance, ballot, refused_by=refused_by)
         case "accept":
-            return _pushes(state, line, name)
+            return _on_accept_sent(state, line, name)
         case "accepted":
             pair = {"ballot": ballot, "value": line["value"]}
             return _accepted(state, instance, node, pair, name)
@@ -233,7 +233,7 @@ def _marks(state: State, kind: str, line: Line, name: str) -> State:
             return state
 
 
-def _pushes(state: State, line: Line, name: str) -> State:
+def _on_accept_sent(state: State, line: Line, name: str) -> State:
     instance, ballot = line["instance"], line["ballot"]
     first = _ballot_of(state, instance, ballot)["value"] is None
     state = _with_ballot(
@@ -253,16 +253,16 @@ def _on_received(state: State, line: Line, name: str) -> State:
     if cause is not None:
         messages = [message for message in state["messages"] if message["line"] != cause]
         state = {**state, "messages": messages}
-    state = _remembered(state, line)
+    state = _with_memory(state, line)
     if instance is None:
         return state
     if cause is not None:
         answering = {**_instance_of(state, instance)["answering"], line["node"]: cause}
         state = _with_instance(state, instance, answering=answering)
-    return state if "ignored" in line else _heard_reply(state, line, name)
+    return state if "ignored" in line else _on_reply(state, line, name)
 
 
-def _heard_reply(state: State, line: Line, name: str) -> State:
+def _on_reply(state: State, line: Line, name: str) -> State:
     """Update a proposer's progress towards a quorum from a reply.
 
     The event normally has ``have`` and ``quorum``; another implementation may omit them.
@@ -290,7 +290,7 @@ def _lost(state: State, fits: Callable[[State], bool]) -> State:
     return {**state, "messages": messages, "lost_count": state["lost_count"] + count}
 
 
-def _lost_at_walls(state: State) -> State:
+def _lost_on_cut_links(state: State) -> State:
     def crosses(message: State) -> bool:
         return (
             message["held_at"] is None and f"{message['source']}>{message['to']}" in state["cuts"]
@@ -310,7 +310,7 @@ def _with_held(state: State, name: str | None, node: str | None) -> State:
 # --- state of acceptors, proposers and learners --------------------------------
 
 
-def _remembered(state: State, line: Line) -> State:
+def _with_memory(state: State, line: Line) -> State:
     """Adopt the in-memory state that a step logged in ``after``."""
     instance, node, after = line.get("instance"), line["node"], line.get("after")
     if after is None or instance is None:

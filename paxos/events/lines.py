@@ -117,7 +117,7 @@ def has_half_character(data: bytes | str, line: object) -> bool:
 
 def problems(line: object) -> list[str]:
     """Return the ways in which an event violates the schema; empty if it is valid."""
-    if _is_sound(line):
+    if _is_valid(line):
         return []
     if not isinstance(line, dict):
         return ["a line must be a JSON object"]
@@ -269,18 +269,18 @@ def _lists(fits: Callable[[Any], bool]) -> Callable[[object], bool]:
     return lambda value: isinstance(value, list) and all(map(fits, value))
 
 
-def _is_way(value: object) -> bool:
+def _is_node_pair(value: object) -> bool:
     return isinstance(value, list) and len(value) == 2 and all(map(_is_node, value))
 
 
-def _is_end(value: object) -> bool:
+def _is_endpoint(value: object) -> bool:
     """Validate the source or destination of a filter rule: a node name, a number or null."""
     return value is None or _is_int(value) or _is_node(value)
 
 
-_OF_A_FAULT: Final[dict[str, Callable[[Any], bool]]] = {
-    "pairs": _lists(_is_way),
-    "ways": _lists(_is_way),
+_FAULT_FIELDS: Final[dict[str, Callable[[Any], bool]]] = {
+    "pairs": _lists(_is_node_pair),
+    "ways": _lists(_is_node_pair),
     "groups": _lists(_lists(_is_node)),
     "sides": _lists(_lists(_is_node)),
     "from": _lists(_is_node),
@@ -288,10 +288,10 @@ _OF_A_FAULT: Final[dict[str, Callable[[Any], bool]]] = {
     "kinds": _lists(_is_text),
     "fault": _is_text,
 }
-_OF_A_RULE: Final[dict[str, Callable[[Any], bool]]] = {
+_RULE_FIELDS: Final[dict[str, Callable[[Any], bool]]] = {
     "action": _is_text,
-    "source": _is_end,
-    "to": _is_end,
+    "source": _is_endpoint,
+    "to": _is_endpoint,
     "kinds": _lists(_is_text),
     "first_instance": _is_int,
 }
@@ -317,8 +317,8 @@ KINDS: Final[dict[str, Callable[[Any], bool]]] = {
     "learned": _is_learned,
     "state": _is_state,
     "line": lambda value: isinstance(value, str) and _LINE.fullmatch(value) is not None,
-    "fault": lambda value: _has(_OF_A_FAULT, value),
-    "rules": _lists(lambda rule: _has(_OF_A_RULE, rule)),
+    "fault": lambda value: _has(_FAULT_FIELDS, value),
+    "rules": _lists(lambda rule: _has(_RULE_FIELDS, rule)),
     "numbers": lambda value: isinstance(value, dict) and all(map(_is_instance, value.values())),
     "object": lambda value: isinstance(value, dict | list),
 }
@@ -345,7 +345,7 @@ _NEEDED: Final[dict[str, frozenset[str]]] = {
 }
 
 
-def _is_sound(line: object) -> bool:
+def _is_valid(line: object) -> bool:
     """Return whether an event is valid. This is the fast path, because nearly all are."""
     if not isinstance(line, dict) or not isinstance(event := line.get("event"), str):
         return False

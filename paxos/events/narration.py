@@ -13,8 +13,8 @@ from typing import Any, Final
 
 from paxos.events.lines import CATALOGUE, Line, node_key
 
-_HOLE: Final = re.compile(r"\{([a-z_.]+)\}")
-_TURN_HOLE: Final = re.compile(r"\{([A-Za-z_]+)\}")
+_PLACEHOLDER: Final = re.compile(r"\{([a-z_.]+)\}")
+_TURN_PLACEHOLDER: Final = re.compile(r"\{([A-Za-z_]+)\}")
 # Values are always quoted. They come from untrusted clients, and must not be able
 # to imitate one of these sentences.
 _QUOTED: Final = frozenset({"value", "wanted"})
@@ -39,8 +39,9 @@ def weight_of(line: Line) -> int:
 
 def narrate(line: Line) -> str:
     """Return the sentence that describes one event, without markup."""
-    return _HOLE.sub(
-        lambda hole: _plain(hole[1], show(hole[1], _at(line, hole[1]))), _choice(line)["text"]
+    return _PLACEHOLDER.sub(
+        lambda placeholder: _plain(placeholder[1], show(placeholder[1], _at(line, placeholder[1]))),
+        _choice(line)["text"],
     )
 
 
@@ -63,8 +64,8 @@ def narrate_turn(kind: str, **facts: Any) -> str:
     """
     numbers = CATALOGUE["turns"]["numbers"]
 
-    def shown(hole: re.Match[str]) -> str:
-        name = hole[1]
+    def shown(placeholder: re.Match[str]) -> str:
+        name = placeholder[1]
         fact = facts[name.lower()]
         if not isinstance(fact, int):
             return show(name, fact)
@@ -80,7 +81,7 @@ def narrate_turn(kind: str, **facts: Any) -> str:
             for name, want in entry.get("when", {}).items()
         )
     )
-    return _TURN_HOLE.sub(shown, next(fitting))
+    return _TURN_PLACEHOLDER.sub(shown, next(fitting))
 
 
 def show(path: str, field: Any) -> str:

@@ -185,7 +185,7 @@ class Instance:
             case TimeoutFired():
                 return self._on_timeout(given)
             case LinkUp(_, peer):
-                return self._learned(self.learner.on_link_up(peer))
+                return self._after_learner(self.learner.on_link_up(peer))
             case Started():
                 return self._on_started()
 
@@ -194,51 +194,51 @@ class Instance:
     ) -> tuple["Instance", list[Effect]]:
         match message:
             case Prepare():
-                return self._involved(*self.acceptor.on_prepare(source, message))
+                return self._after_acceptor(*self.acceptor.on_prepare(source, message))
             case Accept():
-                return self._involved(*self.acceptor.on_accept(source, message))
+                return self._after_acceptor(*self.acceptor.on_accept(source, message))
             case Promise():
-                return self._proposed(self.proposer.on_promise(source, message))
+                return self._after_proposer(self.proposer.on_promise(source, message))
             case Nack():
-                return self._proposed(self.proposer.on_nack(source, message))
+                return self._after_proposer(self.proposer.on_nack(source, message))
             case Accepted():
-                return self._learned(self.learner.on_accepted(source, message))
+                return self._after_learner(self.learner.on_accepted(source, message))
             case Learn():
-                return self._learned(self.learner.on_learn(source, message, answer=answer))
+                return self._after_learner(self.learner.on_learn(source, message, answer=answer))
             case Learned():
-                return self._learned(self.learner.on_learned(source))
+                return self._after_learner(self.learner.on_learned(source))
             case Status():
-                return self._learned(self.learner.on_status(source))
+                return self._after_learner(self.learner.on_status(source))
 
-    def _on_propose(self, wish: ProposeRequested) -> tuple["Instance", list[Effect]]:
+    def _on_propose(self, request: ProposeRequested) -> tuple["Instance", list[Effect]]:
         known = self.learner.learned
         if known is not None:
             chosen = Proposal(known.ballot, known.value)
             return self, [
-                Answer(wish.instance, wish.request, Outcome.CHOSEN, wish.value, chosen, "")
+                Answer(request.instance, request.request, Outcome.CHOSEN, request.value, chosen, "")
             ]
-        proposer, effects = self.proposer.on_propose(wish)
-        learner, plans = self.learner.on_involved(accepted=self.acceptor.accepted is not None)
-        return replace(self, proposer=proposer, learner=learner), [*effects, *plans]
+        proposer, effects = self.proposer.on_propose(request)
+        learner, timers = self.learner.on_involved(accepted=self.acceptor.accepted is not None)
+        return replace(self, proposer=proposer, learner=learner), [*effects, *timers]
 
     def _on_timeout(self, timeout: TimeoutFired) -> tuple["Instance", list[Effect]]:
         match timeout.timer:
             case Timer.PATIENCE:
-                return self._proposed(self.proposer.on_patience(timeout.token))
+                return self._after_proposer(self.proposer.on_patience(timeout.token))
             case Timer.RETRY:
-                return self._proposed(self.proposer.on_retry())
+                return self._after_proposer(self.proposer.on_retry())
             case Timer.GIVE_UP:
-                return self._proposed(self.proposer.on_give_up(timeout.token))
+                return self._after_proposer(self.proposer.on_give_up(timeout.token))
             case Timer.RESEND:
-                return self._learned(self.learner.on_resend(timeout.reachable))
+                return self._after_learner(self.learner.on_resend(timeout.reachable))
             case Timer.ASK:
-                return self._learned(self.learner.on_ask(timeout.reachable))
+                return self._after_learner(self.learner.on_ask(timeout.reachable))
             case Timer.OWN_BALLOT:
                 return self._on_own_ballot()
             case Timer.PASS:
                 if not isinstance(self.proposer, Relay):
                     return self, [Ignore("it passes no wish on")]
-                return self._proposed(self.proposer.on_pass(timeout.token, timeout.reachable))
+                return self._after_proposer(self.proposer.on_pass(timeout.token, timeout.reachable))
 
     def _on_own_ballot(self) -> tuple["Instance", list[Effect]]:
         learner, effects = self.learner.on_own_ballot()
@@ -254,13 +254,13 @@ class Instance:
         involved = self.acceptor.promised != Ballot.ZERO or self.proposer.last_round >= 0
         if self.learner.learned is not None or not involved:
             return self, [Ignore("there is nothing to find out")]
-        curious, plans = self._involved(self.acceptor, [])
-        return curious, plans or [Ignore("its questions are planned already")]
+        scheduled, timers = self._after_acceptor(self.acceptor, [])
+        return scheduled, timers or [Ignore("its questions are planned already")]
 
-    def _involved(
+    def _after_acceptor(
         self, acceptor: Acceptor, effects: list[Effect]
     ) -> tuple["Instance", list[Effect]]:
-        learner, plans = self.learner, list[Effect]()
+        learner, timers = self.learner, list[Effect]()
         # A non-voting node schedules Status requests as if it had promised, because
         # the proposer may crash before it has sent Learn to every node.
         if (
@@ -268,14 +268,16 @@ class Instance:
             or acceptor.promised != Ballot.ZERO
             or self.proposer.last_round >= 0
         ):
-            learner, plans = self.learner.on_involved(accepted=acceptor.accepted is not None)
-        return replace(self, acceptor=acceptor, learner=learner), [*effects, *plans]
+            learner, timers = self.learner.on_involved(accepted=acceptor.accepted is not None)
+        return replace(self, acceptor=acceptor, learner=learner), [*effects, *timers]
 
-    def _proposed(self, step: tuple[Proposer, list[Effect]]) -> tuple["Instance", list[Effect]]:
+    def _after_proposer(
+        self, step: tuple[Proposer, list[Effect]]
+    ) -> tuple["Instance", list[Effect]]:
         proposer, effects = step
         return replace(self, proposer=proposer), effects
 
-    def _learned(self, step: tuple[Learner, list[Effect]]) -> tuple["Instance", list[Effect]]:
+    def _after_learner(self, step: tuple[Learner, list[Effect]]) -> tuple["Instance", list[Effect]]:
         learner, effects = step
         if learner.learned is None or self.learner.learned is not None:
             return replace(self, learner=learner), effects

@@ -305,8 +305,8 @@ class Proposer:
             return self, [Ignore("the client has its answer")]
         instance = self.config.instance
         if wish.sent:
-            told = tuple(replace(w, answered=True) if w is wish else w for w in self.wishes)
-            return replace(self, wishes=told), [
+            updated = tuple(replace(w, answered=True) if w is wish else w for w in self.wishes)
+            return replace(self, wishes=updated), [
                 Answer(instance, request, Outcome.UNKNOWN, wish.value, None, self.lacking())
             ]
         dropped = replace(self, wishes=tuple(w for w in self.wishes if w is not wish))
