@@ -67,14 +67,14 @@ def find(places: Places, world: str | None, node_count: int | None) -> FoundClus
         for count in _in_docker(counts):
             return FoundCluster("docker", count, f"World: docker, {count} nodes.")
         if world == "docker":
-            raise LabError("there is no cluster of containers: `make up` makes one")
+            raise LabError("no Docker cluster found; start one with `make up`")
     for count in counts:
         if any((places.state / "local" / str(count)).glob("n*/segment-*")):
             return FoundCluster("local", count, f"World: local processes, {count} nodes.")
     size = "" if node_count is None else f" of {node_count} nodes"
     raise LabError(
-        f"there is no cluster{size}, and none has left its disks: "
-        "`make demo` runs local processes, `make up` containers"
+        f"found no running cluster{size} and no state directories; "
+        "`make demo` runs local processes, and `make up` starts containers"
     )
 
 
@@ -135,7 +135,7 @@ class ClusterInspector:
             yield None
             return
         name = f"{self.layout.project}_reader-{node}"
-        with engine.doing(f"looking into the volume {volume}"):
+        with engine.doing(f"reading the volume {volume}"):
             self._remove_reader(name)
             self.api.create_container(
                 NODE_IMAGE,

@@ -109,12 +109,13 @@ class LiveClient:
                     return dict(json.loads(answer.read().partition(b"\r\n\r\n")[2]))
         except TimeoutError:
             raise LabError(
-                f"process {self.process}, which holds the live run, does not answer, so nothing "
-                f"was done: `kill -CONT {self.process}` wakes it, `kill -9 {self.process}` ends it"
+                f"process {self.process}, which controls the live run, does not answer, so nothing "
+                f"was done; resume it with `kill -CONT {self.process}`, "
+                f"or end it with `kill -9 {self.process}`"
             ) from None
         except (OSError, ValueError) as error:
             raise LabError(
-                f"the live run {self.run} ended before it answered: `make status` says what is so"
+                f"the live run {self.run} ended before it answered; check with `make status`"
             ) from error
 
 
@@ -167,8 +168,8 @@ def holders(
             continue
         except PermissionError:
             raise LabError(
-                f"the live run of {Places.shown(path)} is another user's, who alone can command "
-                f"or end it: {HOME_VARIABLE}=FOLDER gives you a lab of your own"
+                f"the live run in {Places.shown(path)} belongs to another user, and only that user "
+                f"can control it; set {HOME_VARIABLE} to a directory of your own"
             ) from None
     return [h for h in found if world in {None, h.world} and node_count in {None, h.node_count}]
 
@@ -183,10 +184,10 @@ def _tell_gone(places: Places, note: bytes) -> None:
     with contextlib.suppress(ValueError, TypeError):
         gone = LiveClient(**json.loads(note))
         drop_empty(complaints_of(places, gone))
-        left = "ended with it" if gone.world == "local" else "are made whole by the next run"
+        left = "ended with it" if gone.world == "local" else "will be repaired by the next run"
         print(
-            f"What held the live run was killed, or the machine was restarted: its {gone.cluster} "
-            f"{left}. Its lines are in {Places.shown(places.logs / gone.run)}.",
+            "The process that controlled the live run was killed, or the machine was restarted. "
+            f"Its {gone.cluster} {left}. Its log is in {Places.shown(places.logs / gone.run)}.",
             file=sys.stderr,
         )
 
@@ -207,10 +208,10 @@ def keep(places: Places, plan: KeeperPlan) -> LiveClient:
             _start(places, plan)
         found = keeper_of(places, plan.world, plan.node_count)
     if found is None:
-        raise LabError(f"the keeper has ended at once: can files in {folder} be locked?")
+        raise LabError(f"the daemon exited at once; check that {folder} supports file locks")
     if found.unsafe != plan.unsafe:
         how = f"with --{found.unsafe}" if found.unsafe else f"without --{plan.unsafe}"
-        raise LabError(f"{found.cluster} are up already, {how}: `make down` ends them")
+        raise LabError(f"{found.cluster} are already running {how}; stop them with `make down`")
     return found
 
 
@@ -252,6 +253,6 @@ def _start(places: Places, plan: KeeperPlan) -> None:
                 process.wait()
                 drop_empty(complaints)
     if said != READY:
-        raise LabError(said or f"the keeper broke off: {Places.shown(complaints)} says where")
+        raise LabError(said or f"the daemon crashed while starting; see {Places.shown(complaints)}")
     # A page's server outlives many keepers, and must not keep their remains.
     threading.Thread(target=process.wait, daemon=True).start()

@@ -30,16 +30,19 @@ def end(places: Places, holder: LiveClient, *, aside: bool = False) -> int:
     Raises:
         LabError: it goes on.
     """
-    with waiting("Ending the live run, and judging it ..."):
+    with waiting("Ending the live run and checking its log ..."):
         ended = holder.ask("/live/end")
     if not ended["ok"] and "run" in ended:
         # A refusal names the run only while that goes on.
-        raise LabError("another command is ending the live run, or too many wait: try again soon")
+        raise LabError(
+            "another command is ending the live run, or too many commands are queued; "
+            "try again soon"
+        )
     tell(as_seen_here(places, holder, ended), aside=aside)
     code = int(ended.get("exit_code", 2))
     if code in {1, 3}:
         folder = shlex.quote(Places.shown(places.logs / holder.run))
-        tell(f"`paxos-lab check {folder}` says more.", aside=aside)
+        tell(f"For details, run `paxos-lab check {folder}`.", aside=aside)
     return 0 if code == 3 else code
 
 
@@ -69,7 +72,7 @@ def borrowed(
             _need_consent(keeper, orders)
     with contextlib.ExitStack() as afterwards:
         for keeper in keepers:
-            tell(f"The live run on {keeper.cluster} makes way.", aside=True)
+            tell(f"Ending the live run on {keeper.cluster} to free the cluster.", aside=True)
             end(places, keeper, aside=True)
             if keeper.world == "local":
                 afterwards.callback(_give_back, places, keeper)
@@ -77,14 +80,14 @@ def borrowed(
 
 
 def _need_consent(keeper: LiveClient, orders: list[str]) -> None:
-    stands = f"was ordered by hand stands on the {keeper.cluster}: {'; '.join(orders)}"
+    faults = f"are still active on the {keeper.cluster}: {'; '.join(orders)}"
     if sys.stdin.isatty() and sys.stderr.isatty():
-        tell(f"What {stands}.", aside=True)
-        if click.confirm("Undo it, and go on?", err=True):
+        tell(f"Injected faults {faults}.", aside=True)
+        if click.confirm("Undo them and continue?", err=True):
             return
     raise LabError(
-        f"what {stands}. Nothing was done: undo it (`paxos-lab heal`, `start all`, `resume all`), "
-        "or end it all with `make down`"
+        f"injected faults {faults}. Nothing was done. Undo them (`paxos-lab heal`, `start all`, "
+        "`resume all`), or end the live run with `make down`"
     )
 
 
@@ -93,6 +96,6 @@ def _give_back(places: Places, keeper: LiveClient) -> None:
         keep(places, KeeperPlan(keeper.world, keeper.node_count, keeper.port_base))
     except LabError as error:
         # It must not take the place of the verdict of what was played meanwhile.
-        tell(f"The {keeper.cluster} could not be started again: {error}.", aside=True)
+        tell(f"The {keeper.cluster} could not be restarted: {error}.", aside=True)
     else:
         tell(f"The {keeper.cluster} are up again.", aside=True)

@@ -102,7 +102,7 @@ def _of_docker(
             node: entry["Name"].removeprefix("/") for node, entry in cluster.containers.items()
         }
     if not containers:
-        raise LabError("no node has a container: `make up` makes them")
+        raise LabError("no node has a container; start the cluster with `make up`")
     with (
         connect() as api,
         contextlib.closing(ContainerFollower(api, containers, sink, last_count)) as follower,
@@ -120,7 +120,7 @@ def _of_local(
     folder = found.local(places).disks[0]
     paths = {path.stem: path for path in sorted(folder.glob("n*.log"))}
     if not paths:
-        raise LabError(f"no node has written a line in {Places.shown(folder)}")
+        raise LabError(f"there are no node logs in {Places.shown(folder)}; start a run first")
     read = {}
     for node, path in paths.items():
         written = path.read_bytes()

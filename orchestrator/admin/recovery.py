@@ -76,7 +76,7 @@ def _about(found: FoundCluster, node: str) -> Iterator[None]:
         yield
     except StorageError as error:
         raise LabError(
-            f"{error}. `make status WORLD={found.world} NODES={count}` says what follows"
+            f"{error}. For the next step, run `make status WORLD={found.world} NODES={count}`"
         ) from error
 
 
@@ -85,7 +85,7 @@ def _of_local(places: Places, count: int, node: str, say: Say) -> Recovery:
         cluster.own()
         need_replacement(survey(*cluster.disks), node_key(node))
         folder = cluster.disks[0]
-        say(f"looking for the starts of {node} in all logs")
+        say(f"searching all logs for the highest incarnation of {node}")
         logs = [*folder.glob("n*.log*"), *logs_of_runs(places.logs, "local", count)]
         done = replace_disk(*cluster.disks, node_key(node), highest_in_files(node, logs))
         kept = done.aside and Places.shown(folder / node / done.aside)
@@ -99,7 +99,7 @@ def _of_docker(places: Places, count: int, node: str, say: Say) -> Recovery:
         need_replacement(survey_volumes(api, layout, layout.image), number)
         # It may still run, on what it had read before the damage.
         stop_nodes(api, layout, [number])
-        say(f"looking for the starts of {node} in all logs, and asking its peers")
+        say(f"searching all logs and asking peers for the highest incarnation of {node}")
         above = max(_known_of_container(api, places, layout, node))
         # Compose makes a volume that is gone, so that it knows it for its own.
         make_disks_ready(api, layout)
@@ -119,7 +119,7 @@ def _known_of_container(
         yield starts_of(RealFiles(copy))
     names = containers_of(api, layout).keys() & map(layout.container_name, layout.node_ids)
     for name in names:
-        with doing(f"reading the lines of {name}"):
+        with doing(f"reading the log of {name}"):
             yield highest_in(node, api.logs(name, stderr=False, stream=True, follow=False))
     if names:
         cluster = DockerCluster(places, layout.node_count, only_look=True)

@@ -226,10 +226,10 @@ def _remark(node: NodeState) -> str:
         case Condition.RUNNING:
             return ""
         case Condition.PAUSED:
-            return "paused; memory is kept, but cannot be asked for"
+            return "paused; its memory is intact but cannot be queried"
         case _ if node.condition == IN_A_RUN:
-            return "in a run that goes on; only the run can ask for memory"
-    return f"{node.condition}; memory is gone, and the disk is what a start begins with"
+            return "in use by a run, so only the state on disk can be shown"
+    return f"{node.condition}; memory is gone, and a restart loads the state on disk"
 
 
 def _table(state: ClusterState, number: int) -> Table:
@@ -259,7 +259,7 @@ def _memory_cell(node: NodeState, number: int) -> Text:
     if memory is None:
         return Text("nothing", "dim" if disk is None else "yellow")
     differing = list(_differing(disk or {}, memory))
-    return Text("the same", "green") if not differing else Text(", ".join(differing), "yellow")
+    return Text("same as disk", "green") if not differing else Text(", ".join(differing), "yellow")
 
 
 def _differing(disk: Mapping[str, Any], memory: Mapping[str, Any]) -> Iterator[str]:
@@ -289,5 +289,5 @@ def _value(value: Any) -> str:
 def _learned_of(state: ClusterState, number: int) -> str:
     knowing = [node for node in state.nodes if node.disk.get(number, {}).get("learned")]
     if not knowing:
-        return "  nobody has learned a value"
+        return "  no node has learned a value"
     return f"  learned by {len(knowing)} of {len(state.nodes)}"

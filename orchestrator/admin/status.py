@@ -218,8 +218,8 @@ def show_status(console: Console, status: dict[str, Any]) -> None:
     if status["world"] == "local" and "run" not in status:
         paragraph(
             console,
-            "Local nodes live only as long as the run that started them; "
-            "what stands here is on their disks. `make up WORLD=local` starts some that stay.",
+            "Local nodes exit when their run ends, so this table was read from their disks. "
+            "`make up WORLD=local` starts nodes that keep running.",
         )
         return
     links = status["links"]
@@ -231,9 +231,9 @@ def show_status(console: Console, status: dict[str, Any]) -> None:
     # A wall is a dozen rules of the gates, and one order.
     orders = status.get("standing")
     for told in orders or map(_fault_in_words, status["faults"]):
-        paragraph(console, f"{'In force' if orders else 'Fault'}: {told}.", "yellow")
+        paragraph(console, f"{'Active fault' if orders else 'Fault'}: {told}.", "yellow")
     if "run" in status:
-        paragraph(console, f"The live run {status['run']} goes on until `make down`.")
+        paragraph(console, f"The live run {status['run']} continues until `make down`.")
     for node in status["nodes"]:
         if "remark" in node:
             paragraph(console, f"{node['node']}: {node['remark']}.", "red")
@@ -260,7 +260,7 @@ def _row(node: dict[str, Any]) -> list[Text]:
 def _fault_in_words(fault: dict[str, Any]) -> str:
     match fault["fault"]:
         case "unplugged":
-            return f"the cable {fault['cable']} is unplugged"
+            return f"the link {fault['cable']} is disconnected"
         case "paused":
             return f"{fault['node']} is paused"
         case "down":
@@ -269,4 +269,4 @@ def _fault_in_words(fault: dict[str, Any]) -> str:
             return f"{fault['node']} will kill itself at the failpoint {fault['point']}"
         case _:
             at = ", ".join(fault["at"])
-            return f"the gates of {at} {fault['does']} ({fault['rule']})"
+            return f"the message filters of {at} {fault['does']} ({fault['rule']})"

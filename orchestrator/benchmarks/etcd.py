@@ -65,7 +65,7 @@ def etcd(folder: Path, value: str) -> Iterator[Contender]:
                 call(_field(_KEY, str(next(keys))) + _field(_VALUE, value), timeout=_LIMIT_S)
             except grpc.RpcError as error:
                 raise LabError(
-                    f"a put of etcd failed ({error.details()}): measure again"
+                    f"an etcd put failed ({error.details()}); run the benchmark again"
                 ) from error
 
         yield Contender(put, [process.pid for process in processes.values()])
@@ -101,7 +101,7 @@ def _leader(
         for log, process in processes.items():
             if process.poll() is not None:
                 said = log.read_text(encoding="utf-8", errors="replace").strip().rpartition("\n")[2]
-                raise NoEtcd(f"it ended with {process.returncode} ({said[-200:]})")
+                raise NoEtcd(f"it exited with code {process.returncode} ({said[-200:]})")
         # All must answer: a member that still starts would disturb the first figures.
         with contextlib.suppress(grpc.RpcError):
             if leaders := [channel for channel in channels if _leads(channel)]:

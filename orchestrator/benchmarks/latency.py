@@ -122,7 +122,7 @@ def await_whole(cluster: Cluster, clients: Clients) -> None:
     roster = cluster.muster()
     if not roster.is_whole:
         lacks = " ".join([*roster.sentences(), roster.way_to_whole()])
-        raise LabError(f"only a whole cluster is measured. {lacks}")
+        raise LabError(f"the benchmark needs every node to be healthy. {lacks}")
     await_serving(cluster, clients, cluster.members, _LINKS_LIMIT_S)
     await_links(cluster, clients, (), _LINKS_LIMIT_S)
 
@@ -132,8 +132,8 @@ def decide(clients: Clients, node: str, instance: int) -> None:
     told = clients.propose(node, instance, VALUE, 30_000, None)
     if told.outcome != "ok":
         raise LabError(
-            f"a proposal to {node} ended {told.outcome} ({told.reason}): "
-            "measure less, or on a quieter machine"
+            f"a proposal at {node} ended with outcome {told.outcome} ({told.reason}); "
+            "use fewer decisions or a less busy machine"
         )
 
 

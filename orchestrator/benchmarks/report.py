@@ -14,7 +14,7 @@ def rows(plan: Plan, figures: Figures) -> Iterator[str]:
         f"load {figures.load_before:.1f} before and {figures.load_after:.1f} after"
     )
     yield _row("", (f"{size} nodes" for size in plan.sizes), "")
-    yield f"alone, {plan.decision_count} one after another"
+    yield f"latency of {plan.decision_count} sequential decisions"
     yield from _alone(figures.sizes)
     yield from _bursts(figures.sizes)
     if figures.faults:
@@ -22,21 +22,21 @@ def rows(plan: Plan, figures: Figures) -> Iterator[str]:
         yield _row(f"{plan.fault_size} nodes, median of {plan.rounds}", ("apply", "undo"), "")
         for one in figures.faults:
             yield _row(f"  {one['fault']}, ms", (one["apply_p50_ms"], one["undo_p50_ms"]), ",")
-        yield "A fault is undone when every link is ready."
+        yield "The undo time lasts until every link is ready again."
     for what, why in figures.left_out.items():
-        yield from textwrap.wrap(f"Left out: {what}, for {why}.", 80)
+        yield from textwrap.wrap(f"Not measured: {what}, because {why}.", 80)
 
 
 def _alone(sizes: Sequence[SizeFigures]) -> Iterator[str]:
     own = [size.decisions for size in sizes]
     peer = [size.etcd for size in sizes if size.etcd]
-    yield _row("  limit, ms", _ms(one.limit_us for one in own))
+    yield _row("  lower bound, ms", _ms(one.limit_us for one in own))
     yield _row("    each of 3 syncs", _ms(one.sync_p50_us for one in own))
     yield _row("    each of 2 round trips", _ms(one.round_trip_p50_us for one in own))
     yield from _beside("p50, ms", _ms(one.p50_us for one in own), _ms(one.p50_us for one in peer))
-    yield _row("    times the limit", (one.p50_ratio for one in own))
+    yield _row("    times the lower bound", (one.p50_ratio for one in own))
     yield from _beside("p99, ms", _ms(one.p99_us for one in own), _ms(one.p99_us for one in peer))
-    yield _row("    times the limit", (one.p99_ratio for one in own))
+    yield _row("    times the lower bound", (one.p99_ratio for one in own))
 
 
 def _bursts(sizes: Sequence[SizeFigures]) -> Iterator[str]:
@@ -45,10 +45,10 @@ def _bursts(sizes: Sequence[SizeFigures]) -> Iterator[str]:
         peer = [size.etcd.rates[index] for size in sizes if size.etcd]
         yield "1 client" if rate.client_count == 1 else f"{rate.client_count} clients"
         yield from _beside(
-            "decisions a second", [one.per_s for one in own], [one.per_s for one in peer], ",.0f"
+            "decisions per second", [one.per_s for one in own], [one.per_s for one in peer], ",.0f"
         )
         if cpu_ms := _ms(one.cpu_us for one in own):
-            yield from _beside("CPU for each, ms", cpu_ms, _ms(one.cpu_us for one in peer))
+            yield from _beside("CPU per decision, ms", cpu_ms, _ms(one.cpu_us for one in peer))
 
 
 def _beside(label: str, own: list[float], peer: list[float], form: str = ".2f") -> Iterator[str]:

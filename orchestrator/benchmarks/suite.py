@@ -76,7 +76,7 @@ def measure(places: Places, plan: Plan, progress: Progress) -> Figures:
     """Measure in a folder of ``state/``, which goes with its processes, also at an interrupt."""
     figures = Figures(os.cpu_count(), round(os.getloadavg()[0], 2))
     if plan.world == "docker" and plan.burst_s:
-        figures.left_out["decisions a second"] = "they would fill the containers' lasting volumes"
+        figures.left_out["decisions a second"] = "they would fill the containers' volumes"
     with undisturbed(), contextlib.ExitStack() as stack:
         places.state.mkdir(parents=True, exist_ok=True)
         folder = Path(tempfile.mkdtemp(prefix="bench-", dir=places.state))
@@ -134,7 +134,7 @@ def _size_figures(
     cluster, clients = nodes
     name = f"{len(cluster.members)} nodes"
     puts_us: list[float] = []
-    with progress(f"{name}, alone", plan.decision_count) as done:
+    with progress(f"{name}, latency", plan.decision_count) as done:
 
         def peers_turn(count: int) -> None:
             if peer:
@@ -149,7 +149,7 @@ def _size_figures(
             lambda: latency.decide(clients, cluster.members[0], next(instances)), cluster.pids
         )
         step_count = len(throughput.CLIENT_COUNTS) * throughput.TURN_COUNT
-        with progress(f"{name}, bursts", step_count) as done:
+        with progress(f"{name}, throughput", step_count) as done:
             rates = throughput.rates([own, peer] if peer else [own], plan.burst_s, done)
     if peer is None:
         return SizeFigures(alone, rates[0], None)

@@ -104,4 +104,4 @@ def _cpu_s(pids: Sequence[int]) -> float:
     try:
         return sum(map(time.clock_gettime, clocks))
     except OSError as error:
-        raise LabError("a member has ended while it was measured: measure again") from error
+        raise LabError("a server exited during the measurement; run the benchmark again") from error

@@ -52,9 +52,9 @@ class Image:
                 self._is_heard = self._listen(trial)
             if not self._is_heard:
                 raise TimeIsUp(
-                    "n1 was asked to propose, and no call of it came to the lab's relays. Either "
-                    "it does not call PAXOS_ACCEPTORS, or a firewall keeps Docker's networks from "
-                    f"this machine. {WITHOUT_RELAYS}"
+                    "n1 received a proposal, but Paxos Lab saw no call from it. Either n1 does "
+                    "not call the addresses in PAXOS_ACCEPTORS, or a firewall blocks traffic from "
+                    f"Docker's networks to this machine. {WITHOUT_RELAYS}"
                 )
             return part.play(trial)
 
@@ -97,8 +97,8 @@ def opened(name: str, words: Sequence[str] = ()) -> Iterator[Image]:
                 image = api.inspect_image(name)["Id"]  # type: ignore[no-untyped-call]
             except NotFound as error:
                 raise LabError(
-                    f"the Docker engine has no image {name!r}, and the lab pulls none: "
-                    "build or pull it first (`docker images` lists those that are there)"
+                    f"the Docker engine has no image {name!r}, and Paxos Lab does not pull images; "
+                    "build or pull it first (`docker images` lists the local ones)"
                 ) from error
         # Another trial may be at it just now; and nothing of it is in this one's way.
         with contextlib.suppress(LabError):

@@ -9,6 +9,7 @@ from xml.etree import ElementTree as ET
 
 from orchestrator.utils.paths import Places
 from orchestrator.utils.wrapping import wrapped
+from paxos.events.rules import rule_label
 
 
 class Outcome(enum.StrEnum):
@@ -22,12 +23,21 @@ class Outcome(enum.StrEnum):
     """The program does not start, or ended by itself: no rule is broken, and none is kept."""
 
 
+_WORDS: Final = {
+    Outcome.KEPT: "passed",
+    Outcome.BROKEN: "FAILED",
+    Outcome.NOT_JUDGED: "not checked",
+    Outcome.OUT_OF_TIME: "timed out",
+    Outcome.UNUSABLE: "error",
+}
+"""The terminal's word for each outcome. JSON and JUnit use the enumeration's values."""
+
 _ENDS: Final = {
-    Outcome.BROKEN: (1, "Broken."),
-    Outcome.UNUSABLE: (2, "No verdict: the program could not be tried to the end."),
-    Outcome.OUT_OF_TIME: (3, "No verdict: the time is up. --time gives it more."),
-    Outcome.KEPT: (0, "Kept"),
-    Outcome.NOT_JUDGED: (3, "No verdict: nothing could be judged."),
+    Outcome.BROKEN: (1, "Failed."),
+    Outcome.UNUSABLE: (2, "Error: the test could not run to its end, so there is no verdict."),
+    Outcome.OUT_OF_TIME: (3, "No verdict: the test timed out. Use --time to raise the limit."),
+    Outcome.KEPT: (0, "Passed"),
+    Outcome.NOT_JUDGED: (3, "No verdict: no part could be checked."),
 }
 """Exit code and last row of a trial; the first outcome that any part has is that of all."""
 
@@ -55,9 +65,8 @@ class Result:
 
     def row(self, name: str, width: int) -> str:
         """Its row in the table of parts."""
-        word = self.outcome.upper() if self.outcome is Outcome.BROKEN else self.outcome.value
-        detail = ": ".join(filter(None, (self.rule, self.detail)))
-        head = f" {name:<21} {word:<12}"
+        detail = ": ".join(filter(None, (rule_label(self.rule or ""), self.detail)))
+        head = f" {name:<21} {_WORDS[self.outcome]:<12}"
         return "\n".join(wrapped(detail, width, head, " " * len(head))) or head.rstrip()
 
     def told(self, width: int) -> list[str]:
@@ -69,10 +78,10 @@ class Result:
             head = f"{number:>3}. " + (f"{step:<{column}}   " if tab else "")
             rows += wrapped(answer or step, width, head, " " * len(head))
         if self.output:
-            rows += ["The end of what it printed:", *(f"  | {r}" for r in self.output.split("\n"))]
+            rows += ["Last output of the program:", *(f"  | {r}" for r in self.output.split("\n"))]
         if self.run and rows:
             rows += [
-                "The run, for `paxos-lab web` and `paxos-lab check`:",
+                "Run directory, for `paxos-lab web` and `paxos-lab check`:",
                 f"  {Places.shown(self.run)}",
             ]
         return rows
@@ -120,9 +129,9 @@ class Report:
             left = len(self.results) - len(alike)
             last += ", as an acceptor only" if self.judged_as == "acceptor" else ""
             last += f": {len(alike)} of {len(self.results)} parts"
-            last += f"; {left} not judged." if left else "."
+            last += f"; {left} not checked." if left else "."
         elif self.outcome is Outcome.NOT_JUDGED and self.missed:
-            last = f"No verdict: required, and not judged: {', '.join(self.missed)}."
+            last = f"No verdict: required parts were not checked: {', '.join(self.missed)}."
         return "\n".join(["", *(rows and [*rows, ""]), *wrapped(last, width)])
 
     def as_json(self) -> dict[str, Any]:

@@ -86,7 +86,8 @@ def served(program: Program, deadline: float) -> frozenset[str]:
                         found.remove(call)
         if lacking := sorted({"Prepare", "Accept"} - found):
             raise Trouble(
-                f"It does not serve {' and '.join(lacking)} of paxos.v1.Paxos.", node.output()
+                f"The program does not implement {' and '.join(lacking)} of paxos.v1.Paxos.",
+                node.output(),
             )
     return frozenset(found)
 
@@ -100,7 +101,7 @@ def play(
     stopped = ""
     for part in parts:
         if lacking := sorted(part.needs - serves):
-            result = Result(Outcome.NOT_JUDGED, f"no {' and no '.join(lacking)}")
+            result = Result(Outcome.NOT_JUDGED, f"needs {' and '.join(lacking)}")
         elif stopped:
             result = Result(Outcome.NOT_JUDGED, stopped)
         else:
@@ -112,7 +113,7 @@ def play(
             except Trouble as trouble:
                 result = troubled(trouble)
             if result.outcome in (Outcome.BROKEN, Outcome.UNUSABLE):
-                stopped = f"{result.outcome} above"
+                stopped = "an earlier part did not pass"
             elif result.outcome is Outcome.OUT_OF_TIME and time.monotonic() > deadline:
                 stopped = "no time left"
         yield part.name, result

@@ -32,7 +32,8 @@ def write_skeleton(language: str, folder: Path) -> str:
     sources[Path(_PROTO_FOLDERS.get(language, ""), _PROTO.name)] = _PROTO
     if there := [str(name) for name in sources if os.path.lexists(folder / name)]:
         raise LabError(
-            f"{folder} has {', '.join(there)} already, so nothing was written: name another folder"
+            f"{folder} already contains {', '.join(there)}, so nothing was written; "
+            "choose another directory"
         )
     try:
         with contextlib.ExitStack() as undo:
@@ -41,10 +42,10 @@ def write_skeleton(language: str, folder: Path) -> str:
             undo.pop_all()
     except OSError as error:
         raise LabError(
-            f"{error.filename or folder} cannot be written ({error.strerror}): name another folder"
+            f"cannot write {error.filename or folder} ({error.strerror}); choose another directory"
         ) from error
     rows = "".join(f"    {name}\n" for name in sources)
-    return f"Written into {folder}:\n\n{rows}\n{(frame / 'README.md').read_text(encoding='utf-8')}"
+    return f"Created in {folder}:\n\n{rows}\n{(frame / 'README.md').read_text(encoding='utf-8')}"
 
 
 def _copy(source: Path, target: Path, undo: contextlib.ExitStack) -> None:

@@ -54,31 +54,31 @@ class _NotingDashes(click.Command):
     "time_s",
     type=click.IntRange(1, 86_400),
     metavar="SECONDS",
-    help="For all parts together; without it, 30 for an acceptor, and more for a node.",
+    help="Total time limit. Default: about 30 for an acceptor, 90 for a node.",
 )
-@click.option("--only", multiple=True, metavar="PART", help="Play this part, or group of parts.")
+@click.option("--only", multiple=True, metavar="PART", help="Run only this part or group of parts.")
 @click.option(
     "--require",
     multiple=True,
     metavar="PART",
-    help="Fail if this part, or one of this group, is not judged.",
+    help="Do not pass if this part, or a part of this group, was not checked.",
 )
 @click.option(
     "--junit",
     type=click.Path(dir_okay=False, writable=True, path_type=Path),
-    help="Write a test case for each part to this file.",
+    help="Write a JUnit report with one test case per part to this file.",
 )
 @click.option(
     "--image",
     metavar="NAME",
-    help="Play on containers of this image, with thrice the time. A COMMAND replaces its "
-    "ENTRYPOINT and CMD.",
+    help="Test this Docker image, with three times the default time limit. A COMMAND replaces "
+    "its ENTRYPOINT and CMD.",
 )
 @click.option(
     "--skeleton",
     type=(click.Choice(LANGUAGES), click.Path(file_okay=False, path_type=Path)),
     metavar="LANGUAGE DIR",
-    help=f"Write the frame of an acceptor: {', '.join(LANGUAGES)}.",
+    help=f"Write an acceptor skeleton into DIR. Languages: {', '.join(LANGUAGES)}.",
 )
 @JSON
 def try_command(
@@ -92,32 +92,35 @@ def try_command(
     *,
     as_json: bool,
 ) -> None:
-    """Judge an acceptor or a node of your own, in any language.
+    """Test your own acceptor or node, in any language.
 
     \b
     paxos-lab try -- node my-acceptor.js
-    paxos-lab try my_classes.py   (of paxos.Acceptor, Proposer or Learner)
+    paxos-lab try my_classes.py   (subclasses of Acceptor, Proposer or Learner)
 
-    It runs with your rights: this is no sandbox. See docs/how-to/test-your-implementation.md.
+    Your program runs with your permissions, without a sandbox. See
+    docs/how-to/test-your-implementation.md.
 
     \b
-    Exit codes: 0 all that could be judged is kept
-                1 broken
-                2 a wrong call, or the program does not run
-                3 no verdict, as when the time is up
+    Exit codes: 0 every part that could be checked passed
+                1 a part failed
+                2 usage error, or the program did not start or crashed
+                3 no verdict, for example after a timeout
     """  # noqa: D301 - \b is click's
     if skeleton:
         if any((words, time_s, only, require, junit, image, as_json)):
-            raise click.UsageError("--skeleton only writes files: give it nothing else.")
+            raise click.UsageError("--skeleton only writes files; remove the other arguments.")
         click.echo(write_skeleton(*skeleton), nl=False)
         return
     if image == "":
         # As from a variable that is not set: what was meant for a container must not run here.
-        raise click.UsageError("--image is empty: give it the name of an image.")
+        raise click.UsageError("--image is empty: give the name of a Docker image.")
     if not words and not image:
-        raise click.UsageError("Say what to run: paxos-lab try -- node my-acceptor.js")
+        raise click.UsageError("Give a command, for example: paxos-lab try -- node acceptor.js")
     if not image and Path(words[0]).is_dir() and not shutil.which(words[0]):
-        raise click.UsageError(f"{words[0]} is a folder: give the command that runs your program.")
+        raise click.UsageError(
+            f"{words[0]} is a directory: give the command that runs your program."
+        )
     if junit:
         # A wrong place is told at once, and no earlier grade outlives an interrupt.
         junit.write_bytes(b"")
@@ -151,7 +154,7 @@ def _file_of_classes(words: Sequence[str]) -> Path | None:
     if not words or not words[0].endswith(".py") or click.get_current_context().meta["dashes"]:
         return None
     if len(words) > 1:
-        raise click.UsageError("Give one file of classes; it may import those of others.")
+        raise click.UsageError("Give only one Python file; it may import classes from others.")
     return Path(words[0])
 
 
@@ -161,7 +164,7 @@ def _chosen(parts: Sequence[str], asked: Sequence[str]) -> list[str]:
 
     for name in asked:
         if not any(fits(part, name) for part in parts):
-            raise click.UsageError(f"No part is called {name!r}; there are {', '.join(parts)}.")
+            raise click.UsageError(f"Unknown part {name!r}. Choose from: {', '.join(parts)}.")
     return [part for part in parts if any(fits(part, name) for name in asked)]
 
 
@@ -177,9 +180,9 @@ def _of_program(
         return "nothing", [(part.name, failed) for part in parts]
     is_node = "Propose" in serves
     say(
-        "It serves Propose: judged as a whole node.\n"
+        "The program implements Propose, so it is tested as a complete node.\n"
         if is_node
-        else "It serves Prepare and Accept, but not Propose: judged as an acceptor.\n"
+        else "The program does not implement Propose, so it is tested as an acceptor.\n"
     )
     shares_s = sum(part.share_s for part in parts if part.needs <= serves)
     deadline = began + (time_s or pace * max(_START_LIMIT_S, shares_s))

@@ -30,13 +30,13 @@ def short_sequences(trial: Trial) -> Result:
         if failed := _side_by_side(trial, batch):
             return failed
         count += len(batch)
-    return Result(Outcome.KEPT, f"all {count} of up to 3 requests, with kills")
+    return Result(Outcome.KEPT, f"all {count} sequences of up to 3 requests")
 
 
 def killed_at_reply(trial: Trial) -> Result:
     """A race with a program that saves after it has replied, so it is run often."""
     if trial.program.world == "docker":
-        return Result(Outcome.NOT_JUDGED, "Docker's kill comes too late for this")
+        return Result(Outcome.NOT_JUDGED, "Docker cannot kill a container fast enough")
     kinds = sequences.around(Crash.AT_REPLY)
     count = 0
     with trial.program.node() as node:
@@ -46,21 +46,21 @@ def killed_at_reply(trial: Trial) -> Result:
                 node.kill()
                 return _told(trial, failure, [PLAIN] * 3)
             count += 1
-    return Result(Outcome.KEPT, f"killed at its reply, {count} times")
+    return Result(Outcome.KEPT, f"killed right after a reply, {count} times")
 
 
 def power_lost(trial: Trial) -> Result:
     """Each on a new disk: ext4 hides a missing sync where a file replaces another."""
     with trial.program.node() as node:
         if node.state_dir is None:
-            return Result(Outcome.NOT_JUDGED, "its disk cannot be seen from here")
+            return Result(Outcome.NOT_JUDGED, "needs direct access to the state directory")
         if not power_loss.can_be_lost(node.state_dir):
             return Result(Outcome.NOT_JUDGED, "needs Linux 6.5, and TMPDIR on a real disk")
     kinds = sequences.around(Crash.POWER)
     for steps in kinds:
         if failure := _failure(trial, _played(trial, [steps], PLAIN)):
             return _told(trial, failure, [PLAIN])
-    return Result(Outcome.KEPT, f"power lost at its reply, {len(kinds)} times")
+    return Result(Outcome.KEPT, f"power loss right after a reply, {len(kinds)} times")
 
 
 def killed_at_write(trial: Trial) -> Result:
@@ -78,7 +78,7 @@ def killed_at_write(trial: Trial) -> Result:
         if all(exchange.reply for exchange in played.exchanges[1]):
             break
         count += 1
-    detail = f"killed before {count} of its writes" if count else "no write into an old file seen"
+    detail = f"killed before {count} of its writes" if count else "never wrote to an existing file"
     return Result(Outcome.KEPT, detail)
 
 
@@ -137,21 +137,22 @@ def _side_by_side(trial: Trial, batch: Sequence[Questions]) -> Result | None:
 
 def _told(trial: Trial, seen: Failure, tries: Sequence[Sequence[Ballot]], **how: int) -> Result:
     """Repeat a failure on a new disk, with one set of ballots after the other, and tell it."""
-    note = "It was seen once, and not when it was repeated."
+    note = "This happened once and could not be reproduced."
     if len(seen.played.exchanges) > 1:
         note = (
-            f"That was in instance {seen.exchanges[0].request.instance}, among others, and not "
-            "when it was repeated alone: has each instance a state of its own, saved in time?"
+            f"This happened in instance {seen.exchanges[0].request.instance} while other instances "
+            "were in use, but not in isolation. Check that each instance has its own state, and "
+            "that the state is saved before the reply."
         )
     for ballots in tries:
         try:
             again = _failure(trial, _played(trial, [seen.steps], ballots, **how))
         except Trouble:
-            note = "It could not be repeated alone."
+            note = "The attempt to reproduce this in isolation did not finish."
             break
         if again:
-            hint = "Ballots are ordered by round, as a number, and then by node."
-            return _broken(again, "repeated alone", hint if ballots is TRICKY else "")
+            hint = "Ballots are ordered by round, as a number, and then by node ID."
+            return _broken(again, "reproduced", hint if ballots is TRICKY else "")
     result = _broken(seen, "seen once", note)
     # Two replies that contradict each other are proof. All else may be the machine's doing.
     if seen.rule in ("R1", "R2"):

@@ -186,8 +186,8 @@ class AcceptorDriver:
         is_cut = any("UNAVAILABLE" in played.exchanges[n][-1].instead for n in played.unanswered)
         why = self.node.await_end(_END_WAIT_S if is_cut else 0)
         if why or is_cut:
-            why = why or "could not be reached any more"
-            raise base.Trouble(f"It {why} while it was asked.", self.node.output())
+            why = why or "became unreachable"
+            raise base.Trouble(f"The program {why} during a request.", self.node.output())
 
     def _exchange(self, recording: Recording, stub: PaxosStub, exchange: Exchange) -> None:
         request, witness = exchange.request, recording.witness
@@ -231,8 +231,9 @@ class AcceptorDriver:
             if left_s < _SILENT_S:
                 raise base.TimeIsUp("") from error
             raise Silence(
-                f"It had not answered {type(request).__name__} at {request.ballot} for {left_s:.0f} s "
-                "when the time was up. Does it hang, or refuse by silence and not by a nack?",
+                f"The program had not answered {type(request).__name__}({request.ballot}) for "
+                f"{left_s:.0f} s when the time limit was reached. Check that it does not hang, and "
+                "that it rejects a request with a Nack instead of staying silent.",
                 self.node.output(),
             ) from error
 

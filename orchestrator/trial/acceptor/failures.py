@@ -7,7 +7,7 @@ from typing import Final
 from orchestrator.trial.acceptor.driver import Exchange, Transcript
 from orchestrator.trial.acceptor.sequences import Crash, Question, Questions, fault_count
 from paxos.events import line_id
-from paxos.protocol import GUESTS, Accept, Accepted, Nack, Prepare, Promise
+from paxos.protocol import GUESTS, Accept, Accepted, Nack, Prepare, Promise, Proposal
 
 USELESS: Final = "useless"
 """It refuses for no reason: safe, and nothing is ever chosen."""
@@ -17,18 +17,29 @@ RESTART: Final = "restart"
 """It does not start on the disk that a fault has left."""
 
 _WITHOUT_FAULT: Final = {
-    "R1": "It says yes to a ballot below one that it has promised",
-    "R2": "Its Promise does not report the highest pair that it has accepted",
-    USELESS: "It refuses although nothing higher was asked for",
-    CONTRACT: "Its answer is neither a yes nor a nack",
-    RESTART: "It does not start again on its own disk",
+    "R1": "The acceptor grants a request whose ballot is below the one it promised",
+    "R2": "The acceptor's Promise does not report the highest proposal it accepted",
+    USELESS: "The acceptor sends a Nack although it has seen no higher ballot",
+    CONTRACT: "The acceptor's reply is not a valid Promise, Accepted or Nack",
+    RESTART: "The acceptor cannot restart from its own state directory",
 }
-_AFTER_FAULT: Final = {"R1": "It forgets what it promised", "R2": "It forgets what it accepted"}
+_AFTER_FAULT: Final = {
+    "R1": "The acceptor forgets its promise",
+    "R2": "The acceptor forgets the proposal it accepted",
+}
 _WHEN: Final = {
     Crash.KILL: "when it is killed.",
-    Crash.AT_REPLY: "when it is killed at its reply. Save first, then reply.",
-    Crash.POWER: "when the power is lost. Sync (fsync) before you reply.",
-    Crash.AT_WRITE: "when it is killed as it saves. Write beside the file and rename, or append.",
+    Crash.AT_REPLY: "when it is killed right after a reply. Save first, then reply.",
+    Crash.POWER: "after a power loss. Call fsync before you reply.",
+    Crash.AT_WRITE: (
+        "when it is killed while saving. Write a temporary file and rename it, or append."
+    ),
+}
+_FAULT_STEPS: Final = {
+    Crash.KILL: "killed",
+    Crash.AT_REPLY: "killed right after that reply",
+    Crash.POWER: "power loss right after that reply",
+    Crash.AT_WRITE: "killed just before a write",
 }
 
 
@@ -62,11 +73,12 @@ class Failure:
         rows = []
         for exchange, step in zip(self.exchanges, self.steps, strict=False):
             request = exchange.request
-            asked = f"Accept {request.value!r} at" if isinstance(request, Accept) else "Prepare"
-            rows.append(f"{asked} {request.ballot}\t{_answer(exchange)}")
+            value = f", {request.value!r}" if isinstance(request, Accept) else ""
+            rows.append(f"{type(request).__name__}({request.ballot}{value})\t{_answer(exchange)}")
             if step.then:
                 lost = ", ".join(map(repr, exchange.lost[:3]))
-                rows.append(f"{step.then}{lost and f' (not synced: {lost})'}, started again")
+                unsynced = lost and f" (unsynced files: {lost})"
+                rows.append(f"{_FAULT_STEPS[step.then]}{unsynced}, then restarted")
         return [*rows, str(self.played.trouble)] if self.rule == RESTART else rows
 
 
@@ -121,12 +133,13 @@ def _is_useless(now: Exchange, earlier: Sequence[Exchange], proposes: bool) -> b
 
 def _answer(exchange: Exchange) -> str:
     match exchange.reply:
-        case Promise(accepted=pair):
-            report = f"{pair.value[:40]!r} at {pair.ballot}" if pair else "nothing"
-            return f"promised, and reported {report}"
+        case Promise(accepted=None):
+            return "Promise, nothing accepted yet"
+        case Promise(accepted=Proposal(ballot=ballot, value=value)):
+            return f"Promise, reports ({ballot}, {value[:40]!r})"
         case Accepted():
-            return "accepted"
+            return "Accepted"
         case Nack():
-            return "refused"
+            return "Nack"
         case _:
             return "no reply" if exchange.step.then is Crash.AT_WRITE else exchange.instead

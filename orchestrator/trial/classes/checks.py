@@ -25,7 +25,7 @@ from orchestrator.trial.targets.process import last_rows
 from orchestrator.utils.paths import Places
 from paxos import explorer
 from paxos.checker import check_lines
-from paxos.events.rules import OWN_CLASSES
+from paxos.events.rules import OWN_CLASSES, rule_label
 from paxos.explorer import schedule
 from paxos.explorer.latecomer import LatecomerSearch
 from paxos.lab.run import RunRecord
@@ -56,25 +56,25 @@ _ONE_ROW: Final = 1_000
 
 _ON_PROCESSES: Final = {
     "version": 1,
-    "title": "rivals, a kill and a power loss",
-    "predict": "Is every client told the same value?",
+    "title": "competing proposers, power loss and a kill",
+    "predict": "Does every client receive the same value?",
     "nodes": 3,
     "instances": ["fruit"],
     "steps": [
-        {"say": "Nobody is told what is chosen.", "hold": {"name": "news", "kinds": "learn"}},
+        {"say": "Learn messages are held back.", "hold": {"name": "news", "kinds": "learn"}},
         {"propose": {"name": "apple", "at": "n1", "value": "apple", "background": True}},
         {"propose": {"name": "pear", "at": "n2", "value": "pear"}},
-        {"say": "All lose power, and n1 stays away.", "power_loss": "all"},
+        {"say": "All nodes lose power, and n1 stays down.", "power_loss": "all"},
         {"start": ["n2", "n3"]},
         {"propose": {"name": "plum", "at": "n3", "value": "plum"}},
-        {"say": "n2 is killed, and n1 comes back.", "kill": "n2"},
+        {"say": "n2 is killed, and n1 restarts.", "kill": "n2"},
         {"start": "n1"},
         {"release": {"name": "news"}},
         {"propose": {"name": "fig", "at": "n1", "value": "fig"}},
     ],
     "expectations": [{"answer": {"of": one, "outcome": "ok"}} for one in ("pear", "plum", "fig")],
-    "must_happen": [{"fact": "a disk was read", "lines": {"event": "state_recovered"}}],
-    "notice": "Only what was persisted has carried the value through the power loss.",
+    "must_happen": [{"fact": "a node read its disk", "lines": {"event": "state_recovered"}}],
+    "notice": "The value survived the power loss only because it was on disk.",
 }
 
 
@@ -102,7 +102,7 @@ class Judges:
                 try:
                     found = self._searched(model, rules)
                 except (AssertionError, IndexError):
-                    return Result(Outcome.NOT_JUDGED, "it does what the model has no place for")
+                    return Result(Outcome.NOT_JUDGED, "the model cannot represent its behaviour")
                 if not (broken := [rule for rule in rules if rule in found.traces]):
                     break
                 rule = min(broken, key=lambda rule: len(found.traces[rule]))
@@ -111,12 +111,14 @@ class Judges:
                 doubted.append(rule)
             searched.append(found)
         if doubted:
+            labels = ", ".join(map(rule_label, doubted))
             return Result(
-                Outcome.NOT_JUDGED, f"the model doubts {', '.join(doubted)}; no run confirms it"
+                Outcome.NOT_JUDGED,
+                f"the simulator did not reproduce the model checker's counterexample for {labels}",
             )
         if not any("chosen" in found.traces for found in searched):
             # The fuzz has all timers, and says whether that is the class's fault.
-            return Result(Outcome.NOT_JUDGED, "no schedule of the model chooses a value")
+            return Result(Outcome.NOT_JUDGED, "no interleaving of the model chooses a value")
         return Result(Outcome.KEPT, _extent(searched))
 
     def fuzz(self) -> Result:
@@ -124,7 +126,7 @@ class Judges:
         tally = fuzz.Tally()
         found = fuzz.find(range(1, _SEED_COUNT + 1), self._parts, tally=tally)
         if found is None:
-            doubts = f", {tally.unknown_count} with a rule in doubt" if tally.unknown_count else ""
+            doubts = f", {tally.unknown_count} of them inconclusive" if tally.unknown_count else ""
             return Result(Outcome.KEPT, f"{tally.seed_count} runs with random faults{doubts}")
         run_limit = _SHRINK_LINE_COUNT // len(found.lines)
         least = shrink.shrink(found, self._parts, run_limit=run_limit).outcome
@@ -134,7 +136,7 @@ class Judges:
         if run.verdict.violations:
             return _broken(run, detail, _story(played.record))
         if least.rule != fuzz.LIVENESS or played.failure is None:
-            sentence = f"{least.rule} seemed broken, but not when the run was played again."
+            sentence = f"The fuzzer reported {rule_label(least.rule)}, but a replay did not."
             return Result(Outcome.UNUSABLE, detail, sentence=sentence, run=run.folder)
         is_chosen = all(run.verdict.chosen.values())
         lack = (
@@ -147,7 +149,7 @@ class Judges:
     def processes(self) -> Result:
         """One story on real nodes, with their disks and gRPC."""
         if self._guard.replies_unasked:
-            return Result(Outcome.NOT_JUDGED, "on the wire only a caller gets a reply, and one")
+            return Result(Outcome.NOT_JUDGED, "it sends replies that no gRPC call waits for")
         scenario = replace(parse(OWN_CLASSES, _ON_PROCESSES), variant=OWN_CLASSES)
         unsafe = Unsafe(OWN_CLASSES, classes=str(self._guard.path))
         with contextlib.closing(LocalCluster(Places(self._folder), 3, unsafe)) as cluster:
@@ -167,7 +169,7 @@ class Judges:
         if run.verdict.violations:
             return _broken(run, scenario.title, _story(played))
         if complaint:
-            sentence = "A real node ended by itself."
+            sentence = "A node process exited unexpectedly."
             return Result(
                 Outcome.UNUSABLE,
                 sentence=sentence,
@@ -177,7 +179,7 @@ class Judges:
         if run.exit_code:
             # Real time decides here, so this accuses nobody.
             why = run.unmet[0].evidence if run.unmet else run.verdict.summary()
-            sentence = f"The run on real processes did not come to its end: {why}"
+            sentence = f"The run on real processes did not finish: {why}"
             return Result(Outcome.OUT_OF_TIME, sentence=sentence, run=run.folder)
         return Result(Outcome.KEPT, scenario.title, run=run.folder)
 
@@ -192,7 +194,7 @@ class Judges:
         """A counterexample, if the checker finds a rule broken when it is played."""
         trace, model = found.traces[rule], found.model
         self._guard.ask_again()
-        title = f"{self._guard.path.name} breaks {rule}"
+        title = f"{self._guard.path.name} violates {rule_label(rule)}"
         try:
             data = schedule.scenario(trace, model, self._accused, title=title, breaks=rule)
             played = play(parse(OWN_CLASSES, data), model.nodes, 1, self._parts)
@@ -203,7 +205,7 @@ class Judges:
         run = self._saved(simulation.Place(played.members), played.record)
         bounds = replace(model, whole_steps=False).bounds
         story = [schedule.told_move(move) for move in trace]
-        way = "a way" if model is _LATE else "the shortest way"
+        way = "a counterexample" if model is _LATE else "shortest counterexample"
         return _broken(run, f"{way} within {bounds}", story)
 
     def _saved(self, place: simulation.Place, played: RunRecord) -> writer.Result:
@@ -228,12 +230,12 @@ def _extent(searched: Sequence[explorer.Explored]) -> str:
     told = [f"{sum(found.distinct for found in searched):,} states of 3 nodes"]
     for found in searched:
         model = found.model
-        ballots = (
-            "rivals" if model.proposing > 1 else "a retry" if model.ballots > 1 else "a ballot"
-        )
+        ballots = "a retry" if model.ballots > 1 else "one ballot"
+        if model.proposing > 1:
+            ballots = "competing proposers"
         if model is _LATE:
             ballots = "3 ballots at one acceptor"
         crash = " and a crash" if model.crashes else ""
-        depth = "all schedules" if found.complete else f"up to {found.progress.depth - 1} steps"
+        depth = "all interleavings" if found.complete else f"up to {found.progress.depth - 1} steps"
         told.append(f"{ballots}{crash}: {depth}")
     return "; ".join(told)

@@ -49,7 +49,7 @@ def play(
             except Trouble as trouble:
                 result = troubled(trouble)
             if is_last(result):
-                stopped = f"{result.outcome} above"
+                stopped = "an earlier part did not pass"
             yield part, result
 
 
@@ -76,6 +76,6 @@ def _death(worker: Processes, ended: str, path: Path) -> Trouble:
     stack = file.read_bytes().decode("unicode_escape", "replace") if file.exists() else ""
     where = place(path, [(name, int(line)) for name, line in reversed(_FRAME.findall(stack))])
     if stack.startswith("Timeout"):
-        sentence = f"{where}: it does not return. A handler must not wait, or loop for ever."
+        sentence = f"{where}: the call did not return. A handler must not block or loop forever."
         return TimeIsUp(sentence if where else "", worker.output())
     return Trouble(f"{where or path.name}: the process that ran it {ended}.", worker.output())

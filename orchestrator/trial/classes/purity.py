@@ -119,9 +119,11 @@ class Guard:
                 raise self._fault(call, f"returned {wrong}")
             about = getattr(effect, "message", getattr(effect, "record", effect))
             if getattr(about, "instance", instance) != instance:
-                raise self._fault(call, f"speaks of instance {about.instance} in {instance}")
+                raise self._fault(
+                    call, f"refers to instance {about.instance} in instance {instance}"
+                )
             if isinstance(effect, protocol.Send) and not 1 <= effect.to <= _MOST_NODE:
-                raise self._fault(call, f"sends to {effect.to}, which is no node")
+                raise self._fault(call, f"sends to {effect.to}, which is not a node ID")
         sends = (one for one in effects if isinstance(one, protocol.Send))
         replied = [one.to for one in sends if message_kind(one.message) in REPLIES]
         self.replies_unasked |= replied not in ([], [*given[:1]])
@@ -130,8 +132,8 @@ class Guard:
         if one != other:
             raise self._fault(
                 call,
-                "gave two answers to the same state and input. It must not use chance or a "
-                "clock, nor keep anything outside the fields of its dataclass",
+                "returned different results for the same state and input. It must not use "
+                "randomness or a clock, or keep state outside the fields of its dataclass",
             )
 
     def _place(self, call: Call) -> str:
@@ -154,7 +156,7 @@ def _changeable(state: Any) -> str:
     try:
         hash((state, _values(state.__class__)(state)))
     except TypeError as error:
-        return f"a part that can change ({error}): use tuples, frozensets and frozen dataclasses"
+        return f"a mutable field ({error}): use tuples, frozensets and frozen dataclasses"
     return ""
 
 
@@ -165,7 +167,7 @@ def _misfit(value: Any, wanted: Any, name: str) -> str:
         names = " or ".join(kind.__name__ for kind in kinds)
         return f"{reprlib.repr(value)} as {name}, which must be {names}"
     if isinstance(value, tuple):
-        found = (_misfit(one, get_args(wanted)[0], f"one of {name}") for one in value)
+        found = (_misfit(one, get_args(wanted)[0], f"an item of {name}") for one in value)
         return next(filter(None, found), "")
     return _misfit_field(value)
 

@@ -38,7 +38,7 @@ def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
         leave(parts[0], vars(Result(Outcome.UNUSABLE, sentence=str(error))))
         return
     names = ", ".join(f"{one.__name__} as {role}" for role, one in classes.items())
-    leave(launcher.HEADING, f"In the lab's nodes: {names}.\n")
+    leave(launcher.HEADING, f"Testing {names}, inside Paxos Lab's nodes.\n")
     judges = Judges(guard, classes, folder)
     plays = dict(zip(launcher.PARTS, (judges.explore, judges.fuzz, judges.processes), strict=True))
     for part in parts:
@@ -48,7 +48,7 @@ def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
         except (BadClass, LabError) as error:
             result = Result(Outcome.UNUSABLE, sentence=str(error))
         except Exception as error:  # The root of the process.
-            sentence = f"The lab cannot go on with what {path.name} does: {error!r}."
+            sentence = f"Testing {path.name} stopped with an unexpected error: {error!r}."
             result = Result(Outcome.UNUSABLE, sentence=sentence)
         leave(part, vars(result))
         if launcher.is_last(result):

@@ -20,6 +20,7 @@ from orchestrator.trial.targets.base import TimeIsUp, Trouble
 from orchestrator.utils.paths import Places
 from paxos.checker import Verdict, Violation, check_lines
 from paxos.events import Line, closing_fields, line_id
+from paxos.events.rules import rule_label
 from paxos.lab.errors import StepFailed
 from paxos.lab.run import Player
 from paxos.scenario import model as do
@@ -60,7 +61,8 @@ def scenarios(trial: Trial) -> Result:
     result = judge(trial, "scenarios", _SCENARIO_NODE_COUNT, played)
     if result.outcome is not Outcome.KEPT:
         return result
-    return replace(result, detail=f"{result.detail}; {', '.join(inside)} (they need its inside)")
+    skipped = f"Skipped, because they need a node's internals: {', '.join(inside)}"
+    return replace(result, detail=f"{result.detail}. {skipped}")
 
 
 def random_faults(trial: Trial) -> Result:
@@ -111,12 +113,15 @@ def judge(trial: Trial, what: str, node_count: int, played: Iterable[schedules.P
         return Result(Outcome.NOT_JUDGED, verdict.unknown[0].reason, run=run.keep())
     detail = f"{len(run.names)} {what} on {node_count} nodes"
     if run.astray:
-        detail += f"; went another way, and ended early: {', '.join(run.astray)}"
-    unseen = (f"{', '.join(rules)} ({why})" for why, rules in verdict.not_judged.items())
+        detail += f"; ended early because an expected event never came: {', '.join(run.astray)}"
+    unseen = (
+        f"{', '.join(map(rule_label, rules))}, because {why}"
+        for why, rules in verdict.not_judged.items()
+    )
     # A cluster is there to agree: where that cannot be seen, it has earned no points.
     is_blind = any("agreement" in rules for rules in verdict.not_judged.values())
     outcome = Outcome.NOT_JUDGED if is_blind else Outcome.KEPT
-    return Result(outcome, f"{detail}. Not judged: {'; '.join(unseen)}", run=run.keep())
+    return Result(outcome, f"{detail}. Not checked: {'; '.join(unseen)}", run=run.keep())
 
 
 def _played(trial: Trial, what: str, node_count: int, played: Iterable[schedules.Play]) -> "_Run":
@@ -251,6 +256,6 @@ def _story(violation: Violation, logs: Mapping[str, list[Line]]) -> list[str]:
     since_ns, nodes = min(line["at_ns"] for line in proof), {line["node"] for line in proof}
     for line in before:
         if line["event"] == "node_started" and line["node"] in nodes and line["at_ns"] > since_ns:
-            steps[line["at_ns"]] = f"{line['node']} is ended, and started again."
+            steps[line["at_ns"]] = f"{line['node']} goes down and restarts."
             nodes.remove(line["node"])
     return [steps[at_ns] for at_ns in sorted(steps)]

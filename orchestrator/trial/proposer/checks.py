@@ -50,19 +50,17 @@ def play(trial: Trial, cases: Sequence[Case] = CASES) -> Result:
         for instance in simplest[:_REPEAT_COUNT]:
             alone = _Session(trial, [cases[instance - 1]]).play()
             if again := alone.verdict().violations:
-                return _broken(alone, again[0], "the simplest case, repeated alone")
+                return _broken(alone, again[0], "simplest failing case, reproduced")
         # A race may not come again. What was seen on the wire proves it all the same.
         first = next(one for one in verdict.violations if one.instance == simplest[0])
-        return _broken(
-            session.recording, first, f"in case {first.instance}; alone it did not repeat"
-        )
+        return _broken(session.recording, first, f"in case {first.instance}, not reproduced")
     if session.trouble is not None:
         raise session.trouble
     for rule in (verdict.rules[name] for name in ("R3", "R4", "R7")):
         if rule.verdict != OK:
             why = rule.reason or verdict.unknown[0].reason
-            return Result(Outcome.NOT_JUDGED, f"nothing wrong in {len(cases)} cases, but {why}")
-    return Result(Outcome.KEPT, f"{len(cases)} cases of reports, silence and rivals")
+            return Result(Outcome.NOT_JUDGED, f"no violation in {len(cases)} cases, but {why}")
+    return Result(Outcome.KEPT, f"{len(cases)} cases with scripted acceptors")
 
 
 PART: Final = Part("proposer.cases", play, 10, frozenset({"Propose"}))
@@ -74,7 +72,7 @@ def _broken(recording: Recording, violation: Violation, detail: str) -> Result:
         Outcome.BROKEN,
         detail,
         violation.rule,
-        f"With yours as {STRANGER}, and the lab as the others: {sentence}.",
+        f"Your node ran as {STRANGER}, and Paxos Lab as the other nodes: {sentence}.",
         story_of(recording.lines(), violation),
         recording.keep(Places.from_environment()),
     )
@@ -151,20 +149,24 @@ class _Session:
         wish_count = 0
         while (answer := self._propose(acceptors.instance, value, timeout_ms)).outcome != "ok":
             if self._nonsense:
-                raise Trouble(f"{STRANGER} sent what the contract forbids: {self._nonsense[0]}.")
+                raise Trouble(f"{STRANGER} sent an invalid message: {self._nonsense[0]}.")
             if why := node.ended():
-                raise Trouble(f"{STRANGER} {why} while it proposed.", node.output())
+                raise Trouble(f"{STRANGER} {why} during a proposal.", node.output())
             wish_count += bool(acceptors.ballots)
             is_through = len(acceptors.ballots) > len(case.reached) or wish_count >= _WISH_COUNT
             if is_through and not case.must_choose:
                 return
             if time.monotonic() > ends:
+                reachable = case.reached[0][0].replace(" ", ", ")
                 lack = (
-                    f"had no value chosen, though {case.reached[0][0].replace(' ', ', ')} answered"
+                    f"got no value chosen, although {reachable} replied"
                     if acceptors.ballots
-                    else "called nobody at PAXOS_ACCEPTORS"
+                    else "called none of the addresses in PAXOS_ACCEPTORS"
                 )
-                told = f"Asked to propose, {STRANGER} {lack}. Its client heard: {answer.reason!r:.200}."
+                told = (
+                    f"{STRANGER} received a proposal but {lack}. "
+                    f"Its last reply to the client: {answer.reason!r:.200}."
+                )
                 raise TimeIsUp(told, node.output())
             if not acceptors.ballots:
                 timeout_ms = min(2 * timeout_ms, _LONG_WISH_MS)

@@ -6,7 +6,6 @@ from typing import Final
 
 from orchestrator.trial.proposer.cases import STRANGER
 from paxos.checker import Violation
-from paxos.checker.rules.findings import proposal_text
 from paxos.events import Line, line_id, show
 
 _MOST_STEPS: Final = 10
@@ -28,10 +27,10 @@ def story_of(lines: Iterable[Line], violation: Violation) -> list[str]:
         if violation.rule == "R3" and ballot not in ("", violation.at["ballot"]):
             continue
         if event == "fault_applied":
-            steps.append((f"{STRANGER} is killed, and started again", {}))
+            steps.append((f"{STRANGER} is killed and restarted", {}))
             requests.clear()
         elif event == "accepted_sent" and line["to"] != STRANGER:
-            steps.append((f"{line['node']} accepts a rival's {proposal_text(line)}", {}))
+            steps.append((f"{line['node']} accepts ({_proposal(line)}) from another proposer", {}))
         elif line["node"] == STRANGER and (deed := _deed(line)):
             # What it repeats is told once.
             if (event, ballot) not in requests or line == violation.at:
@@ -54,20 +53,24 @@ def story_of(lines: Iterable[Line], violation: Violation) -> list[str]:
     return told
 
 
+def _proposal(fields: Line) -> str:
+    return f"{fields['ballot']}, {show('value', fields['value'])}"
+
+
 def _deed(line: Line) -> str | None:
     match line["event"]:
         case "propose_received":
-            return f"a client asks {STRANGER} for {show('value', line['value'])}"
+            return f"a client proposes {show('value', line['value'])} at {STRANGER}"
         case "prepare_sent":
-            return f"Prepare {line['ballot']}"
+            return f"Prepare({line['ballot']})"
         case "accept_sent":
-            return f"Accept {proposal_text(line)}"
+            return f"Accept({_proposal(line)})"
         case "value_learned":
-            return f"{STRANGER} tells the others that {proposal_text(line)} is chosen"
+            return f"{STRANGER} announces that ({_proposal(line)}) is chosen"
         case "propose_answered" if line["outcome"] == "chosen":
-            return f"{STRANGER} tells its client that {show('value', line['value'])} is chosen"
+            return f"{STRANGER} replies to the client that {show('value', line['value'])} is chosen"
         case "propose_answered" if line["outcome"] == "failed":
-            return f"{STRANGER} tells its client that its value has failed for good"
+            return f"{STRANGER} replies FAILED: the client's value can never be chosen"
         case _:
             return None
 
@@ -75,10 +78,10 @@ def _deed(line: Line) -> str | None:
 def _reply(line: Line) -> str | None:
     match line["event"]:
         case "promise_received":
-            return f"reports {proposal_text(line['accepted'])}" if line["accepted"] else "promises"
+            return f"reports ({_proposal(line['accepted'])})" if line["accepted"] else "promises"
         case "accepted_received":
             return "accepts"
         case "nack_received":
-            return f"refuses for {line['promised']}"
+            return f"sends a Nack (promised {line['promised']})"
         case _:
             return None

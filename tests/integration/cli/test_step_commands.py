@@ -136,7 +136,7 @@ def test_unsuccessful_proposal_is_described_in_plain_terms(outcome, reason, expe
 def test_manual_cluster_supports_delivery_and_disk_faults(terminal):
     """It uses throwaway disks, and a normal ``up`` does not replace it."""
     terminal.done(f"{UP} --manual")
-    assert "up already, with --manual" in terminal.done(UP, 2)
+    assert "already running with --manual" in terminal.done(UP, 2)
     assert "--ballot is missing" in terminal.done("deliver prepare n1 n2", 2)
     play_by_hand(terminal)
     assert not (terminal.home / "state" / "local" / "3").exists()
@@ -262,7 +262,7 @@ def test_live_run_of_another_user_is_reported(tmp_path, monkeypatch):
 
     with noted(Places(tmp_path), LiveClient("run", "local", 3, None, True, 1, 1, "")):
         monkeypatch.setattr(Path, "open", forbidden)
-        with pytest.raises(LabError, match=f"another user's.*{HOME_VARIABLE}"):
+        with pytest.raises(LabError, match=f"belongs to another user.*{HOME_VARIABLE}"):
             holders(Places(tmp_path))
 
 
@@ -319,7 +319,7 @@ def test_recover_brings_a_node_back_and_clean_ends_the_run(terminal):
 
 def test_try_explains_a_wrong_path(terminal):
     """The cases are a directory as the command, and a file in a missing directory."""
-    assert "is a folder" in terminal.done(f"try '{terminal.home}'", 2)
+    assert "is a directory" in terminal.done(f"try '{terminal.home}'", 2)
     assert "create its directory" in terminal.done(
         f"try a.py --junit '{terminal.home}/no/a.xml'", 2
     )

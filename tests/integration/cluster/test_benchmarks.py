@@ -66,7 +66,7 @@ def test_nodes_and_etcd_meet_the_same_clients(run, monkeypatch):
 
 @pytest.mark.parametrize(
     ("script", "why"),
-    [("", "it is not on the PATH"), ("echo no room; exit 3", "it ended with 3 (no room)")],
+    [("", "it is not on the PATH"), ("echo no room; exit 3", "it exited with code 3 (no room)")],
 )
 def test_a_missing_or_broken_etcd_is_named_and_left_out(run, tmp_path, monkeypatch, script, why):
     """The nodes are measured all the same."""
@@ -75,8 +75,8 @@ def test_a_missing_or_broken_etcd_is_named_and_left_out(run, tmp_path, monkeypat
     program.chmod(0o700)
     monkeypatch.setattr(shutil, "which", lambda _: str(program) if script else None)
     told = run("--burst-ms", "0").stdout
-    assert f"Left out: etcd, for {why}" in told
-    assert "times the limit" in told
+    assert f"Not measured: etcd, because {why}" in told
+    assert "times the lower bound" in told
     assert "times etcd" not in told
 
 

@@ -93,7 +93,7 @@ def test_a_mistake_is_caught(part, name, rule, row_count):
             (checks.power_lost, name, "fsync")
             for name in ("no-fsync", "log no-fsync", "sqlite no-fsync")
         ),
-        (checks.killed_at_write, "in-place", "Write beside"),
+        (checks.killed_at_write, "in-place", "temporary file"),
     ],
 )
 def test_a_mistake_in_saving_is_caught(part, name, advice):
@@ -121,10 +121,10 @@ def test_a_failure_is_told_with_plain_ballots_and_leaves_a_run():
     """`check` finds the same rule in its folder."""
     result = _judged(checks.short_sequences, "log forgets-pair")
     assert result.told(80)[:4] == [
-        "It forgets what it accepted when it is killed.",
-        "  1. Accept 'apple' at 1.g1   accepted",
-        "  2. killed, started again",
-        "  3. Prepare 2.g1             promised, and reported nothing",
+        "The acceptor forgets the proposal it accepted when it is killed.",
+        "  1. Accept(1.g1, 'apple')   Accepted",
+        "  2. killed, then restarted",
+        "  3. Prepare(2.g1)           Promise, nothing accepted yet",
     ]
     checked = CliRunner().invoke(app, ["check", str(result.run)])
     assert checked.exit_code == 1
@@ -136,7 +136,7 @@ def test_a_failure_is_told_with_plain_ballots_and_leaves_a_run():
     [
         ("log as-text", "Ballots are ordered by round"),
         ("log round-alone", "Ballots are ordered by round"),
-        ("log one-instance", "has each instance a state of its own"),
+        ("log one-instance", "each instance has its own state"),
     ],
 )
 def test_what_a_plain_repetition_does_not_show_is_told_with_a_hint(name, hint):

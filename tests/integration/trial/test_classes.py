@@ -281,13 +281,13 @@ UNUSABLE = {
     "line 6: .* as an effect": preparing("return self, [message]"),
     "line 6: .*3 as Nack.ballot": preparing("return self, [Send(source, Nack(1, 3, 4))]"),
     "line 6: .*3 as Mine.promised": preparing("return replace(self, promised=3), []"),
-    "line 6: .*speaks of instance 7": preparing("return self, [Send(source, Status(7))]"),
+    "line 6: .*refers to instance 7": preparing("return self, [Send(source, Status(7))]"),
     "line 6: .*sends to 0": preparing("return self, [Send(0, message)]"),
     "line 7: .*in place": preparing("self.promised = message.ballot"),
     "line 6: .*in place": preparing("object.__setattr__(self, 'promised', message.ballot)"),
-    "line 6: .*chance": preparing("if random.random() < 0.5: return self, []"),
+    "line 6: .*randomness": preparing("if random.random() < 0.5: return self, []"),
     "line 6: .*outside": preparing(OUTSIDE),
-    "line [56]: Mine has a part that can change": WITH_FIELD.format("default_factory=list"),
+    "line [56]: Mine has a mutable field": WITH_FIELD.format("default_factory=list"),
     "line [56]: making a Mine raised TypeError": WITH_FIELD.format("kw_only=True"),
 }
 

@@ -51,7 +51,7 @@ def test_the_example_is_kept_in_all_but_its_disk(example, part):
     assert verdict.ok
     assert list(verdict.not_judged.values()) == [["R6"]]
     assert all(verdict.chosen.values())
-    assert "Not judged: R6" in result.detail
+    assert "Not checked: R6" in result.detail
     assert ("power-loss, disk-faults" in result.detail) == (part.name == "cluster.scenarios")
 
 
@@ -62,7 +62,7 @@ def test_the_labs_node_is_not_accused(part, monkeypatch):
     result = part.play(trial(lab_node()))
     assert result.outcome is Outcome.NOT_JUDGED, result
     assert "may accept internally" in result.detail
-    assert "went another way" in result.detail or part.name != "cluster.scenarios"
+    assert "ended early" in result.detail or part.name != "cluster.scenarios"
 
 
 @pytest.mark.parametrize(
@@ -78,7 +78,7 @@ def test_other_ways_to_be_right_are_not_accused(example, habits, unseen):
     result = checks.random_faults(trial(example(*habits)))
     is_blind = "answers itself inside" in habits
     assert result.outcome is (Outcome.NOT_JUDGED if is_blind else Outcome.KEPT), result
-    assert unseen in result.detail.partition("Not judged")[2]
+    assert unseen in result.detail.partition("Not checked")[2]
 
 
 def test_a_breach_is_repeated_alone_and_told_in_a_few_steps(example):
@@ -88,7 +88,7 @@ def test_a_breach_is_repeated_alone_and_told_in_a_few_steps(example):
     assert "restart-all" in result.detail
     assert [line["say"] for line in lines(result, "step_started")] == ["restart-all"]
     assert len(result.story) <= 6
-    assert any("started again" in step for step in result.story)
+    assert any("restarts" in step for step in result.story)
 
 
 @pytest.mark.parametrize(

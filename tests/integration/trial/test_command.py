@@ -60,10 +60,10 @@ def _children(junit):
         (["no-such-program"], "could not be run (no-such-program: No such file"),
         (
             ["sh", "-c", "echo typo >&2; exit 4"],
-            "exit code 4 before it answered a call.\nThe end of what it printed:\n  | typo",
+            "exit code 4 before it answered a call.\nLast output of the program:\n  | typo",
         ),
         ([*ACCEPTOR, "crashes"], "  | out of luck"),
-        ([*ACCEPTOR, "serves-nothing"], "It does not serve Accept and Prepare"),
+        ([*ACCEPTOR, "serves-nothing"], "does not implement Accept and Prepare"),
     ],
 )
 def test_a_program_that_does_not_run_ends_with_a_sentence(words, told, tmp_path):
@@ -150,7 +150,7 @@ def test_json_names_every_part_and_tells_the_failure():
     assert [part["name"] for part in told["parts"]][:5] == [
         f"acceptor.{name}" for name in ("sequences", "killed", "power", "overwrite", "longer")
     ]
-    assert told["parts"][0]["story"][-1] == "Prepare 2.g1: promised, and reported nothing"
+    assert told["parts"][0]["story"][-1] == "Prepare(2.g1): Promise, nothing accepted yet"
     assert {part["outcome"] for part in told["parts"][1:]} == {"not judged"}
 
 
@@ -160,7 +160,7 @@ def test_an_acceptor_does_not_pass_for_a_whole_node():
     whole = Part("cluster.b", kept.play, 1, frozenset({"Propose"}))
     results = dict(play(LocalProgram([]), [kept, whole], frozenset(), time.monotonic() + 170))
     report = Report("acceptor", results)
-    assert report.ending(80) == "\nKept, as an acceptor only: 1 of 2 parts; 1 not judged."
+    assert report.ending(80) == "\nPassed, as an acceptor only: 1 of 2 parts; 1 not checked."
     assert _children(report.as_junit(80)) == {"acceptor.a": [], "cluster.b": ["skipped"]}
     strict = Report("acceptor", results, frozenset({"cluster.b"}))
     assert (report.exit_code, strict.exit_code) == (0, 3)

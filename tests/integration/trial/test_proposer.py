@@ -1,5 +1,7 @@
 """A stranger's proposer against played acceptors: right ones pass, and each mistake is told."""
 
+import re
+
 import pytest
 
 from orchestrator.trial.proposer import checks
@@ -77,16 +79,16 @@ def test_the_simplest_case_is_told_in_words(tried):
     """One report is enough, and the run holds no other case."""
     result = tried("ignores reports", two_answer)
     assert result.story[:2] == [
-        "n3 accepts a rival's 'apple' at 1.n1",
-        "a client asks n3 for 'cherry'",
+        "n3 accepts (1.n1, 'apple') from another proposer",
+        "a client proposes 'cherry' at n3",
     ]
-    assert result.story[-2].endswith("\tn1 promises; n3 reports 'apple' at 1.n1")
-    assert result.story[-1].startswith("Accept 'cherry' at")
+    assert result.story[-2].endswith("\tn1 promises; n3 reports (1.n1, 'apple')")
+    assert re.fullmatch(r"Accept\(\d+\.n3, 'cherry'\)", result.story[-1])
     assert list(judge_path(result.run).chosen) == [1]
 
 
 def test_a_proposer_that_never_decides_has_not_passed(tried, monkeypatch):
     """It breaks no rule, and nobody can tell it from a slow one."""
     monkeypatch.setattr(checks, "PATIENCE_S", 0)
-    with pytest.raises(TimeIsUp, match="Asked to propose, n3 "):
+    with pytest.raises(TimeIsUp, match="n3 received a proposal but "):
         tried("never decides", two_answer)

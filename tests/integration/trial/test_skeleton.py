@@ -73,13 +73,14 @@ def _home(tmp_path_factory, monkeypatch):
 @pytest.mark.parametrize("language", FILLINGS)
 @pytest.mark.parametrize(
     ("count", "story"),
-    [(0, "Accept Prepare"), (1, r"Prepare \w+"), (2, r"\w+ killed\S* \w+")],
+    [(0, "Accept Prepare"), (1, r"Prepare \w+"), (2, r"\w+ killed \w+")],
 )
 def test_the_red_line_points_to_the_next_place(language, count, story, tmp_path):
     """Accept, then Prepare; once it keeps the rules, only a kill breaks it."""
     result = checks.short_sequences(programs.trial(filled(language, tmp_path, count)))
     assert result.outcome is Outcome.BROKEN
-    assert re.fullmatch(story, " ".join(step.split()[0] for step in result.story)), result
+    first_words = (re.match(r"\w+", step)[0] for step in result.story)
+    assert re.fullmatch(story, " ".join(first_words)), result
 
 
 @pytest.mark.parametrize("language", FILLINGS)
@@ -105,7 +106,7 @@ def test_each_has_the_proto_file_four_places_and_its_command(language, tmp_path)
 
 
 @pytest.mark.parametrize(
-    ("name", "said"), [("paxos.proto", "has paxos.proto already"), ("src", "cannot be written")]
+    ("name", "said"), [("paxos.proto", "already contains paxos.proto"), ("src", "cannot write")]
 )
 def test_a_file_in_the_way_stays_and_nothing_is_written(name, said, tmp_path):
     """Also where that shows only after the first files."""
