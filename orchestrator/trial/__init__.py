@@ -1,1 +1,1 @@
-"""Bring your own Paxos: ``paxos-lab try`` judges a program that the lab knows nothing of."""
+"""Trials: ``paxos-lab try`` tests a Paxos implementation that the user supplies."""

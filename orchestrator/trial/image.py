@@ -1,4 +1,4 @@
-"""A stranger's program as an image: ``try --image`` plays the same parts on containers."""
+"""The implementation under test as a Docker image, for ``try --image``."""
 
 import contextlib
 import select
@@ -38,14 +38,17 @@ class Image:
 
     @contextlib.contextmanager
     def node(self, name: str = "n1") -> Iterator[Container]:
-        """A node with an empty disk, not started; nothing of it outlives the block."""
+        """Create an unstarted node with an empty disk, and remove it when the block ends."""
         with contextlib.ExitStack() as held:
             slot, port = held.enter_context(self.rack.slot()), next(free_ports(held))
             node = Container(self.rack, self.image_id, self.words, name, slot, port)
             yield held.enter_context(contextlib.closing(node))
 
     def guarded(self, part: Part) -> Part:
-        """The part, played only if calls come through: a firewall must not accuse a proposer."""
+        """Wrap a part so that it runs only if the container's calls reach the proxies.
+
+        Otherwise a firewall could make a correct proposer fail.
+        """
 
         def play(trial: Trial) -> Result:
             if self._is_heard is None:
@@ -61,7 +64,7 @@ class Image:
         return replace(part, play=play) if "Propose" in part.needs else part
 
     def _listen(self, trial: Trial) -> bool:
-        """Whether a proposer calls, or does what no firewall explains."""
+        """Return whether the proposer makes a call, or does something that no firewall explains."""
         with socket.create_server(("127.0.0.1", 0)) as relay, self.node() as node:
             node.start(dict.fromkeys(MEMBERS, f"127.0.0.1:{relay.getsockname()[1]}"))
             node.await_ready(trial.deadline)
@@ -80,10 +83,10 @@ class Image:
 
 @contextlib.contextmanager
 def opened(name: str, words: Sequence[str] = ()) -> Iterator[Image]:
-    """An image that the engine has; nothing that is made for it outlives the block.
+    """Open a local image, and remove all resources created for it when the block ends.
 
     Raises:
-        LabError: there is no engine on this machine, or no such image.
+        LabError: this machine has no Docker engine, or the engine has no such image.
     """
     try:
         engine.need_near_engine()
@@ -93,14 +96,14 @@ def opened(name: str, words: Sequence[str] = ()) -> Iterator[Image]:
     with contextlib.closing(api):
         with engine.doing(f"looking for the image {name!r}"):
             try:
-                # By its id: a build in the meantime does not change what is judged.
+                # Use the ID, so that a rebuild during the trial does not change what is tested.
                 image = api.inspect_image(name)["Id"]  # type: ignore[no-untyped-call]
             except NotFound as error:
                 raise LabError(
                     f"the Docker engine has no image {name!r}, and Paxos Lab does not pull images; "
                     "build or pull it first (`docker images` lists the local ones)"
                 ) from error
-        # Another trial may be at it just now; and nothing of it is in this one's way.
+        # Another trial may be removing the same leftovers, and they do not affect this trial.
         with contextlib.suppress(LabError):
             abandoned(api).remove(api)
         rack = TrialResources(api)

@@ -1,4 +1,4 @@
-"""What came of a trial, part by part: for people, as JSON, and as JUnit for a course."""
+"""The report of a trial, as terminal text, as JSON and as JUnit XML."""
 
 import enum
 from collections.abc import Sequence
@@ -13,14 +13,14 @@ from paxos.events.rules import rule_label
 
 
 class Outcome(enum.StrEnum):
-    """How a part ended; only the first is a pass."""
+    """The outcome of a part. Only ``KEPT`` is a pass."""
 
     KEPT = "kept"
     BROKEN = "broken"
     NOT_JUDGED = "not judged"
     OUT_OF_TIME = "out of time"
     UNUSABLE = "unusable"
-    """The program does not start, or ended by itself: no rule is broken, and none is kept."""
+    """The program did not start or exited unexpectedly, so it neither passed nor failed."""
 
 
 _WORDS: Final = {
@@ -39,20 +39,24 @@ _ENDS: Final = {
     Outcome.KEPT: (0, "Passed"),
     Outcome.NOT_JUDGED: (3, "No verdict: no part could be checked."),
 }
-"""Exit code and last row of a trial; the first outcome that any part has is that of all."""
+"""The exit code and last line for each outcome of a trial.
+
+The order is the precedence: the trial's outcome is the first one here that any part has.
+"""
 
 
 @dataclass(frozen=True)
 class Result:
-    """What came of one part.
+    """The result of one part.
 
     Attributes:
-        detail: a few words for its row: what was tried, or why nothing was.
-        rule: the one that is broken, as ``R2``.
+        detail: a few words for the table: what was tested, or why nothing was.
+        rule: the violated rule, such as ``R2``.
         sentence: what went wrong.
-        story: the steps that lead there, without numbers; a tab parts a step from its answer.
-        run: a folder for the page and for ``check``.
-        output: the end of what the program printed, where that may tell why.
+        story: the unnumbered steps that lead to the failure. A tab separates a request from
+            its reply.
+        run: the run directory, for the web UI and for ``check``.
+        output: the program's last lines of output, if they may explain the failure.
     """
 
     outcome: Outcome
@@ -64,13 +68,13 @@ class Result:
     output: str = ""
 
     def row(self, name: str, width: int) -> str:
-        """Its row in the table of parts."""
+        """Format the part's row in the table of parts."""
         detail = ": ".join(filter(None, (rule_label(self.rule or ""), self.detail)))
         head = f" {name:<21} {_WORDS[self.outcome]:<12}"
         return "\n".join(wrapped(detail, width, head, " " * len(head))) or head.rstrip()
 
     def told(self, width: int) -> list[str]:
-        """The rows that tell what went wrong."""
+        """Return the lines that explain what went wrong."""
         rows = wrapped(self.sentence, width)
         steps = [step.partition("\t") for step in self.story]
         column = max((len(step) for step, tab, _ in steps if tab), default=0)
@@ -89,12 +93,12 @@ class Result:
 
 @dataclass(frozen=True)
 class Report:
-    """All parts of a trial.
+    """The results of all parts of a trial.
 
     Attributes:
-        judged_as: ``acceptor``, ``node``, ``class``; ``nothing`` where it never answered.
-        results: by the names of the parts, which a course may rely on.
-        required: the parts without which the whole is not kept.
+        judged_as: ``acceptor``, ``node`` or ``class``; ``nothing`` if the program never answered.
+        results: the result for each part name. Graders may rely on these names.
+        required: the parts that must pass for the trial to pass.
     """
 
     judged_as: str
@@ -103,13 +107,13 @@ class Report:
 
     @property
     def missed(self) -> list[str]:
-        """The required parts that are not kept."""
+        """The required parts that did not pass."""
         kept = {name for name, result in self.results.items() if result.outcome is Outcome.KEPT}
         return sorted(self.required - kept)
 
     @property
     def outcome(self) -> Outcome:
-        """That of the whole."""
+        """The outcome of the trial."""
         found = {result.outcome for result in self.results.values()}
         if self.missed:
             found.discard(Outcome.KEPT)
@@ -117,11 +121,11 @@ class Report:
 
     @property
     def exit_code(self) -> int:
-        """0 kept, 1 broken, 2 unusable, 3 no verdict."""
+        """The exit code: 0 passed, 1 failed, 2 error, 3 no verdict."""
         return _ENDS[self.outcome][0]
 
     def ending(self, width: int) -> str:
-        """What follows the table: the story of the first failure, and the verdict."""
+        """Format the text below the table: the steps to the first failure, and the verdict."""
         alike = [result for result in self.results.values() if result.outcome is self.outcome]
         rows = next(filter(None, (result.told(width) for result in alike)), [])
         last = _ENDS[self.outcome][1]
@@ -135,7 +139,7 @@ class Report:
         return "\n".join(["", *(rows and [*rows, ""]), *wrapped(last, width)])
 
     def as_json(self) -> dict[str, Any]:
-        """For a program; every part has every field."""
+        """Return the report as JSON data. Every part has every field."""
         parts = [
             {
                 "name": name,
@@ -153,9 +157,9 @@ class Report:
         }
 
     def as_junit(self, width: int) -> bytes:
-        """A test case for each part; only one that is kept has no child.
+        """Return JUnit XML with one test case per part. Only a passed case has no child element.
 
-        One that is not judged is skipped if the whole is kept, and else an error.
+        A part that was not checked is ``skipped`` if the trial passed, and an ``error`` otherwise.
         """
         suite = ET.Element("testsuite", name="paxos-lab try", tests=str(len(self.results)))
         about = ET.SubElement(suite, "properties")
@@ -165,7 +169,7 @@ class Report:
             case = ET.SubElement(suite, "testcase", classname=name.partition(".")[0], name=name)
             if result.outcome is not Outcome.KEPT:
                 tag = tags.get(result.outcome, "error")
-                # Many graders count what is skipped as passed.
+                # Many graders count skipped tests as passed.
                 if tag == "skipped" and self.exit_code:
                     tag = "error"
                 why = ET.SubElement(case, tag)
@@ -179,5 +183,5 @@ class Report:
 
 
 def printable(text: str) -> str:
-    """Neither XML nor a terminal can take every sign that a program can send."""
+    """Replace unprintable characters, which could corrupt XML or control a terminal."""
     return "".join(sign if sign.isprintable() or sign == "\n" else "?" for sign in text)

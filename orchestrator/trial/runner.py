@@ -1,4 +1,4 @@
-"""A trial: parts that are played one after the other on a program, and share its time."""
+"""The trial runner, which runs the parts in order and divides the time limit among them."""
 
 import time
 from collections.abc import Callable, Iterator, Sequence
@@ -13,17 +13,17 @@ from orchestrator.trial.targets.base import Program, TimeIsUp, Trouble, connecte
 
 _PROBE_LIMIT_S: Final = 3.0
 _SPARE: Final = 0.25
-"""So much of the time is in no share: what can be left out must not use up what cannot."""
+"""The fraction of time held in reserve, so that optional work cannot starve required work."""
 
 
 @dataclass(frozen=True)
 class Trial:
-    """What a part is given. Times are those of ``time.monotonic()``.
+    """The context that a part receives. Times are ``time.monotonic()`` values.
 
     Attributes:
-        share_ends: from then on the part begins nothing that it can do without.
-        deadline: the end of the whole trial: what must be done and is not, is out of time.
-        serves: the calls that the program has, of Prepare, Accept, Propose and Learn.
+        share_ends: the end of this part's share of the time. It starts no optional work later.
+        deadline: the end of the trial. Required work that is unfinished by then has timed out.
+        serves: which of Prepare, Accept, Propose and Learn the program implements.
     """
 
     program: Program
@@ -32,14 +32,14 @@ class Trial:
     serves: frozenset[str] = frozenset()
 
     def has_time(self) -> bool:
-        """Whether something is left of the part's share."""
+        """Return whether some of the part's share of the time remains."""
         return time.monotonic() < self.share_ends
 
     def left_s(self) -> float:
-        """Until the deadline.
+        """Return the seconds until the deadline.
 
         Raises:
-            TimeIsUp: nothing is left.
+            TimeIsUp: the deadline has passed.
         """
         if (left_s := self.deadline - time.monotonic()) <= 0:
             raise TimeIsUp("")
@@ -48,13 +48,13 @@ class Trial:
 
 @dataclass(frozen=True)
 class Part:
-    """A row of the report.
+    """One test of a trial, which is one row of the report.
 
     Attributes:
-        name: as ``acceptor.sequences``. Courses rely on it: it never changes.
-        play: may raise :class:`Trouble` and :class:`TimeIsUp`.
-        share_s: its part of the time, which ``--time`` scales.
-        needs: the calls without which it is not judged.
+        name: such as ``acceptor.sequences``. It never changes, because graders rely on it.
+        play: runs the part. It may raise :class:`Trouble` or :class:`TimeIsUp`.
+        share_s: the part's share of the time, which ``--time`` scales.
+        needs: the RPCs that the program must implement for this part to be checked.
     """
 
     name: str
@@ -64,9 +64,9 @@ class Part:
 
 
 def served(program: Program, deadline: float) -> frozenset[str]:
-    """The calls that a program has: to the others it answers UNIMPLEMENTED by itself."""
+    """Return the RPCs that a program implements. gRPC answers the others with UNIMPLEMENTED."""
     ballot = pb.Ballot(round=1, node_id=2)
-    # Propose first: an acceptor that a Prepare ends could not say that it has none.
+    # Propose comes first: an acceptor that crashes on Prepare could not report that it lacks it.
     requests = {
         "Propose": pb.ProposeRequest(instance=1, value=b"a", timeout_ms=1),
         "Learn": pb.LearnRequest(instance=1, source=2, ballot=ballot, value=b"a", acceptors=[1, 2]),
@@ -95,7 +95,7 @@ def served(program: Program, deadline: float) -> frozenset[str]:
 def play(
     program: Program, parts: Sequence[Part], serves: frozenset[str], deadline: float
 ) -> Iterator[tuple[str, Result]]:
-    """Play the parts, up to the first that fails; time that one leaves goes to the others."""
+    """Run the parts until one fails. Time that a part does not use goes to the later parts."""
     spare_s = (deadline - time.monotonic()) * _SPARE
     shares_s = sum(part.share_s for part in parts if part.needs <= serves)
     stopped = ""
@@ -120,6 +120,6 @@ def play(
 
 
 def troubled(trouble: Trouble) -> Result:
-    """The result of a part that could not go on."""
+    """Convert the exception that stopped a part into its result."""
     outcome = Outcome.OUT_OF_TIME if isinstance(trouble, TimeIsUp) else Outcome.UNUSABLE
     return Result(outcome, sentence=str(trouble), output=trouble.output)

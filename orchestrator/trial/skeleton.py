@@ -1,4 +1,4 @@
-"""The frame of an acceptor, written into a folder of the user's: ``try --skeleton``."""
+"""Acceptor skeletons, which ``try --skeleton`` copies into a directory of the user's choice."""
 
 import contextlib
 import os
@@ -13,20 +13,20 @@ LANGUAGES: Final = ("python", "js", "go", "java", "rust")
 _FRAMES: Final = PROJECT / "examples" / "skeletons"
 _PROTO: Final = PROJECT / "proto" / "node" / "wire" / "paxos.proto"
 _PROTO_FOLDERS: Final = {"java": "src/main/proto"}
-"""Where a language's tools look for it, if not beside the program."""
+"""Where a language's build tools expect ``paxos.proto``, if not next to the program."""
 
 
 def write_skeleton(language: str, folder: Path) -> str:
-    """Write all its files or none; what to tell the user.
+    """Write all files of a skeleton, or none, and return the instructions for the user.
 
     Raises:
-        LabError: one of them is there already, or cannot be written.
+        LabError: one of the files already exists or cannot be written.
     """
     frame = _FRAMES / language
     sources = {
         path.relative_to(frame): path
         for path in sorted(frame.rglob("*"))
-        # pip compiles whatever Python it installs.
+        # pip byte-compiles every Python file that it installs.
         if path.is_file() and path.suffix != ".pyc"
     }
     sources[Path(_PROTO_FOLDERS.get(language, ""), _PROTO.name)] = _PROTO

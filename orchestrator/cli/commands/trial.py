@@ -1,4 +1,4 @@
-"""``paxos-lab try``: the parts of a trial, and what is printed of them."""
+"""The ``paxos-lab try`` command, which selects and runs the parts of a trial and reports them."""
 
 import contextlib
 import json
@@ -26,7 +26,7 @@ from orchestrator.utils.signals import interruptible
 from orchestrator.utils.wrapping import WIDTH, text_width
 
 PARTS: Final[tuple[runner.Part, ...]] = (
-    # In the order in which they are played.
+    # In the order in which they run.
     *acceptor.PARTS,
     proposer.PART,
     *checks.PARTS,
@@ -34,13 +34,16 @@ PARTS: Final[tuple[runner.Part, ...]] = (
 
 _START_LIMIT_S: Final = 25.0
 _PACES: Final = {"local": 1, "docker": 3}
-"""How many times as long a world gets without ``--time``: containers start slowly."""
+"""Factor on the default time limit for each world, because containers start slowly."""
 
 Rows = Iterable[tuple[str, Result]]
 
 
 class _NotingDashes(click.Command):
-    """``--`` tells a script that is run from a file of classes, and click drops it."""
+    """A command that records whether ``--`` was given, because click drops it.
+
+    ``--`` distinguishes a script to run from a file of classes to load.
+    """
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         ctx.meta["dashes"] = "--" in args
@@ -113,7 +116,7 @@ def try_command(
         click.echo(write_skeleton(*skeleton), nl=False)
         return
     if image == "":
-        # As from a variable that is not set: what was meant for a container must not run here.
+        # Probably an unset shell variable. A container's command must not run on the host.
         raise click.UsageError("--image is empty: give the name of a Docker image.")
     if not words and not image:
         raise click.UsageError("Give a command, for example: paxos-lab try -- node acceptor.js")
@@ -122,7 +125,7 @@ def try_command(
             f"{words[0]} is a directory: give the command that runs your program."
         )
     if junit:
-        # A wrong place is told at once, and no earlier grade outlives an interrupt.
+        # Report a bad path at once, and leave no earlier report behind after an interrupt.
         junit.write_bytes(b"")
     file = None if image else _file_of_classes(words)
     names = classes.PARTS if file else [part.name for part in PARTS]
@@ -171,7 +174,7 @@ def _chosen(parts: Sequence[str], asked: Sequence[str]) -> list[str]:
 def _of_program(
     program: Program, parts: Sequence[runner.Part], time_s: int | None, say: Callable[[str], None]
 ) -> tuple[str, Rows]:
-    """What a program is judged as, and its rows, each as it is played."""
+    """Return what the program is tested as, and an iterator that runs each part in turn."""
     began, pace = time.monotonic(), _PACES[program.world]
     try:
         serves = runner.served(program, began + (time_s or pace * _START_LIMIT_S))

@@ -1,1 +1,5 @@
-"""An acceptor alone: the lab asks as a guest, kills, and asks again. Begin in ``parts``."""
+"""Tests of a single acceptor. Start reading in ``checks``.
+
+Paxos Lab acts as a guest (an external proposer): it sends requests, kills the acceptor, restarts
+it and sends more requests.
+"""

@@ -1,4 +1,4 @@
-"""The parts of a trial that judge an acceptor; a failure is repeated alone before it is told."""
+"""The parts of a trial that test an acceptor. A failure is rerun alone before it is reported."""
 
 import random
 import time
@@ -24,7 +24,7 @@ _BATCH_COUNT: Final = 300
 
 
 def short_sequences(trial: Trial) -> Result:
-    """All sequences of up to three requests."""
+    """Test all sequences of up to three requests, with and without kills between them."""
     count = 0
     for batch in (sequences.every(1) + sequences.every(2), sequences.every(3)):
         if failed := _side_by_side(trial, batch):
@@ -34,7 +34,10 @@ def short_sequences(trial: Trial) -> Result:
 
 
 def killed_at_reply(trial: Trial) -> Result:
-    """A race with a program that saves after it has replied, so it is run often."""
+    """Kill the acceptor as it replies, to catch a program that replies before it saves.
+
+    The kill races with the program's write, so the test is repeated many times.
+    """
     if trial.program.world == "docker":
         return Result(Outcome.NOT_JUDGED, "Docker cannot kill a container fast enough")
     kinds = sequences.around(Crash.AT_REPLY)
@@ -50,7 +53,10 @@ def killed_at_reply(trial: Trial) -> Result:
 
 
 def power_lost(trial: Trial) -> Result:
-    """Each on a new disk: ext4 hides a missing sync where a file replaces another."""
+    """Simulate a power loss right after a reply.
+
+    Each sequence gets a new disk, because ext4 hides a missing sync when a file replaces another.
+    """
     with trial.program.node() as node:
         if node.state_dir is None:
             return Result(Outcome.NOT_JUDGED, "needs direct access to the state directory")
@@ -64,14 +70,14 @@ def power_lost(trial: Trial) -> Result:
 
 
 def killed_at_write(trial: Trial) -> Result:
-    """Killed before its first write into a file that holds its word, its second, and so on."""
+    """Kill the acceptor before its first write to an existing state file, then its second, etc."""
     if not isinstance(trial.program, LocalProgram) or not kill_at_write.works():
         return Result(Outcome.NOT_JUDGED, "needs strace, and a program on this machine")
     count = 0
     while count < _WRITE_LEAST_COUNT or (count < _WRITE_LIMIT_COUNT and trial.has_time()):
         played = _played(trial, [sequences.OVERWRITING], PLAIN, nth_write=count + 1)
         if isinstance(played.trouble, TimeIsUp):
-            # A machine that has strace must not give a worse grade for being slowed by it.
+            # strace slows the program. That must not lower the grade on machines that have it.
             return Result(Outcome.NOT_JUDGED, "no time left")
         if failure := _failure(trial, played):
             return _told(trial, failure, [PLAIN], nth_write=count + 1)
@@ -83,7 +89,7 @@ def killed_at_write(trial: Trial) -> Result:
 
 
 def longer_sequences(trial: Trial) -> Result:
-    """As many of four requests as the time allows, always in the same order."""
+    """Test as many sequences of four requests as time allows, always in the same order."""
     every = sequences.every(4)
     random.Random(0).shuffle(every)  # noqa: S311 - no secret
     every.sort(key=lambda steps: max(1, sequences.fault_count(steps)))
@@ -120,7 +126,7 @@ def _played(
 
 
 def _failure(trial: Trial, played: Transcript) -> Failure | None:
-    """None only if all was played, and all was right."""
+    """Return the simplest failure, or ``None`` if every sequence ran to its end and passed."""
     failure = failures.shortest(played, proposes="Propose" in trial.serves)
     if failure is None and played.trouble:
         raise played.trouble
@@ -130,13 +136,13 @@ def _failure(trial: Trial, played: Transcript) -> Failure | None:
 def _side_by_side(trial: Trial, batch: Sequence[Questions]) -> Result | None:
     failure = _failure(trial, _played(trial, batch, TRICKY))
     if failure and failure.rule == failures.CONTRACT:
-        # A program may turn callers away while it is busy.
+        # A program may reject calls while it is busy, so retry with one caller.
         failure = _failure(trial, _played(trial, batch, TRICKY, caller_count=1))
     return _told(trial, failure, [PLAIN, TRICKY]) if failure else None
 
 
 def _told(trial: Trial, seen: Failure, tries: Sequence[Sequence[Ballot]], **how: int) -> Result:
-    """Repeat a failure on a new disk, with one set of ballots after the other, and tell it."""
+    """Try to reproduce a failure on a new disk with each set of ballots, and return the result."""
     note = "This happened once and could not be reproduced."
     if len(seen.played.exchanges) > 1:
         note = (
@@ -154,7 +160,7 @@ def _told(trial: Trial, seen: Failure, tries: Sequence[Sequence[Ballot]], **how:
             hint = "Ballots are ordered by round, as a number, and then by node ID."
             return _broken(again, "reproduced", hint if ballots is TRICKY else "")
     result = _broken(seen, "seen once", note)
-    # Two replies that contradict each other are proof. All else may be the machine's doing.
+    # Two contradictory replies are proof. Any other failure may have been caused by the machine.
     if seen.rule in ("R1", "R2"):
         return result
     is_late = time.monotonic() > trial.deadline

@@ -1,4 +1,7 @@
-"""Sequences played on one node: each in an instance of its own, so all share the same kills."""
+"""The driver that sends request sequences to one acceptor.
+
+Each sequence uses its own instance, so many sequences can share the same kills.
+"""
 
 import contextlib
 import shutil
@@ -26,17 +29,17 @@ _SILENT_S: Final = 3.0
 
 
 class Silence(base.TimeIsUp):
-    """The time ran out while one call waited long."""
+    """The time limit was reached while one call had been waiting for a long time."""
 
 
 @dataclass
 class Exchange:
-    """A step, and what came of it.
+    """One request and its result.
 
     Attributes:
-        line: of the reply, in the log.
-        instead: what came in place of a reply.
-        lost: the files that a power loss took from.
+        line: the event ID of the reply.
+        instead: the error that came instead of a reply.
+        lost: the files that lost data in a power loss.
     """
 
     step: Question
@@ -49,13 +52,13 @@ class Exchange:
 
 @dataclass
 class Transcript:
-    """What was seen of some sequences.
+    """The observations from a batch of sequences.
 
     Attributes:
-        exchanges: by instance.
-        unanswered: the instances whose last request got no reply, though it was due.
-        trouble: why the program could not be asked any further.
-        refuses_disk: that is because it does not start on the disk that it left.
+        exchanges: the exchanges of each instance.
+        unanswered: the instances whose last request should have got a reply but did not.
+        trouble: the reason why no further requests could be sent.
+        refuses_disk: whether that reason is that the program cannot restart from its own disk.
     """
 
     recording: Recording
@@ -68,11 +71,11 @@ class Transcript:
 
 @dataclass
 class AcceptorDriver:
-    """One node that is asked.
+    """The client of one acceptor under test.
 
     Attributes:
-        caller_count: how many instances are asked about at once.
-        nth_write: at which :attr:`Crash.AT_WRITE` strikes.
+        caller_count: the number of instances that receive requests concurrently.
+        nth_write: the write at which :attr:`Crash.AT_WRITE` kills the program.
     """
 
     trial: Trial
@@ -84,7 +87,7 @@ class AcceptorDriver:
     _is_new: bool = field(default=True, init=False)
 
     def play(self, sequences: Sequence[Questions]) -> Transcript:
-        """Play them side by side; one with more than plain kills must be alone."""
+        """Run sequences concurrently. A sequence with a fault other than a kill must run alone."""
         plans = dict(enumerate(sequences, self._instance_count + 1))
         names = {f"sequence-{instance}": instance for instance in plans}
         recording = Recording(
@@ -125,8 +128,8 @@ class AcceptorDriver:
         except base.TimeIsUp:
             raise
         except base.Trouble:
-            # The disk is to blame, and no port or lack of memory, if it fails on that disk
-            # once more and then starts on an empty one.
+            # Blame the disk, and not a busy port or a lack of memory, only if the program fails
+            # on that disk again and then starts on an empty one.
             with contextlib.suppress(base.Trouble):
                 self._start()
                 return
@@ -144,14 +147,14 @@ class AcceptorDriver:
         assert isinstance(node, Processes), "only a process of this machine is traced"
         files = [node.state_dir, *power_loss.files(node.state_dir)]
         node.start(before=kill_at_write.killing(files, self.nth_write))
-        # It may write, and so be killed, while it starts.
+        # The program may write during start-up, and be killed there.
         with contextlib.suppress(base.Trouble):
             node.await_ready(self.trial.deadline)
 
     def _until_faults(
         self, played: Transcript, plans: dict[int, Questions]
     ) -> dict[int, Questions]:
-        """Play each up to its next fault; those that go on behind it."""
+        """Run each sequence up to its next fault, and return those that have steps left."""
 
         def go_on(instance: int) -> None:
             done = played.exchanges[instance]
@@ -170,7 +173,7 @@ class AcceptorDriver:
                 if exchange.step.then:
                     return
 
-        # The channel is closed first, which ends the calls that an interrupt finds waiting.
+        # The channel closes first, which cancels calls that are still waiting after an interrupt.
         with (
             ThreadPoolExecutor(self.caller_count) as pool,
             base.connected(self.node.address) as stub,
@@ -182,7 +185,10 @@ class AcceptorDriver:
         return {n: steps for n, steps in plans.items() if len(played.exchanges[n]) < len(steps)}
 
     def _look_after(self, played: Transcript) -> None:
-        """Say so, if it has ended: its connections close a moment before that can be seen."""
+        """Raise ``Trouble`` if the program has exited or cannot be reached.
+
+        Its connections close a moment before the exit is visible, so wait for that briefly.
+        """
         is_cut = any("UNAVAILABLE" in played.exchanges[n][-1].instead for n in played.unanswered)
         why = self.node.await_end(_END_WAIT_S if is_cut else 0)
         if why or is_cut:
@@ -220,12 +226,12 @@ class AcceptorDriver:
             return reply
 
     def _call(self, stub: PaxosStub, request: codec.Request) -> protocol.Message:
-        # No shorter limit tells a slow machine from a program that hangs.
+        # Use all remaining time: a shorter timeout could mistake a slow machine for a hang.
         left_s = self.trial.left_s()
         try:
             return codec.ask(stub, request, left_s)
         except grpc.RpcError as error:
-            # The other side has the deadline, too, and may end the call in its own way.
+            # The server knows the deadline too, and may end the call with a status of its own.
             if time.monotonic() < self.trial.deadline - _END_WAIT_S:
                 raise
             if left_s < _SILENT_S:

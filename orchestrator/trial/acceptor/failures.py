@@ -1,4 +1,4 @@
-"""What went wrong in a hearing, in words. R1 and R2 are the checker's to find."""
+"""Detection and description of acceptor failures. The checker finds violations of R1 and R2."""
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
@@ -10,11 +10,11 @@ from paxos.events import line_id
 from paxos.protocol import GUESTS, Accept, Accepted, Nack, Prepare, Promise, Proposal
 
 USELESS: Final = "useless"
-"""It refuses for no reason: safe, and nothing is ever chosen."""
+"""The acceptor sends a Nack without a reason. That is safe, but it can prevent any choice."""
 CONTRACT: Final = "contract"
-"""It answers with an error, or with what is no reply."""
+"""The acceptor answers with an error or an invalid reply."""
 RESTART: Final = "restart"
-"""It does not start on the disk that a fault has left."""
+"""The acceptor cannot restart from the disk that a fault left behind."""
 
 _WITHOUT_FAULT: Final = {
     "R1": "The acceptor grants a request whose ballot is below the one it promised",
@@ -45,7 +45,7 @@ _FAULT_STEPS: Final = {
 
 @dataclass(frozen=True)
 class Failure:
-    """A sequence, up to the step at which it broke a rule."""
+    """A sequence of requests, up to the step that violated a rule."""
 
     rule: str
     exchanges: Sequence[Exchange]
@@ -53,7 +53,7 @@ class Failure:
 
     @property
     def steps(self) -> Questions:
-        """What to play to see it again."""
+        """The steps that reproduce the failure."""
         *first, last = (exchange.step for exchange in self.exchanges)
         if self.rule == RESTART:
             return (*first, last, Question(Prepare, 2))
@@ -61,7 +61,7 @@ class Failure:
 
     @property
     def sentence(self) -> str:
-        """What it does wrong."""
+        """A description of the mistake."""
         what = _WITHOUT_FAULT[self.rule]
         if faults := [step.then for step in self.steps if step.then]:
             return f"{_AFTER_FAULT.get(self.rule, what)} {_WHEN[faults[-1]]}"
@@ -69,7 +69,7 @@ class Failure:
 
     @property
     def story(self) -> list[str]:
-        """A row for each request and each fault."""
+        """One line for each request and each fault."""
         rows = []
         for exchange, step in zip(self.exchanges, self.steps, strict=False):
             request = exchange.request
@@ -83,10 +83,10 @@ class Failure:
 
 
 def shortest(played: Transcript, *, proposes: bool) -> Failure | None:
-    """The failure that is easiest to follow.
+    """Return the failure that is easiest to follow, or ``None`` if there is none.
 
     Args:
-        proposes: it may begin ballots of its own, unseen.
+        proposes: whether the program may start ballots of its own that were not recorded.
     """
 
     def effort(failure: Failure) -> tuple[int, ...]:
@@ -113,10 +113,10 @@ def _failures(played: Transcript, proposes: bool) -> Iterator[Failure]:
 
 
 def _is_useless(now: Exchange, earlier: Sequence[Exchange], proposes: bool) -> bool:
-    """Whether it refuses what every Paxos grants.
+    """Return whether the acceptor rejected a request that every version of Paxos grants.
 
-    It may refuse a repeated request. As in "The Part-Time Parliament", it may refuse an
-    Accept at any ballot but the one that it has promised.
+    It may reject a repeated request. As in "The Part-Time Parliament", it may also reject an
+    Accept for any ballot other than the one it promised.
     """
     ballot, reply = now.request.ballot, now.reply
     if not isinstance(reply, Nack):

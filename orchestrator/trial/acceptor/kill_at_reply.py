@@ -1,4 +1,4 @@
-"""A relay for one call, which acts when the reply is whole and before the caller has it."""
+"""A proxy for one call that runs a callback after the reply is sent and before it is received."""
 
 import contextlib
 import socket
@@ -8,7 +8,7 @@ from typing import Final
 
 from orchestrator.trial.targets.forwarder import dial, pass_on, shut
 
-# Of HTTP/2 (RFC 9113 §4.1): a gRPC reply ends with a frame of headers that ends its stream.
+# HTTP/2 (RFC 9113 §4.1): a gRPC reply ends with a HEADERS frame that has the END_STREAM flag.
 _HEAD_BYTES: Final = 9
 _HEADERS: Final = 1
 _END_STREAM: Final = 1
@@ -17,10 +17,10 @@ _LOOK_S: Final = 0.05
 
 @contextlib.contextmanager
 def relay(address: str, at_reply: Callable[[], None]) -> Iterator[str]:
-    """An address that leads to another one.
+    """Start a proxy for ``address`` and yield the proxy's own address.
 
     Raises:
-        OSError: nobody listens there.
+        OSError: nothing listens at ``address``.
     """
     is_over = threading.Event()
 

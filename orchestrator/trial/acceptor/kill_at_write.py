@@ -1,4 +1,4 @@
-"""A kill just before a write, by ``strace``: it shows a file that is emptied and filled again."""
+"""A kill just before a write, using ``strace``. It exposes files that are rewritten in place."""
 
 import os
 import subprocess
@@ -11,7 +11,7 @@ _WRITES: Final = "write,pwrite64,writev,pwritev"
 
 
 def killing(files: Iterable[Path], nth: int) -> list[str]:
-    """The words before a command that kill it at a thread's n-th write into these files."""
+    """Return a command prefix that kills the program at a thread's n-th write to these files."""
     return [
         *("strace", "-f", "-qq", "-o", os.devnull, f"--trace={_WRITES}"),
         f"--inject={_WRITES}:signal=KILL:when={nth}",
@@ -21,7 +21,7 @@ def killing(files: Iterable[Path], nth: int) -> list[str]:
 
 
 def works() -> bool:
-    """Whether there is a ``strace``, and the right to use it."""
+    """Return whether ``strace`` is installed and permitted to trace."""
     with tempfile.NamedTemporaryFile() as held:
         file = Path(held.name).resolve()
         file.write_bytes(b"old")

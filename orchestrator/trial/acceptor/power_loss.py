@@ -1,14 +1,14 @@
-"""A power loss for a folder: what provably never reached the disk is taken back.
+"""Simulated power loss for a directory: data that provably never reached the disk is reverted.
 
-``cachestat`` (Linux 6.5) says that a file has unsynced pages. That is not enough: a correct
-program may sync its record and then write a note behind it. So there must be proof that
-*nothing* was synced of what is taken back:
+``cachestat`` (Linux 6.5) reports whether a file has unsynced pages. That is not enough, because
+a correct program may sync its record and then append something unimportant. So a change is
+reverted only with proof that *none* of it was synced:
 
-- Pages that were there before are mapped for writing. The kernel withdraws that right when it
-  writes a page out, so asking for it once more is a page fault if, and only if, it did.
-- Pages that are new have no place on the disk yet, which ``FIEMAP`` tells.
+- Existing pages are mapped for writing. The kernel revokes write access when it writes a page
+  to disk, so requesting access again causes a page fault if and only if the page was written.
+- New pages have no disk blocks allocated yet, which ``FIEMAP`` reports.
 
-In doubt a file stays as it is, and names always do.
+Without such proof a file stays unchanged. Directory entries are never reverted.
 """
 
 import contextlib
@@ -37,7 +37,7 @@ _FILE_LIMIT_BYTES: Final = 64 << 20
 
 
 class Power(contextlib.ExitStack):
-    """Syncs a folder, and watches it from then on, until it is closed."""
+    """A context manager that syncs a directory and then watches it for unsynced writes."""
 
     def __init__(self, folder: Path) -> None:
         super().__init__()
@@ -54,7 +54,7 @@ class Power(contextlib.ExitStack):
                         self._before[about.st_ino] = pages, held
 
     def lose(self) -> list[str]:
-        """Once nobody writes any more: the names of the files that have lost something."""
+        """Revert unsynced data and return the affected file names. All writers must have exited."""
         lost = []
         for path in files(self._folder):
             with contextlib.suppress(OSError), path.open("r+b") as file:
@@ -72,13 +72,13 @@ class Power(contextlib.ExitStack):
 
 
 def can_be_lost(folder: Path) -> bool:
-    """Whether this system, on this folder's disk, takes what is unsynced and nothing else."""
-    # More than once: anybody's `sync` spoils a try.
+    """Return whether unsynced data, and nothing else, can be reverted in this directory."""
+    # Try several times, because a `sync` by any other process spoils an attempt.
     return sys.platform == "linux" and any(_passes(folder) for _ in range(3))
 
 
 def files(folder: Path) -> list[Path]:
-    """The plain files below a folder; no link is followed."""
+    """List the regular files below a directory, without following symbolic links."""
     found = (Path(place, name) for place, _, names in os.walk(folder) for name in names)
     return sorted(path for path in found if path.is_file() and not path.is_symlink())
 
@@ -98,7 +98,7 @@ def _passes(folder: Path) -> bool:
 
 
 def _dirty_count(file: int) -> int:
-    """Of its pages; 0 where the system does not say."""
+    """Return the number of dirty pages of a file, or 0 if the system cannot report it."""
     whole, counts = (ctypes.c_uint64 * 2)(), (ctypes.c_uint64 * 5)()
     ctypes.CDLL(None).syscall(_SYS_CACHESTAT, file, whole, counts, 0)
     return int(counts[1])

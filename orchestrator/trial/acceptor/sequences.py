@@ -1,4 +1,4 @@
-"""What an acceptor is asked, and what befalls it in between."""
+"""The sequences of requests and faults that test an acceptor."""
 
 import enum
 import itertools
@@ -9,13 +9,13 @@ from typing import Final
 from paxos.protocol import Accept, Ballot, Prepare
 
 TRICKY: Final = (Ballot(9, 101), Ballot(9, 102), Ballot(10, 101))
-"""They catch ballots that are compared by round alone, by node first, or as text."""
+"""Ballots that expose a comparison by round alone, by node ID first, or as text."""
 PLAIN: Final = (Ballot(1, 101), Ballot(2, 101), Ballot(3, 101))
 _VALUES: Final = ("apple", "pear", "fig")
 
 
 class Crash(enum.StrEnum):
-    """How a process ends, in the words of a story."""
+    """A way in which the acceptor's process is ended."""
 
     KILL = "killed"
     AT_REPLY = "killed as that reply left"
@@ -25,14 +25,14 @@ class Crash(enum.StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Question:
-    """One step: a request at the ballot of a rank (0 to 2), and the fault that follows it."""
+    """One step: a request at one of three ballots (``rank`` 0 to 2), and the fault that follows."""
 
     call: type[Prepare | Accept]
     rank: int
     then: Crash | None = None
 
     def request(self, instance: int, ballots: Sequence[Ballot]) -> Prepare | Accept:
-        """Each ballot has one value, as with correct proposers."""
+        """Build the request. Each ballot has one value, as it would with correct proposers."""
         if self.call is Prepare:
             return Prepare(instance, ballots[self.rank])
         return Accept(instance, ballots[self.rank], _VALUES[self.rank])
@@ -47,14 +47,14 @@ OVERWRITING: Final = (
     Question(Accept, 1, Crash.AT_WRITE),
     Question(Prepare, 2),
 )
-"""The kill at a write may come in any request since the start; the last one follows then."""
+"""The kill at a write may hit any request after the restart. The last request then comes next."""
 
 
 def every(length: int) -> list[Questions]:
-    """All sequences of so many requests, with and without a kill between any two.
+    """List all sequences of ``length`` requests, with and without a kill between any two.
 
-    Those of two requests try every pair of ballots. So of longer ones that differ only in
-    which ballots they leave out, one is enough.
+    Sequences of two requests cover every pair of ballots. So among longer sequences that differ
+    only in which ballots they leave out, one is enough.
     """
     kinds = itertools.product((Prepare, Accept), range(3), (None, Crash.KILL))
     steps = list(itertools.starmap(Question, kinds))
@@ -67,7 +67,10 @@ def every(length: int) -> list[Questions]:
 
 
 def around(fault: Crash) -> list[Questions]:
-    """A word is given, the fault comes, the word is asked for: as first write, and as second."""
+    """List sequences in which the acceptor replies, the fault occurs, and its memory is tested.
+
+    The reply before the fault needs the acceptor's first write in some, and its second in others.
+    """
     return [
         (Question(Prepare, 1, fault), Question(Prepare, 0)),
         (Question(Accept, 0, fault), Question(Prepare, 1)),
@@ -77,5 +80,5 @@ def around(fault: Crash) -> list[Questions]:
 
 
 def fault_count(steps: Questions) -> int:
-    """How often it is started again."""
+    """Count the restarts in a sequence."""
     return sum(step.then is not None for step in steps)

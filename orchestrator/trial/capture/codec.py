@@ -1,8 +1,8 @@
-"""A stranger's requests and replies as messages of the protocol, and back.
+"""Conversion between protocol messages and the gRPC messages of the implementation under test.
 
-A node's codec refuses what no correct peer sends. Here that is what is looked for, so
-all is let through that a line of the log can say, and the checker judges it.
-What no line can say is a ``WireError``.
+The node's own codec rejects messages that no correct peer sends. A trial looks for exactly those
+messages, so this codec accepts everything that a log event can represent and leaves the rest to
+the checker. A message that no event can represent raises ``WireError``.
 """
 
 from typing import Final
@@ -22,7 +22,7 @@ _NO_LINE: Final = LineName("", 0, 0)
 
 
 def request_of(request: wire.PrepareRequest | wire.AcceptRequest | wire.LearnRequest) -> Request:
-    """Read a request."""
+    """Decode a request."""
     instance = request.instance
     if not 1 <= instance <= NUMBER_LIMIT:
         raise WireError("instance out of range", f"instance {instance} is not from 1 to 2^53 - 1")
@@ -36,7 +36,7 @@ def request_of(request: wire.PrepareRequest | wire.AcceptRequest | wire.LearnReq
 
 
 def learn_of(instance: int, known: wire.LearnRequest | wire.LearnedValue) -> protocol.Learn:
-    """Read what is said to be chosen, in a ``Learn`` or in the answer to a ``Status``."""
+    """Decode a claim that a value is chosen, from a ``Learn`` or from a ``Status`` reply."""
     acceptors = tuple(_node(number, least=1) for number in known.acceptors)
     return protocol.Learn(instance, _ballot(known.ballot), text_of(known.value), acceptors)
 
@@ -44,7 +44,7 @@ def learn_of(instance: int, known: wire.LearnRequest | wire.LearnedValue) -> pro
 def reply_of(
     asked: Request, reply: wire.PrepareReply | wire.AcceptReply | wire.LearnReply
 ) -> protocol.Message:
-    """Read a reply. It answers the request of its call, whatever it repeats of that."""
+    """Decode a reply. Its instance and ballot come from the request, whatever the reply says."""
     instance, ballot = asked.instance, asked.ballot
     if isinstance(reply, wire.LearnReply):
         return protocol.Learned(instance)
@@ -61,7 +61,7 @@ def reply_of(
 
 
 def answer_of(reply: wire.ProposeReply) -> ClientAnswer:
-    """Read what a client is told."""
+    """Decode the reply to a client request."""
     if reply.outcome == wire.ProposeReply.CHOSEN:
         return ClientAnswer("ok", text_of(reply.value), reply.yours, reply.reason)
     outcome = "failed" if reply.outcome == wire.ProposeReply.FAILED else "unknown"
@@ -69,13 +69,13 @@ def answer_of(reply: wire.ProposeReply) -> ClientAnswer:
 
 
 def ask(stub: PaxosStub, request: Request, limit_s: float) -> protocol.Message:
-    """Call as the owner of the request's ballot; the reply, or ``grpc.RpcError``."""
+    """Send a request as the owner of its ballot. Return the reply or raise ``grpc.RpcError``."""
     sent = _without_line(Codec(request.ballot.node_id, ()).request(request, _NO_LINE))
     return reply_of(request, getattr(stub, type(request).__name__)(sent, timeout=limit_s))
 
 
 def wire_reply(asked: Request, reply: protocol.Message) -> Protobuf:
-    """What carries a reply."""
+    """Encode the reply to a request."""
     match asked:
         case protocol.Prepare():
             return _without_line(Codec.prepare_reply(reply, _NO_LINE))
@@ -91,7 +91,7 @@ def _without_line(message: Protobuf) -> Protobuf:
 
 
 def text_of(value: bytes) -> str:
-    """A value; bytes that are no text stay apart from every value that the lab proposes."""
+    """Decode a value. Invalid UTF-8 is escaped, so it differs from every value a trial proposes."""
     return value.decode("utf-8", "backslashreplace")
 
 

@@ -1,8 +1,8 @@
-"""A relay on each directed link between strangers' nodes, a node's link to itself included.
+"""A proxy on each directed link between the nodes under test, including a node's link to itself.
 
-A call passes its caller's gate on the way there and on the way back, as in the lab's own
-node, and is told to the witness, whose three rules are kept here. Its bytes are handed on
-as they came. All of this runs in one event loop.
+As in Paxos Lab's own node, both request and reply pass through the caller's message filter (its
+gate). The proxies report each call to the traffic recorder, obeying its three rules, and forward
+the bytes unchanged. Everything here runs in one event loop.
 """
 
 import asyncio
@@ -39,18 +39,20 @@ _STATUS: Final = f"{_SERVICE}Status"
 _SERVER_OPTIONS: Final = ("grpc.so_reuseport", 0), ("grpc.http2.max_ping_strikes", 0)
 _CALL_LIMIT_COUNT: Final = 5_000
 _LOSS_S: Final = 0.05
-"""How long a call takes to fail: who tries again at once must not spin."""
+"""The delay before a call fails, so that a node that retries immediately does not spin."""
 _CLIENT_GRACE_S: Final = 1.0
 
 
 @dataclass(eq=False)
 class _Life:
-    """One start of a node. Its relays end with it, so no call is taken for its successor's.
+    """One incarnation of a node.
+
+    Its proxies close when it ends, so its calls are never attributed to the next incarnation.
 
     Attributes:
-        channel: to it, while it serves.
-        turns: by instance; one request at a time goes in.
-        told: what others' answers to its ``Status`` have called chosen.
+        channel: the channel to the node, while it is serving.
+        turns: a lock for each instance, so that one request at a time enters the node.
+        told: the chosen values that the node has received in replies to its ``Status`` calls.
     """
 
     node: str
@@ -63,7 +65,7 @@ class _Life:
 
 @dataclass(eq=False)
 class _Call:
-    """A call in a relay. It goes on when its caller has given up: that makes late messages."""
+    """A call inside a proxy. It outlives its caller's timeout, which creates late messages."""
 
     caller: _Life
     to: str
@@ -83,12 +85,13 @@ class _EveryMethod(grpc.GenericRpcHandler):
 
 
 class Relays:
-    """All that passes between the nodes of one cluster, and from clients to them.
+    """The proxies for all traffic between the nodes of one cluster, and from clients to them.
 
     Attributes:
-        gates: by the node whose calls each decides about.
-        nonsense: the first message of each node that no line can say; such are not handed on.
-        bug: what a relay has raised: then its lines prove nothing.
+        gates: the message filter for each node's outgoing calls.
+        nonsense: for each node, the error from its first message that no event can represent.
+            Such messages are not forwarded.
+        bug: an exception raised inside a proxy. If there is one, the log proves nothing.
     """
 
     def __init__(self, witness: TrafficRecorder, seed: int) -> None:
@@ -103,7 +106,7 @@ class Relays:
         self._tasks: set[asyncio.Task[None]] = set()
 
     async def open(self, node: str) -> dict[str, str]:
-        """Listen for a node that is about to start; the address of its link to each member."""
+        """Start the proxies of a node that is about to start. Return an address for each member."""
         life = self._lives[node] = _Life(node)
         addresses = {}
         for to in self._witness.members:
@@ -115,13 +118,13 @@ class Relays:
         return addresses
 
     async def connect(self, node: str, address: str) -> None:
-        """A node serves: from now on it is called."""
+        """Start forwarding calls to a node that is now serving."""
         self._lives[node].channel = grpc.aio.insecure_channel(address, CHANNEL_OPTIONS)
         if rules := self.gates[node].rules:
             self.gates[node].set_rules(rules)
 
     async def end(self, node: str) -> None:
-        """A node's process is gone. What it has sent is on its way still."""
+        """Close the proxies of a node that has exited. Messages it already sent stay in flight."""
         life = self._lives[node]
         life.is_over = True
         self._witness.ended(node)
@@ -132,7 +135,7 @@ class Relays:
             await life.servers.pop().stop(None)
 
     async def close(self) -> None:
-        """End all links, and all that is on them."""
+        """Close all proxies and cancel all calls in flight."""
         for node in self._lives:
             await self.end(node)
         for task in self._tasks:
@@ -140,7 +143,7 @@ class Relays:
         await asyncio.gather(*self._tasks, return_exceptions=True)
 
     def spawn(self, work: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
-        """Begin something that ends with the relays at the latest."""
+        """Start a task that is cancelled when the proxies close."""
 
         def done(task: asyncio.Task[None]) -> None:
             self._tasks.discard(task)
@@ -153,7 +156,7 @@ class Relays:
         return task
 
     async def propose(self, node: str, wish: wire.ProposeRequest, cause: str) -> ClientAnswer:
-        """Be a node's client."""
+        """Send a client request to a node and return the answer."""
         call = _Call(self._lives[node], node, _PROPOSE, wish.SerializeToString())
         line = self._wished(node, wish, cause)
         data = await self._hand_on(call, wish.timeout_ms / 1000 + _CLIENT_GRACE_S)
@@ -164,13 +167,13 @@ class Relays:
                 return answer
         return ClientAnswer("unknown", reason=call.error[0].name)
 
-    # --- the way of a call --------------------------------------------------------------
+    # --- forwarding a call --------------------------------------------------------------
 
     async def _take(self, caller: _Life, to: str, method: str, data: bytes, context: Any) -> bytes:
         call = _Call(caller, to, method, data, tuple(context.invocation_metadata()))
         reply = None
         if method not in {*_WITNESSED, _PROPOSE, _STATUS}:
-            # What nodes told each other unseen could make a right step look wrong.
+            # Unrecorded communication between nodes could make a correct step look wrong.
             call.error = grpc.StatusCode.UNIMPLEMENTED, "only paxos.v1.Paxos passes between nodes"
         elif len(self._tasks) < _CALL_LIMIT_COUNT:
             task = self.spawn(self._carry(call) if method in _WITNESSED else self._pass(call))
@@ -191,9 +194,9 @@ class Relays:
                 await asyncio.gather(*(self._exchange(call, request, flight) for _ in range(count)))
 
     async def _exchange(self, call: _Call, request: codec.Request, flight: Flight) -> None:
-        """Bring one copy of a request there, and its reply back; a call hears only the first."""
+        """Deliver one copy of a request and its reply. The caller gets only the first reply."""
         life, back, data = self._lives[call.to], None, None
-        # A node may well tell the news from within the call that brought it about.
+        # Learn takes no lock, because a node may send it while handling the call that caused it.
         is_news = isinstance(request, protocol.Learn)
         async with contextlib.nullcontext() if is_news else life.turns[request.instance]:
             entered = life.channel and self._witness.delivered(flight)
@@ -208,7 +211,7 @@ class Relays:
             _answer(call, data)
 
     async def _pass(self, call: _Call) -> None:
-        """A call of no phase: ``Status``, or a wish that is passed on."""
+        """Forward a call that is not part of a phase: ``Status``, or a forwarded ``Propose``."""
         source, gate = call.caller.node, self.gates[call.caller.node]
         there, back = node_key(call.to), node_key(source)
         kind = "status" if call.method == _STATUS else "propose"
@@ -234,7 +237,7 @@ class Relays:
                 _answer(call, data)
 
     async def _hand_on(self, call: _Call, limit_s: float | None = None) -> bytes | None:
-        """The addressee's reply, if it gave one and the witness can still tell of it."""
+        """Call the destination. Return its reply, or ``None`` if it failed or has since exited."""
         life = self._lives[call.to]
         if life.channel is None:
             return None
@@ -245,7 +248,7 @@ class Relays:
             call.error = error.code(), error.details() or ""
             return None
         except asyncio.CancelledError:
-            # So gRPC ends the calls of a channel that is closed.
+            # This is how gRPC ends the calls on a closed channel.
             if life.is_over:
                 return None
             raise

@@ -1,20 +1,20 @@
-"""What was seen on the wire, written as lines in the names of nodes that keep no log.
+"""The traffic recorder, which writes log events on behalf of nodes that keep no log.
 
-A call is told in up to four moments, each *before* its bytes are handed on::
+A call is reported in up to four stages, each *before* its bytes are forwarded::
 
-    call = witness.sent("n1", "n2", request)    # it has left n1
-    entered = witness.delivered(call)           # it goes into n2; once for each copy
-    back = witness.replied(entered, reply)      # the reply has left n2
-    witness.returned(back)                      # it goes into n1
+    call = recorder.sent("n1", "n2", request)   # the request has left n1
+    entered = recorder.delivered(call)          # it enters n2; once for each copy
+    back = recorder.replied(entered, reply)     # the reply has left n2
+    recorder.returned(back)                     # it enters n1
 
-Whoever tells must keep three rules, or a correct program is accused:
+The caller must obey three rules, or the checker may report a violation in a correct program:
 
-1. One request at a time goes into a node, for each instance: replies overtake each other.
-2. Where a moment gives ``None``, its process is gone: the message is not handed on.
-3. Nothing that a killed process sent is told after its successor has ``started``.
+1. Only one request per instance enters a node at a time, because replies can overtake each other.
+2. If a stage returns ``None``, the process has exited, and the message must not be forwarded.
+3. Nothing that a killed process sent is reported after its successor has ``started``.
 
-Disks cannot be seen. Their lines are ``guessed``, for the page's sake, and bind nobody
-(:mod:`paxos.checker.sight`).
+The recorder cannot see disks. It writes storage events for the web UI and marks them ``guessed``.
+The checker does not hold a node to them (:mod:`paxos.checker.sight`).
 """
 
 import threading
@@ -36,11 +36,11 @@ from paxos.recorder import message_fields, message_kind, stored_fields
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Flight:
-    """A message on its way.
+    """A message in flight.
 
     Attributes:
-        line: that sent it; a guest has none.
-        caller: the incarnation that made the call, and alone can hear its reply.
+        line: the ID of the event that sent it; ``None`` for a guest's message.
+        caller: the incarnation that made the call. Only it can receive the reply.
     """
 
     source: str
@@ -51,21 +51,21 @@ class Flight:
 
     @property
     def passage(self) -> Passage:
-        """As a gate sees it."""
+        """The message as a message filter sees it."""
         ends, kind = (node_key(self.source), node_key(self.to)), message_kind(self.message)
         return Passage(*ends, kind, self.message.instance, self.line)
 
 
 @dataclass(slots=True)
 class _InstanceView:
-    """What the wire has shown of one node in one instance.
+    """The state of one node in one instance, as far as its traffic shows it.
 
     Attributes:
-        stated: the highest promise and pair of its replies.
-        accepted: every pair that the log has it accept.
-        offered: pairs that it may hold without having said so.
-        have: who has promised a ballot of its own, or accepted a pair.
-        reports: what the promises of each of its ballots reported, and who did.
+        stated: the highest promise and the highest accepted proposal in its replies.
+        accepted: every proposal that the log records it as accepting.
+        offered: proposals that it may have accepted without saying so.
+        have: the nodes that have promised each of its ballots or accepted each of its proposals.
+        reports: for each of its ballots, the proposals that Promises reported, and their senders.
     """
 
     stated: protocol.Stored = field(default_factory=protocol.Stored)
@@ -78,7 +78,7 @@ class _InstanceView:
 
 @dataclass(slots=True)
 class _Member:
-    """One node, through all its starts; ``entered`` are the calls that it has not answered."""
+    """One node across all its incarnations. ``entered`` holds the calls it has not answered."""
 
     incarnation: int = 0
     seq: int = 0
@@ -92,12 +92,12 @@ class _Member:
 
 
 class TrafficRecorder:
-    """Writes the nodes' lines of one run, from their first start. Safe to use from any thread.
+    """The writer of all node events of one run, from the nodes' first start. Thread-safe.
 
     Args:
-        sink: gets each line, in order, under the witness's lock.
-        played: the members that are the lab's, and no stranger's.
-        acceptors_only: guests ask as they please, so only the replies are to be judged.
+        sink: receives each event in order, while the recorder's lock is held.
+        played: the members that Paxos Lab simulates, as opposed to those under test.
+        acceptors_only: check only the replies, because guests send arbitrary requests.
     """
 
     def __init__(
@@ -120,7 +120,7 @@ class TrafficRecorder:
     # --- processes --------------------------------------------------------------------
 
     def started(self, node: str) -> int:
-        """A process of this node has begun; its incarnation."""
+        """Record that a node's process has started, and return its incarnation."""
         with self._lock:
             self.ended(node)
             own = self._nodes[node]
@@ -140,7 +140,7 @@ class TrafficRecorder:
             return own.incarnation
 
     def ended(self, node: str) -> None:
-        """Its process is killed, or gone. Calls that it has not answered are cut."""
+        """Record that a node's process has exited. Its unanswered calls get no reply."""
         with self._lock:
             own = self._nodes[node]
             for call in own.entered:
@@ -149,14 +149,14 @@ class TrafficRecorder:
             own.is_up = False
 
     def close(self) -> None:
-        """Write no more."""
+        """Stop writing events."""
         with self._lock:
             for own in self._nodes.values():
                 own.entered.clear()
                 own.is_up = False
 
     def write(self, node: str, /, event: str, **fields: Any) -> Line | None:
-        """Any line in a node's name, as those of a gate; none while it is down."""
+        """Write any event on a node's behalf. Return ``None`` and write nothing if it is down."""
         with self._lock:
             own = self._nodes.get(node)
             if own is None or not own.is_up:
@@ -177,7 +177,7 @@ class TrafficRecorder:
     # --- calls ------------------------------------------------------------------------
 
     def sent(self, source: str, to: str, request: protocol.Message) -> Flight | None:
-        """A request has left a member, or a guest (``g1``)."""
+        """Record that a request has left a member or a guest (such as ``g1``)."""
         with self._lock:
             own = self._nodes.get(source)
             if own is None:
@@ -191,7 +191,7 @@ class TrafficRecorder:
             return self._send(source, to, request, own.incarnation, **more)
 
     def delivered(self, call: Flight) -> Flight | None:
-        """A copy of a request goes into its node, which may act on it and never reply."""
+        """Record that a copy of a request enters a node, which may act on it and never reply."""
         with self._lock:
             own, request = self._nodes[call.to], call.message
             if not own.is_up:
@@ -202,7 +202,7 @@ class TrafficRecorder:
             return own.entered[-1]
 
     def replied(self, entered: Flight, reply: protocol.Message) -> Flight | None:
-        """The reply to a delivered request has left its node; a ``Learn`` answers a ``Status``."""
+        """Record that a reply has left its node. The reply to a ``Status`` is a ``Learn``."""
         with self._lock:
             node, request = entered.to, entered.message
             own = self._nodes[node]
@@ -223,7 +223,7 @@ class TrafficRecorder:
             return self._send(node, entered.source, reply, entered.caller, **more)
 
     def returned(self, back: Flight) -> None:
-        """A reply goes into the node that asked."""
+        """Record that a reply enters the node that sent the request."""
         with self._lock:
             own, reply = self._nodes.get(back.to), back.message
             if own is None or own.incarnation != back.caller:
@@ -245,7 +245,7 @@ class TrafficRecorder:
                 self._receive(back, **more)
 
     def failed(self, call: Flight, status: str) -> None:
-        """A member's call has ended without a reply."""
+        """Record that a member's call has ended without a reply."""
         with self._lock:
             if call.line is not None and self._nodes[call.source].incarnation == call.caller:
                 about = {"kind": message_kind(call.message), "instance": call.message.instance}
@@ -261,7 +261,7 @@ class TrafficRecorder:
     def exchanged(
         self, source: str, to: str, request: protocol.Message, reply: protocol.Message | None
     ) -> None:
-        """All moments of a call at once, where nothing came between; ``None`` is no reply."""
+        """Record all stages of an uninterrupted call at once. ``None`` means no reply."""
         with self._lock:
             call = self.sent(source, to, request)
             entered = call and self.delivered(call)
@@ -269,11 +269,11 @@ class TrafficRecorder:
                 self.returned(back)
 
     def knows(self, node: str, learn: protocol.Learn) -> None:
-        """A node takes a value as chosen: it says so, or has let itself be told."""
+        """Record that a node has learned a value: it announced it, or it acknowledged a Learn."""
         with self._lock:
             own, instance = self._nodes[node], learn.instance
             if not learn.acceptors:
-                # It names no evidence, so the best that there is speaks for it.
+                # The Learn names no acceptors, so use the strongest evidence in the log.
                 pair = self._best_pair(node, instance, learn.value) or _pair(learn)
                 acceptors = tuple(map(node_key, self._acceptors(instance, pair)))
                 learn = replace(learn, ballot=pair.ballot, acceptors=acceptors)
@@ -288,7 +288,7 @@ class TrafficRecorder:
     def wished(
         self, node: str, instance: int, value: str, timeout_ms: int, cause: str | None = None
     ) -> Line | None:
-        """A client's ``Propose`` goes into a node; ``cause`` is the lab's ``propose_invoked``."""
+        """Record that a ``Propose`` enters a node. ``cause`` is the ``propose_invoked`` event."""
         with self._lock:
             own = self._nodes[node]
             own.instances[instance].wanted = value
@@ -303,7 +303,7 @@ class TrafficRecorder:
             )
 
     def answered(self, wish: Line | None, answer: ClientAnswer) -> None:
-        """The node's own answer to a wish: not what a client makes of a call that broke."""
+        """Record the node's own answer to a client request. Do not call this for a failed RPC."""
         with self._lock:
             if wish is None or self._nodes[wish["node"]].incarnation != wish["incarnation"]:
                 return
@@ -322,7 +322,7 @@ class TrafficRecorder:
                 reason=answer.reason[:200],
             )
 
-    # --- lines ------------------------------------------------------------------------
+    # --- events -----------------------------------------------------------------------
 
     def _send(
         self, source: str, to: str, message: protocol.Message, caller: int, **more: Any
@@ -342,7 +342,7 @@ class TrafficRecorder:
         self.write(flight.to, event, source=flight.source, **_fields(flight.message), **more)
 
     def _grant(self, entered: Flight, reply: protocol.Promise | protocol.Accepted) -> None:
-        """The request's line and the record that a yes stands for."""
+        """Write the receipt of a granted request, and the storage record that it implies."""
         node, instance = entered.to, reply.instance
         known = self._nodes[node].instances[instance]
         pair = None
@@ -365,10 +365,10 @@ class TrafficRecorder:
         about = {"instance": instance, "record": "acceptor", "number": 0, "guessed": True}
         self.write(node, "state_persisted", **about, **_acceptor(stated))
 
-    # --- the benefit of the doubt -----------------------------------------------------
+    # --- acceptances that the traffic does not show -----------------------------------
 
     def _may_hold(self, node: str, instance: int, pair: Proposal) -> bool:
-        """Whether a node may have accepted a pair unseen: in a call that was cut, or inside."""
+        """Return whether a node may have accepted a proposal internally or without replying."""
         own = self._nodes[node]
         known = own.instances[instance]
         is_own = pair.ballot.node_id == node_key(node)
@@ -376,7 +376,7 @@ class TrafficRecorder:
         return pair in known.offered or is_chosen or (is_own and not own.asks_itself)
 
     def _believe(self, node: str, instance: int, pair: Proposal) -> None:
-        """Write the record of a pair that a node says it has accepted, if that may be so."""
+        """Record a proposal that a node claims to have accepted, if the claim is possible."""
         own = self._nodes[node]
         known = own.instances[instance]
         if own.is_up and pair not in known.accepted and self._may_hold(node, instance, pair):
@@ -389,7 +389,7 @@ class TrafficRecorder:
         return [node for node, own in nodes if pair in own.instances[instance].accepted]
 
     def _best_pair(self, node: str, instance: int, value: str) -> Proposal | None:
-        """The pair by which a value is chosen, if need be with this node's unseen acceptance."""
+        """Find the proposal that chose a value, assuming this node's acceptance if needed."""
         pairs = {pair for own in self._nodes.values() for pair in own.instances[instance].accepted}
         counts = {
             pair: len(self._acceptors(instance, pair)) for pair in pairs if pair.value == value
@@ -407,7 +407,7 @@ def _pair(message: protocol.Accept | protocol.Accepted | protocol.Learn) -> Prop
 
 
 def _fields(message: protocol.Message) -> Line:
-    # A Status about every instance names none.
+    # A Status for all instances has no instance field.
     return ({"instance": message.instance} if message.instance else {}) | message_fields(message)
 
 
@@ -423,7 +423,7 @@ def _acceptor(stated: protocol.Stored) -> Line:
 
 
 def _reason(known: _InstanceView, accept: protocol.Accept) -> Line:
-    """The report that an Accept follows, where that is the highest that came."""
+    """Return the fields that name the highest reported proposal, if the Accept has its value."""
     reports = known.reports.get(accept.ballot, {})
     highest = max(reports, key=lambda pair: pair.ballot, default=None)
     if highest is None or highest.value != accept.value:

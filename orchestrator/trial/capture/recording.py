@@ -1,6 +1,6 @@
-"""A witnessed run that no scenario plays: its lines, its verdict, and its folder.
+"""A recorded run without a scenario: its events, its verdict and its run directory.
 
-A cluster that the lab's player drives needs only the :class:`TrafficRecorder`, and ``keep_log``.
+A cluster that the scenario player drives needs only :class:`TrafficRecorder` and ``keep_log``.
 """
 
 from collections.abc import Mapping
@@ -20,11 +20,11 @@ from paxos.events import Line, closing_fields, narrate
 
 
 class Recording:
-    """One stranger's node, which runs, among two members that the lab plays.
+    """A run with one node under test, already started, and two members that Paxos Lab simulates.
 
     Args:
-        name: stands where a scenario's would, and in the folder's.
-        instances: all that will be used, by names of the caller's choice.
+        name: takes the place of a scenario name, also in the name of the run directory.
+        instances: every instance that will be used, under names of the caller's choice.
     """
 
     def __init__(
@@ -45,7 +45,7 @@ class Recording:
             MEMBERS, self._put, played=set(MEMBERS) - {node}, acceptors_only=acceptors_only
         )
         self._step_count = 0
-        # A guest's call is no turning point of the stage, so a heading must tell it.
+        # The web UI's playback does not stop at a guest's call, so each call gets a heading.
         self._narrates = acceptors_only and len(instances) == 1
         self._first = self._journal.write(
             "run_started",
@@ -64,33 +64,33 @@ class Recording:
             self.witness.started(member)
 
     def say(self, heading: str) -> None:
-        """Begin a step, for whoever watches the run."""
+        """Start a step with a heading for the web UI."""
         self._step_count += 1
         self._journal.write("step_started", step=self._step_count, say=heading)
 
     def killed(self, fault: str = "kill") -> None:
-        """The stranger's process was ended, by ``kill`` or ``power_loss``."""
+        """Record that the node under test was ended by ``kill`` or ``power_loss``."""
         self.witness.ended(self._node)
         if self._narrates:
             self.say(f"{self._node} {'is killed' if fault == 'kill' else 'loses power'}.")
         self._fault("fault_applied", fault, "its process is gone")
 
     def started(self) -> None:
-        """It serves again."""
+        """Record that the node under test has restarted."""
         self._fault(
             "fault_undone", "kill", f"incarnation {self.witness.started(self._node)} serves"
         )
 
     def lines(self) -> list[Line]:
-        """End the run; its lines, merged."""
+        """End the run and return its merged events."""
         return merge(line for own in self._logs.values() for line in own)
 
     def verdict(self) -> Verdict:
-        """End the run, and judge it."""
+        """End the run and check it."""
         return check_lines([line for own in self._logs.values() for line in own])
 
     def keep(self, places: Places, title: str | None = None) -> Path:
-        """End the run, and write its folder, under a better title if there is one by now."""
+        """End the run and write its run directory, optionally with a new title."""
         self._first["run"] = new_run_name(places, self._first["scenario"])
         self._first["title"] = title or self._first["title"]
         return keep_log(places, self._logs)

@@ -1,7 +1,7 @@
-"""``paxos-lab try FILE.py``: somebody's classes in the place of the lab's own roles.
+"""``paxos-lab try FILE.py``: tests of the user's classes in place of the built-in roles.
 
-``trial``   the command's side, which never loads the file;
-``worker``  the process that does, and ends itself when a handler hangs;
-``guard``   holds each handler to the rules of the core;
-``judges``  explorer, fuzz, real processes.
+``launcher``  runs in the command's process, which never loads the file.
+``worker``    is the process that loads the file. It exits if a handler hangs.
+``purity``    verifies that each handler is a pure function.
+``checks``    runs the model checker, the fuzzer and real processes.
 """

@@ -1,7 +1,8 @@
-"""Somebody's classes before explorer, fuzz and real processes.
+"""Tests of the user's classes with the model checker, the fuzzer and real processes.
 
-Nothing is called broken on the explorer's word: its model leaves out what the lab's own roles
-do not need. What it finds is played in the simulator, and the checker judges that log.
+The model checker alone never fails a class, because its model leaves out behaviour that the
+built-in roles do not need. Each counterexample is replayed in the simulator, and the checker
+decides from that log.
 """
 
 import contextlib
@@ -41,18 +42,18 @@ _MODELS: Final = (
     explorer.Model(3, proposing=1, values=1, ballots=2, whole_steps=True),
     explorer.Model(3, proposing=2, values=2, ballots=2, whole_steps=True),
 )
-"""Smallest first; with the lab's own roles the first is searched to its end."""
+"""The models, smallest first. With the built-in roles, the first one is searched completely."""
 _LATE: Final = explorer.Model(3, proposing=1, values=1, ballots=3, whole_steps=True)
-"""Of this one only the orders in which requests reach n3 are searched."""
+"""For this model, only the orders in which requests reach n3 are searched."""
 _STATE_LIMIT_COUNT: Final = 100_000
-"""No level of a model is begun beyond this. A class that counts its calls has no last state."""
+"""No new search level starts above this count. A class that counts its calls has no last state."""
 _SEED_COUNT: Final = 200
-"""Within so many the fuzz finds every broken variant of the lab."""
+"""The fuzzer finds every built-in broken variant within this many seeds."""
 _SHRINK_LINE_COUNT: Final = 50_000
-"""About so many lines are spent on making a run shorter; one that never decides is long."""
+"""The approximate budget of events for shrinking a run. A run that never decides is long."""
 _STORY_ROW_COUNT: Final = 12
 _ONE_ROW: Final = 1_000
-"""A width at which nothing is wrapped."""
+"""A width at which no line is wrapped."""
 
 _ON_PROCESSES: Final = {
     "version": 1,
@@ -79,10 +80,12 @@ _ON_PROCESSES: Final = {
 
 
 class Judges:
-    """The parts of a trial of classes. Their work is counted, so load changes no verdict.
+    """The parts of a trial of classes.
+
+    Their work is limited by counts and not by time, so machine load does not change a verdict.
 
     Args:
-        folder: for disks; somebody else removes it.
+        folder: the directory for the nodes' disks. The caller removes it.
     """
 
     def __init__(self, guard: Guard, classes: Mapping[str, Any], folder: Path) -> None:
@@ -93,7 +96,7 @@ class Judges:
         self._places = Places.from_environment()
 
     def explore(self) -> Result:
-        """Every schedule of some small models, the shortest first."""
+        """Search the interleavings of some small models, shortest first."""
         searched: list[explorer.Explored] = []
         doubted: list[str] = []
         for model in (*_MODELS, _LATE):
@@ -117,12 +120,12 @@ class Judges:
                 f"the simulator did not reproduce the model checker's counterexample for {labels}",
             )
         if not any("chosen" in found.traces for found in searched):
-            # The fuzz has all timers, and says whether that is the class's fault.
+            # The fuzzer uses all timers, so it can tell whether the class is at fault.
             return Result(Outcome.NOT_JUDGED, "no interleaving of the model chooses a value")
         return Result(Outcome.KEPT, _extent(searched))
 
     def fuzz(self) -> Result:
-        """Random faults in virtual time, after which a value must be learned."""
+        """Simulate runs with random faults. After the faults end, a value must be learned."""
         tally = fuzz.Tally()
         found = fuzz.find(range(1, _SEED_COUNT + 1), self._parts, tally=tally)
         if found is None:
@@ -147,7 +150,7 @@ class Judges:
         return Result(Outcome.BROKEN, detail, least.rule, sentence, story, run.folder)
 
     def processes(self) -> Result:
-        """One story on real nodes, with their disks and gRPC."""
+        """Run one scenario on real node processes, with real disks and gRPC."""
         if self._guard.replies_unasked:
             return Result(Outcome.NOT_JUDGED, "it sends replies that no gRPC call waits for")
         scenario = replace(parse(OWN_CLASSES, _ON_PROCESSES), variant=OWN_CLASSES)
@@ -177,7 +180,7 @@ class Judges:
                 output=last_rows(complaint.encode()),
             )
         if run.exit_code:
-            # Real time decides here, so this accuses nobody.
+            # This depends on real time, so it does not count as a failure.
             why = run.unmet[0].evidence if run.unmet else run.verdict.summary()
             sentence = f"The run on real processes did not finish: {why}"
             return Result(Outcome.OUT_OF_TIME, sentence=sentence, run=run.folder)
@@ -186,12 +189,12 @@ class Judges:
     def _searched(self, model: explorer.Model, rules: Sequence[str]) -> explorer.Explored:
         if model is not _LATE:
             return explorer.explore(model, self._accused, until=rules, limit=_STATE_LIMIT_COUNT)
-        # Each of its states takes far longer.
+        # Each state of this search takes much longer.
         search = LatecomerSearch(explorer.Tables(model, self._accused))
         return search.run(rules, _STATE_LIMIT_COUNT // 50, None)
 
     def _confirmed(self, found: explorer.Explored, rule: str) -> Result | None:
-        """A counterexample, if the checker finds a rule broken when it is played."""
+        """Replay a counterexample, and return a failure if the checker confirms a violation."""
         trace, model = found.traces[rule], found.model
         self._guard.ask_again()
         title = f"{self._guard.path.name} violates {rule_label(rule)}"
@@ -226,7 +229,7 @@ def _story(played: RunRecord) -> list[str]:
 
 
 def _extent(searched: Sequence[explorer.Explored]) -> str:
-    """What was searched, so that nobody takes it for a proof."""
+    """Describe the bounds of the search, so that it is not mistaken for a proof."""
     told = [f"{sum(found.distinct for found in searched):,} states of 3 nodes"]
     for found in searched:
         model = found.model

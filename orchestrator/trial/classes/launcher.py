@@ -1,4 +1,4 @@
-"""The trial of a file of classes: a worker below a keeper, and the rows that it leaves."""
+"""The launcher for a trial of classes. It starts a supervised worker and reads its results."""
 
 import json
 import re
@@ -18,7 +18,7 @@ PARTS: Final = ("class.explorer", "class.fuzz", "class.processes")
 TIME_S: Final = 30
 HEADING: Final = "heading"
 STACK: Final = "stack"
-"""The worker leaves a file of JSON for the heading and for each part, and this one if it dies."""
+"""The worker writes a JSON file for the heading and for each part, and this file if it crashes."""
 
 _LOOK_S: Final = 0.05
 _FRAME: Final = re.compile(r'File "(.*)", line (\d+)')
@@ -27,11 +27,11 @@ _FRAME: Final = re.compile(r'File "(.*)", line (\d+)')
 def play(
     path: Path, parts: Sequence[str], time_s: int | None, say: Callable[[str], None]
 ) -> Iterator[tuple[str, Result]]:
-    """Play the parts, up to the first that fails."""
+    """Run the parts until one fails."""
     path, time_s = path.resolve(), time_s or TIME_S
     deadline = time.monotonic() + time_s
     words = interpreter.command(f"{__package__}.worker", str(path), str(time_s), *parts)
-    # A class that walks through a set shall do the same in every trial.
+    # Fix the hash seed, so that a class that iterates over a set behaves alike in every trial.
     with LocalProgram(words, interpreter.surroundings() | {"PYTHONHASHSEED": "0"}).node() as worker:
         stopped = ""
         for part in parts:
@@ -54,7 +54,7 @@ def play(
 
 
 def is_last(result: Result) -> bool:
-    """Whether no part is played after this one."""
+    """Return whether this result stops the trial."""
     return result.outcome not in (Outcome.KEPT, Outcome.NOT_JUDGED)
 
 
@@ -71,7 +71,7 @@ def _awaited(worker: Processes, name: str, path: Path, deadline: float) -> Any:
 
 
 def _death(worker: Processes, ended: str, path: Path) -> Trouble:
-    """Why a worker is gone, from the stack that ``faulthandler`` wrote, innermost frame first."""
+    """Explain why a worker exited, from the stack that ``faulthandler`` wrote (innermost first)."""
     file = worker.state_dir / STACK
     stack = file.read_bytes().decode("unicode_escape", "replace") if file.exists() else ""
     where = place(path, [(name, int(line)) for name, line in reversed(_FRAME.findall(stack))])

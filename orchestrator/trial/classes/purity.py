@@ -1,7 +1,7 @@
-"""Holds somebody's handlers to the rules of the core: functions from values to values.
+"""A guard that verifies that the user's handlers are pure functions, like those of the core.
 
-The explorer calls a handler once for all schedules that share its state and input. Of one
-that answers by anything else it would tell a story that never happened.
+The model checker calls a handler once for all interleavings that share its state and input. If
+the result depended on anything else, it would report counterexamples that cannot happen.
 """
 
 import functools
@@ -21,19 +21,19 @@ from paxos.protocol.kinds import message_kind
 
 _MOST_NODE: Final = 9
 _MEMORY_COUNT: Final = 5_000
-"""So many calls are remembered with their answers, to be made again later."""
+"""The number of calls that are stored with their results, to be repeated later."""
 
 Handler = Callable[..., Any]
 Call = tuple[str, Handler, Any, tuple[Any, ...], tuple[tuple[str, Any], ...]]
-"""The handler's name, itself, the state, and the arguments without and with names."""
+"""The handler's name, the handler, the state, and the positional and keyword arguments."""
 
 
 class Guard:
-    """Loads a file, and looks at every call of its classes; a wrong one raises ``BadClass``.
+    """The loader and monitor of a file of classes. An invalid handler call raises ``BadClass``.
 
     Attributes:
-        call: another object for each call of the user's code; ``None`` between them.
-        replies_unasked: whether a reply was sent that no gRPC call would have waited for.
+        call: a new object for each call of the user's code; ``None`` between calls.
+        replies_unasked: whether a handler sent a reply that no gRPC call would be waiting for.
     """
 
     def __init__(self, path: Path) -> None:
@@ -43,7 +43,7 @@ class Guard:
         self._answers: dict[Call, Hashable] = {}
 
     def load(self) -> dict[str, Any]:
-        """The classes by their roles, guarded from now on."""
+        """Load the classes, wrap their handlers with checks, and return them by role."""
         self.call = object()
         found = custom_roles.load(self.path)
         for role, kind in found.items():
@@ -55,7 +55,7 @@ class Guard:
         return found
 
     def ask_again(self) -> None:
-        """Repeat earlier calls: what is kept outside the state has moved on since."""
+        """Repeat earlier calls. Any state kept outside the dataclass has changed since then."""
         for call, answer in self._answers.items():
             self._compare(call, answer, self._answer(call))
 
@@ -65,7 +65,7 @@ class Guard:
             roles = protocol.Roles(**{role: kind})
             made = protocol.Instance.new(1, 1, (1, 2, 3), protocol.Settings(), roles)
             replace(getattr(made, role))
-        except BaseException as error:  # The root of somebody else's code.
+        except BaseException as error:  # User code may raise anything.
             raise custom_roles.raised(
                 self.path, error, f"making a {kind.__name__}", where
             ) from error
@@ -75,7 +75,7 @@ class Guard:
     def _guarded(self, name: str, handler: Handler) -> Handler:
         def guarded(state: Any, *given: Any, **named: Any) -> Any:
             if self.call is not None:
-                # What one handler asks of another is the class's own affair.
+                # A call from one handler to another is internal to the class, and is not checked.
                 return handler(state, *given, **named)
             call = name, handler, state, given, tuple(named.items())
             answer = self._answer(call)
@@ -97,7 +97,7 @@ class Guard:
         self.call = object()
         try:
             answer = handler(state, *given, **dict(named))
-        except BaseException as error:  # The root of somebody else's code.
+        except BaseException as error:  # User code may raise anything.
             raise custom_roles.raised(self.path, error, name, self._place(call)) from error
         finally:
             self.call = None
@@ -137,7 +137,7 @@ class Guard:
             )
 
     def _place(self, call: Call) -> str:
-        """That of the handler, or of the class which has it from the lab."""
+        """Return the source location of the handler, or of the class if it is inherited."""
         _, handler, state, _, _ = call
         where = custom_roles.place_of(self.path, handler)
         return where if where != self.path.name else custom_roles.place_of(self.path, type(state))
@@ -152,7 +152,7 @@ def _values(kind: Any) -> Callable[[Any], Any]:
 
 
 def _changeable(state: Any) -> str:
-    """What keeps a state from being a member of a set."""
+    """Describe why a state is not hashable, or return an empty string if it is."""
     try:
         hash((state, _values(state.__class__)(state)))
     except TypeError as error:
@@ -161,7 +161,7 @@ def _changeable(state: Any) -> str:
 
 
 def _misfit(value: Any, wanted: Any, name: str) -> str:
-    """What in a value is not of the type that the core declares; empty if all is."""
+    """Describe how a value differs from the type that the core declares, or return ``""``."""
     kinds = get_args(wanted) if isinstance(wanted, UnionType) else (get_origin(wanted) or wanted,)
     if not isinstance(value, kinds):
         names = " or ".join(kind.__name__ for kind in kinds)
@@ -173,7 +173,7 @@ def _misfit(value: Any, wanted: Any, name: str) -> str:
 
 
 def _misfit_field(value: Any, sound: Any = None) -> str:
-    """The same of a value's fields, but for those that it shares with a sound one."""
+    """Type-check a value's fields, except those it shares with the valid value ``sound``."""
     for name, wanted in _declared(value.__class__):
         part = getattr(value, name)
         is_new = sound is None or part is not getattr(sound, name)
@@ -184,6 +184,6 @@ def _misfit_field(value: Any, sound: Any = None) -> str:
 
 @functools.cache
 def _declared(kind: Any) -> list[tuple[str, Any]]:
-    """The fields that a class has from the core: of its own ones the lab reads none."""
+    """List the fields that a class inherits from the core. Paxos Lab reads no other fields."""
     core = next((one for one in kind.__mro__ if one.__module__.startswith("paxos.protocol")), None)
     return [(field.name, field.type) for field in fields(core)] if is_dataclass(core) else []

@@ -1,4 +1,4 @@
-"""The process in which somebody's classes run: ``FILE SECONDS PART...``."""
+"""The process that runs the user's classes. Its arguments are ``FILE SECONDS PART...``."""
 
 import faulthandler
 import json
@@ -17,7 +17,7 @@ from orchestrator.trial.report import Outcome, Result
 from orchestrator.utils.errors import LabError
 
 _HANG_SHARE: Final = 1 / 6
-"""So much of the trial's time may one call take."""
+"""The fraction of the trial's time limit that one call may take."""
 
 
 def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
@@ -29,7 +29,7 @@ def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
     stack = os.open(folder / launcher.STACK, os.O_WRONLY | os.O_CREAT)
     faulthandler.enable(stack)
     threading.Thread(target=_watch, args=(guard, time_s * _HANG_SHARE, stack), daemon=True).start()
-    # It would leave no line to be named.
+    # A real os._exit would leave no traceback from which to report the source line.
     os._exit = sys.exit  # type: ignore[assignment]
     try:
         classes = guard.load()
@@ -47,7 +47,7 @@ def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
             guard.ask_again()
         except (BadClass, LabError) as error:
             result = Result(Outcome.UNUSABLE, sentence=str(error))
-        except Exception as error:  # The root of the process.
+        except Exception as error:  # Top level of the process.
             sentence = f"Testing {path.name} stopped with an unexpected error: {error!r}."
             result = Result(Outcome.UNUSABLE, sentence=sentence)
         leave(part, vars(result))
@@ -56,7 +56,10 @@ def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
 
 
 def _watch(guard: Guard, limit_s: float, stack: int) -> None:
-    """Put the end off while calls return. It comes even if one keeps the interpreter's lock."""
+    """Exit with a stack dump if one call takes too long.
+
+    The timer is reset while calls keep returning. It fires even if a call holds the GIL.
+    """
     seen = None
     while True:
         call = guard.call

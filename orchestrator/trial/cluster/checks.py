@@ -1,4 +1,4 @@
-"""The parts of a trial that judge whole nodes: plays on a cluster, and the checker's word."""
+"""The parts of a trial that run a cluster of complete nodes and check its traffic."""
 
 import contextlib
 import time
@@ -26,14 +26,14 @@ from paxos.lab.run import Player
 from paxos.scenario import model as do
 
 SEED: Final = 1
-"""The same for everybody: a course grades with it."""
+"""A fixed seed, so that every submission in a course meets the same faults."""
 
 _SCENARIO_NODE_COUNT: Final = 5
 _LEAST_ROUND_COUNT: Final = 2
 _MOST_ROUND_COUNT: Final = 200
 _RANDOM_S: Final = 30.0
 _RESERVE_S: Final = 4.0
-"""For the last round, and the checker."""
+"""Time reserved for the last round and for the checker."""
 _LONG_ROUND_S: Final = 15.0
 _READ_LIMIT_MS: Final = 5_000
 _READ_PAUSE_S: Final = 0.2
@@ -42,17 +42,17 @@ _ABOUT_ACCEPTANCES: Final = ("R5", "R7", "agreement")
 
 
 def _patience_s(trial: Trial) -> float:
-    """How long a step waits for what may never come; more time makes the lab more patient."""
+    """Return how long a step waits for an event that may never come, based on the time left."""
     return min(max(trial.left_s() / 40, 1.0), 10.0)
 
 
 def traps(trial: Trial) -> Result:
-    """Set each trap once."""
+    """Run each trap, which is a fault schedule that exposes one known mistake."""
     return judge(trial, "traps", schedules.TRAP_NODE_COUNT, schedules.traps(_patience_s(trial)))
 
 
 def scenarios(trial: Trial) -> Result:
-    """Play those of the lab's scenarios that need nothing of a node's inside."""
+    """Run the built-in scenarios that do not need access to a node's internals."""
     known = [read_scenario(catalog.FOLDER / f"{name}.yaml") for name in catalog.ORDER]
     inside = [one.name for one in known if schedules.needs_inside(one)]
     played = [
@@ -66,8 +66,8 @@ def scenarios(trial: Trial) -> Result:
 
 
 def random_faults(trial: Trial) -> Result:
-    """Play rounds of random faults for as long as another one fits into the time."""
-    # It is the last part, so the trial's spare time may make up its half minute.
+    """Run rounds of random faults while there is time for another round."""
+    # This is the last part, so it may use the trial's reserve to reach its 30 seconds.
     ends = max(trial.share_ends, time.monotonic() + _RANDOM_S) if trial.has_time() else 0
 
     def rounds() -> Iterator[schedules.Play]:
@@ -92,12 +92,12 @@ PARTS: Final = (
 
 
 def judge(trial: Trial, what: str, node_count: int, played: Iterable[schedules.Play]) -> Result:
-    """Play on one cluster, and judge; ``what`` says in the plural what the plays are."""
+    """Run schedules on one cluster and check the log. ``what`` is a plural noun for them."""
     run = _played(trial, what, node_count, played)
     verdict = run.verdict()
     if verdict.violations:
         play = run.plays[verdict.violations[0].instance]
-        # Alone, for a short run. Where that goes another way, the first is proof enough.
+        # Rerun it alone to get a short log. If that passes, the first log is still proof.
         with contextlib.suppress(Trouble):
             alone = _played(trial, what, node_count, [play]) if len(run.names) > 1 else run
             if (again := alone.verdict()).violations:
@@ -118,7 +118,7 @@ def judge(trial: Trial, what: str, node_count: int, played: Iterable[schedules.P
         f"{', '.join(map(rule_label, rules))}, because {why}"
         for why, rules in verdict.not_judged.items()
     )
-    # A cluster is there to agree: where that cannot be seen, it has earned no points.
+    # Agreement is the purpose of a cluster, so the part cannot pass if it was not checked.
     is_blind = any("agreement" in rules for rules in verdict.not_judged.values())
     outcome = Outcome.NOT_JUDGED if is_blind else Outcome.KEPT
     return Result(outcome, f"{detail}. Not checked: {'; '.join(unseen)}", run=run.keep())
@@ -143,12 +143,12 @@ def _played(trial: Trial, what: str, node_count: int, played: Iterable[schedules
 
 
 class _Run:
-    """Plays, one after the other on one cluster: to start nodes takes longer than most of them.
+    """Schedules that run in turn on one cluster, because starting nodes takes longer than most.
 
     Attributes:
-        plays: by the numbers of their instances.
-        names: of those that were begun.
-        astray: of those in which a step waited in vain.
+        plays: the schedule for each instance number.
+        names: the names of the schedules that were started.
+        astray: the names of the schedules in which a step timed out.
     """
 
     def __init__(self, trial: Trial, world: RelayedWorld, what: str) -> None:
@@ -162,11 +162,11 @@ class _Run:
         self._player = Player(world)
         heading = f"try-{what}", f"Your own nodes: {what}", ""
         self._player.begin(heading[0], heading, self._starts, {})
-        # Its instances are filled in as they are played.
+        # The instances of this `run_started` event are filled in as the schedules run.
         self._first = world.logs()[LAB][0]
 
     def play(self, play: schedules.Play) -> None:
-        """Play as far as the nodes go along; then mend all, and ask every node."""
+        """Run a schedule as far as possible, then undo all faults and query every node."""
         world, stage = self.world, self._player.stage
         numbers = {name: number for number, name in enumerate(play.instances, len(self.plays) + 1)}
         self._first["instances"].update({f"{play.name}: {name}": n for name, n in numbers.items()})
@@ -186,17 +186,17 @@ class _Run:
         world.look()
 
     def finish(self) -> None:
-        """Write the last lines."""
+        """Write the final events."""
         self._player.finish(None if self.trouble is None else str(self.trouble) or "time is up")
         lines = [line for node in self.world.members for line in self.world.watch.of_node(node)]
         self.world.write(**closing_fields(lines, self._starts, self._first["instances"]))
 
     def verdict(self) -> Verdict:
-        """Of all lines so far."""
+        """Check all events so far."""
         return check_lines([line for own in self.world.logs().values() for line in own])
 
     def keep(self) -> Path:
-        """Write its folder."""
+        """Write the run directory."""
         places = Places.from_environment()
         self._first["run"] = new_run_name(places, self._first["scenario"])
         return keep_log(places, self.world.logs())
@@ -206,9 +206,9 @@ class _Run:
         return self._player.give(number, step)
 
     def _read(self, node: str, play: schedules.Play) -> None:
-        """Wish for another value until the node names a chosen one, in each instance.
+        """Propose another value in each instance until the node reports a chosen one.
 
-        It takes neither ``Learn`` nor ``Status``, and a cluster that does nothing cannot pass.
+        This needs neither ``Learn`` nor ``Status``, and a cluster that does nothing cannot pass.
         """
         world, operations = self.world, self._player.stage.operations
         left, reason = play.instances, None
@@ -231,7 +231,7 @@ class _Run:
 
 
 def _story(violation: Violation, logs: Mapping[str, list[Line]]) -> list[str]:
-    """What led to a breach in its instance: wishes, the lines that prove it, and crashes."""
+    """List the steps that led to a violation: client requests, evidence and crashes."""
     at = violation.at
     before = [line for own in logs.values() for line in own if line["at_ns"] < at["at_ns"]]
     before.sort(key=lambda line: line["at_ns"])
@@ -241,7 +241,7 @@ def _story(violation: Violation, logs: Mapping[str, list[Line]]) -> list[str]:
             one for one in before if one["event"] == event and one["instance"] == violation.instance
         ]
 
-    # A message is told once, and an acceptance by its reply: the lines of disks are guessed.
+    # Show each message once. Show an acceptance by its reply, because storage events are guessed.
     causes = {line.get("cause") for line in violation.lines}
     proof = [
         line

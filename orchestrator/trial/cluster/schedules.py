@@ -1,7 +1,7 @@
-"""What is played on a cluster of strangers: the lab's scenarios, traps, and random faults.
+"""Fault schedules for a cluster under test: built-in scenarios, traps and random faults.
 
-A play only leads nodes into temptation. What they make of it is the checker's to judge.
-``patience_s`` is how long a step waits for what these nodes may never do.
+A schedule only creates the conditions for a mistake. The checker decides whether one was made.
+``patience_s`` is how long a step waits for something that these nodes may never do.
 """
 
 import itertools
@@ -25,10 +25,10 @@ _INSIDE: Final = (do.Failpoint, do.DiskFault, do.Refuses, do.Deliver, do.Fire)
 
 @dataclass(frozen=True)
 class Play:
-    """A script for a cluster that is whole, on instances of its own.
+    """A schedule that starts on a healthy cluster and uses its own instances.
 
     Attributes:
-        is_extra: it fills the last of the time, and need not come to its end.
+        is_extra: whether it only fills the remaining time, and so need not finish.
     """
 
     name: str
@@ -41,16 +41,16 @@ def _step(action: do.Action, patience_s: float) -> do.Step:
     if isinstance(action, do.Propose):
         most_ms = round(patience_s * (3000 if action.background else 1000))
         action = replace(action, timeout_ms=min(action.timeout_ms, most_ms))
-    # Who tells a client that the time is up does so a little after the time.
+    # A node reports a timeout to its client slightly after the timeout, so wait longer for that.
     is_for_answer = isinstance(action, do.Propose | do.Await)
     return do.Step(action, limit_s=patience_s * (2 if is_for_answer else 1))
 
 
-# --- the lab's scenarios ----------------------------------------------------------------
+# --- built-in scenarios -----------------------------------------------------------------
 
 
 def needs_inside(scenario: Scenario) -> bool:
-    """Whether it is about failpoints, disks, timers or the way in which ballots are numbered."""
+    """Return whether a scenario depends on failpoints, disks, timers or the ballot numbering."""
     actions = [step.action for step in scenario.steps]
     return "number_scheme" in dict(scenario.settings) or any(
         isinstance(action, _INSIDE)
@@ -61,18 +61,21 @@ def needs_inside(scenario: Scenario) -> bool:
 
 
 def of_scenario(scenario: Scenario, patience_s: float) -> Play:
-    """A scenario's faults and clients. Its headings tell of the lab's node, and are left out."""
+    """Convert a scenario's faults and client requests into a schedule.
+
+    Its headings are left out, because they describe Paxos Lab's own node.
+    """
     instances = [] if scenario.measures else list(scenario.instances)
     actions: list[do.Action] = []
     for step in scenario.steps:
         match step.action:
             case do.Configure() | do.Learned():
-                # Nobody has to learn by himself: after every play, clients ask each node.
+                # Nodes need not learn on their own: after each schedule, clients query them all.
                 continue
             case do.Wait(sight) as wait:
                 actions.append(replace(wait, sight=tuple(map(_on_the_wire, sight))))
             case do.Measure(at=node, timeout_ms=timeout_ms) as row:
-                # Nothing is measured, so one client stands for the row.
+                # Nothing is measured here, so one client request replaces the row.
                 name = row_names(row)[0]
                 instances.append(name)
                 actions.append(do.Propose(name, node, "apple", name, timeout_ms=timeout_ms // 4))
@@ -82,10 +85,10 @@ def of_scenario(scenario: Scenario, patience_s: float) -> Play:
 
 
 def _on_the_wire(pattern: Pattern) -> Pattern:
-    """What the wire shows of a line of the lab's own node."""
+    """Convert a pattern for an event of Paxos Lab's own node into one that traffic can show."""
     seen = tuple(one for one in pattern.conditions if one[0] not in {"hopeless", "timer", "have"})
     if pattern.event == "timeout_fired":
-        # One, for a call into a cable that is really out comes to no relay.
+        # Wait for one Prepare only, because a call on a disconnected link reaches no proxy.
         return Pattern("prepare_sent", seen)
     is_repeated_reply = pattern.event == "accepted_received" and pattern.each is None
     return replace(pattern, conditions=seen, count=1 if is_repeated_reply else pattern.count)
@@ -95,7 +98,7 @@ def _on_the_wire(pattern: Pattern) -> Pattern:
 
 
 def traps(patience_s: float) -> list[Play]:
-    """A play for each mistake that the scenarios leave to luck, or to a look inside."""
+    """Build a schedule for each mistake that the scenarios find only by luck or from internals."""
     moment_ms = round(patience_s * 100)
     others = "n2", "n3", "n4"
     apple, pear = _wish("n1", "apple"), _wish("n4", "pear")
@@ -160,7 +163,7 @@ def traps(patience_s: float) -> list[Play]:
     }
 
     def cues(actions: Sequence[do.Action]) -> Iterator[Cue[do.Step]]:
-        """A node gets a moment to connect after its start, and one to fall for it in the end."""
+        """Add a pause after each start so that nodes connect, and one at the end so they react."""
         moment, is_new = AtLine(500, moment_ms, since_command=True), True
         for action in actions:
             yield Cue(_step(action, patience_s), moment if is_new else None)
@@ -187,7 +190,7 @@ def _sight(event: str, count: int = 1, each: str | None = None, **fields: str) -
 
 
 def random_plays(seed: int) -> Iterator[Play]:
-    """Rounds without end. The seed decides the commands; the nodes' pace is their own."""
+    """Generate endless rounds. The seed fixes the commands, but not the timing of the nodes."""
     chance = Chance(seed)
     for number in itertools.count(1):
         instances = [f"{_FRUIT} {letter}" for letter in "abc"]
@@ -199,7 +202,7 @@ def random_plays(seed: int) -> Iterator[Play]:
 
 
 def _round(chance: Chance, instances: Sequence[str]) -> Iterator[do.Action]:
-    """Rival clients, with a fault after each; the oldest fault ends when a third begins."""
+    """Generate competing proposals, each followed by a fault. At most two faults are active."""
     ends: list[do.Action] = []
     for instance, value in itertools.product(instances, ("apple", "pear", "kiwi")):
         away = [end.nodes[0] for end in ends if isinstance(end, do.Command)]
@@ -215,7 +218,7 @@ def _round(chance: Chance, instances: Sequence[str]) -> Iterator[do.Action]:
 
 
 def _fault(chance: Chance, name: str, node: str) -> tuple[do.Action, do.Action]:
-    """A fault, and what ends it."""
+    """Pick a random fault, and return it with the action that undoes it."""
     other = chance.among([member for member in RANDOM_MEMBERS if member != node])
     kind = chance.among(("prepare", "promise", "accept", "accepted", "learn"))
     verbs = {"kill": "start", "stop": "start", "pause": "resume"}

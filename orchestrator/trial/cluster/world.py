@@ -1,4 +1,4 @@
-"""Strangers' nodes, with relays between them, as a world of the lab."""
+"""A scenario world that consists of the nodes under test and the proxies between them."""
 
 import asyncio
 import contextlib
@@ -32,18 +32,18 @@ _REQUESTS: Final = ("prepare", "accept", "learn")
 
 @runtime_checkable
 class Cabled(Protocol):
-    """A node with a real cable for its calls to each peer: a cut takes it, besides the gate."""
+    """A node with a real network link to each peer. A cut disconnects it as well as filtering."""
 
     def unplug(self, peer: str) -> None:
-        """Take it away."""
+        """Disconnect the link to a peer."""
 
     def plug(self, peer: str) -> None:
-        """Give it back."""
+        """Reconnect the link to a peer."""
 
 
 @contextlib.contextmanager
 def relayed(program: Program, node_count: int, seed: int, until: float) -> Iterator["RelayedWorld"]:
-    """A world of a program's nodes, not started; none is waited for beyond ``until``."""
+    """Create a world of unstarted nodes. No start is awaited beyond the deadline ``until``."""
     members = [f"n{number}" for number in range(1, node_count + 1)]
     with contextlib.ExitStack() as held:
         nodes = {name: held.enter_context(program.node(name)) for name in members}
@@ -52,7 +52,7 @@ def relayed(program: Program, node_count: int, seed: int, until: float) -> Itera
 
 
 class RelayedWorld(WatchedWorld):
-    """It has processes and links, and nothing of the nodes' inside."""
+    """A world that controls processes and links, but has no access to the nodes' internals."""
 
     def __init__(
         self, name: str, nodes: Mapping[str, ProgramNode], seed: int, until: float
@@ -74,7 +74,7 @@ class RelayedWorld(WatchedWorld):
         self._thread.start()
 
     def close(self) -> None:
-        """End nodes and relays."""
+        """Kill the nodes and close the proxies."""
         with undisturbed():
             try:
                 at_once(lambda node: node.kill(), self._nodes.values())
@@ -83,11 +83,11 @@ class RelayedWorld(WatchedWorld):
                 self._thread.join()
 
     def turn_to(self, instances: Mapping[str, int]) -> None:
-        """From now on names mean these instances, and waits see only new lines of theirs."""
+        """Switch to these named instances. From now on, waits match only their new events."""
         self.instances, self.watch.lines = instances, Lines(instances)
 
     def look(self) -> None:
-        """Raise ``Trouble`` if a node has ended by itself, or has sent what cannot be read."""
+        """Raise ``Trouble`` if a node has exited unexpectedly or has sent an invalid message."""
         for name, node in self._nodes.items():
             if self._conditions[name] != DOWN and (why := node.ended()):
                 raise Trouble(f"{name} {why} in a cluster of {len(self.members)}.", node.output())
@@ -97,14 +97,14 @@ class RelayedWorld(WatchedWorld):
     def logs(self) -> dict[str, list[Line]]:
         if self._relays.bug is not None:
             raise self._relays.bug
-        # Between two messages: no line is there without its cause.
+        # Read in the event loop, between two messages, so that no event lacks its cause.
         return super().logs() if self._loop.is_closed() else self._do(super().logs)
 
     def line_count(self, *, of_lab: bool) -> int:
         return len(self.watch.lines.all)
 
     def undisturbed(self) -> contextlib.AbstractContextManager[None]:
-        # Nothing outlives the run, and a start that hangs must not keep an interrupt waiting.
+        # Nothing outlives the run, and a start that hangs must not delay an interrupt.
         return contextlib.nullcontext()
 
     # --- processes and clients ----------------------------------------------------------
@@ -203,7 +203,7 @@ class RelayedWorld(WatchedWorld):
 
     def set_rule(self, rule: do.GateRule) -> int:
         if rule.action == "duplicate" and not rule.kinds:
-            # A call has one reply.
+            # Duplicate only requests, because a call has a single reply.
             rule = replace(rule, kinds=_REQUESTS)
         instance = 0 if rule.instance is None else self.instances[rule.instance]
         self._set(rule.name, scripted.rules_of(rule, instance))
@@ -239,7 +239,7 @@ class RelayedWorld(WatchedWorld):
         self._rules[name] = rules
         self._do(tell_gates)
 
-    # --- the relays' thread -------------------------------------------------------------
+    # --- the proxies' thread ------------------------------------------------------------
 
     def _serve(self) -> None:
         with asyncio.Runner(loop_factory=lambda: self._loop) as runner:

@@ -1,5 +1,5 @@
-"""The proposer alone: the stranger's node is n3, and the lab plays n1 and n2.
+"""Tests of a single proposer. The node under test is n3, and Paxos Lab simulates n1 and n2.
 
-``cases`` lists what it meets, ``acceptors`` answers its calls so, ``part`` plays
-all cases and asks the checker, and ``story`` tells the one that broke a rule.
+``cases`` lists the test cases, and ``fake_acceptors`` answers the proposer's calls in each.
+``checks`` runs the cases and the checker, and ``failures`` describes a case that failed.
 """

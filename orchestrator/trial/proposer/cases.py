@@ -1,4 +1,4 @@
-"""What a proposer can meet, the simplest first."""
+"""The test cases for a proposer, simplest first."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -9,22 +9,27 @@ from orchestrator.trial.targets.base import MEMBERS
 from paxos.protocol import Ballot
 
 STRANGER: Final = "n3"
-"""The highest: its first ballot lies above those of the others, so it hears their reports."""
+"""The node under test.
+
+It has the highest ID, so its first ballot is above the others' and it receives their reports.
+"""
 
 
 @dataclass(frozen=True)
 class Case:
-    """One instance.
+    """One test case, which runs in its own instance.
 
     Attributes:
-        low, high: who has accepted at the lower and the higher of two ``earlier`` ballots.
-        reached: for each ballot of the stranger, whom its Prepare reaches and whom its
-            Accept, as names in one text; the last entry holds from there on.
-        late: whose first Promise waits, and for what: the ``accept`` or the next ``prepare``.
-        is_overtaken: a rival has another value chosen just before its first Accept arrives.
-        loses_accepted: no Accepted comes back.
-        is_killed: afterwards it is killed, started, and asked for another value.
-        must_choose: without a choice the case has not shown what it is for.
+        low, high: the acceptors that accepted the lower and the higher ``earlier`` ballot.
+        reached: for each ballot of the node under test, the acceptors that its Prepare reaches
+            and those that its Accept reaches, as space-separated names. The last entry applies
+            to all later ballots.
+        late: the acceptors whose first Promise is delayed, and until when: the ``accept`` or the
+            next ``prepare``.
+        is_overtaken: another proposer gets its value chosen just before the first Accept arrives.
+        loses_accepted: every Accepted reply is lost.
+        is_killed: the node is then killed, restarted and asked to propose another value.
+        must_choose: the case is complete only when a value is chosen.
     """
 
     low: tuple[str, ...] = ()
@@ -39,7 +44,7 @@ class Case:
 
 
 def _reports_and_silence() -> list[Case]:
-    """Each acceptor has nothing, the lower pair or the higher one, or is silent."""
+    """List all cases in which each acceptor is empty, holds one of two proposals, or is silent."""
     cases = []
     for states in product(("nothing", "low", "high", "silent"), repeat=len(MEMBERS)):
         of = dict(zip(MEMBERS, states, strict=True))
@@ -49,7 +54,7 @@ def _reports_and_silence() -> list[Case]:
                 low=tuple(node for node in MEMBERS if of[node] == "low"),
                 high=tuple(node for node in MEMBERS if of[node] == "high"),
                 reached=((" ".join(heard), " ".join(heard)),),
-                # A node may insist on its own acceptor.
+                # A node may require its own acceptor to be in the quorum.
                 must_choose=len(heard) > 1 and STRANGER in heard,
             )
         )
@@ -58,26 +63,26 @@ def _reports_and_silence() -> list[Case]:
 
 _ALL: Final = " ".join(MEMBERS)
 _TWO: Final = "n1 n3"
-# Compared as text, or by the node first, these stand in the wrong order.
+# These ballots are in the wrong order if compared as text or by node ID first.
 _FAR: Final = (Ballot(9, 2), Ballot(10, 1))
 
 CASES: Final = (
     *_reports_and_silence(),
-    # Too few acceptances, or none that it hears of.
+    # Too few acceptors accept, or all Accepted replies are lost.
     *(Case(reached=((_ALL, node),)) for node in ("", "n1", "n3")),
     Case(loses_accepted=True),
-    # Refusals.
+    # Nacks.
     Case(low=("n1",), high=("n3",), earlier=_FAR, reached=((_TWO, _TWO),), must_choose=True),
     Case(low=("n3",), high=("n1",), earlier=_FAR, reached=((_TWO, _TWO),), must_choose=True),
     Case(is_overtaken=True, must_choose=True),
-    # Replies that would be a quorum with those of an earlier ballot.
+    # Replies that would form a quorum only together with those for an earlier ballot.
     Case(reached=(("n1", ""), ("n3", _ALL))),
     Case(reached=((_TWO, ""), ("n3", _ALL))),
     Case(reached=((_ALL, "n1"), (_ALL, "n3"))),
-    # Replies that come late.
+    # Late replies.
     Case(reached=(("n1", ""), ("n3", _ALL)), late={"n1": "prepare"}),
     Case(low=("n2",), late={"n2": "accept"}, loses_accepted=True),
-    # A kill, with a ballot that its own acceptor has seen, and with one that it has not.
+    # A kill after a ballot that the node's own acceptor has seen, and after one that it has not.
     Case(reached=((_ALL, ""),), is_killed=True),
     Case(reached=(("n1 n2", ""),), is_killed=True),
 )

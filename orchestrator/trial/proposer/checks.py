@@ -1,4 +1,4 @@
-"""Play the cases on one process, each in an instance of its own, and ask the checker."""
+"""The part of a trial that tests a proposer. All cases run on one node, one instance each."""
 
 import contextlib
 import time
@@ -24,24 +24,24 @@ from paxos.checker import OK, Violation
 from paxos.lab.world import ClientAnswer
 
 _AT_ONCE_COUNT: Final = 4
-"""Few: a node whose threads all wait in ``Propose`` could not answer itself."""
+"""Keep this small: a node whose threads all block in ``Propose`` could not answer its own calls."""
 _REPEAT_COUNT: Final = 3
 _WISH_COUNT: Final = 3
-"""So often a node is asked where it need not decide, unless it has gone through the case sooner."""
+"""The most client requests in a case that need not choose a value."""
 _SHORT_WISH_MS: Final = 250
 _LONG_WISH_MS: Final = 3000
 _GRACE_S: Final = 2.0
 _LEARN_LIMIT_S: Final = 0.5
 _PAUSE_S: Final = 0.02
 PATIENCE_S: Final = 20.0
-"""For one case, unless the part's share is longer; then the other parts get their turn."""
+"""The time limit for one case, unless the part's share is longer. Then the other parts run."""
 
 
 def play(trial: Trial, cases: Sequence[Case] = CASES) -> Result:
-    """Judge the proposer; the simplest case that breaks a rule is repeated alone, and told.
+    """Test the proposer. Rerun the simplest failing case alone, and report it.
 
     Raises:
-        Trouble: not all cases could be played, and none broke a rule.
+        Trouble: no case failed, but not all cases could be run.
     """
     session = _Session(trial, cases)
     verdict = session.play().verdict()
@@ -51,7 +51,7 @@ def play(trial: Trial, cases: Sequence[Case] = CASES) -> Result:
             alone = _Session(trial, [cases[instance - 1]]).play()
             if again := alone.verdict().violations:
                 return _broken(alone, again[0], "simplest failing case, reproduced")
-        # A race may not come again. What was seen on the wire proves it all the same.
+        # A race may not recur, but the recorded traffic still proves the violation.
         first = next(one for one in verdict.violations if one.instance == simplest[0])
         return _broken(session.recording, first, f"in case {first.instance}, not reproduced")
     if session.trouble is not None:
@@ -79,7 +79,7 @@ def _broken(recording: Recording, violation: Violation, detail: str) -> Result:
 
 
 class _Session:
-    """Some cases on one node with an empty disk; ``trouble`` is why not all were played."""
+    """A run of some cases on one node with an empty disk. ``trouble`` is why it stopped early."""
 
     def __init__(self, trial: Trial, cases: Sequence[Case]) -> None:
         names = {f"case-{number}": number for number in range(1, len(cases) + 1)}
@@ -115,13 +115,13 @@ class _Session:
         cases: list[Acceptors],
         play_case: Callable[[ProgramNode, Acceptors], None],
     ) -> None:
-        """One start of the node, up to its kill."""
+        """Start the node, run the cases, and kill it."""
         with contextlib.ExitStack() as held:
             addresses = held.enter_context(serving(self._cases, self._nonsense))
             self._stub = held.enter_context(connected(node.address))
             clients = ThreadPoolExecutor(_AT_ONCE_COUNT)
             held.callback(clients.shutdown, cancel_futures=True)
-            # First of all, for that ends every call that still waits.
+            # The kill runs before the callbacks above, because it ends every pending call.
             held.callback(node.kill)
             held.callback(self._witness.ended, STRANGER)
             node.start(addresses)
@@ -134,7 +134,7 @@ class _Session:
         if not acceptors.case.is_killed:
             acceptors.end()
             if len(self._cases) == 1:
-                # A Learn may follow the client's answer, and no other case leaves it the time.
+                # A Learn may follow the answer to the client, and no other case gives it time.
                 acceptors.has_told.wait(_LEARN_LIMIT_S)
 
     def _after_kill(self, node: ProgramNode, acceptors: Acceptors) -> None:
@@ -142,7 +142,7 @@ class _Session:
         self._insist(node, acceptors, "date")
 
     def _insist(self, node: ProgramNode, acceptors: Acceptors, value: str) -> None:
-        """Be its client until it has shown what it does in a case: it need not retry by itself."""
+        """Repeat a client request until the case is complete, because the node need not retry."""
         case = acceptors.case
         ends = max(time.monotonic() + PATIENCE_S, self._trial.share_ends)
         timeout_ms = _LONG_WISH_MS if case.must_choose else _SHORT_WISH_MS
@@ -187,7 +187,7 @@ class _Session:
 
     def _ask_own(self, request: codec.Request) -> protocol.Message | None:
         try:
-            # No shorter limit: the next request must not overtake this one inside.
+            # Use all remaining time: the next request must not overtake this one inside the node.
             return codec.ask(self._stub, request, self._trial.left_s())
         except WireError as error:
             self._nonsense[:] = [str(error)]

@@ -1,4 +1,4 @@
-"""A case that broke a rule, in words."""
+"""Descriptions of a proposer case that violated a rule."""
 
 import re
 from collections.abc import Iterable
@@ -12,12 +12,12 @@ _MOST_STEPS: Final = 10
 
 
 def sentence_of(violation: Violation) -> str:
-    """The checker's sentence, for somebody who does not look at the log's lines."""
+    """Return the checker's description of a violation without its event IDs."""
     return re.sub(r" \((?:\w+/\d+/\d+(?:, )?)+\)", "", violation.sentence)
 
 
 def story_of(lines: Iterable[Line], violation: Violation) -> list[str]:
-    """The steps up to the breach: each request of the stranger, with the replies that it had."""
+    """List the steps up to the violation: each request of the node under test, with its replies."""
     steps: list[tuple[str, dict[str, str]]] = []
     requests: dict[tuple[str, str], dict[str, str]] = {}
     for line in lines:
@@ -32,7 +32,7 @@ def story_of(lines: Iterable[Line], violation: Violation) -> list[str]:
         elif event == "accepted_sent" and line["to"] != STRANGER:
             steps.append((f"{line['node']} accepts ({_proposal(line)}) from another proposer", {}))
         elif line["node"] == STRANGER and (deed := _deed(line)):
-            # What it repeats is told once.
+            # Show a repeated request only once.
             if (event, ballot) not in requests or line == violation.at:
                 steps.append((deed, {}))
                 requests[event, ballot] = steps[-1][1]

@@ -1,8 +1,9 @@
-"""The acceptors that a proposer meets, and the rivals that were there before it.
+"""Scripted acceptors for the proposer under test, and the proposers that compete with it.
 
-n1 and n2 are the lab's core. Calls for n3 go on to the stranger's own acceptor, if it
-has one: a node may rely on what that remembers. Rivals keep every rule, so each case
-is a run that could happen, and only the stranger can break one.
+n1 and n2 run Paxos Lab's own acceptor. Calls to n3 are forwarded to the acceptor of the node
+under test, if it has one, because a node may rely on that acceptor's state. The competing
+proposers obey every rule. So each case is a possible run, and only the node under test can
+violate a rule.
 """
 
 import contextlib
@@ -25,22 +26,22 @@ from paxos.events import node_key
 from paxos.lab.world import ClientAnswer
 
 _CALL_LIMIT_COUNT: Final = 300
-"""Of one case; a node that retries without a pause gets no more answers, and no more lines."""
+"""The limit per case. Further calls from a node that retries nonstop are not answered or logged."""
 _SILENCE_S: Final = 0.02
 _LATE_LIMIT_S: Final = 3.0
 _THREAD_COUNT: Final = 48
 _QUORUM: Final = protocol.majority(len(MEMBERS))
 
 Ask = Callable[[codec.Request], protocol.Message | None]
-"""Calls the stranger's own acceptor; ``None`` is no reply."""
+"""A function that calls the acceptor of the node under test. ``None`` means no reply."""
 
 
 class Acceptors:
     """The three acceptors of one case.
 
     Attributes:
-        ballots: those that the stranger has used since its start, in order.
-        has_told: set by its first Learn.
+        ballots: the ballots that the node under test has used since it started, in order.
+        has_told: an event that is set by the node's first Learn.
     """
 
     def __init__(
@@ -60,22 +61,22 @@ class Acceptors:
         self._over = threading.Event()
 
     def set_up(self) -> None:
-        """Let rivals leave the pairs that the case begins with."""
+        """Run the earlier proposers, so that the acceptors hold the case's initial proposals."""
         case = self.case
         if case.low:
             self._rival(case.earlier[0], "apple", MEMBERS[:_QUORUM], case.low)
         if case.high:
-            # Where the lower pair is chosen it is reported, and the higher has its value.
+            # If the lower proposal is chosen, it is reported, and the higher one takes its value.
             unaware = sorted(MEMBERS, key=lambda node: node in case.low)
             self._rival(case.earlier[1], "banana", unaware[:_QUORUM], case.high)
 
     def end(self) -> None:
-        """Answer no more Prepare or Accept."""
+        """Stop answering Prepare and Accept."""
         for event in (self._over, *self._came.values()):
             event.set()
 
     def answer(self, to: str, request: codec.Request) -> protocol.Message | None:
-        """What the stranger hears to a request; ``None`` is silence."""
+        """Return the reply to a request from the node under test, or ``None`` for no reply."""
         with self._lock:
             self._call_count += 1
             is_open = isinstance(request, protocol.Learn) or not self._over.is_set()
@@ -96,7 +97,7 @@ class Acceptors:
         return back.message
 
     def _note(self, to: str, request: codec.Request) -> bool:
-        """Do what the case does at a request; whether that arrives."""
+        """Trigger the case's actions for a request, and return whether the request arrives."""
         if isinstance(request, protocol.Learn):
             self.has_told.set()
             return True
@@ -137,7 +138,7 @@ class Acceptors:
     def _rival(
         self, ballot: protocol.Ballot, value: str, asked: Sequence[str], accepting: Sequence[str]
     ) -> None:
-        """One ballot of a correct proposer, whose requests reach only some."""
+        """Run one ballot of a correct proposer whose requests reach only the given acceptors."""
         rival, witness = protocol.node_name(ballot.node_id), self._witness
 
         def ask(nodes: Sequence[str], request: codec.Request) -> list[protocol.Message]:
@@ -160,7 +161,7 @@ class Acceptors:
 
 
 class _Service(paxos_pb2_grpc.PaxosServicer):
-    """One member, in all cases."""
+    """The gRPC service of one member, shared by all cases."""
 
     def __init__(self, node: str, cases: Mapping[int, Acceptors], nonsense: list[str]) -> None:
         self._node = node
@@ -190,10 +191,12 @@ class _Service(paxos_pb2_grpc.PaxosServicer):
 
 @contextlib.contextmanager
 def serving(cases: Mapping[int, Acceptors], nonsense: list[str]) -> Iterator[dict[str, str]]:
-    """Each member's address, for one start of the stranger: no call outlives the block.
+    """Serve all members for one incarnation of the node under test, and yield their addresses.
+
+    No call outlives the block.
 
     Args:
-        nonsense: gets what is wrong with a request that cannot be read.
+        nonsense: receives the error for a request that cannot be decoded.
     """
     with ThreadPoolExecutor(_THREAD_COUNT) as pool, contextlib.ExitStack() as held:
         addresses = {}

@@ -1,4 +1,4 @@
-"""A stranger's program, as the parts of a trial see it: nodes that start, answer and are killed."""
+"""The interface to the implementation under test: nodes that can be started, called and killed."""
 
 import contextlib
 import time
@@ -13,7 +13,7 @@ from orchestrator.utils.errors import LabError
 
 MEMBERS: Final = ("n1", "n2", "n3")
 MECHANISMS: Final = {"local": "signal", "docker": "docker"}
-"""The log's word for what ends and pauses the nodes of a world."""
+"""The log's ``mechanism`` value for killing and pausing nodes in each world."""
 CHANNEL_OPTIONS: Final = (
     ("grpc.use_local_subchannel_pool", 1),
     ("grpc.enable_http_proxy", 0),
@@ -23,11 +23,11 @@ CHANNEL_OPTIONS: Final = (
 _LOOK_S: Final = 0.02
 _ASK_LIMIT_S: Final = 2.0
 _SILENCE: Final = (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.DEADLINE_EXCEEDED)
-"""How a call ends that the program has not answered."""
+"""The status codes of a call that the program has not answered."""
 
 
 class Trouble(LabError):
-    """A program cannot be tried any further: a sentence, and the end of what it printed."""
+    """An error that stops the trial, with the program's last lines of output."""
 
     def __init__(self, sentence: str, output: str = "") -> None:
         super().__init__(sentence)
@@ -35,51 +35,51 @@ class Trouble(LabError):
 
 
 class TimeIsUp(Trouble):
-    """It is slow or it hangs; nobody can tell which, so this accuses nobody."""
+    """A timeout. A slow program cannot be told from one that hangs, so this is not a failure."""
 
 
 class ProgramNode(Protocol):
-    """One node, through all its starts: address and disk stay the same. For any thread."""
+    """One node under test. Its address and disk stay the same across restarts. Thread-safe."""
 
     name: str
     address: str
-    """Where the lab reaches it, ``host:port``; known before its first start."""
+    """The node's ``host:port``, which is known before its first start."""
 
     @property
     def state_dir(self) -> Path | None:
-        """Its disk, where that is a folder that the lab can read and write."""
+        """The state directory, or ``None`` if Paxos Lab cannot read and write it."""
 
     def start(self, acceptors: Mapping[str, str] | None = None) -> None:
-        """Start it, and don't wait: :meth:`await_ready` does.
+        """Start the node without waiting for it. Use :meth:`await_ready` to wait.
 
         Args:
-            acceptors: where it reaches each member, itself included. Without them it is
-                one of :data:`MEMBERS`, and the others never answer.
+            acceptors: the address at which it reaches each member, including itself. By default
+                the members are :data:`MEMBERS`, and the others never answer.
         """
 
     def kill(self) -> None:
-        """SIGKILL for it and all that it started; they are gone when this returns."""
+        """Send SIGKILL to the node and all its descendants, and wait until they have exited."""
 
     def stop(self) -> None:
-        """SIGTERM, and don't wait."""
+        """Send SIGTERM without waiting."""
 
     def pause(self) -> None:
-        """SIGSTOP."""
+        """Send SIGSTOP."""
 
     def resume(self) -> None:
-        """SIGCONT."""
+        """Send SIGCONT."""
 
     def ended(self) -> str | None:
-        """Why it does not run, as ``ended with exit code 1``; None while it does."""
+        """Return why the node is not running, such as ``ended with exit code 1``, or ``None``."""
 
     def output(self) -> str:
-        """The last rows that it printed, fit for a terminal."""
+        """Return the node's last lines of output, made safe for a terminal."""
 
     def await_ready(self, deadline: float) -> None:
-        """Wait until a call gets any answer; an open port is not enough.
+        """Wait until a call gets any answer. An open port is not enough.
 
         Raises:
-            Trouble: it has ended.
+            Trouble: the node has exited.
             TimeIsUp: ``time.monotonic()`` has passed the deadline.
         """
         while not _answers(self.address):
@@ -91,7 +91,7 @@ class ProgramNode(Protocol):
             time.sleep(_LOOK_S)
 
     def await_end(self, limit_s: float) -> str | None:
-        """As :meth:`ended`, once it has, or the time is up."""
+        """Wait up to ``limit_s`` for the node to exit, and return :meth:`ended`."""
         deadline = time.monotonic() + limit_s
         while not (why := self.ended()) and time.monotonic() < deadline:
             time.sleep(_LOOK_S)
@@ -99,20 +99,20 @@ class ProgramNode(Protocol):
 
 
 class Program(Protocol):
-    """What nodes are made of."""
+    """The implementation under test, as a factory for nodes."""
 
     @property
     def world(self) -> str:
-        """Where they run: ``local`` or ``docker``."""
+        """Where the nodes run: ``local`` or ``docker``."""
 
     def node(self, name: str = "n1") -> contextlib.AbstractContextManager[ProgramNode]:
-        """A node with an empty disk, not started; nothing of it outlives the block."""
+        """Create an unstarted node with an empty disk, and remove it when the block ends."""
 
 
 def contract(
     name: str, listen: str, state_dir: str, acceptors: Mapping[str, str]
 ) -> dict[str, str]:
-    """All that a node is told."""
+    """Return the environment variables that configure a node under test."""
     return {
         "PAXOS_NODE": name,
         "PAXOS_MEMBERS": ",".join(acceptors),
@@ -124,7 +124,7 @@ def contract(
 
 @contextlib.contextmanager
 def connected(address: str) -> Iterator[paxos_pb2_grpc.PaxosStub]:
-    """A stub for one start of a node: it shares no failed connection with an earlier one."""
+    """Open a stub for one incarnation. It shares no failed connection with an earlier one."""
     with grpc.insecure_channel(address, CHANNEL_OPTIONS) as channel:
         yield paxos_pb2_grpc.PaxosStub(channel)
 

@@ -1,7 +1,7 @@
-"""A stranger's node in a container: confined, its disk on a volume, a cable for each peer.
+"""A node under test in a restricted container, with a state volume and one network per peer.
 
-A call to a peer goes over that peer's cable to a door, from there to the relay, and to the
-port that the peer has on 127.0.0.1.
+A call to a peer travels over that peer's network to a TCP forwarder, from there to the proxy,
+and then to the peer's published port on 127.0.0.1.
 """
 
 import contextlib
@@ -30,7 +30,7 @@ _TAIL_ROW_COUNT: Final = 20
 
 
 class Container(ProgramNode):
-    """A node on the engine."""
+    """A node that runs in a Docker container."""
 
     state_dir = None
 
@@ -59,7 +59,7 @@ class Container(ProgramNode):
         self._ended: str | None = "was not started"
 
     def start(self, acceptors: Mapping[str, str] | None = None) -> None:
-        """Start it, and don't wait. A cable that is out stays out."""
+        """Start the node without waiting for it. A disconnected link stays disconnected."""
         with self._doing("starting"):
             self.kill()
             doors = {peer: self._open_door(peer, at) for peer, at in (acceptors or {}).items()}
@@ -94,7 +94,7 @@ class Container(ProgramNode):
                 self._api.unpause(self.container_name)
 
     def unplug(self, peer: str) -> None:
-        """Take away the network on which it calls a peer."""
+        """Disconnect the network on which the node calls a peer."""
         with self._doing("unplugging a cable of"):
             if peer in (self._made_for or ()) and peer not in self._unplugged:
                 network = self._rack.towards(peer).name
@@ -102,11 +102,11 @@ class Container(ProgramNode):
             self._unplugged.add(peer)
 
     def plug(self, peer: str) -> None:
-        """Give it back, with the address that it had."""
+        """Reconnect the network to a peer, with the same address as before."""
         with self._doing("plugging in a cable of"):
             if peer in (self._made_for or ()) and peer in self._unplugged:
                 self._connect(peer)
-                # TCP would wait as long again as the cut has lasted.
+                # Reset connections, or TCP backoff would last about as long again as the cut.
                 self._doors[peer].hang_up()
             self._unplugged.discard(peer)
 
@@ -127,7 +127,7 @@ class Container(ProgramNode):
             return last_rows(self._api.logs(self.container_name, tail=_TAIL_ROW_COUNT))
 
     def close(self) -> None:
-        """Remove it, and its disk."""
+        """Remove the container and its volume."""
         with self._doing("removing"):
             for door in self._doors.values():
                 door.close()
@@ -136,7 +136,7 @@ class Container(ProgramNode):
 
     @contextlib.contextmanager
     def _doing(self, what: str) -> Iterator[None]:
-        # A call that is broken off is carried out all the same, maybe after the clearing up.
+        # The engine completes an interrupted call anyway, possibly after the clean-up.
         with undisturbed(), self._lock, engine.doing(f"{what} {self.name}"):
             yield
 
@@ -152,10 +152,10 @@ class Container(ProgramNode):
         return self._api.inspect_container(self.container_name)["State"]
 
     def _make(self, doors: dict[str, str]) -> None:
-        """The environment of a container is for good: other members take another one."""
+        """Recreate the container, because its environment cannot change when the peers do."""
         Remains([self.container_name], [], []).remove(self._api)
         api, control = self._api, self._rack.control()
-        # Alone, it finds nobody at the next port.
+        # Without forwarders, peers get the next port, where nothing listens.
         acceptors = doors or {
             peer: f"127.0.0.1:{PAXOS_PORT + (peer != self.name)}"
             for peer in sorted({*MEMBERS, self.name})
@@ -166,7 +166,7 @@ class Container(ProgramNode):
         api.create_container(
             self._image,
             name=self.container_name,
-            # In place of the image's ENTRYPOINT and CMD: the same words run as without --image.
+            # Replace ENTRYPOINT and CMD, so that the same command runs as without --image.
             entrypoint=list(self._words) or None,
             environment={"PYTHONUNBUFFERED": "1", **told},
             use_config_proxy=False,
@@ -181,7 +181,7 @@ class Container(ProgramNode):
                 **_confinement(engine.missing_limits(api)),
             ),
         )
-        # A volume is root's. A folder in it is opened to whichever user the image names.
+        # A new volume belongs to root. Add a directory that the image's user can write to.
         folder = tarfile.TarInfo(_STATE)
         folder.type, folder.mode = tarfile.DIRTYPE, 0o777
         api.put_archive(self.container_name, _VOLUME, folder.tobuf() + bytes(2 * tarfile.BLOCKSIZE))
@@ -193,7 +193,7 @@ class Container(ProgramNode):
         subnet = (self._rack.control() if peer == self.name else self._rack.towards(peer)).subnet
         port = 0
         if old := self._doors.pop(peer, None):
-            # A new door at the old place: no call of an earlier start comes to the new relay.
+            # A new forwarder on the old port keeps an earlier incarnation's calls from the proxy.
             old.close()
             port = old.port
         try:
@@ -214,7 +214,7 @@ class Container(ProgramNode):
 
 
 def _confinement(missing_limits: Sequence[str]) -> dict[str, Any]:
-    """As that of the lab's own nodes, but for the user, which is the image's."""
+    """Return the same restrictions as for Paxos Lab's own nodes, but keep the image's user."""
     limits: dict[str, Any] = {it: most for it, most in LIMITS.items() if it not in missing_limits}
     if "cpus" in limits:
         limits["nano_cpus"] = int(limits.pop("cpus") * 1e9)
@@ -222,7 +222,7 @@ def _confinement(missing_limits: Sequence[str]) -> dict[str, Any]:
     return {
         "init": True,
         "read_only": True,
-        # Java unpacks libraries there, and loads them.
+        # Java unpacks native libraries into /tmp and loads them, so it needs `exec`.
         "tmpfs": {"/tmp": "size=64m,mode=1777,exec"},  # noqa: S108 - the container's own
         "cap_drop": ["ALL"],
         "security_opt": ["no-new-privileges:true"],

@@ -1,4 +1,4 @@
-"""The lab's end of a container's cable: it passes bytes on to a relay on 127.0.0.1."""
+"""TCP forwarder from a container's per-peer network to the proxy on 127.0.0.1."""
 
 import contextlib
 import socket
@@ -9,13 +9,13 @@ _CHUNK_BYTES: Final = 1 << 16
 
 
 class Forwarder:
-    """Listens at this machine's address on a network of Docker's, for one caller alone.
+    """A listener on the host's address in a Docker network that accepts only one source address.
 
-    A container whose cable is out still has a default route to this address. It then comes
-    from another address of its own, and is shut out like everybody else.
+    A container whose link is disconnected still has a default route to this address. Its
+    connections then come from a different source address, and are rejected like any other.
 
     Raises:
-        OSError: ``host`` is no address of this machine.
+        OSError: ``host`` is not an address of this machine.
     """
 
     def __init__(self, host: str, caller: str, relay: str, port: int = 0) -> None:
@@ -29,12 +29,12 @@ class Forwarder:
         self._thread.start()
 
     def hang_up(self) -> None:
-        """End the connections that there are; new ones are let in."""
+        """Close the current connections, but keep accepting new ones."""
         shut(*self._open.copy())
 
     def close(self) -> None:
-        """Let nobody in any more."""
-        # That ends an accept on Linux, and only there has a machine such an address.
+        """Stop listening and close all connections."""
+        # A shutdown interrupts `accept` on Linux, the only system whose host has such an address.
         shut(self._listener)
         self._thread.join()
         self._listener.close()
@@ -64,13 +64,13 @@ class Forwarder:
 
 
 def dial(address: str) -> socket.socket:
-    """A connection to ``host:port``."""
+    """Open a connection to ``host:port``."""
     host, _, port = address.rpartition(":")
     return socket.create_connection((host, int(port)))
 
 
 def pass_on(source: socket.socket, target: socket.socket) -> None:
-    """Send on what comes, without delay, until one of them ends."""
+    """Copy bytes from ``source`` to ``target`` without delay, until either one closes."""
     with contextlib.suppress(OSError):
         target.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         while chunk := source.recv(_CHUNK_BYTES):
@@ -78,7 +78,7 @@ def pass_on(source: socket.socket, target: socket.socket) -> None:
 
 
 def shut(*ends: socket.socket) -> None:
-    """Wake whoever waits on them, which closing them does not."""
+    """Shut sockets down to wake the threads that are blocked on them. Closing would not."""
     for end in ends:
         with contextlib.suppress(OSError):
             end.shutdown(socket.SHUT_RDWR)

@@ -1,4 +1,4 @@
-"""A stranger's program as a command: each node is a group of processes below a keeper."""
+"""The implementation under test as a command. Each node is a supervised process group."""
 
 import contextlib
 import json
@@ -30,7 +30,7 @@ _COLOUR: Final = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]")
 
 @dataclass(frozen=True)
 class LocalProgram:
-    """A program that is run by these words, in the folder that one stands in."""
+    """A program that is started with the command ``words`` in the current directory."""
 
     world = "local"
 
@@ -50,7 +50,7 @@ class LocalProgram:
 
 
 class Processes(ProgramNode):
-    """A node on this machine."""
+    """A node that runs as local processes."""
 
     def __init__(self, command: LocalProgram, name: str, alone: Mapping[str, str]) -> None:
         self.command = command
@@ -59,7 +59,7 @@ class Processes(ProgramNode):
         self._alone = alone
         self._folder = folder = Path(tempfile.mkdtemp(prefix="paxos-try-")).resolve()
         self.state_dir.mkdir()
-        # What a killed program leaves of its temporary files goes with the node.
+        # Give it its own TMPDIR, so that files left by a kill are removed with the node.
         self._temporary = folder / "tmp"
         self._temporary.mkdir()
         self._group = 0
@@ -79,7 +79,7 @@ class Processes(ProgramNode):
         return self._folder / "state"
 
     def start(self, acceptors: Mapping[str, str] | None = None, before: Sequence[str] = ()) -> None:
-        """Start it, and don't wait; ``before`` are the words of a program that is to run it."""
+        """Start the node without waiting. ``before`` is a command prefix, such as ``strace``."""
         environment = {
             "PYTHONUNBUFFERED": "1",
             **os.environ,
@@ -91,7 +91,7 @@ class Processes(ProgramNode):
             raise Trouble(f"{self.name} {why}.")
 
     def kill(self) -> None:
-        # From here first: a kill at a reply cannot wait for the keeper to wake up.
+        # Signal the group directly first: a kill at a reply cannot wait for the supervisor.
         if group := self._group:
             with contextlib.suppress(ProcessLookupError, PermissionError):
                 os.killpg(group, signal.SIGKILL)
@@ -113,7 +113,7 @@ class Processes(ProgramNode):
         return last_rows(self._tail.read())
 
     def close(self) -> None:
-        """Kill it, and remove its disk."""
+        """Kill the node and remove its state directory."""
         with undisturbed(), self._lock:
             self._group = 0
             self._keeper.communicate()
@@ -135,14 +135,14 @@ class Processes(ProgramNode):
 
 
 def last_rows(printed: bytes) -> str:
-    """The end of what a program printed, without anything that would steer a terminal."""
+    """Return the last lines of a program's output, without terminal control characters."""
     text = _COLOUR.sub("", printed.decode(errors="replace")).expandtabs(4)
     rows = [row[:_ROW_LIMIT_COUNT] for row in text.splitlines() if row.strip()]
     return printable("\n".join(rows[-_TAIL_ROW_COUNT:]))
 
 
 class _Tail:
-    """A pipe of which only the end is kept."""
+    """A pipe that keeps only the last bytes written to it."""
 
     def __init__(self) -> None:
         self._outlet, self.inlet = os.pipe()
@@ -169,7 +169,7 @@ class _Tail:
     def _drain(self) -> None:
         looked = select.poll()
         looked.register(self._outlet, select.POLLIN)
-        # With pauses, so that who prints without end does not take the lab's time.
+        # Pause between reads, so that endless output cannot use up this process's CPU time.
         while not self._closed.wait(_DRAIN_PAUSE_S):
             looked.poll(1000)
             self.read()

@@ -1,12 +1,13 @@
-"""The parent of one stranger's node: it ends all that the node started, also when the lab dies.
+"""The supervisor of one node under test. It kills the node's processes even if its parent dies.
 
-It reads one order in a line of JSON, and answers each with a line. When its input ends,
-be it because the lab was killed, it kills the node and removes the node's folder.
+It reads one command per line of JSON and answers each with one line. When its input ends, for
+example because the orchestrator was killed, it kills the node and removes the node's directory.
 
-A process may leave its group. On Linux it stays a descendant all the same, for orphans come
-to the keeper; elsewhere it is known by the node's folder in its environment.
+A process may leave its process group. On Linux it remains a descendant, because the supervisor
+adopts orphans. On other systems it is recognised by the state directory in its environment.
 
-This is no sandbox: it clears up after mistakes. It imports nothing of the lab, to start fast.
+This is not a sandbox: it only cleans up after mistakes. To start quickly, it imports nothing
+from Paxos Lab.
 """
 
 # ruff: noqa: PTH123, PTH208 - pathlib is slow to load.
@@ -29,7 +30,7 @@ _BLOCK_BYTES: Final = 512
 
 
 class Supervisor:
-    """One node's processes, and the limits of what they may take."""
+    """The owner of one node's processes, which enforces their disk and process limits."""
 
     def __init__(self, folder: str, disk_limit_bytes: int, process_limit_count: int) -> None:
         self._folder = folder
@@ -39,12 +40,12 @@ class Supervisor:
         self._ended: str | None = "was not started"
 
     def serve(self) -> None:
-        """Carry out orders until there are no more."""
+        """Execute commands from standard input until it ends."""
         due = 0.0
         while True:
             if (began := time.monotonic()) > due:
                 self._watch()
-                # Thousands of files take a while to add up.
+                # Adding up thousands of files is slow, so check less often in that case.
                 due = began + max(_WATCH_S, 20 * (time.monotonic() - began))
             if not select.select([sys.stdin], [], [], _WATCH_S)[0]:
                 continue
@@ -62,7 +63,7 @@ class Supervisor:
             print(json.dumps([self._group, self._ended]), flush=True)
 
     def kill(self, why: str) -> None:
-        """End all, and wait until they are gone."""
+        """Kill all of the node's processes and wait until they have exited."""
         self._ended = self._ended or why
         deadline = time.monotonic() + _KILL_LIMIT_S
         while self._group and self._signal(signal.SIGKILL) and time.monotonic() < deadline:
@@ -109,7 +110,7 @@ class Supervisor:
                     )
 
     def _signal(self, number: int) -> bool:
-        """Whether there was anybody to send it to."""
+        """Send a signal to all of the node's processes, and return whether there were any."""
         family = self._family() if self._group else []
         for process in [-self._group, *family] if family else []:
             with contextlib.suppress(ProcessLookupError, PermissionError):
@@ -126,7 +127,7 @@ class Supervisor:
 
 
 def marked(table: str, group: int, folder: str) -> list[int]:
-    """The processes in a table of ``ps`` that are of a group, or have their disk in a folder."""
+    """Find the processes in ``ps`` output that are in a group or keep their state in a folder."""
     rows = (row.split(None, 2) for row in table.splitlines())
     return [
         int(row[0])
@@ -160,7 +161,7 @@ def _taken_bytes(folder: str) -> int:
 def _main(folder: str, *limits: str) -> None:
     if sys.platform == "linux":
         ctypes.CDLL(None).prctl(_PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
-    # Whoever ends the lab with all its children must leave this one the time to clear up.
+    # Ignore SIGTERM, so that there is time to clean up when the whole process tree is terminated.
     signal.signal(signal.SIGTERM, lambda *_: None)
     keeper = Supervisor(folder, *map(int, limits))
     try:
