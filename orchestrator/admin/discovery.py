@@ -1,4 +1,4 @@
-"""Looking at a cluster without touching it: which one, and through what."""
+"""Discovery and read-only inspection of an existing cluster."""
 
 import contextlib
 from collections.abc import Iterator, Sequence
@@ -30,8 +30,8 @@ class FoundCluster:
 
     Attributes:
         world: ``docker`` or ``local``.
-        why: a sentence that says why this one.
-        keeper: who holds a live run on it in the background.
+        why: a sentence for the user that names the cluster.
+        keeper: the client for the daemon that controls a live run on it, if there is one.
     """
 
     world: str
@@ -41,26 +41,26 @@ class FoundCluster:
 
     @property
     def unsafe(self) -> Unsafe:
-        """What makes its nodes unfit for data, if anything does."""
+        """The settings that make its nodes unsafe for real data, if any."""
         return Unsafe.live(self.keeper.unsafe if self.keeper else "")
 
     def local(self, places: Places) -> LocalCluster:
-        """Its local processes, to be looked at."""
+        """Return the local cluster, for inspection."""
         base = self.keeper.port_base if self.keeper else None
         return LocalCluster(places, self.node_count, self.unsafe, port_base=base)
 
 
 def find(places: Places, world: str | None, node_count: int | None) -> FoundCluster:
-    """The cluster that is meant: one that has a keeper, else docker where there is one, else local.
+    """Find the cluster to inspect. Prefer one with a daemon, then Docker, then local disks.
 
     Raises:
-        LabError: there is none.
+        LabError: there is no cluster.
     """
     if keeper := keeper_of(places, world, node_count):
         what = "docker" if keeper.world == "docker" else "local processes"
         why = f"World: {what}, {keeper.node_count} nodes."
         return FoundCluster(keeper.world, keeper.node_count, why, keeper)
-    # Five first, for that is what everything takes when nothing is said.
+    # Try the default size first.
     all_counts = sorted(NODE_COUNTS, key=lambda count: (count != DEFAULT_NODE_COUNT, count))
     counts = all_counts if node_count is None else [node_count]
     if world != "local" and (world == "docker" or engine_answers()):
@@ -79,7 +79,7 @@ def find(places: Places, world: str | None, node_count: int | None) -> FoundClus
 
 
 def _in_docker(counts: Sequence[int]) -> list[int]:
-    """The sizes of which there is something, those that run first."""
+    """List the sizes that have containers or volumes, running clusters first."""
     with engine.connect() as api:
         running, left = [], []
         for layout in map(engine.layout_of, counts):
@@ -93,10 +93,10 @@ def _in_docker(counts: Sequence[int]) -> list[int]:
 
 @dataclass(slots=True)
 class ClusterInspector:
-    """The containers and volumes of one cluster, as they are: half up, down, frozen or whole.
+    """A view of one cluster's containers and volumes, whether they are running or not.
 
     Attributes:
-        containers: what the engine says of each node's container, if it has one.
+        containers: the engine's description of each node's container, if it has one.
     """
 
     api: docker.APIClient
@@ -105,7 +105,7 @@ class ClusterInspector:
     containers: dict[str, dict[str, Any]] = field(default_factory=dict)
 
     def condition(self, node: str) -> str:
-        """How a node is: as :class:`Condition` says, or that it has no container."""
+        """Return a node's :class:`Condition`, or ``NO_CONTAINER``."""
         if node not in self.containers:
             return NO_CONTAINER
         return engine.condition_of(self.containers[node]["State"])
@@ -117,15 +117,15 @@ class ClusterInspector:
 
     @property
     def runs(self) -> bool:
-        """Whether any node has a container, so that the cluster can be asked."""
+        """Whether any node has a container, so that the cluster can be queried."""
         return bool(self.containers)
 
     @contextlib.contextmanager
     def reader(self, node: str) -> Iterator[tuple[str, str] | None]:
-        """Where the disk of a node can be copied from: a container, and a folder in it.
+        """Yield a container and a path from which to copy a node's disk; ``None`` without one.
 
-        The disk of a node without a container is looked at through one that
-        never runs; the engine hands out its volumes all the same.
+        For a node without a container, this creates a temporary one. It never starts, but the
+        engine can still copy files from its volume.
         """
         if node in self.containers:
             yield self.layout.container_name(node_key(node)), "/state"
@@ -158,10 +158,10 @@ class ClusterInspector:
 
 @contextlib.contextmanager
 def inside(node_count: int, unsafe: Unsafe = SAFE) -> Iterator[ClusterInspector]:
-    """Look at a cluster of containers.
+    """Open an inspector for a cluster of containers.
 
     Raises:
-        LabError: the engine does not answer.
+        LabError: the Docker engine does not answer.
     """
     layout = engine.unsafe_layout_of(node_count, unsafe) if unsafe else engine.layout_of(node_count)
     with engine.connect() as api:

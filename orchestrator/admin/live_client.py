@@ -1,8 +1,10 @@
-"""The process that holds a live run, a keeper or a page's server: found, asked and started.
+"""Client for the process that controls a live run, which is a daemon or a web UI server.
 
-It says where it listens, and its token, in a note in ``state/live/`` that only its user can
-read. The note is locked as long as the process lives: so that of one that was killed is never
-believed, whoever has its port or its process id by now.
+That process writes its port and token to a discovery file in ``state/live/`` that only its user
+can read. It holds a lock on the file while it lives. So the file of a killed process is never
+trusted, even if another process has reused its port or process ID.
+
+Names in this module call the daemon a *keeper*, and either kind of process a *holder*.
 """
 
 import contextlib
@@ -26,19 +28,19 @@ from orchestrator.utils.paths import HOME_VARIABLE, Places
 
 TOKEN_HEADER: Final = "X-Paxos-Lab-Token"  # noqa: S105 - the name of a header
 READY: Final = "ready"
-"""What a keeper says to who started it, or else why it is not."""
+"""The daemon's message to its parent after a successful start. Any other text is an error."""
 _GREETING_LIMIT_S: Final = 20.0
 
 
 @dataclass(frozen=True, slots=True)
 class KeeperPlan:
-    """What a keeper is to hold.
+    """The cluster that a daemon should control.
 
     Attributes:
-        port_base: above which local nodes listen.
-        lender: the process id of the page's server that it is for, and ends with unless a
-            terminal has commanded; 0: none.
-        unsafe: ``disk-faults`` or ``manual``, where nodes and disks are made for this run alone.
+        port_base: the port above which local nodes listen.
+        lender: the process ID of the web UI server that started the daemon, or 0. The daemon
+            exits with that server, unless it has received a command from a terminal.
+        unsafe: ``disk-faults`` or ``manual``. Nodes and disks are then created for this run only.
     """
 
     world: str
@@ -50,7 +52,10 @@ class KeeperPlan:
 
 @dataclass(frozen=True, slots=True)
 class LiveClient:
-    """What a note says; ``port`` is the holder's own, ``port_base`` that of its :class:`KeeperPlan`."""
+    """The contents of a discovery file, and a client for the process that wrote it.
+
+    ``port`` is that process's own port, and ``port_base`` comes from its :class:`KeeperPlan`.
+    """
 
     run: str
     world: str
@@ -64,11 +69,11 @@ class LiveClient:
 
     @property
     def cluster(self) -> str:
-        """In words."""
+        """A description of the cluster, such as ``5 containers``."""
         return f"{self.node_count} {'containers' if self.world == 'docker' else 'local processes'}"
 
     def request(self, path: str, data: Mapping[str, Any] | None = None) -> bytes:
-        """A GET, or with data a POST; in HTTP/1.0, whose answer ends with the connection."""
+        """Build a GET, or a POST if there is data. In HTTP/1.0 a reply ends with the connection."""
         host = f"127.0.0.1:{self.port}"
         if data is None:
             return f"GET {path} HTTP/1.0\r\nHost: {host}\r\n\r\n".encode()
@@ -81,21 +86,21 @@ class LiveClient:
         ).encode() + content
 
     def ask(self, path: str, data: Mapping[str, Any] | None = None) -> dict[str, Any]:
-        """Have something done, however long it takes; ``ok``, ``sentence``, and more.
+        """Send a command and wait without a timeout. The reply has ``ok``, ``sentence`` and more.
 
         Raises:
-            LabError: the holder stands still, or has ended.
+            LabError: the process is unresponsive or has exited.
         """
-        # One that stands still must not find an order later that was given up long ago.
+        # Probe first, so that a stopped process cannot later run a command that was abandoned.
         self.state()
         return self._exchange(self.request(path, data or {}), None)
 
     def state(self) -> dict[str, Any]:
-        """The content of its ``live.json``."""
+        """Fetch the process's ``live.json``."""
         return self._exchange(self.request("/live.json"), _GREETING_LIMIT_S)
 
     def look(self) -> dict[str, Any]:
-        """The nodes' ``conditions`` and ``exit_codes``, and the orders that are ``standing``."""
+        """Fetch the nodes' ``conditions`` and ``exit_codes``, and active faults (``standing``)."""
         found = self.ask("/terminal/look")
         if not found["ok"]:
             raise LabError(found["sentence"])
@@ -125,10 +130,10 @@ def _folder(places: Places) -> Path:
 
 @contextlib.contextmanager
 def noted(places: Places, holder: LiveClient) -> Iterator[Path]:
-    """Let this process be found; the note."""
+    """Publish this process's discovery file for the duration of the block, and yield its path."""
     folder = _folder(places)
     folder.mkdir(parents=True, exist_ok=True)
-    # For this user alone, and whole and locked before it has the name by which it is found.
+    # The file is private to this user, and is complete and locked before it gets its final name.
     handle, draft = tempfile.mkstemp(dir=folder, prefix=f"{holder.run}-")
     path = Path(draft)
     try:
@@ -144,13 +149,13 @@ def noted(places: Places, holder: LiveClient) -> Iterator[Path]:
 def holders(
     places: Places, world: str | None = None, node_count: int | None = None, *, tidies: bool = True
 ) -> list[LiveClient]:
-    """Those that live, of this world and size if these are given.
+    """List the running processes that control a live run, optionally by world and size.
 
     Args:
-        tidies: whether the notes of others are removed, with a sentence.
+        tidies: whether to remove and report the discovery files of dead processes.
 
     Raises:
-        LabError: a note is another user's.
+        LabError: a discovery file belongs to another user.
     """
     found = []
     for path in sorted(_folder(places).glob("*.json")):
@@ -175,12 +180,12 @@ def holders(
 
 
 def keeper_of(places: Places, world: str | None, node_count: int | None) -> LiveClient | None:
-    """The keeper of such a cluster, if it has one."""
+    """Return the client for the daemon of a matching cluster, if there is one."""
     return next((one for one in holders(places, world, node_count) if one.is_keeper), None)
 
 
 def _tell_gone(places: Places, note: bytes) -> None:
-    # A loss of power may have left any part of it.
+    # After a power loss the file may be incomplete.
     with contextlib.suppress(ValueError, TypeError):
         gone = LiveClient(**json.loads(note))
         drop_empty(complaints_of(places, gone))
@@ -193,10 +198,10 @@ def _tell_gone(places: Places, note: bytes) -> None:
 
 
 def keep(places: Places, plan: KeeperPlan) -> LiveClient:
-    """The keeper of a cluster, which is started unless somebody else was first.
+    """Return the client for a cluster's daemon, and start the daemon if it is not running.
 
     Raises:
-        LabError: it could not begin its run, and has ended.
+        LabError: the daemon could not start its run and has exited.
     """
     folder = _folder(places)
     with writing(places, folder), contextlib.ExitStack() as stack:
@@ -216,14 +221,14 @@ def keep(places: Places, plan: KeeperPlan) -> LiveClient:
 
 
 def drop_empty(path: Path) -> None:
-    """Remove a file unless it says something."""
+    """Remove a file if it is empty."""
     with contextlib.suppress(OSError):
         if not path.stat().st_size:
             path.unlink()
 
 
 def complaints_of(places: Places, plan: KeeperPlan | LiveClient) -> Path:
-    """Where a keeper's standard error goes."""
+    """Return the path of the file that receives a daemon's standard error."""
     return _folder(places) / f"{plan.world}-{plan.node_count}.stderr"
 
 
@@ -237,7 +242,7 @@ def _start(places: Places, plan: KeeperPlan) -> None:
             stderr=errors,
             cwd=places.home,
             env={**interpreter.surroundings(), HOME_VARIABLE: str(places.home)},
-            # Neither a Ctrl-C nor the end of the terminal is meant for it.
+            # Detach it, so that it survives Ctrl-C and the closing of the terminal.
             start_new_session=True,
         )
     assert process.stdout is not None, "it is piped"
@@ -254,5 +259,5 @@ def _start(places: Places, plan: KeeperPlan) -> None:
                 drop_empty(complaints)
     if said != READY:
         raise LabError(said or f"the daemon crashed while starting; see {Places.shown(complaints)}")
-    # A page's server outlives many keepers, and must not keep their remains.
+    # Reap the daemon, because a web UI server outlives many and would collect zombie processes.
     threading.Thread(target=process.wait, daemon=True).start()

@@ -1,4 +1,4 @@
-"""A live run that stands: ended for good, or for as long as another run needs its cluster."""
+"""Ending a live run, either permanently or while another run needs its cluster."""
 
 import contextlib
 import shlex
@@ -17,23 +17,23 @@ from orchestrator.utils.wrapping import text_width, wrapped
 
 
 def tell(*sentences: str, aside: bool = False) -> None:
-    """Print each as a paragraph; ``aside``: where a program that reads JSON doesn't meet it."""
+    """Print each sentence as a paragraph. ``aside`` uses standard error, to keep JSON clean."""
     for sentence in sentences:
         click.echo("\n".join(wrapped(typed(sentence), text_width())), err=aside)
 
 
 def end(places: Places, holder: LiveClient, *, aside: bool = False) -> int:
-    """End a live run, and tell its verdict; the exit code of ``down``.
+    """End a live run, print its verdict, and return the exit code for ``down``.
 
-    A run in which nothing happened has the verdict unknown, which is no failure of its end.
+    A run in which nothing happened has the verdict ``unknown``. That is not a failure to end it.
 
     Raises:
-        LabError: it goes on.
+        LabError: the run is still going.
     """
     with waiting("Ending the live run and checking its log ..."):
         ended = holder.ask("/live/end")
     if not ended["ok"] and "run" in ended:
-        # A refusal names the run only while that goes on.
+        # A refusal names the run only while the run is still going.
         raise LabError(
             "another command is ending the live run, or too many commands are queued; "
             "try again soon"
@@ -47,7 +47,7 @@ def end(places: Places, holder: LiveClient, *, aside: bool = False) -> int:
 
 
 def as_seen_here(places: Places, holder: LiveClient, ended: Mapping[str, Any]) -> str:
-    """The sentence about a run's end, in which a keeper names its folder from the lab's home."""
+    """Return the message about a run's end, with its directory relative to the current one."""
     folder = Places.shown(places.logs / holder.run)
     return str(ended["sentence"]).replace(f" logs/{holder.run}", f" {folder}")
 
@@ -56,13 +56,14 @@ def as_seen_here(places: Places, holder: LiveClient, ended: Mapping[str, Any]) -
 def borrowed(
     places: Places, clusters: Iterable[tuple[str, int]], *, but_for: str = ""
 ) -> Iterator[None]:
-    """Have clusters, by world and size, free of keepers; a local one is up again afterwards.
+    """End the live runs on these clusters for the block, and restart the local ones afterwards.
 
     Args:
-        but_for: a node that may be down, for it is to be brought back.
+        clusters: the world and size of each cluster.
+        but_for: a node that may be down without a prompt, because it is about to be recovered.
 
     Raises:
-        LabError: orders stand there, and nobody agreed that they end.
+        LabError: injected faults are active, and the user did not agree to undo them.
     """
     real = [one for one in dict.fromkeys(clusters) if one[0] != "sim"]
     keepers = [found for one in real if (found := keeper_of(places, *one)) and not found.unsafe]
@@ -95,7 +96,7 @@ def _give_back(places: Places, keeper: LiveClient) -> None:
     try:
         keep(places, KeeperPlan(keeper.world, keeper.node_count, keeper.port_base))
     except LabError as error:
-        # It must not take the place of the verdict of what was played meanwhile.
+        # This error must not replace the verdict of the run that used the cluster.
         tell(f"The {keeper.cluster} could not be restarted: {error}.", aside=True)
     else:
         tell(f"The {keeper.cluster} are up again.", aside=True)

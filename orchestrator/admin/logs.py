@@ -1,4 +1,4 @@
-"""The nodes' lines as they are written, merged: told in plain words, or raw for a program."""
+"""The ``logs`` command's output: the merged events of all nodes, as sentences or as raw JSON."""
 
 import contextlib
 import threading
@@ -30,11 +30,11 @@ _FEW_LINES: Final = 100
 
 
 class Printer:
-    """Prints lines of several nodes: causes first, and each with the time of its own node.
+    """A printer for the events of several nodes, in causal order, each with its node's time.
 
     Args:
-        detail: 0 tells the story, 1 the details, too, 2 everything.
-        raw: print the lines themselves instead.
+        detail: 0 prints the main events, 1 adds details, and 2 prints everything.
+        raw: print the events as JSON lines instead.
     """
 
     def __init__(self, console: Console, detail: int, *, raw: bool) -> None:
@@ -45,12 +45,12 @@ class Printer:
         self._waiting: list[Line] = []
 
     def put(self, lines: list[Line]) -> None:
-        """Take lines, from any thread."""
+        """Queue events for printing. Thread-safe."""
         with self._lock:
             self._waiting.extend(lines)
 
     def print_all(self, last_count: int | None = None) -> None:
-        """Print what came since the last call, or the last few of it."""
+        """Print the events queued since the last call, or only the last ``last_count`` entries."""
         with self._lock:
             lines, self._waiting = self._waiting, []
         lines = merge(lines)
@@ -75,16 +75,16 @@ class Printer:
 def follow(
     places: Places, found: FoundCluster, printer: Printer, last_count: int, *, on: bool
 ) -> None:
-    """Print the last lines, then, when ``on``, those that come until Ctrl-C.
+    """Print the most recent events. If ``on`` is set, keep printing new ones until Ctrl-C.
 
     Args:
-        last_count: how many of what is there already come first.
+        last_count: how many existing entries to print first.
 
     Raises:
-        LabError: there is nothing to follow.
+        LabError: the cluster has no logs.
     """
     opened = _of_docker if found.world == "docker" else _of_local
-    # A sentence is not every line's: look further back than that many lines.
+    # Not every event produces a sentence, so read more events than will be printed.
     looked_at = last_count * _LINES_PER_SENTENCE + _FEW_LINES
     with contextlib.suppress(KeyboardInterrupt), opened(places, found, printer.put, looked_at):
         printer.print_all(last_count)
@@ -107,8 +107,7 @@ def _of_docker(
         connect() as api,
         contextlib.closing(ContainerFollower(api, containers, sink, last_count)) as follower,
     ):
-        # What is there already must be here before it is put in order, however late
-        # a stream begins.
+        # Collect all existing events before sorting them, even if a stream starts late.
         at_once(lambda node: follower.drain(node, _DRAIN_LIMIT_S), containers)
         yield follower
 
@@ -124,7 +123,7 @@ def _of_local(
     read = {}
     for node, path in paths.items():
         written = path.read_bytes()
-        # The last line may be there in part only.
+        # The last line may be incomplete.
         whole = written[: written.rfind(b"\n") + 1]
         read[node] = len(whole)
         sink(read_lines(node, whole)[-last_count:])

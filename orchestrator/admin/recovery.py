@@ -1,4 +1,4 @@
-"""Bringing back a node whose disk is lost, damaged or foreign, in either world."""
+"""Recovery of a local or Docker node whose disk is lost, damaged or from another cluster."""
 
 import contextlib
 from collections.abc import Iterator
@@ -31,11 +31,11 @@ from paxos.storage.damage import starts_of
 
 @dataclass(frozen=True, slots=True)
 class Recovery:
-    """What was done.
+    """The result of a recovery.
 
     Attributes:
-        incarnation: of the node's first start with its new disk.
-        kept: where the old one is; empty if nothing was left of it.
+        incarnation: the incarnation of the node's first start with its new disk.
+        kept: the location of the old disk; empty if nothing was left of it.
     """
 
     incarnation: int
@@ -44,11 +44,11 @@ class Recovery:
 
 
 def recover(places: Places, found: FoundCluster, node: str, say: Say) -> Recovery:
-    """Give a node a disk without a vote; a cluster of containers is up afterwards.
+    """Give a node a new disk as a non-voting node. A Docker cluster is running afterwards.
 
     Raises:
-        LabError: the cluster is another's or in use, the disk is sound, or too few
-            voters would be left.
+        LabError: the cluster is in use or belongs to someone else, the disk is healthy, or too
+            few voting nodes would remain.
     """
     with _about(found, node):
         of_world = _of_docker if found.world == "docker" else _of_local
@@ -56,7 +56,7 @@ def recover(places: Places, found: FoundCluster, node: str, say: Say) -> Recover
 
 
 def need_cause(places: Places, found: FoundCluster, node: str) -> None:
-    """Refuse what :func:`recover` would, before a live run is ended for it."""
+    """Run the checks of :func:`recover`, so that a live run is not ended for nothing."""
     with _about(found, node):
         if found.world == "local":
             disks = survey(*LocalCluster(places, found.node_count).disks)
@@ -97,11 +97,11 @@ def _of_docker(places: Places, count: int, node: str, say: Say) -> Recovery:
     with own(places, layout), connect() as api:
         build_images(PROJECT, say, [layout.target])
         need_replacement(survey_volumes(api, layout, layout.image), number)
-        # It may still run, on what it had read before the damage.
+        # The node may still be running on state that it read before the damage.
         stop_nodes(api, layout, [number])
         say(f"searching all logs and asking peers for the highest incarnation of {node}")
         above = max(_known_of_container(api, places, layout, node))
-        # Compose makes a volume that is gone, so that it knows it for its own.
+        # Let Compose recreate a missing volume, so that it recognises the volume as its own.
         make_disks_ready(api, layout)
         done = replace_volume(api, layout, number, above)
         say(f"{node} has a new disk")
@@ -112,7 +112,7 @@ def _of_docker(places: Places, count: int, node: str, say: Say) -> Recovery:
 def _known_of_container(
     api: docker.APIClient, places: Places, layout: Layout, node: str
 ) -> Iterator[int]:
-    """The highest incarnation of a node by each that may know one."""
+    """Yield a node's highest incarnation according to each source that may know it."""
     yield highest_in_files(node, logs_of_runs(places.logs, "docker", layout.node_count))
     copy = disk_folder(places, layout) / node
     if copy.is_dir():

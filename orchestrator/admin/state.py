@@ -1,4 +1,4 @@
-"""What each acceptor has on disk, beside what it has in memory."""
+"""The ``state`` command's output: each acceptor's state on disk and in memory."""
 
 import contextlib
 from collections.abc import Iterator, Mapping
@@ -31,13 +31,13 @@ _COMPARED: Final = ("promised", "accepted", "learned")
 
 @dataclass(slots=True)
 class NodeState:
-    """One node's disk and memory.
+    """One node's state on disk and in memory.
 
     Attributes:
-        place: where its disk, or the copy of it, lies; ``None`` when it has none.
-        incarnation: the last start that the disk knows.
-        disk: what it holds of each instance, in the log's form.
-        memory: the same of a node that could be asked; ``None`` of all others.
+        place: the location of its disk or of a copy; ``None`` if it has no disk.
+        incarnation: the latest incarnation recorded on the disk.
+        disk: the state of each instance on disk, in the format of log events.
+        memory: the state of each instance in memory; ``None`` if the node could not be queried.
     """
 
     node: str
@@ -49,25 +49,25 @@ class NodeState:
     remark: str = ""
 
     def take_disk(self, found: Mapping[str, Any]) -> None:
-        """Keep what was read from its disk."""
+        """Store the state that was read from the node's disk."""
         self.incarnation = found["incarnation"]
         self.disk = {entry["instance"]: entry for entry in found["instances"]}
 
 
 @dataclass(slots=True)
 class ClusterState:
-    """All nodes of a cluster."""
+    """The state of all nodes of a cluster."""
 
     found: FoundCluster
     name: str
     nodes: list[NodeState]
 
     def instances(self) -> list[int]:
-        """Every instance that any node knows."""
+        """List every instance that any node knows."""
         return sorted({n for node in self.nodes for n in (*node.disk, *(node.memory or ()))})
 
     def as_json(self, instances: list[int]) -> dict[str, Any]:
-        """For a program: the nodes, then each of these instances node by node."""
+        """Return JSON data with the nodes, and each node's state in each of these instances."""
         return {
             "world": self.found.world,
             "cluster": self.name,
@@ -98,10 +98,10 @@ class ClusterState:
 
 
 def read_cluster(places: Places, found: FoundCluster) -> ClusterState:
-    """Read all disks, those of containers through copies, and ask the nodes that run.
+    """Read all disks and query the running nodes. A container's disk is copied first.
 
     Raises:
-        LabError: the engine does not answer, or a copy cannot be written.
+        LabError: the Docker engine does not answer, or a copy cannot be written.
     """
     return _of_docker(places, found) if found.world == "docker" else _of_local(places, found)
 
@@ -109,7 +109,7 @@ def read_cluster(places: Places, found: FoundCluster) -> ClusterState:
 def _of_local(places: Places, found: FoundCluster) -> ClusterState:
     cluster = found.local(places)
     folder, name, _ = cluster.disks
-    # Without a keeper local nodes live as long as their run, which alone knows their ports.
+    # Without a daemon, local nodes live only during their run, and only it knows their ports.
     condition = IN_A_RUN if in_use(folder) else NO_PROCESS
     nodes = [NodeState(node, condition, folder / node) for node in cluster.members]
     for node in nodes:
@@ -146,7 +146,7 @@ def _of_docker(places: Places, found: FoundCluster) -> ClusterState:
 
 
 def _leave_out_foreign(folder: Path, cluster: str, nodes: list[NodeState]) -> None:
-    """Another cluster's values beside this one's would look like broken agreement."""
+    """Drop disks of other clusters, because their values would look like a disagreement."""
     disks = survey(folder, cluster, tuple(range(1, len(nodes) + 1)))
     for node, found in zip(nodes, disks.findings, strict=True):
         if found.health is Health.FOREIGN and not node.remark:
@@ -203,7 +203,7 @@ def _ballot(ballot: paxos_pb2.Ballot) -> str:
 
 
 def show_state(console: Console, state: ClusterState, instances: list[int]) -> None:
-    """Print the nodes, then a table for each of these instances."""
+    """Print remarks about the nodes, then one table for each of these instances."""
     folders = [node.place.parent for node in state.nodes if node.place is not None]
     if folders:
         place = f"{Places.shown(folders[0])}/n1 to n{len(state.nodes)}"
@@ -246,7 +246,7 @@ def _cells(disk: Mapping[str, Any]) -> list[str]:
     return [
         _promised(disk["promised"]),
         _pair(disk["accepted"]),
-        # A proposer that never used a number, under any scheme, is below all of them.
+        # The round is negative if the proposer has not used any ballot, in any numbering scheme.
         str(disk["round"]) if disk["round"] >= 0 else "-",
         "-" if disk["learned"] is None else _value(disk["learned"]["value"]),
     ]

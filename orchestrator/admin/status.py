@@ -1,4 +1,4 @@
-"""How nodes and links are, and which faults are in force."""
+"""The ``status`` command's output: the condition of nodes and links, and the active faults."""
 
 import contextlib
 from collections.abc import Iterable, Iterator
@@ -40,10 +40,10 @@ _STYLES = {
 
 
 def read_status(places: Places, found: FoundCluster) -> dict[str, Any]:
-    """Nodes, links, faults, and who stays out, ready for JSON.
+    """Return the nodes, links, faults and excluded nodes as JSON data.
 
     Raises:
-        LabError: the engine does not answer.
+        LabError: the Docker engine does not answer.
     """
     if found.keeper is None:
         return _of_docker(places, found) if found.world == "docker" else _of_local(places, found)
@@ -65,7 +65,7 @@ def read_status(places: Places, found: FoundCluster) -> dict[str, Any]:
 
 
 def _of_local(places: Places, found: FoundCluster) -> dict[str, Any]:
-    """Without a keeper local nodes live as long as their run: there are disks alone."""
+    """Read the status from the disks. Without a daemon, local nodes live only during a run."""
     folder = found.local(places).disks[0]
     condition = IN_A_RUN if in_use(folder) else NO_PROCESS
     nodes = []
@@ -186,7 +186,7 @@ def _of_gates(infos: dict[str, control_pb2.InfoReply]) -> Iterator[dict[str, Any
 
 
 def rule_in_words(rule: control_pb2.GateRule) -> str:
-    """A rule of a gate: ``hold accept from n1``."""
+    """Describe a message filter rule, for example ``hold accept from n1``."""
     text = control_pb2.GateRule.Action.Name(rule.action).lower()
     if rule.percent:
         text += f" {rule.percent} % of"
@@ -228,7 +228,7 @@ def show_status(console: Console, status: dict[str, Any]) -> None:
     paragraph(console, f"Links: {len(links['ready'])} of {count} are ready{missing}.")
     if not status["faults"]:
         paragraph(console, "Faults: none.")
-    # A wall is a dozen rules of the gates, and one order.
+    # Prefer the faults as the user gave them, because one partition is a dozen filter rules.
     orders = status.get("standing")
     for told in orders or map(_fault_in_words, status["faults"]):
         paragraph(console, f"{'Active fault' if orders else 'Fault'}: {told}.", "yellow")
