@@ -1,7 +1,7 @@
-"""Three members of etcd on loopback, as the benchmark's peer.
+"""A three-member etcd cluster on loopback, as the benchmark's baseline.
 
-Two calls of its ``rpc.proto`` are needed, and five fields: they go by their
-numbers here, in place of stubs for all of it.
+The benchmark needs only two RPCs and five fields of etcd's ``rpc.proto``. They are encoded by
+field number here, instead of generating stubs for the whole file.
 """
 
 import contextlib
@@ -32,15 +32,15 @@ _MEMBER_ID: Final = 2  # ResponseHeader
 
 
 class NoEtcd(Exception):
-    """There is none to measure; the text says why."""
+    """etcd is not available. The message gives the reason."""
 
 
 @contextlib.contextmanager
 def etcd(folder: Path, value: str) -> Iterator[Contender]:
-    """A new cluster with its data in a folder; a decision puts a new key at the leader.
+    """Start a new cluster with its data in ``folder``. A decision puts a new key at the leader.
 
     Raises:
-        NoEtcd: it is not installed, or does not start.
+        NoEtcd: etcd is not installed or does not start.
     """
     program = shutil.which("etcd")
     if program is None:
@@ -84,7 +84,7 @@ def _flags(data: Path, address: str, peers: Mapping[str, str]) -> list[str]:
 
 
 def _start(words: list[str], log: Path) -> subprocess.Popen[bytes]:
-    # What the user has set for an etcd of their own must not reach this one.
+    # Keep the user's own ETCD_* settings away from this cluster.
     kept = {name: os.environ[name] for name in {"PATH", "ETCD_UNSUPPORTED_ARCH"} & {*os.environ}}
     with log.open("wb") as out:
         try:
@@ -102,7 +102,7 @@ def _leader(
             if process.poll() is not None:
                 said = log.read_text(encoding="utf-8", errors="replace").strip().rpartition("\n")[2]
                 raise NoEtcd(f"it exited with code {process.returncode} ({said[-200:]})")
-        # All must answer: a member that still starts would disturb the first figures.
+        # All members must answer, because one that is still starting would distort the figures.
         with contextlib.suppress(grpc.RpcError):
             if leaders := [channel for channel in channels if _leads(channel)]:
                 return leaders[0]

@@ -1,10 +1,10 @@
-"""What a decision costs, beside what it cannot go below, measured in one run.
+"""The latency of a decision, compared with its lower bound in the same run.
 
-The limit: one decision needs three syncs in a row (the round at the proposer,
-a promise and an acceptance at an acceptor) and two round trips between nodes.
-Both are measured on the same machine in the same minute, so that the ratio
-means something where the figures do not. What the client sees is compared,
-its own hop to the node included.
+One decision needs three sequential syncs (the proposer's round, then an acceptor's promise and
+its acceptance) and two round trips between nodes. Their sum is the lower bound, called ``limit``
+in the JSON output. Both figures are measured on the same machine in the same minute, so their
+ratio is meaningful even when the absolute times are not. Latency is measured at the client, and
+includes its hop to the node.
 """
 
 import math
@@ -32,24 +32,24 @@ from paxos.scenario.model import Cut
 
 VALUE: Final = "bench"
 RECORD_BYTES: Final = 100
-"""What is appended before each measured sync, about as much as a promise."""
+"""The size of the write before each measured sync, which is about that of a promise record."""
 _LINKS_LIMIT_S: Final = 30.0
 _PROBE_TIMEOUT_MS: Final = 2_000
 
 
 @dataclass(frozen=True, slots=True)
 class DecisionTimes:
-    """One cluster's figures; times in microseconds.
+    """The latency figures of one cluster, in microseconds.
 
     Attributes:
         world: ``local`` or ``docker``.
-        decision_count: how many values were proposed, one after another.
-        sync_p50_us: a node's sync after an append into a preallocated file, on
-            the file system of ``state/``.
-        round_trip_p50_us: a unary call from n1 to its peers.
-        limit_us: three syncs and two round trips.
-        p50_us, p99_us: a decision as its client sees it.
-        p50_ratio, p99_ratio: the same, as multiples of the limit.
+        decision_count: the number of values that were proposed sequentially.
+        sync_p50_us: a node's sync after an append to a preallocated file, on the file system
+            of ``state/``.
+        round_trip_p50_us: a unary call from n1 to a peer.
+        limit_us: the lower bound of three syncs and two round trips.
+        p50_us, p99_us: the latency of a decision at the client.
+        p50_ratio, p99_ratio: the same latencies as multiples of the lower bound.
     """
 
     world: str
@@ -64,7 +64,7 @@ class DecisionTimes:
     p99_ratio: float
 
     def as_json(self) -> dict[str, object]:
-        """All figures, for a program."""
+        """Return all figures as JSON data."""
         return asdict(self)
 
 
@@ -75,14 +75,14 @@ def decision_times(
     decision_count: int,
     progress: Callable[[int], None],
 ) -> DecisionTimes:
-    """Measure a cluster that nothing else uses.
+    """Measure the latency of an otherwise idle cluster.
 
-    Limit and decisions take turns in ten parts, so that a noisy minute of the
-    machine falls on both. ``progress`` is called between the parts, off the clock.
-    A decision begins when the one before it is answered.
+    The lower bound and the decisions are measured alternately in ten batches, so that noise on
+    the machine affects both. ``progress`` is called between batches and is not timed. Each
+    decision starts when the previous one is answered.
 
     Raises:
-        LabError: the cluster is not whole, or a proposal did not succeed.
+        LabError: the cluster is not healthy, or a proposal did not succeed.
     """
     await_whole(cluster, clients)
     asked = cluster.members[0]
@@ -128,7 +128,7 @@ def await_whole(cluster: Cluster, clients: Clients) -> None:
 
 
 def decide(clients: Clients, node: str, instance: int) -> None:
-    """Have a value chosen, or raise ``LabError``: a failure must not count as a decision."""
+    """Get a value chosen, or raise ``LabError``: a failure must not count as a decision."""
     told = clients.propose(node, instance, VALUE, 30_000, None)
     if told.outcome != "ok":
         raise LabError(
@@ -138,7 +138,7 @@ def decide(clients: Clients, node: str, instance: int) -> None:
 
 
 def p99(times: Sequence[float]) -> float:
-    """The least of the times that 99 of a hundred do not exceed."""
+    """Return the 99th percentile, by the nearest-rank method."""
     return sorted(times)[math.ceil(len(times) * 99 / 100) - 1]
 
 
@@ -174,9 +174,9 @@ def _round_trips(clients: Clients, asked: str, peers: Sequence[str], count: int)
 def fault_times(
     cluster: Cluster, clients: Clients, rounds: int, progress: Callable[[int], None]
 ) -> list[dict[str, object]]:
-    """Median times to apply and to undo each kind of fault, confirmation included.
+    """Measure the median milliseconds to apply and undo each fault, including its verification.
 
-    ``undo`` ends when every link is ready again. In milliseconds.
+    The undo time lasts until every link is ready again.
     """
     lines: list[Line] = []
     nodes = cluster.members

@@ -1,4 +1,4 @@
-"""The benchmark's figures as a table: a column for each size of cluster."""
+"""The benchmark's report: a table with one column for each cluster size."""
 
 import textwrap
 from collections.abc import Iterable, Iterator, Sequence
@@ -7,7 +7,7 @@ from orchestrator.benchmarks.suite import Figures, Plan, SizeFigures
 
 
 def rows(plan: Plan, figures: Figures) -> Iterator[str]:
-    """All that a run found, within 80 columns."""
+    """Yield the lines of the report, each at most 80 columns wide."""
     yield ""
     yield (
         f"{plan.world}, {figures.core_count} cores, "

@@ -1,12 +1,12 @@
-"""How fast virtual time passes, on one core: with log and checks, with a log, without.
+"""The simulator's speed on one core: without a log, with a log, and with the checker as well.
 
-An *event* is a step of the core or an effect carried out, a start, a link or
-a gate: whatever has a line in the log, whether it is kept or not. Time is
-that of the process, so that another one's load does not count.
+An *event* is anything that has an entry in the log, whether or not the log is kept: a step of
+the core, an effect, a start, or a change to a link or a message filter. The clock is process
+time, so the load from other processes does not count.
 
-Two kinds of work are measured apart. In *rivals* three proposers of five meet
-under new seeds: a step that was met under an earlier one is not computed
-again. In *fuzz* every seed has settings, faults and an order of its own, and
+There are two workloads. In *rivals*, three of five nodes propose under each seed, and a step
+that occurred under an earlier seed comes from a cache. So the first workload measured also pays
+for filling the cache. In *fuzz*, every seed has its own settings, faults and message order, and
 most steps are new.
 """
 
@@ -26,11 +26,11 @@ _UNTIL_MS: Final = 20_000
 
 @dataclass(frozen=True, slots=True)
 class Rate:
-    """What was measured of one kind of work.
+    """The figures for one workload.
 
     Attributes:
-        event_count: how many events in all of them.
-        seconds: of the process.
+        event_count: the total number of events over all seeds.
+        seconds: the process time.
     """
 
     work: str
@@ -41,12 +41,12 @@ class Rate:
     events_per_s: int
 
     def as_json(self) -> dict[str, object]:
-        """All figures, for a program."""
+        """Return all figures as JSON data."""
         return asdict(self)
 
 
 def measure(seed_count: int, progress: Callable[[int], None]) -> list[Rate]:
-    """Measure each kind of work over so many seeds."""
+    """Measure each workload over ``seed_count`` seeds."""
     return [
         _rate("rivals, no log", seed_count, lambda seed: _rivals(seed, keeps_log=False), progress),
         _rate("rivals, log", seed_count, lambda seed: _rivals(seed, keeps_log=True), progress),

@@ -1,4 +1,4 @@
-"""One run of the benchmark: clusters of some sizes, each in turn with etcd and the limit."""
+"""One run of the benchmark, which compares clusters of several sizes with etcd."""
 
 import contextlib
 import itertools
@@ -22,12 +22,12 @@ from orchestrator.utils.paths import Places
 from orchestrator.utils.signals import interruptible_once, undisturbed
 
 Progress = Callable[[str, int], contextlib.AbstractContextManager[Callable[[int], None]]]
-"""Given a label and a number of steps, it gives what to tell of the steps that are done."""
+"""A context manager that takes a label and a step count, and yields a callback for done steps."""
 
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """What is measured; faults are, ``rounds`` times, on the cluster of ``fault_size`` nodes."""
+    """What to measure. Faults are measured ``rounds`` times on ``fault_size`` nodes."""
 
     world: str
     sizes: Sequence[int]
@@ -39,7 +39,7 @@ class Plan:
 
 @dataclass(frozen=True, slots=True)
 class PeerFigures:
-    """Puts of etcd: alone, and from many clients."""
+    """The latency and throughput of etcd puts."""
 
     p50_us: int
     p99_us: int
@@ -48,7 +48,7 @@ class PeerFigures:
 
 @dataclass(frozen=True, slots=True)
 class SizeFigures:
-    """One cluster, and etcd in the same seconds."""
+    """The figures of one cluster, and those of etcd measured alternately with it."""
 
     decisions: latency.DecisionTimes
     rates: list[Rate]
@@ -57,10 +57,10 @@ class SizeFigures:
 
 @dataclass(slots=True)
 class Figures:
-    """All that a run found.
+    """All figures of one benchmark run.
 
     Attributes:
-        load_before, load_after: the machine's, over a minute.
+        load_before, load_after: the machine's one-minute load average.
         left_out: what was not measured, and why.
     """
 
@@ -73,7 +73,7 @@ class Figures:
 
 
 def measure(places: Places, plan: Plan, progress: Progress) -> Figures:
-    """Measure in a folder of ``state/``, which goes with its processes, also at an interrupt."""
+    """Run the benchmark in a temporary directory in ``state/``. Clean up even after Ctrl-C."""
     figures = Figures(os.cpu_count(), round(os.getloadavg()[0], 2))
     if plan.world == "docker" and plan.burst_s:
         figures.left_out["decisions a second"] = "they would fill the containers' volumes"
@@ -91,7 +91,7 @@ def measure(places: Places, plan: Plan, progress: Progress) -> Figures:
             with _opened(places, folder, plan.world, size) as nodes:
                 figures.sizes.append(_size_figures(nodes, peer, folder, plan, progress))
         if plan.rounds:
-            # Local nodes are new ones again: a start reads all that the bursts have written.
+            # Use new local nodes, because a restart would read everything that the bursts wrote.
             with (
                 _opened(places, folder, plan.world, plan.fault_size) as nodes,
                 progress("faults", plan.rounds) as done,

@@ -1,4 +1,4 @@
-"""Clients that ask as fast as they are answered: the same ones for nodes and for etcd."""
+"""Throughput with closed-loop clients, using the same client code for the nodes and for etcd."""
 
 import sys
 import threading
@@ -16,7 +16,7 @@ TURN_COUNT: Final = 3
 _REST_LOOK_S: Final = 0.03
 _REST_LOOK_LIMIT_COUNT: Final = 60
 _REST_SHARE: Final = 0.1
-"""Of one core: servers that use less are at rest."""
+"""Servers that use less than this fraction of one core count as idle."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -24,8 +24,8 @@ class Contender:
     """A cluster under measurement.
 
     Attributes:
-        decide: has one new value decided, or raises ``LabError``; any thread calls it.
-        pids: the processes of its members.
+        decide: gets one new value decided, or raises ``LabError``. It must be thread-safe.
+        pids: the process IDs of its members.
     """
 
     decide: Callable[[], None]
@@ -34,10 +34,10 @@ class Contender:
 
 @dataclass(frozen=True, slots=True)
 class Rate:
-    """What so many clients at once got.
+    """The throughput with a given number of concurrent clients.
 
     Attributes:
-        cpu_us: of all members together for one decision; ``None`` off Linux.
+        cpu_us: the CPU time of all members per decision; ``None`` except on Linux.
     """
 
     client_count: int
@@ -48,7 +48,7 @@ class Rate:
 def rates(
     contenders: Sequence[Contender], burst_s: float, progress: Callable[[int], None]
 ) -> list[list[Rate]]:
-    """For each contender the median at each number of clients; their bursts take turns."""
+    """Return each contender's median rate for each client count. Their bursts alternate."""
     found: list[list[Rate]] = [[] for _ in contenders]
     for client_count in CLIENT_COUNTS:
         turns = []
@@ -63,7 +63,7 @@ def rates(
 
 
 def burst(contender: Contender, client_count: int, burst_s: float) -> Rate:
-    """Let each client ask, once at least, until the time is over; wait for the last answer."""
+    """Let each client send at least one request until time is up, then wait for all replies."""
     over = threading.Event()
 
     def client() -> int:
@@ -88,7 +88,10 @@ def burst(contender: Contender, client_count: int, burst_s: float) -> Rate:
 
 
 def _cpu_at_rest_s(pids: Sequence[int]) -> float:
-    """A minority works on after the last answer: that belongs to this burst, not to the next."""
+    """Wait until the servers are idle, and return their CPU time.
+
+    A minority is still working after the last reply, and that work belongs to this burst.
+    """
     used_s = _cpu_s(pids)
     for _ in range(_REST_LOOK_LIMIT_COUNT):
         time.sleep(_REST_LOOK_S)
@@ -99,7 +102,7 @@ def _cpu_at_rest_s(pids: Sequence[int]) -> float:
 
 
 def _cpu_s(pids: Sequence[int]) -> float:
-    # The clock that clock_getcpuclockid(3) names: /proc counts in steps of 10 ms only.
+    # Use the clock of clock_getcpuclockid(3), because /proc counts only in steps of 10 ms.
     clocks = [~pid << 3 | 2 for pid in pids] if sys.platform == "linux" else []
     try:
         return sum(map(time.clock_gettime, clocks))
