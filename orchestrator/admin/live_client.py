@@ -166,7 +166,7 @@ def holders(
                 lock(note, fcntl.LOCK_SH | fcntl.LOCK_NB)
             if tidies:
                 path.unlink()
-                _tell_gone(places, text)
+                _report_dead_process(places, text)
         except BlockingIOError:
             found.append(LiveClient(**json.loads(text)))
         except FileNotFoundError:
@@ -184,7 +184,7 @@ def keeper_of(places: Places, world: str | None, node_count: int | None) -> Live
     return next((one for one in holders(places, world, node_count) if one.is_keeper), None)
 
 
-def _tell_gone(places: Places, note: bytes) -> None:
+def _report_dead_process(places: Places, note: bytes) -> None:
     # After a power loss the file may be incomplete.
     with contextlib.suppress(ValueError, TypeError):
         gone = LiveClient(**json.loads(note))
@@ -233,8 +233,8 @@ def complaints_of(places: Places, plan: KeeperPlan | LiveClient) -> Path:
 
 
 def _start(places: Places, plan: KeeperPlan) -> None:
-    complaints = complaints_of(places, plan)
-    with complaints.open("wb") as errors:
+    stderr_path = complaints_of(places, plan)
+    with stderr_path.open("wb") as errors:
         process = subprocess.Popen(
             interpreter.command("orchestrator.web.daemon", json.dumps(asdict(plan))),
             stdin=subprocess.DEVNULL,
@@ -256,8 +256,10 @@ def _start(places: Places, plan: KeeperPlan) -> None:
         finally:
             if said != READY:
                 process.wait()
-                drop_empty(complaints)
+                drop_empty(stderr_path)
     if said != READY:
-        raise LabError(said or f"the daemon crashed while starting; see {Places.shown(complaints)}")
+        raise LabError(
+            said or f"the daemon crashed while starting; see {Places.shown(stderr_path)}"
+        )
     # Reap the daemon, because a web UI server outlives many and would collect zombie processes.
     threading.Thread(target=process.wait, daemon=True).start()

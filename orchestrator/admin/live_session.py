@@ -70,17 +70,17 @@ def borrowed(
     for keeper in keepers:
         orders = [one for one in keeper.look()["standing"] if one != f"{but_for} is down"]
         if orders:
-            _need_consent(keeper, orders)
+            _confirm_undo(keeper, orders)
     with contextlib.ExitStack() as afterwards:
         for keeper in keepers:
             tell(f"Ending the live run on {keeper.cluster} to free the cluster.", aside=True)
             end(places, keeper, aside=True)
             if keeper.world == "local":
-                afterwards.callback(_give_back, places, keeper)
+                afterwards.callback(_restart_daemon, places, keeper)
         yield
 
 
-def _need_consent(keeper: LiveClient, orders: list[str]) -> None:
+def _confirm_undo(keeper: LiveClient, orders: list[str]) -> None:
     faults = f"are still active on the {keeper.cluster}: {'; '.join(orders)}"
     if sys.stdin.isatty() and sys.stderr.isatty():
         tell(f"Injected faults {faults}.", aside=True)
@@ -92,7 +92,7 @@ def _need_consent(keeper: LiveClient, orders: list[str]) -> None:
     )
 
 
-def _give_back(places: Places, keeper: LiveClient) -> None:
+def _restart_daemon(places: Places, keeper: LiveClient) -> None:
     try:
         keep(places, KeeperPlan(keeper.world, keeper.node_count, keeper.port_base))
     except LabError as error:

@@ -58,11 +58,11 @@ class Printer:
             for line in _last(lines, last_count):
                 print(encode(line).decode("utf-8"), end="", flush=True)
             return
-        told = [line for line in lines if LEVELS[level_of(line)] <= self._detail]
-        for bundle in _last(list(bundled(told)), last_count):
-            self._tell(bundle.lines[0], bundle.text)
+        shown = [line for line in lines if LEVELS[level_of(line)] <= self._detail]
+        for bundle in _last(list(bundled(shown)), last_count):
+            self._print(bundle.lines[0], bundle.text)
 
-    def _tell(self, line: Line, sentence: str) -> None:
+    def _print(self, line: Line, sentence: str) -> None:
         at = time.strftime("%H:%M:%S", time.localtime(line["at_ns"] // 1_000_000_000))
         part = line["at_ns"] // 1_000_000 % 1000
         instance = line.get("instance")

@@ -86,7 +86,7 @@ def _at_rest(nodes: list[dict[str, Any]], roster: Membership) -> dict[str, Any]:
 
 
 def _of_roster(roster: Membership) -> dict[str, Any]:
-    return {**roster.as_json(), "remarks": [typed(told) for told in roster.sentences()]}
+    return {**roster.as_json(), "remarks": [typed(text) for text in roster.sentences()]}
 
 
 def _of_docker(places: Places, found: FoundCluster) -> dict[str, Any]:
@@ -230,8 +230,8 @@ def show_status(console: Console, status: dict[str, Any]) -> None:
         paragraph(console, "Faults: none.")
     # Prefer the faults as the user gave them, because one partition is a dozen filter rules.
     orders = status.get("standing")
-    for told in orders or map(_fault_in_words, status["faults"]):
-        paragraph(console, f"{'Active fault' if orders else 'Fault'}: {told}.", "yellow")
+    for text in orders or map(_fault_in_words, status["faults"]):
+        paragraph(console, f"{'Active fault' if orders else 'Fault'}: {text}.", "yellow")
     if "run" in status:
         paragraph(console, f"The live run {status['run']} continues until `make down`.")
     for node in status["nodes"]:
@@ -241,11 +241,11 @@ def show_status(console: Console, status: dict[str, Any]) -> None:
 
 def _row(node: dict[str, Any]) -> list[Text]:
     condition = node["condition"]
-    told = condition
+    text = condition
     if node.get("health") not in {None, "healthy"} and condition == Condition.RUNNING:
-        told += f", {node['health']}"
+        text += f", {node['health']}"
     if node.get("exit_code") is not None:
-        told += f" ({node['exit_code']})"
+        text += f" ({node['exit_code']})"
     links = node.get("links_up")
     ports = [node[kind].partition(":")[2] for kind in ("paxos", "control") if kind in node]
     cells = [
@@ -254,7 +254,7 @@ def _row(node: dict[str, Any]) -> list[Text]:
         "-" if links is None else " ".join(links) or "none",
         " ".join(ports) or "-",
     ]
-    return [Text(node["node"]), Text(told, _STYLES.get(condition, "")), *map(Text, cells)]
+    return [Text(node["node"]), Text(text, _STYLES.get(condition, "")), *map(Text, cells)]
 
 
 def _fault_in_words(fault: dict[str, Any]) -> str:

@@ -129,10 +129,10 @@ def await_whole(cluster: Cluster, clients: Clients) -> None:
 
 def decide(clients: Clients, node: str, instance: int) -> None:
     """Get a value chosen, or raise ``LabError``: a failure must not count as a decision."""
-    told = clients.propose(node, instance, VALUE, 30_000, None)
-    if told.outcome != "ok":
+    answer = clients.propose(node, instance, VALUE, 30_000, None)
+    if answer.outcome != "ok":
         raise LabError(
-            f"a proposal at {node} ended with outcome {told.outcome} ({told.reason}); "
+            f"a proposal at {node} ended with outcome {answer.outcome} ({answer.reason}); "
             "use fewer decisions or a less busy machine"
         )
 

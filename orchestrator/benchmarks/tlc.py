@@ -58,10 +58,10 @@ def check(
     nodes, proposing, values, ballots, crashes, disk_faults = bounds
     module = spec if spec is not None else SPEC.read_text(encoding="utf-8")
     (folder / SPEC.name).write_text(module, encoding="utf-8")
-    wishes = ", ".join(f'"v{number + 1}"' for number in range(values))
+    names = ", ".join(f'"v{number + 1}"' for number in range(values))
     (folder / f"{SPEC.stem}.cfg").write_text(
         f"SPECIFICATION Spec\nINVARIANT Agreement\nCONSTANTS\n"
-        f"  NodeCount = {nodes}\n  Proposing = {proposing}\n  Values = {{{wishes}}}\n"
+        f"  NodeCount = {nodes}\n  Proposing = {proposing}\n  Values = {{{names}}}\n"
         f"  MaxBallots = {ballots}\n  MaxCrashes = {crashes}\n  MaxFaults = {disk_faults}\n",
         encoding="utf-8",
     )

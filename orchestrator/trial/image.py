@@ -22,7 +22,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.signals import undisturbed
 
 _CALL_LIMIT_S: Final = 30
-_LOOK_S: Final = 0.05
+_POLL_S: Final = 0.05
 
 
 @dataclass
@@ -34,7 +34,7 @@ class Image:
     rack: TrialResources
     image_id: str
     words: Sequence[str]
-    _is_heard: bool | None = None
+    _reaches_proxies: bool | None = None
 
     @contextlib.contextmanager
     def node(self, name: str = "n1") -> Iterator[Container]:
@@ -51,9 +51,9 @@ class Image:
         """
 
         def play(trial: Trial) -> Result:
-            if self._is_heard is None:
-                self._is_heard = self._listen(trial)
-            if not self._is_heard:
+            if self._reaches_proxies is None:
+                self._reaches_proxies = self._listen(trial)
+            if not self._reaches_proxies:
                 raise TimeIsUp(
                     "n1 received a proposal, but Paxos Lab saw no call from it. Either n1 does "
                     "not call the addresses in PAXOS_ACCEPTORS, or a firewall blocks traffic from "
@@ -70,10 +70,10 @@ class Image:
             node.await_ready(trial.deadline)
             deadline = time.monotonic() + min(_CALL_LIMIT_S, trial.left_s())
             with connected(node.address) as stub:
-                wish = pb.ProposeRequest(instance=1, value=b"a", timeout_ms=1000 * _CALL_LIMIT_S)
-                asked = stub.Propose.future(wish)
+                request = pb.ProposeRequest(instance=1, value=b"a", timeout_ms=1000 * _CALL_LIMIT_S)
+                asked = stub.Propose.future(request)
                 while time.monotonic() < deadline:
-                    if select.select([relay], [], [], _LOOK_S)[0] or node.ended():
+                    if select.select([relay], [], [], _POLL_S)[0] or node.ended():
                         return True
                     is_answered = asked.done() and not asked.exception()
                     if is_answered and asked.result().outcome == pb.ProposeReply.CHOSEN:

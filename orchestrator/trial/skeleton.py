@@ -10,7 +10,7 @@ from orchestrator.utils.paths import PROJECT
 
 LANGUAGES: Final = ("python", "js", "go", "java", "rust")
 
-_FRAMES: Final = PROJECT / "examples" / "skeletons"
+_SKELETONS: Final = PROJECT / "examples" / "skeletons"
 _PROTO: Final = PROJECT / "proto" / "node" / "wire" / "paxos.proto"
 _PROTO_FOLDERS: Final = {"java": "src/main/proto"}
 """Where a language's build tools expect ``paxos.proto``, if not next to the program."""
@@ -22,17 +22,17 @@ def write_skeleton(language: str, folder: Path) -> str:
     Raises:
         LabError: one of the files already exists or cannot be written.
     """
-    frame = _FRAMES / language
+    skeleton = _SKELETONS / language
     sources = {
-        path.relative_to(frame): path
-        for path in sorted(frame.rglob("*"))
+        path.relative_to(skeleton): path
+        for path in sorted(skeleton.rglob("*"))
         # pip byte-compiles every Python file that it installs.
         if path.is_file() and path.suffix != ".pyc"
     }
     sources[Path(_PROTO_FOLDERS.get(language, ""), _PROTO.name)] = _PROTO
-    if there := [str(name) for name in sources if os.path.lexists(folder / name)]:
+    if existing := [str(name) for name in sources if os.path.lexists(folder / name)]:
         raise LabError(
-            f"{folder} already contains {', '.join(there)}, so nothing was written; "
+            f"{folder} already contains {', '.join(existing)}, so nothing was written; "
             "choose another directory"
         )
     try:
@@ -45,7 +45,7 @@ def write_skeleton(language: str, folder: Path) -> str:
             f"cannot write {error.filename or folder} ({error.strerror}); choose another directory"
         ) from error
     rows = "".join(f"    {name}\n" for name in sources)
-    return f"Created in {folder}:\n\n{rows}\n{(frame / 'README.md').read_text(encoding='utf-8')}"
+    return f"Created in {folder}:\n\n{rows}\n{(skeleton / 'README.md').read_text(encoding='utf-8')}"
 
 
 def _copy(source: Path, target: Path, undo: contextlib.ExitStack) -> None:

@@ -33,13 +33,13 @@ PARTS: Final[tuple[runner.Part, ...]] = (
 )
 
 _START_LIMIT_S: Final = 25.0
-_PACES: Final = {"local": 1, "docker": 3}
+_TIME_FACTORS: Final = {"local": 1, "docker": 3}
 """Factor on the default time limit for each world, because containers start slowly."""
 
 Rows = Iterable[tuple[str, Result]]
 
 
-class _NotingDashes(click.Command):
+class _DashAwareCommand(click.Command):
     """A command that records whether ``--`` was given, because click drops it.
 
     ``--`` distinguishes a script to run from a file of classes to load.
@@ -50,7 +50,7 @@ class _NotingDashes(click.Command):
         return super().parse_args(ctx, args)
 
 
-@click.command("try", cls=_NotingDashes)
+@click.command("try", cls=_DashAwareCommand)
 @click.argument("words", nargs=-1, metavar="FILE.py | -- COMMAND...")
 @click.option(
     "--time",
@@ -129,20 +129,20 @@ def try_command(
         junit.write_bytes(b"")
     file = None if image else _file_of_classes(words)
     names = classes.PARTS if file else [part.name for part in PARTS]
-    required = frozenset(_chosen(names, require))
-    played = _chosen(names, (*only, *require)) if only else names
+    required = frozenset(_select_parts(names, require))
+    selected = _select_parts(names, (*only, *require)) if only else names
     say: Callable[[str], None] = (lambda _: None) if as_json else click.echo
     with interruptible(), contextlib.ExitStack() as held:
         rows: Rows
         if file:
-            judged_as, rows = "class", classes.play(file, played, time_s, say)
+            judged_as, rows = "class", classes.play(file, selected, time_s, say)
         else:
-            parts = [part for part in PARTS if part.name in played]
+            parts = [part for part in PARTS if part.name in selected]
             program: Program = LocalProgram(words)
             if image:
                 program = held.enter_context(opened(image, words))
                 parts = [program.guarded(part) for part in parts]
-            judged_as, rows = _of_program(program, parts, time_s, say)
+            judged_as, rows = _test_program(program, parts, time_s, say)
         report = Report(judged_as, {}, required)
         for name, result in rows:
             report.results[name] = result
@@ -161,7 +161,7 @@ def _file_of_classes(words: Sequence[str]) -> Path | None:
     return Path(words[0])
 
 
-def _chosen(parts: Sequence[str], asked: Sequence[str]) -> list[str]:
+def _select_parts(parts: Sequence[str], asked: Sequence[str]) -> list[str]:
     def fits(part: str, name: str) -> bool:
         return f"{part}.".startswith(f"{name}.")
 
@@ -171,13 +171,13 @@ def _chosen(parts: Sequence[str], asked: Sequence[str]) -> list[str]:
     return [part for part in parts if any(fits(part, name) for name in asked)]
 
 
-def _of_program(
+def _test_program(
     program: Program, parts: Sequence[runner.Part], time_s: int | None, say: Callable[[str], None]
 ) -> tuple[str, Rows]:
     """Return what the program is tested as, and an iterator that runs each part in turn."""
-    began, pace = time.monotonic(), _PACES[program.world]
+    began, factor = time.monotonic(), _TIME_FACTORS[program.world]
     try:
-        serves = runner.served(program, began + (time_s or pace * _START_LIMIT_S))
+        serves = runner.served(program, began + (time_s or factor * _START_LIMIT_S))
     except Trouble as trouble:
         failed = Result(Outcome.UNUSABLE, sentence=str(trouble), output=trouble.output)
         return "nothing", [(part.name, failed) for part in parts]
@@ -188,5 +188,5 @@ def _of_program(
         else "The program does not implement Propose, so it is tested as an acceptor.\n"
     )
     shares_s = sum(part.share_s for part in parts if part.needs <= serves)
-    deadline = began + (time_s or pace * max(_START_LIMIT_S, shares_s))
+    deadline = began + (time_s or factor * max(_START_LIMIT_S, shares_s))
     return "node" if is_node else "acceptor", runner.play(program, parts, serves, deadline)

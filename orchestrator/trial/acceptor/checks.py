@@ -27,7 +27,7 @@ def short_sequences(trial: Trial) -> Result:
     """Test all sequences of up to three requests, with and without kills between them."""
     count = 0
     for batch in (sequences.every(1) + sequences.every(2), sequences.every(3)):
-        if failed := _side_by_side(trial, batch):
+        if failed := _test_batch(trial, batch):
             return failed
         count += len(batch)
     return Result(Outcome.KEPT, f"all {count} sequences of up to 3 requests")
@@ -43,11 +43,11 @@ def killed_at_reply(trial: Trial) -> Result:
     kinds = sequences.around(Crash.AT_REPLY)
     count = 0
     with trial.program.node() as node:
-        hearing = AcceptorDriver(trial, node, PLAIN)
+        driver = AcceptorDriver(trial, node, PLAIN)
         while count < len(kinds) or (count < _KILL_LIMIT_COUNT and trial.has_time()):
-            if failure := _failure(trial, hearing.play([kinds[count % len(kinds)]])):
+            if failure := _failure(trial, driver.play([kinds[count % len(kinds)]])):
                 node.kill()
-                return _told(trial, failure, [PLAIN] * 3)
+                return _reproduce(trial, failure, [PLAIN] * 3)
             count += 1
     return Result(Outcome.KEPT, f"killed right after a reply, {count} times")
 
@@ -64,8 +64,8 @@ def power_lost(trial: Trial) -> Result:
             return Result(Outcome.NOT_JUDGED, "needs Linux 6.5, and TMPDIR on a real disk")
     kinds = sequences.around(Crash.POWER)
     for steps in kinds:
-        if failure := _failure(trial, _played(trial, [steps], PLAIN)):
-            return _told(trial, failure, [PLAIN])
+        if failure := _failure(trial, _run_batch(trial, [steps], PLAIN)):
+            return _reproduce(trial, failure, [PLAIN])
     return Result(Outcome.KEPT, f"power loss right after a reply, {len(kinds)} times")
 
 
@@ -75,12 +75,12 @@ def killed_at_write(trial: Trial) -> Result:
         return Result(Outcome.NOT_JUDGED, "needs strace, and a program on this machine")
     count = 0
     while count < _WRITE_LEAST_COUNT or (count < _WRITE_LIMIT_COUNT and trial.has_time()):
-        played = _played(trial, [sequences.OVERWRITING], PLAIN, nth_write=count + 1)
+        played = _run_batch(trial, [sequences.OVERWRITING], PLAIN, nth_write=count + 1)
         if isinstance(played.trouble, TimeIsUp):
             # strace slows the program. That must not lower the grade on machines that have it.
             return Result(Outcome.NOT_JUDGED, "no time left")
         if failure := _failure(trial, played):
-            return _told(trial, failure, [PLAIN], nth_write=count + 1)
+            return _reproduce(trial, failure, [PLAIN], nth_write=count + 1)
         if all(exchange.reply for exchange in played.exchanges[1]):
             break
         count += 1
@@ -97,7 +97,7 @@ def longer_sequences(trial: Trial) -> Result:
     while not count or (count < len(every) and time.monotonic() + took_s < trial.share_ends):
         began, batch = time.monotonic(), every[count : count + _BATCH_COUNT]
         try:
-            if failed := _side_by_side(trial, batch):
+            if failed := _test_batch(trial, batch):
                 return failed
         except Silence:
             raise
@@ -118,7 +118,7 @@ PARTS: Final = (
 )
 
 
-def _played(
+def _run_batch(
     trial: Trial, batch: Sequence[Questions], ballots: Sequence[Ballot], **how: int
 ) -> Transcript:
     with trial.program.node() as node:
@@ -133,15 +133,17 @@ def _failure(trial: Trial, played: Transcript) -> Failure | None:
     return failure
 
 
-def _side_by_side(trial: Trial, batch: Sequence[Questions]) -> Result | None:
-    failure = _failure(trial, _played(trial, batch, TRICKY))
+def _test_batch(trial: Trial, batch: Sequence[Questions]) -> Result | None:
+    failure = _failure(trial, _run_batch(trial, batch, TRICKY))
     if failure and failure.rule == failures.CONTRACT:
         # A program may reject calls while it is busy, so retry with one caller.
-        failure = _failure(trial, _played(trial, batch, TRICKY, caller_count=1))
-    return _told(trial, failure, [PLAIN, TRICKY]) if failure else None
+        failure = _failure(trial, _run_batch(trial, batch, TRICKY, caller_count=1))
+    return _reproduce(trial, failure, [PLAIN, TRICKY]) if failure else None
 
 
-def _told(trial: Trial, seen: Failure, tries: Sequence[Sequence[Ballot]], **how: int) -> Result:
+def _reproduce(
+    trial: Trial, seen: Failure, tries: Sequence[Sequence[Ballot]], **how: int
+) -> Result:
     """Try to reproduce a failure on a new disk with each set of ballots, and return the result."""
     note = "This happened once and could not be reproduced."
     if len(seen.played.exchanges) > 1:
@@ -152,7 +154,7 @@ def _told(trial: Trial, seen: Failure, tries: Sequence[Sequence[Ballot]], **how:
         )
     for ballots in tries:
         try:
-            again = _failure(trial, _played(trial, [seen.steps], ballots, **how))
+            again = _failure(trial, _run_batch(trial, [seen.steps], ballots, **how))
         except Trouble:
             note = "The attempt to reproduce this in isolation did not finish."
             break

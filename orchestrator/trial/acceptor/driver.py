@@ -156,7 +156,7 @@ class AcceptorDriver:
     ) -> dict[int, Questions]:
         """Run each sequence up to its next fault, and return those that have steps left."""
 
-        def go_on(instance: int) -> None:
+        def advance(instance: int) -> None:
             done = played.exchanges[instance]
             left = plans[instance][len(done) :]
             for step in left:
@@ -178,13 +178,13 @@ class AcceptorDriver:
             ThreadPoolExecutor(self.caller_count) as pool,
             base.connected(self.node.address) as stub,
         ):
-            list(pool.map(go_on, plans) if len(plans) > 1 else map(go_on, plans))
+            list(pool.map(advance, plans) if len(plans) > 1 else map(advance, plans))
         if played.unanswered:
-            self._look_after(played)
+            self._raise_if_exited(played)
             return {}
         return {n: steps for n, steps in plans.items() if len(played.exchanges[n]) < len(steps)}
 
-    def _look_after(self, played: Transcript) -> None:
+    def _raise_if_exited(self, played: Transcript) -> None:
         """Raise ``Trouble`` if the program has exited or cannot be reached.
 
         Its connections close a moment before the exit is visible, so wait for that briefly.

@@ -12,7 +12,7 @@ from orchestrator.trial.targets.forwarder import dial, pass_on, shut
 _HEAD_BYTES: Final = 9
 _HEADERS: Final = 1
 _END_STREAM: Final = 1
-_LOOK_S: Final = 0.05
+_POLL_S: Final = 0.05
 
 
 @contextlib.contextmanager
@@ -26,7 +26,7 @@ def relay(address: str, at_reply: Callable[[], None]) -> Iterator[str]:
 
     def serve() -> None:
         while not is_over.is_set():
-            with contextlib.suppress(TimeoutError), door.accept()[0] as caller:
+            with contextlib.suppress(TimeoutError), listener.accept()[0] as caller:
                 caller.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
                 asking = threading.Thread(target=pass_on, args=(caller, node), daemon=True)
                 asking.start()
@@ -35,12 +35,12 @@ def relay(address: str, at_reply: Callable[[], None]) -> Iterator[str]:
                 shut(caller)
                 asking.join()
 
-    with socket.create_server(("127.0.0.1", 0)) as door, dial(address) as node:
-        door.settimeout(_LOOK_S)
+    with socket.create_server(("127.0.0.1", 0)) as listener, dial(address) as node:
+        listener.settimeout(_POLL_S)
         serving = threading.Thread(target=serve, daemon=True)
         serving.start()
         try:
-            yield f"127.0.0.1:{door.getsockname()[1]}"
+            yield f"127.0.0.1:{listener.getsockname()[1]}"
         finally:
             is_over.set()
             shut(node)

@@ -63,7 +63,7 @@ class Power(contextlib.ExitStack):
                 pages, held = self._before.get(path.stat().st_ino, (None, b""))
                 if pages is None or _was_written_out(pages):
                     held = b""
-                if _has_no_place(file.fileno(), len(held)) and file.read(len(held) + 1) != held:
+                if _is_unallocated(file.fileno(), len(held)) and file.read(len(held) + 1) != held:
                     file.seek(0)
                     file.write(held)
                     file.truncate()
@@ -74,7 +74,7 @@ class Power(contextlib.ExitStack):
 def can_be_lost(folder: Path) -> bool:
     """Return whether unsynced data, and nothing else, can be reverted in this directory."""
     # Try several times, because a `sync` by any other process spoils an attempt.
-    return sys.platform == "linux" and any(_passes(folder) for _ in range(3))
+    return sys.platform == "linux" and any(_self_test(folder) for _ in range(3))
 
 
 def files(folder: Path) -> list[Path]:
@@ -83,7 +83,7 @@ def files(folder: Path) -> list[Path]:
     return sorted(path for path in found if path.is_file() and not path.is_symlink())
 
 
-def _passes(folder: Path) -> bool:
+def _self_test(folder: Path) -> bool:
     with tempfile.TemporaryDirectory(dir=folder) as place:
         for name in ("old", "old-synced"):
             Path(place, name).write_bytes(b"before")
@@ -111,7 +111,7 @@ def _was_written_out(pages: mmap.mmap) -> bool:
     return (before.ru_minflt, before.ru_majflt) != (after.ru_minflt, after.ru_majflt)
 
 
-def _has_no_place(file: int, behind_bytes: int) -> bool:
+def _is_unallocated(file: int, behind_bytes: int) -> bool:
     start = behind_bytes + -behind_bytes % mmap.PAGESIZE
     asked = bytearray(_FIEMAP.pack(start, 1 << 62, 0, 0, _EXTENT_LIMIT_COUNT))
     asked += bytes(_EXTENT_FLAGS.size * _EXTENT_LIMIT_COUNT)

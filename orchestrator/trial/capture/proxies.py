@@ -29,7 +29,7 @@ from paxos.faults.gate import Passage
 from paxos.lab.world import ClientAnswer
 
 _SERVICE: Final = "/paxos.v1.Paxos/"
-_WITNESSED: Final[dict[str, tuple[Any, Any]]] = {
+_RECORDED: Final[dict[str, tuple[Any, Any]]] = {
     f"{_SERVICE}Prepare": (wire.PrepareRequest, wire.PrepareReply),
     f"{_SERVICE}Accept": (wire.AcceptRequest, wire.AcceptReply),
     f"{_SERVICE}Learn": (wire.LearnRequest, wire.LearnReply),
@@ -44,7 +44,7 @@ _CLIENT_GRACE_S: Final = 1.0
 
 
 @dataclass(eq=False)
-class _Life:
+class _Incarnation:
     """One incarnation of a node.
 
     Its proxies close when it ends, so its calls are never attributed to the next incarnation.
@@ -67,7 +67,7 @@ class _Life:
 class _Call:
     """A call inside a proxy. It outlives its caller's timeout, which creates late messages."""
 
-    caller: _Life
+    caller: _Incarnation
     to: str
     method: str
     data: bytes
@@ -95,48 +95,48 @@ class Relays:
     """
 
     def __init__(self, witness: TrafficRecorder, seed: int) -> None:
-        self._witness = witness
+        self._recorder = witness
         self.gates: Final = {
             node: Gate(partial(self._write, node), Chance(seed + node_key(node)), _CALL_LIMIT_COUNT)
             for node in witness.members
         }
         self.nonsense: dict[str, str] = {}
         self.bug: BaseException | None = None
-        self._lives = {node: _Life(node) for node in witness.members}
+        self._incarnations = {node: _Incarnation(node) for node in witness.members}
         self._tasks: set[asyncio.Task[None]] = set()
 
     async def open(self, node: str) -> dict[str, str]:
         """Start the proxies of a node that is about to start. Return an address for each member."""
-        life = self._lives[node] = _Life(node)
+        incarnation = self._incarnations[node] = _Incarnation(node)
         addresses = {}
-        for to in self._witness.members:
-            handler = _EveryMethod(partial(self._take, life, to))
+        for to in self._recorder.members:
+            handler = _EveryMethod(partial(self._take, incarnation, to))
             server = grpc.aio.server(handlers=[handler], options=_SERVER_OPTIONS)
             addresses[to] = f"127.0.0.1:{server.add_insecure_port('127.0.0.1:0')}"
             await server.start()
-            life.servers.append(server)
+            incarnation.servers.append(server)
         return addresses
 
     async def connect(self, node: str, address: str) -> None:
         """Start forwarding calls to a node that is now serving."""
-        self._lives[node].channel = grpc.aio.insecure_channel(address, CHANNEL_OPTIONS)
+        self._incarnations[node].channel = grpc.aio.insecure_channel(address, CHANNEL_OPTIONS)
         if rules := self.gates[node].rules:
             self.gates[node].set_rules(rules)
 
     async def end(self, node: str) -> None:
         """Close the proxies of a node that has exited. Messages it already sent stay in flight."""
-        life = self._lives[node]
-        life.is_over = True
-        self._witness.ended(node)
-        channel, life.channel = life.channel, None
+        incarnation = self._incarnations[node]
+        incarnation.is_over = True
+        self._recorder.ended(node)
+        channel, incarnation.channel = incarnation.channel, None
         if channel is not None:
             await channel.close()
-        while life.servers:
-            await life.servers.pop().stop(None)
+        while incarnation.servers:
+            await incarnation.servers.pop().stop(None)
 
     async def close(self) -> None:
         """Close all proxies and cancel all calls in flight."""
-        for node in self._lives:
+        for node in self._incarnations:
             await self.end(node)
         for task in self._tasks:
             task.cancel()
@@ -157,26 +157,28 @@ class Relays:
 
     async def propose(self, node: str, wish: wire.ProposeRequest, cause: str) -> ClientAnswer:
         """Send a client request to a node and return the answer."""
-        call = _Call(self._lives[node], node, _PROPOSE, wish.SerializeToString())
-        line = self._wished(node, wish, cause)
-        data = await self._hand_on(call, wish.timeout_ms / 1000 + _CLIENT_GRACE_S)
+        call = _Call(self._incarnations[node], node, _PROPOSE, wish.SerializeToString())
+        line = self._record_request(node, wish, cause)
+        data = await self._forward(call, wish.timeout_ms / 1000 + _CLIENT_GRACE_S)
         with self._reading(node):
             if data is not None:
                 answer = codec.answer_of(wire.ProposeReply.FromString(data))
-                self._witness.answered(line, answer)
+                self._recorder.answered(line, answer)
                 return answer
         return ClientAnswer("unknown", reason=call.error[0].name)
 
     # --- forwarding a call --------------------------------------------------------------
 
-    async def _take(self, caller: _Life, to: str, method: str, data: bytes, context: Any) -> bytes:
+    async def _take(
+        self, caller: _Incarnation, to: str, method: str, data: bytes, context: Any
+    ) -> bytes:
         call = _Call(caller, to, method, data, tuple(context.invocation_metadata()))
         reply = None
-        if method not in {*_WITNESSED, _PROPOSE, _STATUS}:
+        if method not in {*_RECORDED, _PROPOSE, _STATUS}:
             # Unrecorded communication between nodes could make a correct step look wrong.
             call.error = grpc.StatusCode.UNIMPLEMENTED, "only paxos.v1.Paxos passes between nodes"
         elif len(self._tasks) < _CALL_LIMIT_COUNT:
-            task = self.spawn(self._carry(call) if method in _WITNESSED else self._pass(call))
+            task = self.spawn(self._carry(call) if method in _RECORDED else self._pass(call))
             task.add_done_callback(lambda _: _answer(call, None))
             reply = await call.reply
         if reply is None:
@@ -188,26 +190,28 @@ class Relays:
     async def _carry(self, call: _Call) -> None:
         source = call.caller.node
         with self._reading(source):
-            request = codec.request_of(_WITNESSED[call.method][0].FromString(call.data))
-            if not call.caller.is_over and (flight := self._witness.sent(source, call.to, request)):
+            request = codec.request_of(_RECORDED[call.method][0].FromString(call.data))
+            if not call.caller.is_over and (
+                flight := self._recorder.sent(source, call.to, request)
+            ):
                 count = await self.gates[source].admits(flight.passage)
                 await asyncio.gather(*(self._exchange(call, request, flight) for _ in range(count)))
 
     async def _exchange(self, call: _Call, request: codec.Request, flight: Flight) -> None:
         """Deliver one copy of a request and its reply. The caller gets only the first reply."""
-        life, back, data = self._lives[call.to], None, None
+        incarnation, back, data = self._incarnations[call.to], None, None
         # Learn takes no lock, because a node may send it while handling the call that caused it.
-        is_news = isinstance(request, protocol.Learn)
-        async with contextlib.nullcontext() if is_news else life.turns[request.instance]:
-            entered = life.channel and self._witness.delivered(flight)
-            if entered and (data := await self._hand_on(call)) is not None:
+        is_learn = isinstance(request, protocol.Learn)
+        async with contextlib.nullcontext() if is_learn else incarnation.turns[request.instance]:
+            entered = incarnation.channel and self._recorder.delivered(flight)
+            if entered and (data := await self._forward(call)) is not None:
                 with self._reading(call.to):
-                    reply = codec.reply_of(request, _WITNESSED[call.method][1].FromString(data))
-                    back = self._witness.replied(entered, reply)
+                    reply = codec.reply_of(request, _RECORDED[call.method][1].FromString(data))
+                    back = self._recorder.replied(entered, reply)
         if back is None:
-            self._witness.failed(flight, call.error[0].name)
+            self._recorder.failed(flight, call.error[0].name)
         elif await self.gates[flight.source].admits(back.passage) and not call.reply.done():
-            self._witness.returned(back)
+            self._recorder.returned(back)
             _answer(call, data)
 
     async def _pass(self, call: _Call) -> None:
@@ -220,28 +224,32 @@ class Relays:
         wish = None
         if call.method == _PROPOSE:
             with self._reading(source):
-                wish = self._wished(call.to, wire.ProposeRequest.FromString(call.data))
-        if (data := await self._hand_on(call)) is None:
+                wish = self._record_request(call.to, wire.ProposeRequest.FromString(call.data))
+        if (data := await self._forward(call)) is None:
             return
         with self._reading(call.to):
             if wish is not None:
-                self._witness.answered(wish, codec.answer_of(wire.ProposeReply.FromString(data)))
+                self._recorder.answered(wish, codec.answer_of(wire.ProposeReply.FromString(data)))
             listed = wire.StatusReply.FromString(data).instances if call.method == _STATUS else ()
-            news = [codec.learn_of(one.instance, one.learned) for one in listed if _has_news(one)]
-            for learn in news:
-                self._witness.knows(call.to, learn)
-            if await gate.admits(Passage(there, back, "learn" if news else kind, 0, None)):
-                for learn in (learn for learn in news if learn not in call.caller.told):
+            learns = [
+                codec.learn_of(one.instance, one.learned) for one in listed if _has_learned(one)
+            ]
+            for learn in learns:
+                self._recorder.knows(call.to, learn)
+            if await gate.admits(Passage(there, back, "learn" if learns else kind, 0, None)):
+                for learn in (learn for learn in learns if learn not in call.caller.told):
                     call.caller.told.add(learn)
-                    self._witness.exchanged(source, call.to, protocol.Status(learn.instance), learn)
+                    self._recorder.exchanged(
+                        source, call.to, protocol.Status(learn.instance), learn
+                    )
                 _answer(call, data)
 
-    async def _hand_on(self, call: _Call, limit_s: float | None = None) -> bytes | None:
+    async def _forward(self, call: _Call, limit_s: float | None = None) -> bytes | None:
         """Call the destination. Return its reply, or ``None`` if it failed or has since exited."""
-        life = self._lives[call.to]
-        if life.channel is None:
+        incarnation = self._incarnations[call.to]
+        if incarnation.channel is None:
             return None
-        method: Any = life.channel.unary_unary(call.method)
+        method: Any = incarnation.channel.unary_unary(call.method)
         try:
             data: bytes = await method(call.data, metadata=call.metadata, timeout=limit_s)
         except grpc.aio.AioRpcError as error:
@@ -249,17 +257,19 @@ class Relays:
             return None
         except asyncio.CancelledError:
             # This is how gRPC ends the calls on a closed channel.
-            if life.is_over:
+            if incarnation.is_over:
                 return None
             raise
-        return None if life.is_over else data
+        return None if incarnation.is_over else data
 
-    def _wished(self, to: str, wish: wire.ProposeRequest, cause: str | None = None) -> Line | None:
+    def _record_request(
+        self, to: str, wish: wire.ProposeRequest, cause: str | None = None
+    ) -> Line | None:
         value = codec.text_of(wish.value)
-        return self._witness.wished(to, wish.instance, value, wish.timeout_ms, cause)
+        return self._recorder.wished(to, wish.instance, value, wish.timeout_ms, cause)
 
     def _write(self, node: str, line: Line) -> None:
-        self._witness.write(node, **line)
+        self._recorder.write(node, **line)
 
     @contextlib.contextmanager
     def _reading(self, node: str) -> Iterator[None]:
@@ -274,5 +284,5 @@ def _answer(call: _Call, data: bytes | None) -> None:
         call.reply.set_result(data)
 
 
-def _has_news(status: wire.InstanceStatus) -> bool:
+def _has_learned(status: wire.InstanceStatus) -> bool:
     return bool(status.instance and status.learned.value)

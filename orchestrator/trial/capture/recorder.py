@@ -278,7 +278,7 @@ class TrafficRecorder:
                 acceptors = tuple(map(node_key, self._acceptors(instance, pair)))
                 learn = replace(learn, ballot=pair.ballot, acceptors=acceptors)
             elif node_key(node) in learn.acceptors:
-                self._believe(node, instance, _pair(learn))
+                self._assume_accepted(node, instance, _pair(learn))
             if (instance, learn.value) not in own.learned:
                 own.learned.add((instance, learn.value))
                 self.write(node, "value_learned", instance=instance, **message_fields(learn))
@@ -350,7 +350,7 @@ class TrafficRecorder:
             pair = _pair(reply)
             known.accepted.add(pair)
         elif reply.accepted is not None:
-            self._believe(node, instance, reply.accepted)
+            self._assume_accepted(node, instance, reply.accepted)
         before = known.stated
         after = known.stated = _raised(before, reply.ballot, pair)
         if after == before:
@@ -375,7 +375,7 @@ class TrafficRecorder:
         is_chosen = len(known.have.get(pair, ())) >= self._quorum
         return pair in known.offered or is_chosen or (is_own and not own.asks_itself)
 
-    def _believe(self, node: str, instance: int, pair: Proposal) -> None:
+    def _assume_accepted(self, node: str, instance: int, pair: Proposal) -> None:
         """Record a proposal that a node claims to have accepted, if the claim is possible."""
         own = self._nodes[node]
         known = own.instances[instance]
@@ -396,7 +396,7 @@ class TrafficRecorder:
         }
         for pair in sorted(counts, key=lambda pair: (counts[pair], pair.ballot), reverse=True):
             if counts[pair] == self._quorum - 1:
-                self._believe(node, instance, pair)
+                self._assume_accepted(node, instance, pair)
             if len(self._acceptors(instance, pair)) >= self._quorum:
                 return pair
         return None

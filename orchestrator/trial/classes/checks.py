@@ -98,10 +98,10 @@ class Judges:
     def explore(self) -> Result:
         """Search the interleavings of some small models, shortest first."""
         searched: list[explorer.Explored] = []
-        doubted: list[str] = []
+        unconfirmed: list[str] = []
         for model in (*_MODELS, _LATE):
             while True:
-                rules = [rule for rule in explorer.ALWAYS if rule not in doubted]
+                rules = [rule for rule in explorer.ALWAYS if rule not in unconfirmed]
                 try:
                     found = self._searched(model, rules)
                 except (AssertionError, IndexError):
@@ -111,10 +111,10 @@ class Judges:
                 rule = min(broken, key=lambda rule: len(found.traces[rule]))
                 if result := self._confirmed(found, rule):
                     return result
-                doubted.append(rule)
+                unconfirmed.append(rule)
             searched.append(found)
-        if doubted:
-            labels = ", ".join(map(rule_label, doubted))
+        if unconfirmed:
+            labels = ", ".join(map(rule_label, unconfirmed))
             return Result(
                 Outcome.NOT_JUDGED,
                 f"the simulator did not reproduce the model checker's counterexample for {labels}",
@@ -129,8 +129,10 @@ class Judges:
         tally = fuzz.Tally()
         found = fuzz.find(range(1, _SEED_COUNT + 1), self._parts, tally=tally)
         if found is None:
-            doubts = f", {tally.unknown_count} of them inconclusive" if tally.unknown_count else ""
-            return Result(Outcome.KEPT, f"{tally.seed_count} runs with random faults{doubts}")
+            inconclusive = (
+                f", {tally.unknown_count} of them inconclusive" if tally.unknown_count else ""
+            )
+            return Result(Outcome.KEPT, f"{tally.seed_count} runs with random faults{inconclusive}")
         run_limit = _SHRINK_LINE_COUNT // len(found.lines)
         least = shrink.shrink(found, self._parts, run_limit=run_limit).outcome
         played = shrink.replayed(least, self._parts)
@@ -224,13 +226,13 @@ def _broken(run: writer.Result, detail: str, story: Sequence[str]) -> Result:
 
 def _story(played: RunRecord) -> list[str]:
     lines = [line for own in played.world.logs().values() for line in own]
-    told = digest(lines, list(played.instances.values()), _STORY_ROW_COUNT, _ONE_ROW)
-    return [row.strip() for row, is_heading in told.rows if not is_heading]
+    summary = digest(lines, list(played.instances.values()), _STORY_ROW_COUNT, _ONE_ROW)
+    return [row.strip() for row, is_heading in summary.rows if not is_heading]
 
 
 def _extent(searched: Sequence[explorer.Explored]) -> str:
     """Describe the bounds of the search, so that it is not mistaken for a proof."""
-    told = [f"{sum(found.distinct for found in searched):,} states of 3 nodes"]
+    summary = [f"{sum(found.distinct for found in searched):,} states of 3 nodes"]
     for found in searched:
         model = found.model
         ballots = "a retry" if model.ballots > 1 else "one ballot"
@@ -240,5 +242,5 @@ def _extent(searched: Sequence[explorer.Explored]) -> str:
             ballots = "3 ballots at one acceptor"
         crash = " and a crash" if model.crashes else ""
         depth = "all interleavings" if found.complete else f"up to {found.progress.depth - 1} steps"
-        told.append(f"{ballots}{crash}: {depth}")
-    return "; ".join(told)
+        summary.append(f"{ballots}{crash}: {depth}")
+    return "; ".join(summary)

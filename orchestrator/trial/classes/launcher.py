@@ -20,7 +20,7 @@ HEADING: Final = "heading"
 STACK: Final = "stack"
 """The worker writes a JSON file for the heading and for each part, and this file if it crashes."""
 
-_LOOK_S: Final = 0.05
+_POLL_S: Final = 0.05
 _FRAME: Final = re.compile(r'File "(.*)", line (\d+)')
 
 
@@ -43,9 +43,9 @@ def play(
                     worker.start()
                     if heading := _awaited(worker, HEADING, path, deadline):
                         say(heading)
-                told = _awaited(worker, part, path, deadline)
-                run = told["run"] and Path(told["run"])
-                result = Result(**told | {"outcome": Outcome(told["outcome"]), "run": run})
+                fields = _awaited(worker, part, path, deadline)
+                run = fields["run"] and Path(fields["run"])
+                result = Result(**fields | {"outcome": Outcome(fields["outcome"]), "run": run})
             except Trouble as trouble:
                 result = troubled(trouble)
             if is_last(result):
@@ -64,13 +64,13 @@ def _awaited(worker: Processes, name: str, path: Path, deadline: float) -> Any:
         if (file := worker.state_dir / name).exists():
             return json.loads(file.read_bytes())
         if ended:
-            raise _death(worker, ended, path)
+            raise _exit_reason(worker, ended, path)
         if time.monotonic() > deadline:
             raise TimeIsUp("")
-        time.sleep(_LOOK_S)
+        time.sleep(_POLL_S)
 
 
-def _death(worker: Processes, ended: str, path: Path) -> Trouble:
+def _exit_reason(worker: Processes, ended: str, path: Path) -> Trouble:
     """Explain why a worker exited, from the stack that ``faulthandler`` wrote (innermost first)."""
     file = worker.state_dir / STACK
     stack = file.read_bytes().decode("unicode_escape", "replace") if file.exists() else ""

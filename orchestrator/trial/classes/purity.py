@@ -69,7 +69,7 @@ class Guard:
             raise custom_roles.raised(
                 self.path, error, f"making a {kind.__name__}", where
             ) from error
-        if wrong := _changeable(getattr(made, role)):
+        if wrong := _mutable_part(getattr(made, role)):
             raise BadClass(f"{where}: {kind.__name__} has {wrong}.")
 
     def _guarded(self, name: str, handler: Handler) -> Handler:
@@ -111,11 +111,13 @@ class Guard:
 
     def _examine(self, call: Call, after: Any, effects: tuple[Any, ...]) -> None:
         _, _, state, given, _ = call
-        if after is not state and (wrong := _misfit_field(after, state) or _changeable(after)):
+        if after is not state and (
+            wrong := _field_type_error(after, state) or _mutable_part(after)
+        ):
             raise self._fault(call, f"returned a state with {wrong}")
         instance = (state if isinstance(state, protocol.Acceptor) else state.config).instance
         for effect in effects:
-            if wrong := _misfit(effect, protocol.Effect, "an effect"):
+            if wrong := _type_error(effect, protocol.Effect, "an effect"):
                 raise self._fault(call, f"returned {wrong}")
             about = getattr(effect, "message", getattr(effect, "record", effect))
             if getattr(about, "instance", instance) != instance:
@@ -151,7 +153,7 @@ def _values(kind: Any) -> Callable[[Any], Any]:
     return attrgetter(*(field.name for field in fields(kind)))
 
 
-def _changeable(state: Any) -> str:
+def _mutable_part(state: Any) -> str:
     """Describe why a state is not hashable, or return an empty string if it is."""
     try:
         hash((state, _values(state.__class__)(state)))
@@ -160,24 +162,24 @@ def _changeable(state: Any) -> str:
     return ""
 
 
-def _misfit(value: Any, wanted: Any, name: str) -> str:
+def _type_error(value: Any, wanted: Any, name: str) -> str:
     """Describe how a value differs from the type that the core declares, or return ``""``."""
     kinds = get_args(wanted) if isinstance(wanted, UnionType) else (get_origin(wanted) or wanted,)
     if not isinstance(value, kinds):
         names = " or ".join(kind.__name__ for kind in kinds)
         return f"{reprlib.repr(value)} as {name}, which must be {names}"
     if isinstance(value, tuple):
-        found = (_misfit(one, get_args(wanted)[0], f"an item of {name}") for one in value)
+        found = (_type_error(one, get_args(wanted)[0], f"an item of {name}") for one in value)
         return next(filter(None, found), "")
-    return _misfit_field(value)
+    return _field_type_error(value)
 
 
-def _misfit_field(value: Any, sound: Any = None) -> str:
+def _field_type_error(value: Any, sound: Any = None) -> str:
     """Type-check a value's fields, except those it shares with the valid value ``sound``."""
     for name, wanted in _declared(value.__class__):
         part = getattr(value, name)
         is_new = sound is None or part is not getattr(sound, name)
-        if is_new and (wrong := _misfit(part, wanted, f"{type(value).__name__}.{name}")):
+        if is_new and (wrong := _type_error(part, wanted, f"{type(value).__name__}.{name}")):
             return wrong
     return ""
 

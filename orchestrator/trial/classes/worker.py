@@ -21,8 +21,8 @@ _HANG_SHARE: Final = 1 / 6
 
 
 def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
-    def leave(name: str, told: object) -> None:
-        (folder / "draft").write_text(json.dumps(told, default=str), encoding="utf-8")
+    def publish(name: str, data: object) -> None:
+        (folder / "draft").write_text(json.dumps(data, default=str), encoding="utf-8")
         (folder / "draft").replace(folder / name)
 
     guard = Guard(path)
@@ -34,11 +34,11 @@ def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
     try:
         classes = guard.load()
     except BadClass as error:
-        leave(launcher.HEADING, "")
-        leave(parts[0], vars(Result(Outcome.UNUSABLE, sentence=str(error))))
+        publish(launcher.HEADING, "")
+        publish(parts[0], vars(Result(Outcome.UNUSABLE, sentence=str(error))))
         return
     names = ", ".join(f"{one.__name__} as {role}" for role, one in classes.items())
-    leave(launcher.HEADING, f"Testing {names}, inside Paxos Lab's nodes.\n")
+    publish(launcher.HEADING, f"Testing {names}, inside Paxos Lab's nodes.\n")
     judges = Judges(guard, classes, folder)
     plays = dict(zip(launcher.PARTS, (judges.explore, judges.fuzz, judges.processes), strict=True))
     for part in parts:
@@ -50,7 +50,7 @@ def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
         except Exception as error:  # Top level of the process.
             sentence = f"Testing {path.name} stopped with an unexpected error: {error!r}."
             result = Result(Outcome.UNUSABLE, sentence=sentence)
-        leave(part, vars(result))
+        publish(part, vars(result))
         if launcher.is_last(result):
             return
 

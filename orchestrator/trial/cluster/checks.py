@@ -213,8 +213,8 @@ class _Run:
         world, operations = self.world, self._player.stage.operations
         left, reason = play.instances, None
         while time.monotonic() < self._trial.deadline:
-            wish = do.Propose("", node, f"plum of {node}", "", timeout_ms=_READ_LIMIT_MS)
-            asked = {name: operations.begin(replace(wish, instance=name)) for name in left}
+            request = do.Propose("", node, f"plum of {node}", "", timeout_ms=_READ_LIMIT_MS)
+            asked = {name: operations.begin(replace(request, instance=name)) for name in left}
             operations.wait(asked.values(), world.deadline(self._trial.deadline - time.monotonic()))
             if not (left := [name for name in left if asked[name].outcome != "ok"]):
                 return
@@ -251,8 +251,10 @@ def _story(violation: Violation, logs: Mapping[str, list[Line]]) -> list[str]:
     if violation.rule in _ABOUT_ACCEPTANCES:
         proof += reversed(of("accepted_sent"))
     proof = [at, *proof[:_STORY_LIMIT_COUNT]]
-    wishes = of("propose_received")
-    steps = {line["at_ns"]: violation.tell(line) for line in (*wishes[:2], *wishes[-1:], *proof)}
+    requests = of("propose_received")
+    steps = {
+        line["at_ns"]: violation.tell(line) for line in (*requests[:2], *requests[-1:], *proof)
+    }
     since_ns, nodes = min(line["at_ns"] for line in proof), {line["node"] for line in proof}
     for line in before:
         if line["event"] == "node_started" and line["node"] in nodes and line["at_ns"] > since_ns:

@@ -101,7 +101,7 @@ def traps(patience_s: float) -> list[Play]:
     """Build a schedule for each mistake that the scenarios find only by luck or from internals."""
     moment_ms = round(patience_s * 100)
     others = "n2", "n3", "n4"
-    apple, pear = _wish("n1", "apple"), _wish("n4", "pear")
+    apple, pear = _propose("n1", "apple"), _propose("n4", "pear")
 
     def only_to(node: str) -> do.GateRule:
         rest = tuple(other for other in ("n1", *others) if other != node)
@@ -112,13 +112,13 @@ def traps(patience_s: float) -> list[Play]:
             do.Cut("partition", "halves", (("n1", "n2"), ("n3", "n4"))),
             apple,
             pear,
-            _sight("promise_received", node="n1", source="n2"),
-            _sight("promise_received", node="n4", source="n3"),
+            _wait_for("promise_received", node="n1", source="n2"),
+            _wait_for("promise_received", node="n4", source="n3"),
         ],
         "too few acceptances": [
             _hold("accept", to=("n3", "n4")),
             apple,
-            _sight("accepted_received", source="n2"),
+            _wait_for("accepted_received", source="n2"),
         ],
         "chosen, and nobody knows": [
             _hold("accepted"),
@@ -127,38 +127,38 @@ def traps(patience_s: float) -> list[Play]:
         "a late report": [
             _hold("accept", to=others),
             apple,
-            _sight("message_held", node="n1"),
+            _wait_for("message_held", node="n1"),
             _hold("promise", sources=("n1",)),
             pear,
-            _sight("accept_sent", node="n4"),
+            _wait_for("accept_sent", node="n4"),
             do.Release("promise"),
         ],
         "promises of an old ballot": [
             _hold("promise", sources=others),
             apple,
-            _sight("promise_sent", 2, "ballot", node="n2"),
+            _wait_for("promise_sent", 2, "ballot", node="n2"),
             *(do.Release("promise", first=1, sources=(node,)) for node in others),
         ],
         "one acceptance at each ballot": [
             only_to("n2"),
             apple,
-            _sight("accepted_received", source="n2"),
+            _wait_for("accepted_received", source="n2"),
             only_to("n3"),
             do.Heal(("only n2",)),
-            _sight("accepted_received", source="n3"),
+            _wait_for("accepted_received", source="n3"),
             only_to("n4"),
             do.Heal(("only n3",)),
-            _sight("accepted_received", source="n4"),
+            _wait_for("accepted_received", source="n4"),
         ],
         "a proposer comes back": [
             do.GateRule("cut", "own", to=("n1",), kinds=("prepare",)),
             _hold("accept"),
             apple,
-            _sight("accept_sent"),
+            _wait_for("accept_sent"),
             do.Command("kill", ("n1",)),
             do.Command("start", ("n1",)),
-            _wish("n1", "pear"),
-            replace(_sight("accept_sent"), new=True),
+            _propose("n1", "pear"),
+            replace(_wait_for("accept_sent"), new=True),
         ],
     }
 
@@ -173,7 +173,7 @@ def traps(patience_s: float) -> list[Play]:
     return [Play(name, [_FRUIT], list(cues(actions))) for name, actions in scripts.items()]
 
 
-def _wish(node: str, value: str, instance: str = _FRUIT) -> do.Propose:
+def _propose(node: str, value: str, instance: str = _FRUIT) -> do.Propose:
     return do.Propose(value, node, value, instance, background=True)
 
 
@@ -181,7 +181,7 @@ def _hold(kind: str, **ends: Any) -> do.GateRule:
     return do.GateRule("hold", kind, kinds=(kind,), **ends)
 
 
-def _sight(event: str, count: int = 1, each: str | None = None, **fields: str) -> do.Wait:
+def _wait_for(event: str, count: int = 1, each: str | None = None, **fields: str) -> do.Wait:
     conditions = tuple((name, Is((value,))) for name, value in fields.items())
     return do.Wait((Pattern(event, conditions, count, each),))
 
@@ -207,8 +207,8 @@ def _round(chance: Chance, instances: Sequence[str]) -> Iterator[do.Action]:
     for instance, value in itertools.product(instances, ("apple", "pear", "kiwi")):
         away = [end.nodes[0] for end in ends if isinstance(end, do.Command)]
         running = [node for node in RANDOM_MEMBERS if node not in away]
-        wish = _wish(chance.among(running), value, instance)
-        yield replace(wish, timeout_ms=chance.among((100, 1000, 3000)))
+        request = _propose(chance.among(running), value, instance)
+        yield replace(request, timeout_ms=chance.among((100, 1000, 3000)))
         if len(ends) == 2:
             yield ends.pop(0)
         fault, end = _fault(chance, f"after {value} in {instance}", chance.among(running))

@@ -25,7 +25,7 @@ from paxos.scenario import Lines
 from paxos.scenario import model as do
 from paxos.scenario.verb import DOWN
 
-_Got = TypeVar("_Got")
+_Result = TypeVar("_Result")
 _STOP_LIMIT_S: Final = 1.0
 _REQUESTS: Final = ("prepare", "accept", "learn")
 
@@ -231,13 +231,13 @@ class RelayedWorld(WatchedWorld):
         return len(held)
 
     def _set(self, name: str, rules: list[Rule]) -> None:
-        def tell_gates() -> None:
+        def update_gates() -> None:
             for gate in self._relays.gates.values():
                 gate.set_rules([rule for named in self._rules.values() for rule in named])
 
         self._rules.pop(name, None)
         self._rules[name] = rules
-        self._do(tell_gates)
+        self._do(update_gates)
 
     # --- the proxies' thread ------------------------------------------------------------
 
@@ -246,11 +246,11 @@ class RelayedWorld(WatchedWorld):
             runner.run(self._closed.wait())
             runner.run(self._relays.close())
 
-    def _await(self, work: Coroutine[Any, Any, _Got]) -> _Got:
+    def _await(self, work: Coroutine[Any, Any, _Result]) -> _Result:
         return asyncio.run_coroutine_threadsafe(work, self._loop).result()
 
-    def _do(self, work: Callable[[], _Got]) -> _Got:
-        async def call() -> _Got:
+    def _do(self, work: Callable[[], _Result]) -> _Result:
+        async def call() -> _Result:
             return work()
 
         return self._await(call())

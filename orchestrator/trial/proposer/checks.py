@@ -26,10 +26,10 @@ from paxos.lab.world import ClientAnswer
 _AT_ONCE_COUNT: Final = 4
 """Keep this small: a node whose threads all block in ``Propose`` could not answer its own calls."""
 _REPEAT_COUNT: Final = 3
-_WISH_COUNT: Final = 3
+_REQUEST_COUNT: Final = 3
 """The most client requests in a case that need not choose a value."""
-_SHORT_WISH_MS: Final = 250
-_LONG_WISH_MS: Final = 3000
+_SHORT_TIMEOUT_MS: Final = 250
+_LONG_TIMEOUT_MS: Final = 3000
 _GRACE_S: Final = 2.0
 _LEARN_LIMIT_S: Final = 0.5
 _PAUSE_S: Final = 0.02
@@ -88,11 +88,11 @@ class _Session:
         )
         self.trouble: Trouble | None = None
         self._trial = trial
-        self._witness = self.recording.witness
-        self._nonsense: list[str] = []
+        self._recorder = self.recording.witness
+        self._wire_errors: list[str] = []
         own = self._ask_own if {"Prepare", "Accept"} <= trial.serves else None
         self._cases = {
-            number: Acceptors(case, number, self._witness, own)
+            number: Acceptors(case, number, self._recorder, own)
             for number, case in enumerate(cases, 1)
         }
 
@@ -117,20 +117,20 @@ class _Session:
     ) -> None:
         """Start the node, run the cases, and kill it."""
         with contextlib.ExitStack() as held:
-            addresses = held.enter_context(serving(self._cases, self._nonsense))
+            addresses = held.enter_context(serving(self._cases, self._wire_errors))
             self._stub = held.enter_context(connected(node.address))
             clients = ThreadPoolExecutor(_AT_ONCE_COUNT)
             held.callback(clients.shutdown, cancel_futures=True)
             # The kill runs before the callbacks above, because it ends every pending call.
             held.callback(node.kill)
-            held.callback(self._witness.ended, STRANGER)
+            held.callback(self._recorder.ended, STRANGER)
             node.start(addresses)
             node.await_ready(self._trial.deadline)
             list(clients.map(lambda case: play_case(node, case), cases))
 
     def _before_kill(self, node: ProgramNode, acceptors: Acceptors) -> None:
         acceptors.set_up()
-        self._insist(node, acceptors, "cherry")
+        self._propose_until_done(node, acceptors, "cherry")
         if not acceptors.case.is_killed:
             acceptors.end()
             if len(self._cases) == 1:
@@ -139,21 +139,23 @@ class _Session:
 
     def _after_kill(self, node: ProgramNode, acceptors: Acceptors) -> None:
         acceptors.ballots.clear()
-        self._insist(node, acceptors, "date")
+        self._propose_until_done(node, acceptors, "date")
 
-    def _insist(self, node: ProgramNode, acceptors: Acceptors, value: str) -> None:
+    def _propose_until_done(self, node: ProgramNode, acceptors: Acceptors, value: str) -> None:
         """Repeat a client request until the case is complete, because the node need not retry."""
         case = acceptors.case
         ends = max(time.monotonic() + PATIENCE_S, self._trial.share_ends)
-        timeout_ms = _LONG_WISH_MS if case.must_choose else _SHORT_WISH_MS
-        wish_count = 0
+        timeout_ms = _LONG_TIMEOUT_MS if case.must_choose else _SHORT_TIMEOUT_MS
+        request_count = 0
         while (answer := self._propose(acceptors.instance, value, timeout_ms)).outcome != "ok":
-            if self._nonsense:
-                raise Trouble(f"{STRANGER} sent an invalid message: {self._nonsense[0]}.")
+            if self._wire_errors:
+                raise Trouble(f"{STRANGER} sent an invalid message: {self._wire_errors[0]}.")
             if why := node.ended():
                 raise Trouble(f"{STRANGER} {why} during a proposal.", node.output())
-            wish_count += bool(acceptors.ballots)
-            is_through = len(acceptors.ballots) > len(case.reached) or wish_count >= _WISH_COUNT
+            request_count += bool(acceptors.ballots)
+            is_through = (
+                len(acceptors.ballots) > len(case.reached) or request_count >= _REQUEST_COUNT
+            )
             if is_through and not case.must_choose:
                 return
             if time.monotonic() > ends:
@@ -163,13 +165,13 @@ class _Session:
                     if acceptors.ballots
                     else "called none of the addresses in PAXOS_ACCEPTORS"
                 )
-                told = (
+                message = (
                     f"{STRANGER} received a proposal but {lack}. "
                     f"Its last reply to the client: {answer.reason!r:.200}."
                 )
-                raise TimeIsUp(told, node.output())
+                raise TimeIsUp(message, node.output())
             if not acceptors.ballots:
-                timeout_ms = min(2 * timeout_ms, _LONG_WISH_MS)
+                timeout_ms = min(2 * timeout_ms, _LONG_TIMEOUT_MS)
             time.sleep(_PAUSE_S)
 
     def _propose(self, instance: int, value: str, timeout_ms: int) -> ClientAnswer:
@@ -177,12 +179,12 @@ class _Session:
         request = wire.ProposeRequest(
             instance=instance, value=value.encode(), timeout_ms=timeout_ms
         )
-        wish = self._witness.wished(STRANGER, instance, value, timeout_ms)
+        received = self._recorder.wished(STRANGER, instance, value, timeout_ms)
         try:
             answer = codec.answer_of(self._stub.Propose(request, timeout=limit_s))
         except grpc.RpcError as error:
             return ClientAnswer("unknown", reason=f"{error.code().name}: {error.details()}")
-        self._witness.answered(wish, answer)
+        self._recorder.answered(received, answer)
         return answer
 
     def _ask_own(self, request: codec.Request) -> protocol.Message | None:
@@ -190,7 +192,7 @@ class _Session:
             # Use all remaining time: the next request must not overtake this one inside the node.
             return codec.ask(self._stub, request, self._trial.left_s())
         except WireError as error:
-            self._nonsense[:] = [str(error)]
+            self._wire_errors[:] = [str(error)]
         except (grpc.RpcError, TimeIsUp):
             pass
         return None

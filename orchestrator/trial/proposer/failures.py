@@ -31,10 +31,10 @@ def story_of(lines: Iterable[Line], violation: Violation) -> list[str]:
             requests.clear()
         elif event == "accepted_sent" and line["to"] != STRANGER:
             steps.append((f"{line['node']} accepts ({_proposal(line)}) from another proposer", {}))
-        elif line["node"] == STRANGER and (deed := _deed(line)):
+        elif line["node"] == STRANGER and (action := _action(line)):
             # Show a repeated request only once.
             if (event, ballot) not in requests or line == violation.at:
-                steps.append((deed, {}))
+                steps.append((action, {}))
                 requests[event, ballot] = steps[-1][1]
         elif line["node"] == STRANGER and (reply := _reply(line)):
             is_phase_2 = event != "promise_received" and ("accept_sent", ballot) in requests
@@ -42,22 +42,22 @@ def story_of(lines: Iterable[Line], violation: Violation) -> list[str]:
             requests.get((asked, ballot), {})[line["source"]] = f"{line['source']} {reply}"
         if line_id(line) == line_id(violation.at):
             break
-    told = [
+    rows = [
         f"{step}\t{'; '.join(sorted(replies.values())) or 'no reply'}"
         if step.startswith(("Prepare", "Accept")) and number < len(steps)
         else step
         for number, (step, replies) in enumerate(steps, 1)
     ]
-    if len(told) > _MOST_STEPS:
-        told[4:-5] = [f"({len(told) - 9} more steps)"]
-    return told
+    if len(rows) > _MOST_STEPS:
+        rows[4:-5] = [f"({len(rows) - 9} more steps)"]
+    return rows
 
 
 def _proposal(fields: Line) -> str:
     return f"{fields['ballot']}, {show('value', fields['value'])}"
 
 
-def _deed(line: Line) -> str | None:
+def _action(line: Line) -> str | None:
     match line["event"]:
         case "propose_received":
             return f"a client proposes {show('value', line['value'])} at {STRANGER}"

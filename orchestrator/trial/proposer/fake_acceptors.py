@@ -51,7 +51,7 @@ class Acceptors:
         self.instance: Final = instance
         self.ballots: list[protocol.Ballot] = []
         self.has_told: Final = threading.Event()
-        self._witness = witness
+        self._recorder = witness
         self._own = own
         self._played = {node: protocol.Acceptor(instance) for node in MEMBERS}
         self._turns = {node: threading.Lock() for node in MEMBERS}
@@ -81,19 +81,19 @@ class Acceptors:
             self._call_count += 1
             is_open = isinstance(request, protocol.Learn) or not self._over.is_set()
             is_open &= self._call_count <= _CALL_LIMIT_COUNT
-            call = self._witness.sent(STRANGER, to, request) if is_open else None
+            call = self._recorder.sent(STRANGER, to, request) if is_open else None
             arrives = call is not None and self._note(to, request)
         back = self._deliver(call) if call and arrives else None
         if back is None or (
             self.case.loses_accepted and isinstance(back.message, protocol.Accepted)
         ):
             if lost := back or call:
-                self._witness.write(lost.source, **lost.passage.line("message_dropped", "silence"))
+                self._recorder.write(lost.source, **lost.passage.line("message_dropped", "silence"))
             self._over.wait(_SILENCE_S)
             return None
         if isinstance(back.message, protocol.Promise) and to in self.case.late:
             self._came[self.case.late[to]].wait(_LATE_LIMIT_S)
-        self._witness.returned(back)
+        self._recorder.returned(back)
         return back.message
 
     def _note(self, to: str, request: codec.Request) -> bool:
@@ -118,12 +118,12 @@ class Acceptors:
         request = call.message
         assert isinstance(request, codec.Request), "only requests are delivered"
         with self._turns[call.to]:
-            entered = self._witness.delivered(call)
+            entered = self._recorder.delivered(call)
             if entered is None:
                 return None
             own = self._own if call.to == STRANGER else None
             reply = own(request) if own else self._play(call.to, request)
-            return None if reply is None else self._witness.replied(entered, reply)
+            return None if reply is None else self._recorder.replied(entered, reply)
 
     def _play(self, node: str, request: codec.Request) -> protocol.Message:
         acceptor, source = self._played[node], request.ballot.node_id
@@ -139,7 +139,7 @@ class Acceptors:
         self, ballot: protocol.Ballot, value: str, asked: Sequence[str], accepting: Sequence[str]
     ) -> None:
         """Run one ballot of a correct proposer whose requests reach only the given acceptors."""
-        rival, witness = protocol.node_name(ballot.node_id), self._witness
+        rival, witness = protocol.node_name(ballot.node_id), self._recorder
 
         def ask(nodes: Sequence[str], request: codec.Request) -> list[protocol.Message]:
             calls = [witness.sent(rival, node, request) for node in nodes]
@@ -148,7 +148,7 @@ class Acceptors:
                 witness.returned(back)
             return [back.message for back in backs]
 
-        wish = witness.wished(rival, self.instance, value, 0)
+        received = witness.wished(rival, self.instance, value, 0)
         replies = ask(asked, protocol.Prepare(self.instance, ballot))
         reports = [reply.accepted for reply in replies if isinstance(reply, protocol.Promise)]
         if len(reports) >= _QUORUM:
@@ -157,7 +157,7 @@ class Acceptors:
                 accepting,
                 protocol.Accept(self.instance, ballot, highest.value if highest else value),
             )
-        witness.answered(wish, ClientAnswer("unknown", reason="the lab stops it here"))
+        witness.answered(received, ClientAnswer("unknown", reason="the lab stops it here"))
 
 
 class _Service(paxos_pb2_grpc.PaxosServicer):
@@ -166,13 +166,13 @@ class _Service(paxos_pb2_grpc.PaxosServicer):
     def __init__(self, node: str, cases: Mapping[int, Acceptors], nonsense: list[str]) -> None:
         self._node = node
         self._cases = cases
-        self._nonsense = nonsense
+        self._wire_errors = nonsense
 
     def _answer(self, request: Any, context: Any) -> Any:
         try:
             asked = codec.request_of(request)
         except WireError as error:
-            self._nonsense[:] = [str(error)]
+            self._wire_errors[:] = [str(error)]
             return context.abort(grpc.StatusCode.INVALID_ARGUMENT, str(error))
         acceptors = self._cases.get(asked.instance)
         reply = acceptors.answer(self._node, asked) if acceptors else None

@@ -20,7 +20,7 @@ CHANNEL_OPTIONS: Final = (
     ("grpc.enable_retries", 0),
 )
 
-_LOOK_S: Final = 0.02
+_POLL_S: Final = 0.02
 _ASK_LIMIT_S: Final = 2.0
 _SILENCE: Final = (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.DEADLINE_EXCEEDED)
 """The status codes of a call that the program has not answered."""
@@ -88,13 +88,13 @@ class ProgramNode(Protocol):
             if time.monotonic() > deadline:
                 late = f"The time was up before {self.name} answered a call at PAXOS_LISTEN."
                 raise TimeIsUp(late, self.output())
-            time.sleep(_LOOK_S)
+            time.sleep(_POLL_S)
 
     def await_end(self, limit_s: float) -> str | None:
         """Wait up to ``limit_s`` for the node to exit, and return :meth:`ended`."""
         deadline = time.monotonic() + limit_s
         while not (why := self.ended()) and time.monotonic() < deadline:
-            time.sleep(_LOOK_S)
+            time.sleep(_POLL_S)
         return why
 
 

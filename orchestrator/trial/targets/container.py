@@ -46,7 +46,7 @@ class Container(ProgramNode):
         self.name = name
         self.address = f"127.0.0.1:{port}"
         self.container_name: Final = f"{rack.name}_{name}-{slot}"
-        self._rack = rack
+        self._resources = rack
         self._api = rack.api
         self._image = image
         self._words = words
@@ -54,7 +54,7 @@ class Container(ProgramNode):
         self._port = port
         self._lock = threading.RLock()
         self._made_for: dict[str, str] | None = None
-        self._doors: dict[str, Forwarder] = {}
+        self._forwarders: dict[str, Forwarder] = {}
         self._unplugged: set[str] = set()
         self._ended: str | None = "was not started"
 
@@ -62,10 +62,12 @@ class Container(ProgramNode):
         """Start the node without waiting for it. A disconnected link stays disconnected."""
         with self._doing("starting"):
             self.kill()
-            doors = {peer: self._open_door(peer, at) for peer, at in (acceptors or {}).items()}
+            forwarders = {
+                peer: self._open_forwarder(peer, at) for peer, at in (acceptors or {}).items()
+            }
             try:
-                if doors != self._made_for:
-                    self._make(doors)
+                if forwarders != self._made_for:
+                    self._make(forwarders)
                 self._api.start(self.container_name)
             except APIError as error:
                 raise Trouble(f"{self.name} could not be run: {engine.reason(error)}.") from error
@@ -97,7 +99,7 @@ class Container(ProgramNode):
         """Disconnect the network on which the node calls a peer."""
         with self._doing("unplugging a cable of"):
             if peer in (self._made_for or ()) and peer not in self._unplugged:
-                network = self._rack.towards(peer).name
+                network = self._resources.towards(peer).name
                 self._api.disconnect_container_from_network(self.container_name, network)
             self._unplugged.add(peer)
 
@@ -107,7 +109,7 @@ class Container(ProgramNode):
             if peer in (self._made_for or ()) and peer in self._unplugged:
                 self._connect(peer)
                 # Reset connections, or TCP backoff would last about as long again as the cut.
-                self._doors[peer].hang_up()
+                self._forwarders[peer].hang_up()
             self._unplugged.discard(peer)
 
     def ended(self) -> str | None:
@@ -129,8 +131,8 @@ class Container(ProgramNode):
     def close(self) -> None:
         """Remove the container and its volume."""
         with self._doing("removing"):
-            for door in self._doors.values():
-                door.close()
+            for forwarder in self._forwarders.values():
+                forwarder.close()
             self._made_for, self._ended = None, "was removed"
             Remains([self.container_name], [], [self.container_name]).remove(self._api)
 
@@ -151,26 +153,26 @@ class Container(ProgramNode):
     def _state(self) -> Any:
         return self._api.inspect_container(self.container_name)["State"]
 
-    def _make(self, doors: dict[str, str]) -> None:
+    def _make(self, forwarders: dict[str, str]) -> None:
         """Recreate the container, because its environment cannot change when the peers do."""
         Remains([self.container_name], [], []).remove(self._api)
-        api, control = self._api, self._rack.control()
+        api, control = self._api, self._resources.control()
         # Without forwarders, peers get the next port, where nothing listens.
-        acceptors = doors or {
+        acceptors = forwarders or {
             peer: f"127.0.0.1:{PAXOS_PORT + (peer != self.name)}"
             for peer in sorted({*MEMBERS, self.name})
         }
-        told = contract(self.name, f"0.0.0.0:{PAXOS_PORT}", f"{_VOLUME}/{_STATE}", acceptors)
+        variables = contract(self.name, f"0.0.0.0:{PAXOS_PORT}", f"{_VOLUME}/{_STATE}", acceptors)
         end = api.create_endpoint_config(ipv4_address=str(control.subnet[self._slot]))
-        api.create_volume(self.container_name, labels=self._rack.labels)
+        api.create_volume(self.container_name, labels=self._resources.labels)
         api.create_container(
             self._image,
             name=self.container_name,
             # Replace ENTRYPOINT and CMD, so that the same command runs as without --image.
             entrypoint=list(self._words) or None,
-            environment={"PYTHONUNBUFFERED": "1", **told},
+            environment={"PYTHONUNBUFFERED": "1", **variables},
             use_config_proxy=False,
-            labels=self._rack.labels,
+            labels=self._resources.labels,
             ports=[PAXOS_PORT],
             healthcheck={"test": ["NONE"]},
             networking_config=NetworkingConfig({control.name: end}),  # type: ignore[arg-type] # by network
@@ -185,29 +187,31 @@ class Container(ProgramNode):
         folder = tarfile.TarInfo(_STATE)
         folder.type, folder.mode = tarfile.DIRTYPE, 0o777
         api.put_archive(self.container_name, _VOLUME, folder.tobuf() + bytes(2 * tarfile.BLOCKSIZE))
-        for peer in sorted(doors.keys() - self._unplugged - {self.name}):
+        for peer in sorted(forwarders.keys() - self._unplugged - {self.name}):
             self._connect(peer)
-        self._made_for = doors
+        self._made_for = forwarders
 
-    def _open_door(self, peer: str, relay: str) -> str:
-        subnet = (self._rack.control() if peer == self.name else self._rack.towards(peer)).subnet
+    def _open_forwarder(self, peer: str, relay: str) -> str:
+        subnet = (
+            self._resources.control() if peer == self.name else self._resources.towards(peer)
+        ).subnet
         port = 0
-        if old := self._doors.pop(peer, None):
+        if old := self._forwarders.pop(peer, None):
             # A new forwarder on the old port keeps an earlier incarnation's calls from the proxy.
             old.close()
             port = old.port
         try:
-            self._doors[peer] = Forwarder(str(subnet[1]), str(subnet[self._slot]), relay, port)
+            self._forwarders[peer] = Forwarder(str(subnet[1]), str(subnet[self._slot]), relay, port)
         except OSError as error:
             raise Trouble(
                 f"Containers cannot reach the lab's relays ({subnet[1]} cannot be listened on): "
                 "this engine keeps its networks to itself, as Docker Desktop and rootless Docker "
                 f"do. {WITHOUT_RELAYS}"
             ) from error
-        return self._doors[peer].address
+        return self._forwarders[peer].address
 
     def _connect(self, peer: str) -> None:
-        network = self._rack.towards(peer)
+        network = self._resources.towards(peer)
         self._api.connect_container_to_network(
             self.container_name, network.name, ipv4_address=str(network.subnet[self._slot])
         )

@@ -66,7 +66,7 @@ class Processes(ProgramNode):
         self._lock = threading.Lock()
         self._tail = _Tail()
         limits = str(command.disk_limit_bytes), str(command.process_limit_count)
-        self._keeper = subprocess.Popen(
+        self._supervisor = subprocess.Popen(
             [sys.executable, "-I", "-S", supervisor.__file__, str(folder), *limits],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
@@ -87,7 +87,7 @@ class Processes(ProgramNode):
             "TMPDIR": str(self._temporary),
             **contract(self.name, self.address, str(self.state_dir), acceptors or self._alone),
         }
-        if why := self._order("start", [*before, *self.command.words], environment):
+        if why := self._request("start", [*before, *self.command.words], environment):
             raise Trouble(f"{self.name} {why}.")
 
     def kill(self) -> None:
@@ -95,19 +95,19 @@ class Processes(ProgramNode):
         if group := self._group:
             with contextlib.suppress(ProcessLookupError, PermissionError):
                 os.killpg(group, signal.SIGKILL)
-        self._order("kill")
+        self._request("kill")
 
     def stop(self) -> None:
-        self._order("signal", signal.SIGTERM)
+        self._request("signal", signal.SIGTERM)
 
     def pause(self) -> None:
-        self._order("signal", signal.SIGSTOP)
+        self._request("signal", signal.SIGSTOP)
 
     def resume(self) -> None:
-        self._order("signal", signal.SIGCONT)
+        self._request("signal", signal.SIGCONT)
 
     def ended(self) -> str | None:
-        return self._order("look")
+        return self._request("look")
 
     def output(self) -> str:
         return last_rows(self._tail.read())
@@ -116,18 +116,18 @@ class Processes(ProgramNode):
         """Kill the node and remove its state directory."""
         with undisturbed(), self._lock:
             self._group = 0
-            self._keeper.communicate()
+            self._supervisor.communicate()
             self._tail.close()
 
-    def _order(self, *words: object) -> str | None:
-        orders, answers = self._keeper.stdin, self._keeper.stdout
-        assert orders is not None
+    def _request(self, *words: object) -> str | None:
+        requests, answers = self._supervisor.stdin, self._supervisor.stdout
+        assert requests is not None
         assert answers is not None
         ended: str | None
         with undisturbed(), self._lock:
             try:
-                orders.write(json.dumps(words).encode() + b"\n")
-                orders.flush()
+                requests.write(json.dumps(words).encode() + b"\n")
+                requests.flush()
                 self._group, ended = json.loads(answers.readline())
             except (OSError, ValueError) as error:
                 raise Trouble(f"The process that keeps {self.name} is gone.") from error

@@ -93,7 +93,7 @@ class Supervisor:
         self._reap()
         if self._ended:
             self.kill(self._ended)
-        elif len(self._family()) > self._process_limit_count:
+        elif len(self._processes()) > self._process_limit_count:
             self.kill(f"was ended for having more than {self._process_limit_count} processes")
         elif _taken_bytes(self._folder) > self._disk_limit_bytes:
             self.kill(f"was ended for filling more than {self._disk_limit_bytes >> 20} MiB of disk")
@@ -111,13 +111,13 @@ class Supervisor:
 
     def _signal(self, number: int) -> bool:
         """Send a signal to all of the node's processes, and return whether there were any."""
-        family = self._family() if self._group else []
-        for process in [-self._group, *family] if family else []:
+        processes = self._processes() if self._group else []
+        for process in [-self._group, *processes] if processes else []:
             with contextlib.suppress(ProcessLookupError, PermissionError):
                 os.kill(process, number)
-        return bool(family)
+        return bool(processes)
 
-    def _family(self) -> list[int]:
+    def _processes(self) -> list[int]:
         if sys.platform == "linux":
             return _descendants()
         else:  # noqa: RET505 - so mypy knows that this is for other systems
@@ -163,11 +163,11 @@ def _main(folder: str, *limits: str) -> None:
         ctypes.CDLL(None).prctl(_PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
     # Ignore SIGTERM, so that there is time to clean up when the whole process tree is terminated.
     signal.signal(signal.SIGTERM, lambda *_: None)
-    keeper = Supervisor(folder, *map(int, limits))
+    supervisor = Supervisor(folder, *map(int, limits))
     try:
-        keeper.serve()
+        supervisor.serve()
     finally:
-        keeper.kill("was killed")
+        supervisor.kill("was killed")
         shutil.rmtree(folder, ignore_errors=True)
 
 
