@@ -1,6 +1,6 @@
-"""A Paxos acceptor for Paxos Lab: Prepare and Accept, and a memory that outlives a kill.
+"""A Paxos acceptor for Paxos Lab: Prepare and Accept, with state that survives a crash.
 
-pip install grpcio grpcio-tools          # paxos.proto lies beside this file
+pip install grpcio grpcio-tools          # paxos.proto is next to this file
 paxos-lab try -- python acceptor.py
 """
 
@@ -17,13 +17,13 @@ STATE = Path(os.environ["PAXOS_STATE_DIR"])
 
 
 def save(instance: int, state: dict) -> None:
-    """Write beside, sync, put in place, sync the name: the disk holds the old or the new."""
-    beside = STATE / f"{instance}.new"
-    with beside.open("w") as file:
+    """Save atomically: write a temporary file, sync it, rename it, and sync the directory."""
+    temporary = STATE / f"{instance}.new"
+    with temporary.open("w") as file:
         json.dump(state, file)
         file.flush()
         os.fsync(file.fileno())
-    beside.replace(STATE / f"{instance}.json")
+    temporary.replace(STATE / f"{instance}.json")
     folder = os.open(STATE, os.O_RDONLY)
     os.fsync(folder)
     os.close(folder)
@@ -32,7 +32,7 @@ def save(instance: int, state: dict) -> None:
 class Acceptor(rpc.PaxosServicer):
     def __init__(self) -> None:
         self.lock = Lock()
-        # By instance: the promised ballot, and the accepted ballot and value, if any.
+        # For each instance: the promised ballot, and the accepted ballot and value, if any.
         self.states = {int(f.stem): json.loads(f.read_text()) for f in STATE.glob("*.json")}
 
     def state_of(self, instance: int) -> dict:
@@ -43,7 +43,7 @@ class Acceptor(rpc.PaxosServicer):
         with self.lock:
             state = self.state_of(request.instance)
             if ballot < state["promised"]:
-                return pb.PrepareReply(nack=refusal(ballot, state))
+                return pb.PrepareReply(nack=nack_for(ballot, state))
             state = {**state, "promised": ballot}
             save(request.instance, state)
             self.states[request.instance] = state
@@ -58,7 +58,7 @@ class Acceptor(rpc.PaxosServicer):
         with self.lock:
             state = self.state_of(request.instance)
             if ballot < state["promised"]:
-                return pb.AcceptReply(nack=refusal(ballot, state))
+                return pb.AcceptReply(nack=nack_for(ballot, state))
             state = {"promised": ballot, "accepted": [ballot, request.value.decode()]}
             save(request.instance, state)
             self.states[request.instance] = state
@@ -69,7 +69,7 @@ def to_wire(ballot: list[int]):
     return pb.Ballot(round=ballot[0], node_id=ballot[1])
 
 
-def refusal(ballot: list[int], state: dict):
+def nack_for(ballot: list[int], state: dict):
     return pb.Nack(ballot=to_wire(ballot), promised=to_wire(state["promised"]))
 
 

@@ -1,6 +1,6 @@
-"""A whole Paxos node for Paxos Lab: acceptor, proposer and learner.
+"""A complete Paxos node for Paxos Lab: acceptor, proposer and learner.
 
-pip install grpcio grpcio-tools          # paxos.proto lies beside this file
+pip install grpcio grpcio-tools          # paxos.proto is next to this file
 paxos-lab try -- python node.py
 """
 
@@ -15,21 +15,21 @@ import grpc
 
 pb, rpc = grpc.protos_and_services("paxos.proto")
 ME = int(os.environ["PAXOS_NODE"].removeprefix("n"))
-# This node is among them, and calls itself like any other: so the lab sees every reply.
+# This includes the node itself. It calls its own acceptor too, so Paxos Lab sees every reply.
 ACCEPTORS = dict(entry.split("=") for entry in os.environ["PAXOS_ACCEPTORS"].split(","))
 QUORUM = len(ACCEPTORS) // 2 + 1
-PATIENCE_S = 1.0
+CALL_TIMEOUT_S = 1.0
 
 
 class Disk:
-    """What must outlive a kill, by instance: a file to which each change adds a line."""
+    """The durable state of each instance, in a file to which every change appends a line."""
 
     def __init__(self, folder):
         self.states = defaultdict(lambda: {"promised": [0, 0], "accepted": None, "round": 0})
         self.file = (folder / "changes.jsonl").open("a+b")
         self.file.seek(0)
         written = self.file.read()
-        # A line without its end was cut by a kill; nobody was told of it.
+        # A line without a newline was cut off by a crash. No reply depended on it, so drop it.
         whole = written[: written.rfind(b"\n") + 1]
         self.file.truncate(len(whole))
         for instance, change in map(json.loads, whole.splitlines()):
@@ -40,7 +40,7 @@ class Disk:
         os.close(name)
 
     def save(self, instance, **change):
-        """It does not await, so no other request sees what is not yet synced."""
+        """Append and sync a change. It never awaits, so no other request sees unsynced state."""
         self.file.write(json.dumps([instance, change]).encode() + b"\n")
         self.file.flush()
         os.fsync(self.file.fileno())
@@ -48,7 +48,7 @@ class Disk:
 
 
 class Node(rpc.PaxosServicer):
-    """The three roles. Ballots are [round, node], which Python compares in the right way."""
+    """All three roles. A ballot is [round, node], and Python compares such lists correctly."""
 
     def __init__(self):
         self.disk = Disk(Path(os.environ["PAXOS_STATE_DIR"]))
@@ -64,7 +64,7 @@ class Node(rpc.PaxosServicer):
         """Phase 1b: promise, and report what was accepted."""
         state = self.disk.states[request.instance]
         if from_wire(request.ballot) < state["promised"]:
-            return pb.PrepareReply(nack=refusal(request, state))
+            return pb.PrepareReply(nack=nack_for(request, state))
         self.disk.save(request.instance, promised=from_wire(request.ballot))
         report = None
         if state["accepted"]:
@@ -73,27 +73,27 @@ class Node(rpc.PaxosServicer):
         return pb.PrepareReply(promise=pb.Promise(ballot=request.ballot, accepted=report))
 
     async def Accept(self, request, context):
-        """Phase 2b: accept, unless something higher was promised."""
+        """Phase 2b: accept, unless a higher ballot was promised."""
         state, ballot = self.disk.states[request.instance], from_wire(request.ballot)
         if ballot < state["promised"]:
-            return pb.AcceptReply(nack=refusal(request, state))
+            return pb.AcceptReply(nack=nack_for(request, state))
         self.disk.save(request.instance, promised=ballot, accepted=[ballot, request.value.decode()])
         return pb.AcceptReply(accepted=pb.Accepted(ballot=request.ballot, value=request.value))
 
     async def Learn(self, request, context):
-        """Take note of a chosen value. If a kill takes it, the next ballot finds it again."""
+        """Remember a chosen value. If a crash loses it, the next ballot finds it again."""
         self.learned[request.instance] = request
         return pb.LearnReply()
 
     async def Propose(self, request, context):
-        """Try ballots until a value is chosen or the client's time is up."""
+        """Try ballots until a value is chosen or the client's timeout expires."""
         try:
             async with asyncio.timeout((request.timeout_ms or 10_000) / 1000):
                 while request.instance not in self.learned:
                     if not await self.try_ballot(request.instance, request.value):
                         await asyncio.sleep(random.uniform(0.01, 0.2))
         except TimeoutError:
-            # Not FAILED: an Accept may be on its way still.
+            # Not FAILED, because an Accept may still be in flight and get the value chosen.
             return pb.ProposeReply(outcome="UNKNOWN", reason="no quorum in time")
         chosen = self.learned[request.instance]
         told = chosen.value
@@ -102,9 +102,9 @@ class Node(rpc.PaxosServicer):
         )
 
     async def try_ballot(self, instance, value):
-        """Phases 1a and 2a; whether a value was chosen at this ballot."""
+        """Run phases 1a and 2a, and return whether a value was chosen at this ballot."""
         number = max(self.disk.states[instance]["round"], self.rival_round[instance]) + 1
-        # Saved before it is used: no number serves twice, not after a kill either.
+        # Save the round before using it, so that no ballot is used twice, even after a crash.
         self.disk.save(instance, round=number)
         head = {"instance": instance, "source": ME, "ballot": to_wire([number, ME])}
         promises = await self.quorum("Prepare", pb.PrepareRequest(**head))
@@ -121,7 +121,7 @@ class Node(rpc.PaxosServicer):
         return True
 
     async def quorum(self, method, request):
-        """The replies of the first quorum that agrees, by node; None if there is none."""
+        """Return the replies of the first quorum that agrees, by node, or None without one."""
         agreed = {}
         for call in asyncio.as_completed(self.call_all(method, request)):
             peer, reply = await call
@@ -136,17 +136,19 @@ class Node(rpc.PaxosServicer):
         return None
 
     def call_all(self, method, request):
-        """Call every node at once. Each task ends with the node and its reply, or None."""
+        """Call every node concurrently. Each task returns the node and its reply (or None)."""
 
         async def call(peer):
             try:
-                return peer, await getattr(self.peers[peer], method)(request, timeout=PATIENCE_S)
+                return peer, await getattr(self.peers[peer], method)(
+                    request, timeout=CALL_TIMEOUT_S
+                )
             except grpc.RpcError:
                 return peer, None
 
         calls = [asyncio.create_task(call(peer)) for peer in self.peers]
         for task in calls:
-            # asyncio drops a task that nobody holds.
+            # Keep a reference, because asyncio holds only weak references to tasks.
             self.calls.add(task)
             task.add_done_callback(self.calls.discard)
         return calls
@@ -160,7 +162,7 @@ def to_wire(ballot):
     return pb.Ballot(round=ballot[0], node_id=ballot[1])
 
 
-def refusal(request, state):
+def nack_for(request, state):
     return pb.Nack(ballot=request.ballot, promised=to_wire(state["promised"]))
 
 

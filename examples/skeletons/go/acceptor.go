@@ -1,5 +1,5 @@
-// The frame of a Paxos acceptor. As it stands it says yes to all, and remembers nothing.
-// Fill in the places marked FILL, and try it after each: README.md says how.
+// Skeleton of a Paxos acceptor. So far it grants every request and remembers nothing.
+// Complete the places marked FILL in order, and test after each one. README.md has the command.
 package main
 
 //go:generate protoc --go_out=. --go_opt=module=acceptor,Mpaxos.proto=acceptor/pb --go-grpc_out=. --go-grpc_opt=module=acceptor,Mpaxos.proto=acceptor/pb paxos.proto
@@ -16,17 +16,17 @@ import (
 	"acceptor/pb"
 )
 
-// Empty at first; it outlives a kill.
+// Empty at first; it survives a restart.
 var folder = os.Getenv("PAXOS_STATE_DIR")
 
 type acceptor struct {
 	pb.UnimplementedPaxosServer
 	lock sync.Mutex
-	// By instance. An InstanceStatus has what an acceptor must remember: Promised and Accepted.
+	// The state of each instance. InstanceStatus holds the acceptor's fields Promised and Accepted.
 	states map[uint64]*pb.InstanceStatus
 }
 
-// Ballots are ordered by round, then by node; nil is the lowest.
+// Compare ballots by round, then by node ID; nil is the lowest.
 func isBelow(one, other *pb.Ballot) bool {
 	if one.GetRound() != other.GetRound() {
 		return one.GetRound() < other.GetRound()
@@ -34,9 +34,9 @@ func isBelow(one, other *pb.Ballot) bool {
 	return one.GetNodeId() < other.GetNodeId()
 }
 
-// What was last saved of an instance.
+// Return the last saved state of an instance.
 func (a *acceptor) load(instance uint64) *pb.InstanceStatus {
-	// FILL 4: after a kill a.states is empty. Read what save wrote, if it wrote anything:
+	// FILL 4: after a restart, a.states is empty. Read what save wrote, if it wrote anything:
 	// Unmarshal of google.golang.org/protobuf/proto.
 	if state, found := a.states[instance]; found {
 		return state
@@ -44,21 +44,21 @@ func (a *acceptor) load(instance uint64) *pb.InstanceStatus {
 	return &pb.InstanceStatus{}
 }
 
-// Remember; the reply leaves after this.
+// Save the state. The reply is sent only after this returns.
 func (a *acceptor) save(instance uint64, state *pb.InstanceStatus) {
 	// FILL 3: write proto.Marshal(state) to a file in folder. The power may fail at any line:
-	// write beside it, Sync that, rename it, Sync the folder. At an error, log.Fatal.
+	// write a temporary file, Sync it, rename it, and Sync the folder. On error, log.Fatal.
 	a.states[instance] = state
 }
 
-// Prepare promises to refuse every lower ballot, and reports what was accepted.
+// Prepare promises to reject every lower ballot, and reports what was accepted.
 func (a *acceptor) Prepare(_ context.Context, request *pb.PrepareRequest) (*pb.PrepareReply, error) {
 	a.lock.Lock()
 	defer a.lock.Unlock()
 	state := a.load(request.Instance)
-	// FILL 2: if request.Ballot is below state.Promised, refuse: the Reply is
+	// FILL 2: if request.Ballot is below state.Promised, reject it: the Reply is
 	// &pb.PrepareReply_Nack{Nack: &pb.Nack{Ballot: request.Ballot, Promised: state.Promised}}
-	// If not, it is the new promise.
+	// Otherwise promise this ballot.
 	a.save(request.Instance, state)
 	promise := &pb.Promise{Ballot: request.Ballot, Accepted: state.Accepted}
 	return &pb.PrepareReply{Reply: &pb.PrepareReply_Promise{Promise: promise}}, nil
@@ -69,8 +69,8 @@ func (a *acceptor) Accept(_ context.Context, request *pb.AcceptRequest) (*pb.Acc
 	a.lock.Lock()
 	defer a.lock.Unlock()
 	state := a.load(request.Instance)
-	// FILL 1: if its ballot is below the promised one, refuse as shown above,
-	// with a pb.AcceptReply_Nack. If not, its ballot is promised, and
+	// FILL 1: if its ballot is below the promised one, reject it as in Prepare,
+	// with a pb.AcceptReply_Nack. Otherwise promise its ballot, and
 	// state.Accepted becomes &pb.Proposal{Ballot: request.Ballot, Value: request.Value}.
 	a.save(request.Instance, state)
 	accepted := &pb.Accepted{Ballot: request.Ballot, Value: request.Value}

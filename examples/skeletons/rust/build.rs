@@ -1,5 +1,5 @@
 fn main() -> std::io::Result<()> {
-    // With default stubs a call that is left out is answered with UNIMPLEMENTED.
+    // With default stubs, an RPC that is not implemented returns UNIMPLEMENTED.
     tonic_build::configure()
         .generate_default_stubs(true)
         .compile_protos(&["paxos.proto"], &["."])

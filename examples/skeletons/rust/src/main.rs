@@ -1,5 +1,5 @@
-//! The frame of a Paxos acceptor. As it stands it says yes to all, and remembers nothing.
-//! Fill in the places marked FILL, and try it after each: README.md says how.
+//! Skeleton of a Paxos acceptor. So far it grants every request and remembers nothing.
+//! Complete the places marked FILL in order, and test after each one. README.md has the command.
 
 use std::{collections::HashMap, env, path::PathBuf, sync::Mutex};
 use tonic::{transport::Server, Request, Response, Status};
@@ -8,30 +8,30 @@ mod pb {
     tonic::include_proto!("paxos.v1");
 }
 
-/// Ballots are ordered by round, then by node; `None` is the lowest.
+/// Compare ballots by round, then by node ID; `None` is the lowest.
 fn is_below(one: Option<pb::Ballot>, other: Option<pb::Ballot>) -> bool {
     one.map(|it| (it.round, it.node_id)) < other.map(|it| (it.round, it.node_id))
 }
 
 struct Memory {
-    /// Empty at first; it outlives a kill.
+    /// Empty at first; it survives a restart.
     folder: PathBuf,
-    /// By instance. An InstanceStatus has what an acceptor must remember: promised and accepted.
+    /// The state of each instance. InstanceStatus holds the acceptor's fields promised and accepted.
     states: HashMap<u64, pb::InstanceStatus>,
 }
 
 impl Memory {
-    /// What was last saved of an instance.
+    /// Return the last saved state of an instance.
     fn load(&self, instance: u64) -> pb::InstanceStatus {
-        // FILL 4: after a kill `states` is empty. Read what `save` wrote, if it wrote anything:
+        // FILL 4: after a restart, `states` is empty. Read what `save` wrote, if it wrote anything:
         // `decode` of prost::Message.
         self.states.get(&instance).cloned().unwrap_or_default()
     }
 
-    /// Remember; the reply leaves after this.
+    /// Save the state. The reply is sent only after this returns.
     fn save(&mut self, instance: u64, state: &pb::InstanceStatus) {
         // FILL 3: write state.encode_to_vec() to a file in `folder`. The power may fail at any
-        // line: write beside it, sync_all that, rename it, sync_all the folder.
+        // line: write a temporary file, sync_all it, rename it, and sync_all the folder.
         self.states.insert(instance, state.clone());
     }
 }
@@ -42,14 +42,14 @@ type Answer<Reply> = Result<Response<Reply>, Status>;
 
 #[tonic::async_trait]
 impl pb::paxos_server::Paxos for Acceptor {
-    /// Promise to refuse every lower ballot, and report what was accepted.
+    /// Promise to reject every lower ballot, and report what was accepted.
     async fn prepare(&self, request: Request<pb::PrepareRequest>) -> Answer<pb::PrepareReply> {
         let request = request.into_inner();
         let mut memory = self.0.lock().unwrap();
         let mut state = memory.load(request.instance);
-        // FILL 2: if request.ballot is below state.promised, refuse: the reply is a
+        // FILL 2: if request.ballot is below state.promised, reject it: the reply is a
         // Reply::Nack(pb::Nack { ballot: request.ballot, promised: state.promised })
-        // If not, it is the new promise.
+        // Otherwise promise this ballot.
         memory.save(request.instance, &state);
         let reply = Some(pb::prepare_reply::Reply::Promise(pb::Promise {
             ballot: request.ballot,
@@ -63,8 +63,8 @@ impl pb::paxos_server::Paxos for Acceptor {
         let request = request.into_inner();
         let mut memory = self.0.lock().unwrap();
         let mut state = memory.load(request.instance);
-        // FILL 1: if its ballot is below the promised one, refuse as shown above,
-        // with an AcceptReply. If not, its ballot is promised, and
+        // FILL 1: if its ballot is below the promised one, reject it as in Prepare,
+        // with an AcceptReply. Otherwise promise its ballot, and
         // state.accepted becomes a pb::Proposal of its ballot and value.
         memory.save(request.instance, &state);
         let reply = Some(pb::accept_reply::Reply::Accepted(pb::Accepted {

@@ -1,5 +1,5 @@
-// The frame of a Paxos acceptor. As it stands it says yes to all, and remembers nothing.
-// Fill in the places marked FILL, and try it after each: README.md says how.
+// Skeleton of a Paxos acceptor. So far it grants every request and remembers nothing.
+// Complete the places marked FILL in order, and test after each one. README.md has the command.
 
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
@@ -11,37 +11,37 @@ import paxos.v1.PaxosGrpc;
 import paxos.v1.PaxosOuterClass.*;
 
 public class Acceptor extends PaxosGrpc.PaxosImplBase {
-  // Empty at first; it outlives a kill.
+  // Empty at first; it survives a restart.
   private final Path folder = Path.of(System.getenv("PAXOS_STATE_DIR"));
-  // By instance. An InstanceStatus has what an acceptor must remember: promised and accepted.
+  // The state of each instance. InstanceStatus holds the acceptor's fields promised and accepted.
   private final Map<Long, InstanceStatus> states = new HashMap<>();
 
-  /** Ballots are ordered by round, then by node. */
+  /** Compare ballots by round, then by node ID. */
   private static boolean isBelow(Ballot one, Ballot other) {
     int order = Long.compareUnsigned(one.getRound(), other.getRound());
     return order < 0 || (order == 0 && one.getNodeId() < other.getNodeId());
   }
 
-  /** What was last saved of an instance. */
+  /** Return the last saved state of an instance. */
   private InstanceStatus load(long instance) {
-    // FILL 4: after a kill `states` is empty. Read what `save` wrote, if it wrote anything:
+    // FILL 4: after a restart, `states` is empty. Read what `save` wrote, if it wrote anything:
     // InstanceStatus.parseFrom(data)
     return states.getOrDefault(instance, InstanceStatus.getDefaultInstance());
   }
 
-  /** Remember; the reply leaves after this. */
+  /** Save the state. The reply is sent only after this returns. */
   private void save(long instance, InstanceStatus state) {
     // FILL 3: write state.toByteArray() to a file in `folder`. The power may fail at any line:
-    // write beside it, FileChannel.force that, move it (ATOMIC_MOVE), force the folder.
+    // write a temporary file, FileChannel.force it, ATOMIC_MOVE it, and force the folder.
     states.put(instance, state);
   }
 
-  /** Promise to refuse every lower ballot, and report what was accepted. */
+  /** Promise to reject every lower ballot, and report what was accepted. */
   private synchronized PrepareReply onPrepare(PrepareRequest request) {
     var state = load(request.getInstance()).toBuilder();
-    // FILL 2: if request.getBallot() is below state.getPromised(), refuse: the reply has
+    // FILL 2: if request.getBallot() is below state.getPromised(), reject it: the reply has
     // setNack(Nack.newBuilder().setBallot(request.getBallot()).setPromised(state.getPromised()))
-    // If not, it is the new promise.
+    // Otherwise promise this ballot.
     save(request.getInstance(), state.build());
     var promise = Promise.newBuilder().setBallot(request.getBallot());
     if (state.hasAccepted()) {
@@ -53,8 +53,8 @@ public class Acceptor extends PaxosGrpc.PaxosImplBase {
   /** Accept a value, unless that breaks a promise. */
   private synchronized AcceptReply onAccept(AcceptRequest request) {
     var state = load(request.getInstance()).toBuilder();
-    // FILL 1: if its ballot is below the promised one, refuse as shown above,
-    // with an AcceptReply. If not, its ballot is promised, and
+    // FILL 1: if its ballot is below the promised one, reject it as in Prepare,
+    // with an AcceptReply. Otherwise promise its ballot, and
     // state.setAccepted takes a Proposal of its ballot and value.
     save(request.getInstance(), state.build());
     var accepted = Accepted.newBuilder().setBallot(request.getBallot());
