@@ -1,7 +1,7 @@
-"""A live run of simulated lines at a given rate, to measure the page and the server with.
+"""A live run of simulated events at a fixed rate, for measuring the web UI and its server.
 
-``python -m tests.benchmarks.feed_load --rate 5000`` prints the address of a page whose
-live run grows so fast; ``--measure`` reads it itself and prints what that cost.
+``python -m tests.benchmarks.feed_load --rate 5000`` prints the address of a web UI whose live
+run grows at that rate. With ``--measure`` it reads the feed itself and prints the cost.
 """
 
 import argparse
@@ -30,13 +30,13 @@ _TICK_S: Final = 0.005
 
 
 class Simulated:
-    """A live run whose lines come from a file, so many a second. Implements ``AtWork``.
+    """A live run that replays events from a file at a fixed rate. Implements ``AtWork``.
 
     Args:
-        folder: where its feed is written.
-        lines: what it brings, in order.
-        rate: how many lines a second; 0: only by :meth:`bring`.
-        bells: rung when there is more.
+        folder: the directory for its feed.
+        lines: the events, in order.
+        rate: events per second. With 0, only :meth:`bring` adds events.
+        bells: notified when there are new events.
     """
 
     def __init__(self, folder: Path, lines: list[bytes], rate: float, bells: Bells) -> None:
@@ -51,14 +51,14 @@ class Simulated:
             self._thread.start()
 
     def bring(self, count: int) -> int:
-        """Bring the next lines; how many there are by then."""
+        """Append the next ``count`` events, and return the total so far."""
         until = min(self._brought + count, len(self._lines))
         self.live.feed.append(self._lines[self._brought : until])
         self._brought = until
         return until
 
     def state(self) -> dict[str, Any]:
-        """A cluster on which all is well."""
+        """Return the state of a healthy cluster."""
         return {
             "v": 1,
             "available": True,
@@ -74,18 +74,18 @@ class Simulated:
         }
 
     def command(self, data: Mapping[str, Any]) -> str:
-        """Note a command, and do nothing."""
+        """Record a command without executing it."""
         if "refuse" in data:
             raise Refusal(409, "Not now.")
         self.commands.append(data)
         return f"Noted: {json.dumps(data)}."
 
     def look(self) -> bool:
-        """Nothing happens by itself."""
+        """Report that nothing has changed."""
         return False
 
     def end(self) -> dict[str, Any]:
-        """End it; it leaves no folder."""
+        """End the run without writing a run directory."""
         self._stopped.set()
         if self._thread.is_alive():
             self._thread.join()
@@ -99,7 +99,7 @@ class Simulated:
 
 
 class SimulatedWorld:
-    """Where simulated live runs are. Implements ``World``."""
+    """A world of simulated live runs. Implements ``World``."""
 
     def __init__(self, folder: Path, lines: list[bytes], rate: float) -> None:
         self._folder = folder
@@ -108,11 +108,11 @@ class SimulatedWorld:
         self.runs: list[Simulated] = []
 
     def offer(self) -> Offer:
-        """Always there."""
+        """Report that a cluster is available."""
         return Offer(available=True, why="A simulated cluster.", world="local", members=MEMBERS)
 
     def begin(self, bells: Bells) -> AtWork:
-        """Begin to bring lines."""
+        """Start a simulated live run."""
         folder = Path(tempfile.mkdtemp(dir=self._folder))
         self.runs.append(Simulated(folder, self._lines, self._rate, bells))
         return self.runs[-1]
@@ -120,7 +120,7 @@ class SimulatedWorld:
 
 @contextlib.contextmanager
 def serving_desk(logs: Path, desk: LiveController) -> Iterator[Page]:
-    """A server whose desk is worked on a thread of its own."""
+    """Run a server whose controller works in its own thread."""
     thread = threading.Thread(target=desk.work, daemon=True)
     thread.start()
     try:
@@ -136,13 +136,13 @@ def serving_desk(logs: Path, desk: LiveController) -> Iterator[Page]:
 def serving_feed(
     folder: Path, rate: float, count: int, logs: Path | None = None
 ) -> Iterator[tuple[Page, Simulated]]:
-    """A page whose live run has begun, and grows by simulated lines.
+    """Serve a web UI with a live run that grows by simulated events.
 
     Args:
-        folder: where the lines are kept between calls.
-        rate: lines a second; 0: by hand (:meth:`Simulated.bring`).
-        count: how many lines there are in all.
-        logs: the runs that are offered beside; none without.
+        folder: the directory in which the events are cached between calls.
+        rate: events per second. With 0, only :meth:`Simulated.bring` adds events.
+        count: the total number of events.
+        logs: a directory of stored runs to offer as well.
     """
     path = write_log(folder / f"simulated-{count}.jsonl", count)
     lines = path.read_bytes().splitlines(keepends=True)
@@ -155,14 +155,14 @@ def serving_feed(
 
 @dataclass(frozen=True, slots=True)
 class Figures:
-    """What it cost a server to feed one client.
+    """The server's cost of feeding one client.
 
     Attributes:
         seconds: how long the client read.
-        lines: how many lines it had.
-        batches: in how many messages.
-        server_percent: of one core, by the server, the making of the lines included.
-        lags_ms: by how much each message was later than the promptest one, sorted.
+        lines: the number of events that it received.
+        batches: the number of messages that carried them.
+        server_percent: the server's use of one core, including producing the events.
+        lags_ms: each message's delay relative to the fastest message, sorted.
     """
 
     seconds: float
@@ -172,26 +172,27 @@ class Figures:
     lags_ms: list[float]
 
     def at(self, percent: int) -> float:
-        """The lag that so many of a hundred messages do not exceed."""
+        """Return a percentile of the lags."""
         return self.lags_ms[min(len(self.lags_ms) - 1, len(self.lags_ms) * percent // 100)]
 
     def __str__(self) -> str:
-        """One row."""
+        """Format the figures as one line."""
         return (
-            f"{self.lines} lines in {self.seconds:.1f} s, {self.batches} messages; "
-            f"server {self.server_percent:.1f} % of a core; later than the promptest by "
-            f"{self.at(50):.1f} ms (p50), {self.at(95):.1f} ms (p95), {self.lags_ms[-1]:.1f} ms (most)"
+            f"{self.lines} events in {self.seconds:.1f} s, {self.batches} messages; "
+            f"server {self.server_percent:.1f} % of a core; lag behind the fastest message "
+            f"{self.at(50):.1f} ms (p50), {self.at(95):.1f} ms (p95), "
+            f"{self.lags_ms[-1]:.1f} ms (max)"
         )
 
 
 def measure(page: Page, server: int, rate: float, count: int) -> Figures:
-    """Read a feed from another process, as one client.
+    """Read a feed from another process as a single client.
 
     Args:
-        page: the server's.
-        server: its process id.
-        rate: lines a second.
-        count: how many lines there will be.
+        page: the client for the server.
+        server: the server's process ID.
+        rate: events per second.
+        count: the total number of events.
     """
     began, spent_s = time.monotonic(), _spent_s(server)
     at: list[tuple[float, int]] = []
@@ -209,7 +210,7 @@ def measure(page: Page, server: int, rate: float, count: int) -> Figures:
 
 
 def _spent_s(process: int) -> float:
-    """How long a process has computed so far."""
+    """Return the CPU time that a process has used."""
     stat = Path(f"/proc/{process}/stat").read_text(encoding="utf-8").rpartition(")")[2].split()
     return (int(stat[11]) + int(stat[12])) / os.sysconf("SC_CLK_TCK")
 
@@ -217,9 +218,9 @@ def _spent_s(process: int) -> float:
 def main() -> None:
     """Serve until Ctrl-C, or measure."""
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--rate", type=float, default=5_000, help="lines a second")
-    parser.add_argument("--seconds", type=float, default=30, help="how long the lines last")
-    parser.add_argument("--measure", action="store_true", help="read it, and say what that cost")
+    parser.add_argument("--rate", type=float, default=5_000, help="events per second")
+    parser.add_argument("--seconds", type=float, default=30, help="duration of the feed")
+    parser.add_argument("--measure", action="store_true", help="read the feed and print the cost")
     parser.add_argument("--folder", type=Path, default=Path(tempfile.gettempdir()) / "paxos-feed")
     given = parser.parse_args()
     given.folder.mkdir(parents=True, exist_ok=True)

@@ -1,7 +1,7 @@
-"""Time and memory of a node's start from a full disk, beside their limits; run by hand, on Linux.
+"""Benchmark of a node's start-up time and memory with a full disk. Run it manually, on Linux.
 
-``python -m tests.benchmarks.node_start [CASE…]``. The limit of time is ``json.loads`` of
-every line of the disk; that of memory is a container's.
+``python -m tests.benchmarks.node_start [CASE…]``. The time is compared with ``json.loads`` of
+every line on the disk, and the memory with a container's limit.
 """
 
 import json
@@ -22,10 +22,10 @@ from tests.support.node_cluster import cluster
 
 CONTAINER_MIB = 512
 AT_WORK_S = 45
-"""By then every open instance has begun a ballot of its own."""
+"""After this time, every undecided instance has started a ballot of its own."""
 BALLOT = Ballot(1, 2)
 CASES = {
-    # A value, how many instances unless the node's limits allow fewer, whether they are decided.
+    # The value, the number of instances (capped by the node's limits), and whether decided.
     "small": ("apple", 68_000, True),
     "large": ("x" * 65_536, sys.maxsize, True),
     "wide": ("🍐" + "\x01" * 65_532, sys.maxsize, True),
@@ -34,7 +34,7 @@ CASES = {
 
 
 def fill(node, value, count, is_decided):
-    """Write what a node would have written; how many instances."""
+    """Write the records that a node would have written, and return the number of instances."""
     config = read_config([], node.environment)
     each = (LEARNED_BYTES if is_decided else OPEN_BYTES) + sys.getsizeof(value)
     room = config.state_limit_bytes * 5 // 4 // each
@@ -53,7 +53,7 @@ def fill(node, value, count, is_decided):
 
 
 def measure(node, is_decided):
-    """Seconds until it serves, seconds of the limit, and the most MiB until all are at work."""
+    """Return the seconds until the node serves, the seconds of ``json.loads``, and the peak MiB."""
     began = time.monotonic()
     for path in node.state_dir.glob("segment-*"):
         for line in path.read_bytes().rstrip().splitlines():
@@ -64,14 +64,14 @@ def measure(node, is_decided):
     if not is_decided:
         time.sleep(AT_WORK_S)
     status = Path(f"/proc/{node._process.pid}/status").read_text()
-    # They may be a million, and are not what is measured.
+    # Skip checking the log, which may have a million events and is not being measured.
     node.check_lines = lambda: None
     node.kill()
     return serves - parsed, parsed - began, int(re.search(r"VmHWM:\s+(\d+)", status)[1]) / 1024
 
 
 def main():
-    """Medians of three starts for each case."""
+    """Print the medians of three starts for each case."""
     for name in sys.argv[1:] or CASES:
         value, most, is_decided = CASES[name]
         with tempfile.TemporaryDirectory() as root, cluster(Path(root)) as made:
@@ -79,8 +79,8 @@ def main():
             rounds = [measure(made["n1"], is_decided) for _ in range(3)]
         start_s, limit_s, mib = map(median, zip(*rounds, strict=True))
         sys.stdout.write(
-            f"{name:6} {count:7,} instances  {start_s:5.1f} s, {start_s / limit_s:4.1f} of the "
-            f"limit  {mib:4.0f} MiB, {mib / CONTAINER_MIB:.2f} of a container's\n"
+            f"{name:6} {count:7,} instances  {start_s:5.1f} s, {start_s / limit_s:4.1f} times "
+            f"json.loads  {mib:4.0f} MiB, {mib / CONTAINER_MIB:.2f} of a container's limit\n"
         )
 
 

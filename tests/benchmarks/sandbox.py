@@ -1,4 +1,4 @@
-"""How fast the sandbox is in Chromium, beside CPython: ``python -m tests.benchmarks.sandbox``."""
+"""Benchmark of the sandbox in Chromium against CPython: ``python -m tests.benchmarks.sandbox``."""
 
 # ruff: noqa: T201 - what it measures is printed.
 
@@ -34,7 +34,7 @@ async (recipe) => {
 
 
 def duel(lines: int) -> dict[str, Any]:
-    """A duel without an end in nine instances, stopped at so many lines."""
+    """Return a recipe for endless competing proposals in nine instances, cut at ``lines`` events."""
     names = [f"instance {number}" for number in range(1, 10)]
     loss = {"drop": {"name": "loss", "kinds": ["accept", "accepted"], "percent": 100}}
     asked = [
@@ -61,7 +61,7 @@ def measure(browser: Browser, url: str) -> None:
     page.goto(f"{url}sandbox.json")
     print(f"start, nothing cached: {page.evaluate(_START):,} ms")
     page.reload()
-    print(f"start, page loaded anew: {page.evaluate(_START):,} ms")
+    print(f"start, page reloaded: {page.evaluate(_START):,} ms")
     for lines in (1_000, 10_000, 100_000):
         recipe = duel(lines)
         there = page.evaluate(_RUN, recipe)
@@ -70,11 +70,13 @@ def measure(browser: Browser, url: str) -> None:
         here_ms = round((time.perf_counter() - began) * 1_000)
         same = "same bytes" if here["sha256"] == there["sha256"] else "OTHER BYTES"
         count = there["line_count"]
-        print(f"{count:,} lines: {there['ms']:,} ms in the tab, {here_ms:,} ms here, {same}")
+        print(
+            f"{count:,} events: {there['ms']:,} ms in Chromium, {here_ms:,} ms in CPython, {same}"
+        )
 
 
 def main() -> None:
-    """Measure once; what else the machine does counts, too."""
+    """Measure once. Other load on the machine affects the figures."""
     print(f"{sandbox_json()['why']} The core's archive: {len(core_zip()) / 1e3:.0f} kB.")
     folder = Path(tempfile.mkdtemp(prefix="sandbox-bench-"))
     with serving(folder) as url, sync_playwright() as playwright:

@@ -1,13 +1,11 @@
-"""How fast the page is: opening, panning and zooming, live feeds, memory; in Chromium.
+"""Benchmark of the web UI in Chromium: opening, panning, zooming, live feeds and memory.
 
-Run by hand: ``python -m tests.benchmarks.web_ui`` prints the tables of
-``docs/explanation/performance.md``. ``--live SECONDS`` measures live feeds so long each (0:
-not at all), ``--sizes`` other sizes of runs, ``--rounds`` how often; a figure is
-the median of the rounds. Simulated logs are kept in the temporary directory for
-the next time.
+Run it manually: ``python -m tests.benchmarks.web_ui`` prints the tables of
+``docs/explanation/performance.md``. ``--live SECONDS`` sets the duration of each live feed (0
+skips them), ``--sizes`` the run sizes, and ``--rounds`` the repetitions, whose median is printed.
+Simulated logs are cached in the temporary directory.
 
-How far frames lie apart depends on what else the machine does; how long the
-page's main thread computes for one frame depends on it less.
+Frame intervals depend on the machine's load. The main thread's time per frame depends on it less.
 """
 
 import argparse
@@ -47,8 +45,7 @@ _FRAMES: Final = 120
 _LIMIT_MS: Final = 60_000
 _MB: Final = 1_000_000
 
-# Frames while something is done in each of them: how far apart they are, and
-# how long the page's own work takes.
+# Return the frame intervals while a wheel event is dispatched in every frame.
 _WATCH: Final = """
   async ([count, deltaX, deltaY]) => {
     const canvas = document.getElementById("spacetime");
@@ -74,27 +71,27 @@ _WATCH: Final = """
 
 @dataclass(frozen=True, slots=True)
 class Moves:
-    """Frames while something was done in each of them.
+    """The frames of one interaction.
 
     Attributes:
-        apart_ms: how far apart they were.
-        busy_ms: how long the page's main thread computed, for all of them.
+        apart_ms: the intervals between frames.
+        busy_ms: the main thread's total time for all frames.
     """
 
     apart_ms: list[float]
     busy_ms: float
 
     def at(self, percent: int) -> float:
-        """The distance in ms that so many of a hundred frames do not exceed."""
+        """Return a percentile of the frame intervals, in ms."""
         return percentile(self.apart_ms, percent)
 
     @property
     def busy_each_ms(self) -> float:
-        """How long the main thread computed for a frame."""
+        """The main thread's time per frame."""
         return self.busy_ms / len(self.apart_ms)
 
     def __str__(self) -> str:
-        """Median and 95th of a hundred, and the computing."""
+        """Format p50, p95 and the main thread's time per frame."""
         return f"{self.at(50):.1f} / {self.at(95):.1f} ms, {self.busy_each_ms:.1f}"
 
 
@@ -118,7 +115,7 @@ def main() -> None:
         browser = playwright.chromium.launch(executable_path=browser_path(), args=FLAGS)
         if options.sizes:
             with serving(home) as url:
-                # Stories are played at the first wish: they are not what is measured.
+                # Stories are generated on the first request, which must not be measured.
                 first = browser.new_page()
                 first.request.get(f"{url}stories.json", timeout=_LIMIT_MS)
                 first.close()
@@ -137,7 +134,7 @@ def main() -> None:
 
 
 def recorded(browser: Browser, url: str, home: Path, size: int, rounds: int) -> str:
-    """Open, pan and zoom a run of so many events, and drop it; a row of the table."""
+    """Open, pan, zoom and load from a file a run of ``size`` events. Return a table row."""
     served_ms: list[float] = []
     dropped_ms: list[float] = []
     moves: list[tuple[Moves, Moves, Moves]] = []
@@ -158,10 +155,10 @@ def recorded(browser: Browser, url: str, home: Path, size: int, rounds: int) -> 
 
 
 def dropped(browser: Browser, url: str, home: Path, size: int) -> float:
-    """How long a file of so many lines takes from its choice to its drawing, in ms."""
+    """Return the ms from choosing a log file until it is drawn."""
     page = opened(browser)
     page.goto(url)
-    # The first story closes what was opened before it came.
+    # Wait for the first story, because it would close anything opened before it.
     page.locator(".happening h2").wait_for()
     choose(page, "Another run")
     page.locator("input[type=file]").first.wait_for(state="attached", timeout=_LIMIT_MS)
@@ -173,7 +170,7 @@ def dropped(browser: Browser, url: str, home: Path, size: int) -> float:
 
 
 def pans(page: Page) -> Moves:
-    """Pan there and back in the middle of the run, as it opens."""
+    """Pan back and forth in the middle of the run, at the initial zoom."""
     strip = page.locator("#overview").bounding_box()
     assert strip is not None, "a run that is shown has its strip"
     page.mouse.click(strip["x"] + strip["width"] / 2, strip["y"] + strip["height"] / 2)
@@ -181,7 +178,7 @@ def pans(page: Page) -> Moves:
 
 
 def far_pans(page: Page) -> Moves:
-    """The same where half of the run is in sight."""
+    """Pan back and forth with about half of the run visible."""
     page.keyboard.press("f")
     page.keyboard.press("+")
     page.keyboard.press("+")
@@ -189,7 +186,7 @@ def far_pans(page: Page) -> Moves:
 
 
 def live(browser: Browser, rate: int, seconds: float) -> str:
-    """Watch a live feed of so many events a second; a row of the table."""
+    """Watch a live feed of ``rate`` events per second. Return a table row."""
     with feed(rate, seconds + 20) as address:
         page = opened(browser)
         page.goto(address)
@@ -217,7 +214,7 @@ def live(browser: Browser, rate: int, seconds: float) -> str:
 
 @contextlib.contextmanager
 def feed(rate: int, seconds: float) -> Iterator[str]:
-    """The address of a page that grows so fast, served by a process of its own."""
+    """Start a server process with a live feed at this rate, and yield its address."""
     command = [sys.executable, "-m", "tests.benchmarks.feed_load", "--rate", str(rate)]
     command += ["--seconds", str(int(seconds))]
     process = subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
@@ -237,7 +234,7 @@ def feed(rate: int, seconds: float) -> Iterator[str]:
 
 
 def opened(browser: Browser) -> Page:
-    """A page with the details open, which tells of errors."""
+    """Open a browser page with the details panel open, and print its errors."""
     page = browser.new_context(viewport={"width": 1360, "height": 900}).new_page()
     page.add_init_script("localStorage.setItem('details', 'open')")
     page.set_default_timeout(_LIMIT_MS)
@@ -246,7 +243,7 @@ def opened(browser: Browser) -> Page:
 
 
 def drawn(page: Page, size: int) -> float:
-    """When a run of so many events was drawn first, ring and space-time view, on the page's clock in ms."""
+    """Return the page's time, in ms, at which the ring and space-time view were first drawn."""
     page.wait_for_function(
         "count => document.querySelector('.happening h2')?.textContent.includes(count)"
         " && performance.getEntriesByName('run drawn').length > 0",
@@ -258,7 +255,7 @@ def drawn(page: Page, size: int) -> float:
 
 
 def frames(page: Page, delta_x: int, delta_y: int) -> Moves:
-    """Frames while the wheel turns in each of them."""
+    """Measure frames while a wheel event is dispatched in each."""
     session = page.context.new_cdp_session(page)
     session.send("Performance.enable")
     before = busy_ms(session)
@@ -269,26 +266,26 @@ def frames(page: Page, delta_x: int, delta_y: int) -> Moves:
 
 
 def busy_ms(session: CDPSession) -> float:
-    """How long the main thread of a page has computed so far."""
+    """Return the time that a page's main thread has used so far."""
     metrics: dict[str, Any] = session.send("Performance.getMetrics")
     seconds = next(one["value"] for one in metrics["metrics"] if one["name"] == "TaskDuration")
     return float(seconds) * 1000
 
 
 def both(*moves: Moves) -> Moves:
-    """Several as one."""
+    """Combine several measurements."""
     return Moves(
         [one for part in moves for one in part.apart_ms], sum(part.busy_ms for part in moves)
     )
 
 
 def middle(moves: list[Moves]) -> Moves:
-    """The round whose 95th of a hundred is the median."""
+    """Return the round with the median p95."""
     return sorted(moves, key=lambda one: one.at(95))[len(moves) // 2]
 
 
 def memory_of(browser: Browser, page: Page) -> float:
-    """What the page's process takes, in megabytes, its columns included."""
+    """Return the memory of the page's process in megabytes, including its typed arrays."""
     page.evaluate("() => window.gc?.()")
     session = browser.new_browser_cdp_session()
     found: Any = session.send("SystemInfo.getProcessInfo")
@@ -300,7 +297,7 @@ def memory_of(browser: Browser, page: Page) -> float:
 
 
 def resident(process: int) -> int:
-    """The resident memory of a process, in bytes; 0 where it has ended."""
+    """Return the resident memory of a process in bytes, or 0 if it has exited."""
     with contextlib.suppress(OSError, ValueError, IndexError):
         pages = int(Path(f"/proc/{process}/statm").read_text("ascii").split()[1])
         return pages * os.sysconf("SC_PAGE_SIZE")
@@ -314,7 +311,7 @@ def say(text: str) -> None:
 
 
 def percentile(values: list[float], part: int) -> float:
-    """The value below which so many of a hundred are."""
+    """Return a percentile of the values."""
     ordered = sorted(values)
     return ordered[min(len(ordered) * part // 100, len(ordered) - 1)] if ordered else 0.0
 

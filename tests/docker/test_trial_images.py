@@ -1,4 +1,4 @@
-"""``try --image``: strangers' programs in containers, on images made of the node's."""
+"""``try --image``: programs under test in containers, with images based on the node's image."""
 
 import contextlib
 import json
@@ -50,7 +50,7 @@ with interruptible(), opened({AS_ROOT!r}) as program, program.node() as node:
 
 @pytest.fixture(scope="module")
 def built(tmp_path_factory):
-    """A lab, and two images with all programs; each runs the correct acceptor."""
+    """Build a lab and two images with all programs. Both run the correct acceptor by default."""
     folder = tmp_path_factory.mktemp("image")
     texts = {"acceptor": (programs.EXAMPLES / "acceptor.py").read_text()}
     texts["frame"] = (programs.EXAMPLES / "skeletons/python/acceptor.py").read_text()
@@ -74,7 +74,7 @@ def built(tmp_path_factory):
 
 
 def made(api):
-    """What trials of the tests have on the engine."""
+    """List the Docker resources of these tests' trials."""
     names = [one["Names"][0][1:] for one in api.containers(all=True)]
     names += [one["Name"] for one in api.networks() + (api.volumes()["Volumes"] or [])]
     return {name for name in names if name.startswith(f"{PROJECT}_try-")}
@@ -82,13 +82,13 @@ def made(api):
 
 @pytest.fixture
 def lab(built):
-    """No test leaves anything behind."""
+    """Verify that the test leaves no Docker resources behind."""
     yield built
     assert not made(built.api)
 
 
 def played(name, tag, *words):
-    """What comes of a part."""
+    """Run a part on an image."""
     (part,) = (part for part in PARTS if part.name == name)
     with image.opened(tag, words) as program:
         serves = {"Prepare", "Accept", "Propose", "Learn"}
@@ -99,13 +99,13 @@ def played(name, tag, *words):
 class TestOnTheEngine:
     @pytest.mark.usefixtures("lab")
     @pytest.mark.parametrize("tag", [AS_USER, AS_ROOT])
-    def test_a_correct_acceptor_is_kept(self, tag):
-        """Whoever the image runs as can write the volume, and it outlives kills."""
+    def test_correct_acceptor_passes(self, tag):
+        """Any user of the image can write to the volume, and the volume survives kills."""
         result = played("acceptor.sequences", tag)
         assert result.outcome is Outcome.KEPT, result
 
     def test_a_broken_acceptor_is_caught(self, lab):
-        """By the command, and its run says where it was played."""
+        """This uses the CLI, and the run records the Docker world."""
         done = lab.run(
             "try", "--json", "--time=300", "--image", AS_USER, "--", "python", "frame.py"
         )
@@ -116,15 +116,15 @@ class TestOnTheEngine:
 
     @pytest.mark.usefixtures("lab")
     @pytest.mark.parametrize("name", ["killed", "power", "overwrite"])
-    def test_what_a_container_hides_is_not_judged(self, name):
-        """Not kept, then, for an acceptor that keeps nothing."""
+    def test_parts_that_need_host_access_are_not_checked(self, name):
+        """These parts must not pass, because this acceptor saves nothing."""
         result = played(f"acceptor.{name}", AS_USER, "python", "frame.py")
         assert result.outcome is Outcome.NOT_JUDGED
         assert result.detail
 
     @pytest.mark.parametrize(("name", "outcome"), [("whole", "kept"), ("small_quorum", "broken")])
-    def test_whole_nodes_are_parted_by_their_cables(self, lab, name, outcome, monkeypatch):
-        """Two halves of two: the engine itself tells that each has the cable to its mate alone."""
+    def test_partition_disconnects_the_docker_networks(self, lab, name, outcome, monkeypatch):
+        """In a 2-2 partition, Docker reports that each node is connected only to its partner."""
         mend, cables = RelayedWorld.mend, []
 
         def look_and_mend(*arguments):
@@ -143,8 +143,8 @@ class TestOnTheEngine:
         assert sorted(cables) == ["n1 n2", "n2 n1", "n3 n4", "n4 n3"]
         assert lines_of(result.run, "fault_applied")[0]["mechanism"] == "cable"
 
-    def test_a_cable_is_really_out_and_stays_out_through_a_kill(self, lab, relay):
-        """No gate stands here: only the engine can keep the call from the relay."""
+    def test_disconnected_link_blocks_calls_across_a_restart(self, lab, relay):
+        """There is no message filter here, so only Docker can block the call."""
         with image.opened(AS_USER, ["sleep", "600"]) as program, program.node() as node:
 
             def reaches(peer):
@@ -163,7 +163,7 @@ class TestOnTheEngine:
             assert reaches("n2")
 
     def test_a_container_is_confined_and_published_on_loopback(self, lab):
-        """And a volume that its image asks for goes with it."""
+        """A volume that the image declares is removed with the container."""
         with image.opened(AS_ROOT) as program, program.node() as node:
             node.start()
             found = lab.api.inspect_container(node.container_name)
@@ -178,8 +178,8 @@ class TestOnTheEngine:
         assert not volumes & {one["Name"] for one in lab.api.volumes()["Volumes"] or []}
 
     @pytest.mark.parametrize("end", ["Ctrl-C", "next run", "clean"])
-    def test_an_ended_lab_leaves_nothing_and_a_living_one_is_left_alone(self, lab, end):
-        """What a killed one left goes with the next trial, or by ``clean``."""
+    def test_cleanup_removes_dead_trials_and_spares_running_ones(self, lab, end):
+        """The next trial or ``clean`` removes what a killed trial left."""
         pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
         with subprocess.Popen([sys.executable, "-c", HOLD], **pipes) as other:
             assert other.stdout.readline() == b"up\n"
@@ -197,37 +197,37 @@ class TestOnTheEngine:
                 assert not made(lab.api)
 
     @pytest.mark.usefixtures("lab")
-    def test_a_program_that_does_not_start_is_quoted(self):
-        """With its exit code."""
+    def test_output_of_a_program_that_does_not_start_is_shown(self):
+        """The error includes the exit code."""
         with image.opened(AS_USER, ["python", "absent.py"]) as program, program.node() as node:
             node.start()
             with pytest.raises(Trouble, match="ended with exit code 2") as caught:
                 node.await_ready(time.monotonic() + LIMIT_S)
         assert "absent.py" in caught.value.output
 
-    def test_no_such_image(self, lab):
-        """None is pulled."""
+    def test_missing_image_is_an_error(self, lab):
+        """The image is not pulled."""
         done = lab.run("try", "--image", f"{PROJECT}/absent")
         assert done.returncode == 2
         assert "has no image" in done.stderr
 
     @pytest.mark.usefixtures("lab")
-    def test_an_engine_whose_networks_are_elsewhere_accuses_nobody(self, monkeypatch):
-        """As in Docker Desktop's virtual machine: the bridge's address is not this machine's."""
+    def test_unreachable_docker_networks_are_an_error_not_a_failure(self, monkeypatch):
+        """As with Docker Desktop's virtual machine, the bridge's address is not the host's."""
         elsewhere = trial_resources.Network("elsewhere", IPv4Network("10.219.255.224/27"))
         monkeypatch.setattr(trial_resources.TrialResources, "towards", lambda *_: elsewhere)
         with pytest.raises(Trouble, match="cannot reach the lab's relays"):
             played(PARTS[-1].name, AS_USER, "python", "whole.py")
 
     @pytest.mark.usefixtures("lab")
-    def test_a_node_whose_calls_never_come_is_not_accused(self, monkeypatch):
-        """The lab cannot tell it from one behind a firewall."""
+    def test_node_whose_calls_never_arrive_does_not_fail(self, monkeypatch):
+        """Such a node cannot be distinguished from one behind a firewall."""
         monkeypatch.setattr(image, "_CALL_LIMIT_S", 1)
         with pytest.raises(Trouble, match="firewall"):
             played(PARTS[-1].name, AS_USER, "python", "mute.py")
 
 
 def lines_of(run, event):
-    """The lines of a kind in a run's folder."""
+    """Read the events of one type from a run directory."""
     rows = (row for file in Path(run).glob("*.jsonl") for row in file.read_text().splitlines())
     return [line for line in map(json.loads, rows) if line["event"] == event]

@@ -1,4 +1,4 @@
-"""The benchmark measures what it says; how fast is never asserted."""
+"""The benchmark measures and reports the right things. No test asserts a speed."""
 
 import json
 import os
@@ -18,10 +18,10 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import HOME_VARIABLE
 
 
-def test_decisions_stand_beside_their_limit_and_faults_come_and_go(
+def test_bench_reports_latency_lower_bound_and_fault_times(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Three syncs and two round trips are the limit, taken in the same run."""
+    """The lower bound is three syncs and two round trips, measured in the same run."""
     monkeypatch.setenv(HOME_VARIABLE, str(tmp_path))
     words = ["bench", "--nodes", "3", "--decisions", "3", "--rounds", "1", "--json"]
     result = CliRunner().invoke(app, [*words, "--burst-ms", "0"])
@@ -31,7 +31,7 @@ def test_decisions_stand_beside_their_limit_and_faults_come_and_go(
     limit_us = 3 * times["sync_p50_us"] + 2 * times["round_trip_p50_us"]
     assert abs(times["limit_us"] - limit_us) <= 5
     assert times["p99_us"] >= times["p50_us"] > 0
-    # All three are rounded, which shows the more the slower the machine was.
+    # All three figures are rounded, so allow for the rounding error.
     least = (times["p50_us"] - 0.5) / (times["limit_us"] + 0.5)
     most = (times["p50_us"] + 0.5) / (times["limit_us"] - 0.5)
     assert least - 0.006 < times["p50_ratio"] < most + 0.006
@@ -44,7 +44,7 @@ needs_etcd = pytest.mark.skipif(not shutil.which("etcd"), reason="needs Debian's
 
 @pytest.fixture
 def run(tmp_path, monkeypatch):
-    """A short run, after which nothing may be left."""
+    """Return a function that runs a short benchmark, and verify that it leaves no state."""
     monkeypatch.setenv(HOME_VARIABLE, str(tmp_path))
     monkeypatch.setattr(throughput, "TURN_COUNT", 1)
     short = ["bench", "--nodes", "3", "--decisions", "1", "--rounds", "0", "--burst-ms", "1"]
@@ -53,8 +53,8 @@ def run(tmp_path, monkeypatch):
 
 
 @needs_etcd
-def test_nodes_and_etcd_meet_the_same_clients(run, monkeypatch):
-    """Settings of the user's own etcd don't count."""
+def test_nodes_and_etcd_get_the_same_client_counts(run, monkeypatch):
+    """The user's own etcd settings are ignored."""
     monkeypatch.setenv("ETCD_NAME", "mine")
     found = json.loads(run("--json").stdout)
     assert found["left_out"] == {}
@@ -69,7 +69,7 @@ def test_nodes_and_etcd_meet_the_same_clients(run, monkeypatch):
     [("", "it is not on the PATH"), ("echo no room; exit 3", "it exited with code 3 (no room)")],
 )
 def test_a_missing_or_broken_etcd_is_named_and_left_out(run, tmp_path, monkeypatch, script, why):
-    """The nodes are measured all the same."""
+    """The nodes are still measured."""
     program = tmp_path / "etcd"
     program.write_text(f"#!/bin/sh\n{script}\n", encoding="utf-8")
     program.chmod(0o700)
@@ -82,7 +82,7 @@ def test_a_missing_or_broken_etcd_is_named_and_left_out(run, tmp_path, monkeypat
 
 @needs_etcd
 def test_an_interrupt_leaves_no_process(run, monkeypatch):
-    """Neither a node nor a member of etcd."""
+    """Neither a node nor an etcd member survives."""
     pids = []
 
     def interrupted(contenders, *_):
@@ -98,15 +98,15 @@ def test_an_interrupt_leaves_no_process(run, monkeypatch):
 
 
 @pytest.mark.parametrize("words", ["--decisions 0", "--rounds -1", "--all-sizes --world sim"])
-def test_what_cannot_be_measured_is_refused(run, words):
-    """The flag is named."""
+def test_bench_rejects_invalid_options(run, words):
+    """The error names the flag."""
     result = run(*words.split())
     assert result.exit_code == 2
     assert words.split()[0] in result.stderr
 
 
-def test_all_clients_ask_at_once_and_a_failure_is_no_decision():
-    """None is answered before the last has asked."""
+def test_burst_runs_clients_concurrently_and_raises_on_failure():
+    """No client gets a reply until all have sent a request."""
     together = threading.Barrier(64)
 
     def refuse():
@@ -118,7 +118,7 @@ def test_all_clients_ask_at_once_and_a_failure_is_no_decision():
 
 
 def test_contenders_take_turns_and_the_median_counts(monkeypatch):
-    """One burst that met noise changes nothing."""
+    """One noisy burst does not change the result."""
     figures = iter([1, 50, 900, 60, 2, 7] * 3)
     monkeypatch.setattr(throughput, "burst", lambda _, count, _s: Rate(count, next(figures), None))
     first, second = throughput.rates(["nodes", "etcd"], 0, lambda _: None)
@@ -126,7 +126,7 @@ def test_contenders_take_turns_and_the_median_counts(monkeypatch):
 
 
 def test_the_table_has_a_column_for_each_size_and_fits_a_terminal():
-    """A ratio is ours by the other's."""
+    """A ratio is the nodes' figure divided by etcd's."""
     peer = suite.PeerFigures(1000, 4000, [Rate(64, 12_000, 100)])
     sizes = [
         suite.SizeFigures(

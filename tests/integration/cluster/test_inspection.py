@@ -1,4 +1,4 @@
-"""Looking inside without touching: state, status and logs of local nodes, and the words for faults."""
+"""Read-only inspection of local nodes with ``state``, ``status`` and ``logs``; also ``clean``."""
 
 import contextlib
 import io
@@ -30,14 +30,14 @@ FOUND = FoundCluster("local", 3, "")
 
 @pytest.fixture(scope="module")
 def places(tmp_path_factory: pytest.TempPathFactory) -> Places:
-    """A home in which three nodes have chosen a value, have ended, and left their disks."""
+    """Create a home with the disks of three stopped nodes that have chosen a value."""
     found = Places(tmp_path_factory.mktemp("home"))
     cluster = LocalCluster(found, 3)
     with contextlib.closing(cluster), contextlib.closing(Clients(cluster)) as clients:
         cluster.open()
         make_whole(cluster, clients)
         assert clients.propose("n1", 1, "apple", 20_000, None).outcome == "ok"
-        # While they run, only the run can ask them.
+        # While the nodes run, only their run can query them.
         assert {node.condition for node in read_cluster(found, FOUND).nodes} == {"in a run"}
         with pytest.raises(LabError, match="a run uses"):
             remove(found, [3], everything(found, [3], engine=False, images=False), print)
@@ -45,7 +45,7 @@ def places(tmp_path_factory: pytest.TempPathFactory) -> Places:
 
 
 def test_the_disks_of_nodes_that_ended_are_shown(places: Places) -> None:
-    """What a majority accepted is there, and no memory is claimed to be."""
+    """The value that a majority accepted is shown, and no memory state is reported."""
     state = read_cluster(places, FOUND)
     accepted = {node.node: node.disk[1]["accepted"] for node in state.nodes if 1 in node.disk}
     assert [one["value"] for one in accepted.values() if one].count("apple") >= 2
@@ -58,8 +58,8 @@ def test_the_disks_of_nodes_that_ended_are_shown(places: Places) -> None:
     assert re.search(rf"n1 .*{re.escape(accepted['n1']['ballot'])} .*'apple'", told)
 
 
-def test_a_status_of_local_nodes_tells_what_their_disks_tell(places: Places) -> None:
-    """Each has started once, and the one instance is known."""
+def test_status_of_stopped_local_nodes_is_read_from_disk(places: Places) -> None:
+    """Each node has started once and knows the single instance."""
     nodes = read_status(places, FOUND)["nodes"]
     assert [node["condition"] for node in nodes] == ["no process"] * 3
     assert [node["incarnation"] for node in nodes] == [1] * 3
@@ -69,7 +69,7 @@ def test_a_status_of_local_nodes_tells_what_their_disks_tell(places: Places) -> 
 def test_logs_of_local_nodes_are_merged(
     places: Places, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """For a program, as they are; the last of each node is its end."""
+    """The JSON output has the raw events, and each node's last event is its stop."""
     monkeypatch.setenv(HOME_VARIABLE, str(places.home))
     words = ["logs", "--world", "local", "--no-follow", "--last", "30"]
     app.main([*words, "--json"], standalone_mode=False)
@@ -81,8 +81,8 @@ def test_logs_of_local_nodes_are_merged(
     assert capsys.readouterr().out.count("stops") == 3
 
 
-def test_a_line_that_is_written_just_then_is_told_once_and_whole(tmp_path: Path) -> None:
-    """Half of it is there when the file is first read."""
+def test_partly_written_event_is_delivered_once_and_complete(tmp_path: Path) -> None:
+    """Half of the line exists when the file is first read."""
     path = tmp_path / "state" / "local" / "3" / "n1.log"
     path.parent.mkdir(parents=True)
     own = (line for line in recorded("local-partition") if line["node"] == "n1")
@@ -96,8 +96,8 @@ def test_a_line_that_is_written_just_then_is_told_once_and_whole(tmp_path: Path)
     assert came == [decode(first), decode(second)]
 
 
-def test_without_any_cluster_a_sentence_says_how_to_get_one(tmp_path: Path) -> None:
-    """Both ways are named."""
+def test_missing_cluster_error_says_how_to_start_one(tmp_path: Path) -> None:
+    """The error names both commands."""
     with pytest.raises(LabError, match=r"`make demo` .* `make up`"):
         find(Places(tmp_path), "local", None)
 
@@ -105,7 +105,7 @@ def test_without_any_cluster_a_sentence_says_how_to_get_one(tmp_path: Path) -> N
 def test_clean_without_an_engine_removes_local_state_alone(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """It says so; runs are kept, and so is what it does not know."""
+    """It says that Docker is unavailable, and keeps runs and unknown directories."""
     (tmp_path / "state" / "local" / "5" / "n1").mkdir(parents=True)
     (tmp_path / "state" / "notes").mkdir()
     (tmp_path / "logs" / "run").mkdir(parents=True)
@@ -121,10 +121,10 @@ def test_clean_without_an_engine_removes_local_state_alone(
     assert (tmp_path / "logs" / "run").is_dir()
 
 
-def test_clean_without_an_answer_names_the_setting_that_does_not_ask(
+def test_unanswered_clean_prompt_suggests_force(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """As one types it in a clone; the command line turns it into a flag without one."""
+    """The error names the make setting. Outside a clone, the CLI converts it to a flag."""
     (tmp_path / "state" / "local" / "5" / "n1").mkdir(parents=True)
     monkeypatch.setenv(HOME_VARIABLE, str(tmp_path))
     monkeypatch.setenv("DOCKER_HOST", "unix:///nowhere/docker.sock")
@@ -159,13 +159,13 @@ def test_clean_without_an_answer_names_the_setting_that_does_not_ask(
         ),
     ],
 )
-def test_a_rule_of_a_gate_is_told_in_words(rule: control_pb2.GateRule, words: str) -> None:
-    """``status`` speaks as scenarios do."""
+def test_message_filter_rule_is_described_in_words(rule: control_pb2.GateRule, words: str) -> None:
+    """``status`` uses the same words as scenarios."""
     assert rule_in_words(rule) == words
 
 
 def line(node: str, seq: int, at_ns: int) -> Line:
-    """A line that is told."""
+    """Build an event that ``logs`` prints."""
     return {
         "v": 1,
         "node": node,
@@ -177,10 +177,10 @@ def line(node: str, seq: int, at_ns: int) -> Line:
     }
 
 
-def test_lines_of_several_nodes_are_printed_in_the_order_of_their_writing(
+def test_events_of_several_nodes_are_printed_in_time_order(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    """They arrive node by node; only the last few are asked for."""
+    """Events arrive node by node, and only the last two are requested."""
     printer = Printer(Console(), 0, raw=True)
     printer.put([line("n1", 1, 10), line("n1", 2, 30)])
     printer.put([line("n2", 1, 20)])

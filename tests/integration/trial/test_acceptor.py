@@ -1,4 +1,4 @@
-"""An acceptor alone: no correct one is accused, and each mistake is told by its shortest story."""
+"""Acceptor trials pass correct acceptors and report each mistake with its shortest sequence."""
 
 import os
 import shutil
@@ -20,7 +20,7 @@ def _home(tmp_path, monkeypatch):
 
 
 def _judge(part, name):
-    """The result for a program: an example, `lab [VARIANT]`, or switches of the tests' acceptor."""
+    """Run a part on an example, on `lab [VARIANT]`, or on the test acceptor with switches."""
     match name.split():
         case ["acceptor.py"]:
             return part(trial(python(EXAMPLES / name)))
@@ -48,13 +48,13 @@ DISKS = ["acceptor.py", "acceptor.js", "sqlite", "sqlite wal", "log literal", "l
         *((checks.short_sequences, name) for name in [*DISKS, "threads", "log parliament busy"]),
         *((checks.power_lost, name) for name in DISKS),
         *((checks.killed_at_write, name) for name in DISKS),
-        # A power loss is such a kill, too.
+        # The power-loss cases also kill at the reply, so one case is enough here.
         (checks.killed_at_reply, "threads"),
         (checks.longer_sequences, "log literal"),
     ],
 )
-def test_a_correct_acceptor_is_not_accused(part, name):
-    """Whatever its disk, and whichever of the papers it follows."""
+def test_correct_acceptor_passes(part, name):
+    """It passes with any storage design, and whichever of the papers it follows."""
     result = _judged(part, name)
     assert result.outcome is Outcome.KEPT, result
 
@@ -78,8 +78,8 @@ def test_a_correct_acceptor_is_not_accused(part, name):
         (checks.short_sequences, "lab accepted-forgotten", "R2", 3),
     ],
 )
-def test_a_mistake_is_caught(part, name, rule, row_count):
-    """By the rule that it breaks, in as few rows as can show it."""
+def test_faulty_acceptor_fails_with_shortest_sequence(part, name, rule, row_count):
+    """The report names the violated rule and uses the fewest possible steps."""
     result = _judged(part, name)
     assert (result.outcome, result.rule) == (Outcome.BROKEN, rule), result
     assert row_count in (None, len(result.story)), result
@@ -96,8 +96,8 @@ def test_a_mistake_is_caught(part, name, rule, row_count):
         (checks.killed_at_write, "in-place", "temporary file"),
     ],
 )
-def test_a_mistake_in_saving_is_caught(part, name, advice):
-    """These are races, with the program or the kernel: a try may miss, and then the next counts."""
+def test_durability_mistake_fails_with_advice(part, name, advice):
+    """These checks race with the program or the kernel, so they get several attempts."""
     results = (_judged(part, name) for _ in range(10))
     assert advice in next(one.sentence for one in results if one.outcome is Outcome.BROKEN)
 
@@ -110,15 +110,15 @@ def test_a_mistake_in_saving_is_caught(part, name, advice):
         (checks.short_sequences, "longs: Number,", "longs: String,"),
     ],
 )
-def test_a_mistake_in_javascript_is_caught(part, right, wrong, tmp_path):
-    """The example, with one thing changed."""
+def test_faulty_javascript_acceptor_fails(part, right, wrong, tmp_path):
+    """Each program is the JavaScript example with one change."""
     shutil.copy(EXAMPLES / "paxos.proto", tmp_path)
     (tmp_path / "a.js").write_text((EXAMPLES / "acceptor.js").read_text().replace(right, wrong))
     assert _judged(part, str(tmp_path / "a.js")).outcome is Outcome.BROKEN
 
 
-def test_a_failure_is_told_with_plain_ballots_and_leaves_a_run():
-    """`check` finds the same rule in its folder."""
+def test_failure_report_uses_simple_ballots_and_saves_a_run():
+    """`check` finds the same violation in the run directory."""
     result = _judged(checks.short_sequences, "log forgets-pair")
     assert result.told(80)[:4] == [
         "The acceptor forgets the proposal it accepted when it is killed.",
@@ -139,20 +139,20 @@ def test_a_failure_is_told_with_plain_ballots_and_leaves_a_run():
         ("log one-instance", "each instance has its own state"),
     ],
 )
-def test_what_a_plain_repetition_does_not_show_is_told_with_a_hint(name, hint):
-    """The way in which it fails to repeat says where to look."""
+def test_failure_that_simple_rerun_misses_gets_a_hint(name, hint):
+    """The way in which a failure resists reproduction suggests its cause."""
     result = _judged(checks.short_sequences, name)
     assert result.outcome is Outcome.BROKEN
     assert hint in result.sentence
 
 
-def test_no_sequence_is_left_out():
-    """Orders of ballots (13, 51), times kinds of requests, times places for kills."""
+def test_sequence_generator_covers_every_combination():
+    """The count is ballot orders (13, 51) times request kinds times kill positions."""
     assert [len(set(sequences.every(n))) for n in (1, 2, 3, 4)] == [6, 72, 13 * 8 * 4, 51 * 16 * 8]
 
 
-def test_what_the_system_cannot_show_is_not_judged(monkeypatch):
-    """As on tmpfs, and without strace."""
+def test_part_without_system_support_is_not_checked(monkeypatch):
+    """This happens on tmpfs and without strace."""
     monkeypatch.setattr(power_loss, "_dirty_count", lambda _: 0)
     monkeypatch.setenv("PATH", "/nowhere")
     assert not kill_at_write.works()
@@ -161,7 +161,7 @@ def test_what_the_system_cannot_show_is_not_judged(monkeypatch):
 
 
 @pytest.mark.parametrize("size", [0, 10, 4096, 300_000])
-def test_a_power_loss_spares_a_synced_record_in_a_page_that_is_dirty_again(tmp_path, size):
+def test_power_loss_keeps_synced_record_in_a_page_that_is_dirty_again(tmp_path, size):
     """O_DSYNC syncs the record's own pages, and no others."""
     if not power_loss.can_be_lost(tmp_path):
         pytest.skip("this system shows no unsynced pages")

@@ -1,4 +1,4 @@
-"""``paxos-lab try FILE.py``: the right are kept, the wrong caught, the unusable told where."""
+"""``paxos-lab try FILE.py`` passes correct classes, fails wrong ones and locates errors."""
 
 import json
 import os
@@ -32,7 +32,7 @@ KEPT = dict()
 
 
 def preparing(line):
-    """An acceptor whose handler begins in line 6, and has this in line 7."""
+    """Return the source of an acceptor whose handler starts at line 6, with ``line`` as line 7."""
     return f"""{HEAD}class Mine(Acceptor):
     def on_prepare(self, source, message):
         {line}
@@ -42,7 +42,7 @@ def preparing(line):
 
 @pytest.fixture(autouse=True)
 def apart(tmp_path, monkeypatch):
-    """Runs go to a folder of the test, and loading a file changes nothing for good."""
+    """Send runs to the test's directory, and undo the side effects of loading a file."""
     monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
     monkeypatch.setattr(sys, "path", list(sys.path))
     monkeypatch.setattr(sys, "dont_write_bytecode", sys.dont_write_bytecode)
@@ -50,7 +50,7 @@ def apart(tmp_path, monkeypatch):
 
 @pytest.fixture
 def judges(tmp_path):
-    """The parts for a source, in this process."""
+    """Return a function that loads source code and builds its parts in this process."""
 
     def of(source):
         (tmp_path / "mine.py").write_text(source)
@@ -62,7 +62,7 @@ def judges(tmp_path):
 
 @pytest.fixture
 def lab(tmp_path):
-    """The command, which must leave nothing behind."""
+    """Return a function that runs the CLI and verifies that it leaves no files behind."""
 
     def run(*words):
         (temporary := tmp_path / "tmp").mkdir(exist_ok=True)
@@ -82,7 +82,7 @@ def lab(tmp_path):
 
 @pytest.fixture
 def tried(tmp_path, lab):
-    """The report on a source."""
+    """Return a function that tests source code and returns the JSON report."""
 
     def run(source, *words, time_s=900):
         (tmp_path / "mine.py").write_text(source)
@@ -91,7 +91,7 @@ def tried(tmp_path, lab):
     return run
 
 
-def test_the_papers_acceptor_is_kept(tried, lab):
+def test_acceptor_from_the_paper_passes(tried, lab):
     """It refuses a repeated Prepare, always writes, and accepts 1 after 2."""
     parts = tried(EXAMPLE.read_text())["parts"]
     assert [part["outcome"] for part in parts] == ["kept"] * 3
@@ -100,8 +100,8 @@ def test_the_papers_acceptor_is_kept(tried, lab):
     assert "broken" not in checked.stdout
 
 
-def test_the_labs_own_acceptors_are_still_bound_by_what_they_accept():
-    """The explorer is lenient only where it is told to be."""
+def test_model_checker_treats_acceptance_as_promise_by_default():
+    """The model checker applies the paper's weaker rule only on request."""
     accused = explorer.Accused(Roles(**custom_roles.load(EXAMPLE)))
     model = explorer.Model(3, 1, 1, 2, whole_steps=True)
     assert explorer.explore(model, accused, limit=20_000).first_broken == "R1"
@@ -109,7 +109,7 @@ def test_the_labs_own_acceptors_are_still_bound_by_what_they_accept():
     assert explorer.explore(model, lenient, limit=20_000).first_broken is None
 
 
-def test_a_higher_pair_that_was_never_told_excuses_a_lower_one_from_the_disk():
+def test_unreported_higher_proposal_on_disk_covers_a_lower_acceptance():
     """n3 syncs 2, dies before its reply, and then accepts 1: it goes on holding 2."""
 
     def deliver(kind, source, to):
@@ -182,8 +182,10 @@ class AsksTwice(Proposer):
         ("asks-twice", ["not judged", "kept", "kept"]),
     ],
 )
-def test_to_differ_from_the_core_is_no_fault(judges, monkeypatch, name, outcomes):
-    """What a judge has no place for is not judged, and never broken."""
+def test_correct_class_that_differs_from_the_core_does_not_fail(
+    judges, monkeypatch, name, outcomes
+):
+    """Behaviour that a part cannot represent is not checked, and never fails."""
     monkeypatch.setattr("orchestrator.trial.classes.checks._SEED_COUNT", 20)
     monkeypatch.setattr("orchestrator.trial.classes.checks._STATE_LIMIT_COUNT", 3_000)
     mine = judges(HEAD + DIFFERENT[name])
@@ -191,7 +193,7 @@ def test_to_differ_from_the_core_is_no_fault(judges, monkeypatch, name, outcomes
 
 
 DEEP = {"half-quorum", "number-shared"}
-"""These need four nodes, or rivals: the fuzz is there sooner."""
+"""These need four nodes or competing proposers, so the fuzzer finds them sooner."""
 BROKEN = {
     name: getattr(variant.roles, role)
     for name, variant in VARIANTS.items()
@@ -202,21 +204,21 @@ BROKEN = {
 
 @pytest.mark.parametrize("name", BROKEN)
 def test_a_broken_variant_is_caught_as_a_file(judges, monkeypatch, name):
-    """Its own file is given, as it stands."""
+    """The variant's own source file is tested unchanged."""
     monkeypatch.setattr("orchestrator.trial.classes.checks._SHRINK_LINE_COUNT", 2_000)
     mine = judges(Path(sys.modules[BROKEN[name].__module__].__file__).read_text())
     variant = VARIANTS[name]
     result = (
         mine.explore() if name not in DEEP and variant.steps and variant.steps < 10 else mine.fuzz()
     )
-    # By the paper it may accept 1 after 2; its fault is to forget 2 then.
+    # The paper allows it to accept ballot 1 after 2. Its mistake is to forget 2 afterwards.
     rule = "R2" if name == "promise-not-raised" else variant.breaks
     assert (result.outcome, result.rule) == ("broken", rule)
     assert result.story
 
 
-def test_who_lets_nothing_be_chosen_is_not_kept(judges):
-    """To do nothing breaks no rule of safety."""
+def test_class_that_prevents_any_choice_does_not_pass(judges):
+    """Doing nothing violates no safety rule, but must not pass."""
     mine = judges(preparing("return self, []"))
     assert mine.explore().outcome == "not judged"
     assert "no value is chosen" in mine.fuzz().sentence
@@ -225,8 +227,8 @@ def test_who_lets_nothing_be_chosen_is_not_kept(judges):
 FORGETFUL = preparing("self = replace(self, promised=max(self.promised, message.ballot))")
 
 
-def test_the_shortest_way_is_a_run_that_needs_no_file(tried, lab, tmp_path):
-    """A Promise that is not written takes two steps."""
+def test_shortest_counterexample_is_checkable_without_the_class_file(tried, lab, tmp_path):
+    """A Promise that is not written to disk takes two steps to expose."""
     report = tried(FORGETFUL)
     first, *others = report["parts"]
     assert (report["exit_code"], first["rule"], len(first["story"])) == (1, "R6", 2)
@@ -237,8 +239,8 @@ def test_the_shortest_way_is_a_run_that_needs_no_file(tried, lab, tmp_path):
     assert all(str(tmp_path) not in file.read_text() for file in Path(first["run"]).iterdir())
 
 
-def test_real_nodes_run_the_class_with_its_sibling_and_its_prints(tried, tmp_path):
-    """Only the class could break R6, and its prints don't spoil the log."""
+def test_real_nodes_run_an_imported_class_that_prints(tried, tmp_path):
+    """Only the user's class could violate R6, and its prints do not corrupt the log."""
     (tmp_path / "beside.py").write_text(FORGETFUL.replace("self = ", "print('{'); self = "))
     (part,) = tried("from beside import Mine", "--only=class.processes")["parts"]
     assert (part["outcome"], part["rule"]) == ("broken", "R6")
@@ -247,7 +249,7 @@ def test_real_nodes_run_the_class_with_its_sibling_and_its_prints(tried, tmp_pat
 @pytest.mark.parametrize("world", ["sim", "local"])
 @pytest.mark.parametrize("variant", ["mine.py", "own-classes"])
 def test_no_scenario_loads_a_file(lab, tmp_path, monkeypatch, world, variant):
-    """Neither by a path, nor by the name in the logs with a path in the surroundings."""
+    """Neither a path nor the variant name with an environment variable loads the file."""
     (tmp_path / "mine.py").write_text(f"open({str(tmp_path / 'ran')!r}, 'w').close()")
     monkeypatch.setenv("PAXOS_UNSAFE_CLASSES", str(tmp_path / "mine.py"))
     monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path / "home"))
@@ -293,8 +295,8 @@ UNUSABLE = {
 
 
 @pytest.mark.parametrize("sentence", UNUSABLE)
-def test_what_cannot_be_played_is_told_with_its_line(judges, sentence):
-    """It is not accused of breaking a rule."""
+def test_invalid_class_is_reported_with_its_source_line(judges, sentence):
+    """This is an error, not a rule violation."""
     with pytest.raises(custom_roles.BadClass, match=sentence) as raised:
         judges(UNUSABLE[sentence]).explore()
     assert "mine.py" in str(raised.value)
@@ -303,8 +305,8 @@ def test_what_cannot_be_played_is_told_with_its_line(judges, sentence):
 @pytest.mark.parametrize(
     ("line", "exit_code"), [("if", 2), ("os._exit(0)", 2), ("while True: print('x' * 99)", 3)]
 )
-def test_the_lab_outlives_a_class_that_exits_or_hangs(tried, line, exit_code):
-    """The line is named all the same."""
+def test_trial_survives_a_class_that_exits_or_hangs(tried, line, exit_code):
+    """The report still names the source line."""
     report = tried(preparing(line), time_s=45)
     assert report["exit_code"] == exit_code
     assert report["parts"][0]["sentence"].startswith("mine.py, line 7: ")

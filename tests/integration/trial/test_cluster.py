@@ -1,4 +1,4 @@
-"""Whole nodes of strangers, with relays between them."""
+"""Cluster trials, which run complete nodes with proxies between them."""
 
 import itertools
 import json
@@ -27,24 +27,24 @@ def _home(tmp_path, monkeypatch):
 
 @pytest.fixture
 def example(tmp_path):
-    """The example with some patches."""
+    """Return a function that builds the example node with patches."""
     return lambda *patches: LocalProgram(whole_node(tmp_path, *patches))
 
 
 def lines(result, event=None):
-    """Those of a result's run."""
+    """Read the events of a result's run."""
     found = map(json.loads, (result.run / "events.jsonl").read_text().splitlines())
     return [line for line in found if event in (None, line["event"])]
 
 
 def play(*actions):
-    """Some actions, on the instance ``fruit``."""
+    """Build a schedule of these actions on the instance ``fruit``."""
     return schedules.Play("test", ["fruit"], script_of(map(do.Step, actions)))
 
 
 @pytest.mark.parametrize("part", checks.PARTS, ids=lambda part: part.name)
-def test_the_example_is_kept_in_all_but_its_disk(example, part):
-    """And the run can be judged again from its folder."""
+def test_example_node_passes_with_only_durability_unchecked(example, part):
+    """The run can be checked again from its directory."""
     result = part.play(trial(example()))
     assert result.outcome is Outcome.KEPT, result
     verdict = check_lines(lines(result))
@@ -56,8 +56,8 @@ def test_the_example_is_kept_in_all_but_its_disk(example, part):
 
 
 @pytest.mark.parametrize("part", checks.PARTS, ids=lambda part: part.name)
-def test_the_labs_node_is_not_accused(part, monkeypatch):
-    """It answers itself inside: some scenarios go another way, and some rules are not judged."""
+def test_built_in_node_does_not_fail(part, monkeypatch):
+    """It calls its own acceptor internally, so some scenarios end early and rules go unchecked."""
     monkeypatch.setattr(checks, "_patience_s", lambda _: 1)
     result = part.play(trial(lab_node()))
     assert result.outcome is Outcome.NOT_JUDGED, result
@@ -70,19 +70,19 @@ def test_the_labs_node_is_not_accused(part, monkeypatch):
     [
         (["no Learn", "tells nobody", "asks one by one"], "R5"),
         (["no Learn", "answers itself inside"], "R4"),
-        (["passes wishes on", "answers itself inside", "tells nobody"], "R7"),
+        (["forwards proposals", "answers itself inside", "tells nobody"], "R7"),
     ],
 )
-def test_other_ways_to_be_right_are_not_accused(example, habits, unseen):
-    """What they hide from the wire is named."""
+def test_other_correct_designs_do_not_fail(example, habits, unseen):
+    """The report names the rules that their traffic does not show."""
     result = checks.random_faults(trial(example(*habits)))
     is_blind = "answers itself inside" in habits
     assert result.outcome is (Outcome.NOT_JUDGED if is_blind else Outcome.KEPT), result
     assert unseen in result.detail.partition("Not checked")[2]
 
 
-def test_a_breach_is_repeated_alone_and_told_in_a_few_steps(example):
-    """The crash that it takes is one of them."""
+def test_violation_is_reproduced_alone_and_reported_in_few_steps(example):
+    """The crash that the violation needs is one of the steps."""
     result = scenario(example("forgets the pair"), "basic", "restart-all")
     assert (result.outcome, result.rule) == (Outcome.BROKEN, "R2")
     assert "restart-all" in result.detail
@@ -96,13 +96,13 @@ def test_a_breach_is_repeated_alone_and_told_in_a_few_steps(example):
     [("small quorum", "two halves", "R4"), ("reuses numbers", "a proposer comes back", "R3")],
 )
 def test_traps_catch_a_node_that_uses_its_own_link(example, mistake, name, rule):
-    """The lab's variants, which meet all traps, do not."""
+    """The built-in variants, which cover all traps, call their own acceptor internally."""
     result = trap(example(mistake), name)
     assert (result.outcome, result.rule) == (Outcome.BROKEN, rule)
 
 
-def test_a_cluster_that_decides_nothing_is_not_kept(example, monkeypatch):
-    """Nor is it broken: it may be slow."""
+def test_cluster_that_decides_nothing_times_out(example, monkeypatch):
+    """It does not fail either, because it may only be slow."""
     monkeypatch.setattr(checks, "_READ_LIMIT_MS", 100)
     given = trial(example("never decides"))
 
@@ -115,8 +115,8 @@ def test_a_cluster_that_decides_nothing_is_not_kept(example, monkeypatch):
     assert "before n1 told a client a chosen value" in result.sentence
 
 
-def test_the_end_of_the_time_may_cut_an_extra_round(example):
-    """It is not counted."""
+def test_deadline_during_an_extra_round_still_passes(example):
+    """The unfinished round is not counted."""
     given = trial(example())
 
     def rounds():
@@ -133,16 +133,16 @@ def test_the_end_of_the_time_may_cut_an_extra_round(example):
     ("mistake", "words"),
     [("ends at a Learn", "exit code 7"), ("replies nothing", "neither yes nor no")],
 )
-def test_a_node_that_cannot_be_played_with_gets_a_sentence(example, monkeypatch, mistake, words):
-    """No rule is broken by that, and none is kept."""
+def test_node_that_crashes_or_replies_invalidly_is_an_error(example, monkeypatch, mistake, words):
+    """It neither passes nor fails."""
     monkeypatch.setattr(checks, "_READ_LIMIT_MS", 300)
     result = checks.judge(trial(example(mistake)), "plays", 3, itertools.repeat(play()))
     assert result.outcome is Outcome.UNUSABLE
     assert words in result.sentence
 
 
-def test_every_fault_of_messages_befalls_the_calls(example):
-    """No value is chosen here unless n2 is reached, so each rule has met a call by then."""
+def test_proxies_apply_every_message_fault(example):
+    """No value is chosen unless n2 is reached, so every filter rule has matched a call by then."""
     rules = [
         do.GateRule("drop", "lost", to=("n3",), percent=100),
         do.GateRule("delay", "slow", delay_ms=1, delay_most_ms=2),
@@ -162,7 +162,7 @@ def test_every_fault_of_messages_befalls_the_calls(example):
     assert [line["fault"] for line in lines(result, "fault_applied")][-1] == "stop"
 
 
-def test_a_cable_stays_out_while_any_cut_needs_it(example, monkeypatch):
+def test_link_stays_disconnected_while_any_cut_includes_it(example, monkeypatch):
     """Cuts are undone from the last to the first."""
     plugged = []
     monkeypatch.setattr(Processes, "unplug", lambda *_: None, raising=False)
@@ -175,8 +175,8 @@ def test_a_cable_stays_out_while_any_cut_needs_it(example, monkeypatch):
     assert plugged == [{"n1", "n3"}] * 2 + [{"n1", "n2"}] * 2
 
 
-def test_a_seed_decides_the_random_faults_and_all_kinds_come_soon():
-    """Five rounds fit into the time on a slow machine, too."""
+def test_random_faults_are_seeded_and_cover_all_kinds_in_five_rounds():
+    """Five rounds fit into the time limit even on a slow machine."""
     first, again, other = (
         list(itertools.islice(schedules.random_plays(seed), 5))
         for seed in (checks.SEED, checks.SEED, checks.SEED + 1)

@@ -1,4 +1,4 @@
-"""`paxos-lab try`: what it reports, and that a program of bad manners leaves nothing behind."""
+"""The reports of `paxos-lab try`, and its clean-up after programs that misbehave."""
 
 import json
 import os
@@ -26,7 +26,7 @@ ACCEPTOR = [sys.executable, str(HERE / "acceptor.py")]
 
 @pytest.fixture(autouse=True)
 def temporary(tmp_path, monkeypatch):
-    """The folder of all nodes; every test leaves it empty."""
+    """Provide the nodes' temporary directory, and verify that every test leaves it empty."""
     folder = tmp_path / "tmp"
     folder.mkdir()
     monkeypatch.setattr(tempfile, "tempdir", str(folder))
@@ -66,23 +66,23 @@ def _children(junit):
         ([*ACCEPTOR, "serves-nothing"], "does not implement Accept and Prepare"),
     ],
 )
-def test_a_program_that_does_not_run_ends_with_a_sentence(words, told, tmp_path):
-    """And no part of it looks passed, or skipped, to a grader."""
+def test_program_that_does_not_run_is_an_error(words, told, tmp_path):
+    """No part appears as passed or skipped in the JUnit report."""
     done = _try("--junit", tmp_path / "junit.xml", "--", *words)
     assert done.exit_code == 2
     assert told in done.output
     assert _children((tmp_path / "junit.xml").read_bytes()) == {p.name: ["error"] for p in PARTS}
 
 
-def test_a_program_that_never_listens_is_given_up():
-    """The sentence says where it should."""
+def test_program_that_never_listens_is_an_error():
+    """The message names the variable with the address to listen on."""
     done = _try("--time=1", "--", "sleep", "170")
     assert done.exit_code == 2
     assert "PAXOS_LISTEN" in done.output
 
 
-def test_a_program_that_hangs_is_not_accused():
-    """Nobody can tell it from a slow one."""
+def test_program_that_hangs_times_out_without_failing():
+    """A hang cannot be distinguished from a slow program."""
     hangs = python(HERE / "acceptor.py", "hangs")
     with hangs.node() as node:
         asked = driver.AcceptorDriver(trial(hangs), node, sequences.PLAIN)
@@ -100,8 +100,8 @@ def test_a_program_that_hangs_is_not_accused():
         ('for n in 1 2 3 4 5 6; do sleep 170 & echo $! >> "$PIDS"; done', "more than 5 processes"),
     ],
 )
-def test_a_program_that_takes_too_much_is_ended(script, told, tmp_path):
-    """With all that it started."""
+def test_program_over_a_resource_limit_is_killed(script, told, tmp_path):
+    """Its child processes are killed too."""
     words = ["sh", "-c", f'echo $$ >> "$PIDS"; {script}; sleep 170']
     greedy = LocalProgram(words, disk_limit_bytes=1 << 20, process_limit_count=5)
     with pytest.raises(base.Trouble, match=told):
@@ -109,8 +109,8 @@ def test_a_program_that_takes_too_much_is_ended(script, told, tmp_path):
     _assert_all_gone(tmp_path)
 
 
-def test_a_program_that_chatters_and_forks_is_judged_like_any_other(tmp_path):
-    """A kill reaches what has left its group; of its output a harmless end is kept."""
+def test_noisy_forking_program_is_tested_normally(tmp_path):
+    """A kill reaches processes that left the group, and the output's tail is sanitised."""
     noisy = python(HERE / "acceptor.py", "chatters", "forks")
     with noisy.node() as node:
         played = driver.AcceptorDriver(trial(noisy), node, sequences.PLAIN).play(sequences.every(2))
@@ -121,8 +121,10 @@ def test_a_program_that_chatters_and_forks_is_judged_like_any_other(tmp_path):
 
 
 @pytest.mark.parametrize(("number", "code"), [(signal.SIGINT, 130), (signal.SIGKILL, -9)])
-def test_nothing_outlives_the_lab(number, code, tmp_path, temporary, monkeypatch):
-    """Though it is ended while a call hangs."""
+def test_no_process_survives_an_interrupted_or_killed_trial(
+    number, code, tmp_path, temporary, monkeypatch
+):
+    """This holds even if the command is ended while a call hangs."""
     os.mkfifo(fifo := tmp_path / "fifo")
     monkeypatch.setenv("HANGS_FIFO", str(fifo))
     words = [sys.executable, "-m", "orchestrator", "try", "--time=170", "--", *ACCEPTOR]
@@ -136,14 +138,14 @@ def test_nothing_outlives_the_lab(number, code, tmp_path, temporary, monkeypatch
     _assert_all_gone(tmp_path)
 
 
-def test_without_proc_a_family_is_known_by_group_and_environment():
-    """As on macOS."""
+def test_processes_are_found_by_group_and_environment_without_proc():
+    """This is the method used on macOS."""
     table = " 7 7 node a.js\n 8 8 sleep PAXOS_STATE_DIR=/t/a/state\n 9 9 x PAXOS_STATE_DIR=/t/ab/state\n"
     assert supervisor.marked(table, 7, "/t/a") == [7, 8]
 
 
-def test_json_names_every_part_and_tells_the_failure():
-    """Courses rely on these names."""
+def test_json_lists_every_part_and_describes_the_failure():
+    """Graders rely on these names."""
     done = _try("--json", "--", *ACCEPTOR, "log", "omits-pair")
     told = json.loads(done.output)
     assert (done.exit_code, told["judged_as"], told["outcome"]) == (1, "acceptor", "broken")
@@ -155,7 +157,7 @@ def test_json_names_every_part_and_tells_the_failure():
 
 
 def test_an_acceptor_does_not_pass_for_a_whole_node():
-    """The verdict says so, and where a node is required it is no pass."""
+    """The verdict says "as an acceptor only", and `--require` turns that into no verdict."""
     kept = Part("acceptor.a", lambda _: Result(Outcome.KEPT), 1)
     whole = Part("cluster.b", kept.play, 1, frozenset({"Propose"}))
     results = dict(play(LocalProgram([]), [kept, whole], frozenset(), time.monotonic() + 170))
@@ -167,8 +169,8 @@ def test_an_acceptor_does_not_pass_for_a_whole_node():
     assert _children(strict.as_junit(80)) == {"acceptor.a": [], "cluster.b": ["error"]}
 
 
-def test_a_late_part_is_no_verdict():
-    """Exit code 3, and the parts behind it are not begun."""
+def test_timed_out_part_gives_no_verdict():
+    """The exit code is 3, and later parts do not start."""
     late = [Part(name, Trial.left_s, 1) for name in "ab"]
     report = Report("node", dict(play(LocalProgram([]), late, frozenset(), 0)))
     assert [result.outcome for result in report.results.values()] == ["out of time", "not judged"]
@@ -177,7 +179,7 @@ def test_a_late_part_is_no_verdict():
 
 @pytest.mark.parametrize("option", ["--only", "--require"])
 def test_an_unknown_part_is_refused(option):
-    """With the names that there are."""
+    """The error lists the valid names."""
     done = _try(option, "accept", "--", "true")
     assert done.exit_code == 2
     assert "acceptor.sequences" in done.output

@@ -12,11 +12,11 @@ from tests.support.trial.forwarding import LIMIT_S, relay
 __all__ = ["relay"]
 
 
-@pytest.mark.skipif(sys.platform != "linux", reason="only there does the lab open doors")
+@pytest.mark.skipif(sys.platform != "linux", reason="the forwarder is used only on Linux")
 @pytest.mark.parametrize(("caller", "heard"), [("127.0.0.1", b"hello"), ("127.0.0.2", b"")])
-def test_a_door_lets_in_its_caller_alone(relay, caller, heard):
-    """Whoever comes from another address gets nothing of the relay."""
-    with contextlib.closing(Forwarder("127.0.0.1", caller, relay)) as door:
-        host, port = door.address.split(":")
+def test_forwarder_accepts_only_its_caller(relay, caller, heard):
+    """A connection from another address receives nothing from the proxy."""
+    with contextlib.closing(Forwarder("127.0.0.1", caller, relay)) as forwarder:
+        host, port = forwarder.address.split(":")
         with socket.create_connection((host, port), LIMIT_S) as way:
             assert way.recv(5) == heard

@@ -1,4 +1,4 @@
-"""A stranger's proposer against played acceptors: right ones pass, and each mistake is told."""
+"""Proposer trials pass correct proposers and report each mistake."""
 
 import re
 
@@ -18,7 +18,7 @@ pytestmark = pytest.mark.slow
 
 @pytest.fixture
 def tried(tmp_path, monkeypatch):
-    """Play the cases that fit on the example with a patch, or on ``lab VARIANT``."""
+    """Return a function that runs selected cases on the patched example or on ``lab VARIANT``."""
     monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
     monkeypatch.setattr(checks, "PATIENCE_S", 120)
 
@@ -33,28 +33,28 @@ def tried(tmp_path, monkeypatch):
 
 
 def two_answer(case):
-    """Cases in which a node has no choice of whom to hear."""
+    """Select the cases in which exactly n1 and n3 reply."""
     return case.must_choose and case.reached[0][0] == "n1 n3"
 
 
 @pytest.mark.parametrize("name", ["", "asks one by one"])
-def test_a_correct_proposer_keeps_all_cases(tried, name):
-    """In whatever order it asks."""
+def test_correct_proposer_passes_all_cases(tried, name):
+    """The order in which it calls the acceptors does not matter."""
     result = tried(name)
     assert result.outcome is Outcome.KEPT, result
     assert result.detail.startswith("78 cases")
 
 
 @pytest.mark.parametrize("name", ["answers itself inside", "lab"])
-def test_who_answers_itself_inside_is_neither_accused_nor_passed(tried, name):
-    """One reply of its quorums is taken on trust."""
+def test_proposer_that_calls_itself_internally_is_not_checked(tried, name):
+    """One reply in each of its quorums cannot be observed."""
     result = tried(name)
     assert result.outcome is Outcome.NOT_JUDGED, result
     assert "n3 may accept internally" in result.detail
 
 
 def test_a_proposer_needs_no_acceptor_of_its_own(tried):
-    """Then the lab plays all three."""
+    """Paxos Lab then simulates all three acceptors."""
     assert tried("", two_answer, ["Propose"]).outcome is Outcome.KEPT
 
 
@@ -68,15 +68,15 @@ def test_a_proposer_needs_no_acceptor_of_its_own(tried):
         ("tells its own value", two_answer, "R7"),
     ],
 )
-def test_a_mistake_is_caught_and_its_run_says_the_same(tried, name, fits, rule):
-    """Also that of a node that answers itself inside."""
+def test_faulty_proposer_fails_and_its_run_shows_the_same_rule(tried, name, fits, rule):
+    """This includes a node that calls its own acceptor internally."""
     result = tried(name, fits)
     assert (result.outcome, result.rule) == (Outcome.BROKEN, rule), result
     assert judge_path(result.run / "events.jsonl").violations[0].rule == rule
 
 
-def test_the_simplest_case_is_told_in_words(tried):
-    """One report is enough, and the run holds no other case."""
+def test_report_describes_the_simplest_failing_case(tried):
+    """One reported proposal is enough, and the run contains no other case."""
     result = tried("ignores reports", two_answer)
     assert result.story[:2] == [
         "n3 accepts (1.n1, 'apple') from another proposer",
@@ -87,8 +87,8 @@ def test_the_simplest_case_is_told_in_words(tried):
     assert list(judge_path(result.run).chosen) == [1]
 
 
-def test_a_proposer_that_never_decides_has_not_passed(tried, monkeypatch):
-    """It breaks no rule, and nobody can tell it from a slow one."""
+def test_proposer_that_never_decides_times_out(tried, monkeypatch):
+    """It violates no rule, and cannot be distinguished from a slow proposer."""
     monkeypatch.setattr(checks, "PATIENCE_S", 0)
     with pytest.raises(TimeIsUp, match="n3 received a proposal but "):
         tried("never decides", two_answer)

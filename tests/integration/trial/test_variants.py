@@ -1,4 +1,4 @@
-"""Each broken variant of the lab, as a stranger's node: which part catches it, or why none can."""
+"""Each broken variant as a node under test: the part that catches it, or why none can."""
 
 from dataclasses import replace
 
@@ -47,9 +47,9 @@ BY_TRAPS = {
 }
 BY_SCENARIOS = {"own-value-told": ("late-proposer", "R7")}
 
-ONE_REPLY = "it takes the same reply twice; a call has one, and this node never calls twice"
-ONLY_SLOW = "it breaks no rule, and on the wire a lack of progress looks like slowness"
-BAD_DISK = "it takes a disk that is lost, damaged or fails, and the contract promises a good one"
+ONE_REPLY = "it needs a duplicate reply, but a call has one reply and this node never calls twice"
+ONLY_SLOW = "it violates no rule, and in traffic a lack of progress looks like slowness"
+BAD_DISK = "it needs a lost, damaged or failing disk, and trials provide a healthy one"
 UNSEEN = {
     "accepted-counted-twice": ONE_REPLY,
     "promise-counted-twice": ONE_REPLY,
@@ -70,40 +70,40 @@ def _home(tmp_path, monkeypatch):
 
 
 def played(name, variant):
-    """What comes of a whole part."""
+    """Run a complete part on a variant."""
     (part,) = (part for part in PARTS if part.name == name)
     return part.play(trial(lab_node(variant), SERVES))
 
 
 def patient(variant):
-    """With time-outs that a loaded machine does not reach, unless its trap needs the next ballot."""
+    """Build a variant with timeouts that load cannot trigger, unless its trap needs a retry."""
     patience_ms = "1000" if variant in {"across-ballots", "stale-promises"} else "10000"
     settings = {"PAXOS_PATIENCE_MS": patience_ms, "PAXOS_CALL_TIMEOUT_MS": "60000"}
     return replace(lab_node(variant), environment=settings)
 
 
 def assert_broken(result, rules):
-    """By one of these rules, with a story that fits on the screen."""
+    """Assert a violation of one of these rules, with steps that fit on one screen."""
     assert result.outcome is Outcome.BROKEN, result
     assert result.rule in rules.split(), result
     assert 0 < len(result.story) <= 14, result
 
 
 def test_every_variant_is_in_one_list():
-    """A new one needs a part that catches it, or a reason."""
+    """A new variant needs a part that catches it, or a reason why none can."""
     listed = [*BY_SEQUENCES, *BY_CRASHES, *BY_CASES, *BY_TRAPS, *BY_SCENARIOS, *UNSEEN]
     assert sorted(listed) == sorted(VARIANTS)
 
 
 @pytest.mark.parametrize("variant", BY_SEQUENCES)
-def test_sequences_catch(variant):
+def test_acceptor_sequences_catch_variant(variant):
     """``acceptor.sequences``."""
     assert_broken(played("acceptor.sequences", variant), BY_SEQUENCES[variant])
 
 
 @pytest.mark.parametrize("variant", BY_CRASHES)
-def test_crashes_catch(variant):
-    """These race with the program or the kernel, so a part may need several goes."""
+def test_crash_parts_catch_variant(variant):
+    """These race with the program or the kernel, so a part may need several attempts."""
     results = (played(BY_CRASHES[variant], variant) for _ in range(20))
     result = next(one for one in results if one.outcome is not Outcome.KEPT)
     if result.outcome is Outcome.NOT_JUDGED:
@@ -112,21 +112,21 @@ def test_crashes_catch(variant):
 
 
 @pytest.mark.parametrize("variant", BY_CASES)
-def test_cases_catch(variant):
-    """``proposer.cases``: those with two reports."""
+def test_proposer_cases_catch_variant(variant):
+    """``proposer.cases``, limited to the cases with two reported proposals."""
     cases = [case for case in CASES if case.must_choose and case.low and case.high]
     assert_broken(proposer.play(trial(lab_node(variant), SERVES), cases), BY_CASES[variant])
 
 
 @pytest.mark.parametrize("variant", BY_TRAPS)
-def test_traps_catch(variant):
+def test_cluster_traps_catch_variant(variant):
     """``cluster.traps``."""
     name, rules = BY_TRAPS[variant]
     assert_broken(trap(patient(variant), name), rules)
 
 
 @pytest.mark.parametrize("variant", BY_SCENARIOS)
-def test_scenarios_catch(variant):
+def test_cluster_scenarios_catch_variant(variant):
     """``cluster.scenarios``."""
     name, rules = BY_SCENARIOS[variant]
     assert_broken(scenario(patient(variant), name), rules)

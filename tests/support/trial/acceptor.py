@@ -1,4 +1,4 @@
-"""An acceptor with switches: ways to be right, mistakes, and bad manners within small limits."""
+"""A test acceptor whose switches select correct designs, mistakes and bounded misbehaviour."""
 
 import contextlib
 import json
@@ -47,7 +47,7 @@ class _Files:
 
 
 class _Log:
-    """Behind each record stands a note that is not synced, and need not be."""
+    """An append-only log in which each record is followed by a note that needs no sync."""
 
     def load(self):
         self.file = (STATE / "log").open("a")
@@ -83,7 +83,7 @@ def _wire(ballot):
 
 
 def _misbehave(request):
-    if "hangs" in ON and request.source > 100:  # Not while the lab asks what it serves.
+    if "hangs" in ON and request.source > 100:  # Not during the probe for its RPCs.
         if mark := os.environ.get("HANGS_FIFO"):
             Path(mark).write_text("now")
         NEVER.wait(170)

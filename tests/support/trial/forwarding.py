@@ -10,7 +10,7 @@ LIMIT_S = 120
 
 @pytest.fixture
 def relay():
-    """The address of a server that says hello."""
+    """Start a server that sends ``hello``, and yield its address."""
 
     class Hello(socketserver.BaseRequestHandler):
         def handle(self):

@@ -1,6 +1,6 @@
-"""The lab's own node as a stranger's: ``python -P lab_node.py [VARIANT]``.
+"""Paxos Lab's own node as an implementation under test: ``python -P lab_node.py [VARIANT]``.
 
-It formats its disk once. It answers itself inside, and never uses its own link.
+It formats its disk on the first start. It calls its own acceptor internally, not over its link.
 """
 
 import os

@@ -1,4 +1,4 @@
-"""``examples/node.py`` with small patches: mistakes, and other ways to be right."""
+"""``examples/node.py`` with small patches that add mistakes or other correct designs."""
 
 import shutil
 import sys
@@ -38,7 +38,7 @@ HABITS = {
             "        for call in map(ask, self.peers):\n"
         ),
     ),
-    "passes wishes on": (
+    "forwards proposals": (
         "        try:\n            async with",
         (
             "        if ME != 2:\n"
@@ -60,7 +60,7 @@ HABITS = {
 
 
 def whole_node(folder, *patches):
-    """Write the example into a folder with the patches of these names; its command."""
+    """Write the example with the named patches into a folder, and return its command."""
     text = (ROOT / "examples/node.py").read_text()
     for name in patches:
         old, new = (MISTAKES | HABITS)[name]

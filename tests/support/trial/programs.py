@@ -1,4 +1,4 @@
-"""The strangers' programs that tests try, and a trial that no clock ends."""
+"""The programs that the trial tests run, and a trial with a generous time limit."""
 
 import sys
 import time
@@ -14,12 +14,12 @@ EXAMPLES = ROOT / "examples"
 
 
 def python(file, *words, **limits):
-    """A program in Python."""
+    """Return a Python program."""
     return LocalProgram([sys.executable, str(file), *words], **limits)
 
 
 def javascript(file, *words):
-    """A program in JavaScript, wherever it lies, with the examples' packages."""
+    """Return a JavaScript program that can load the examples' packages from any directory."""
     packages = EXAMPLES / "node_modules"
     if not packages.is_dir():
         without("the examples' packages are missing: `make examples`")
@@ -27,10 +27,10 @@ def javascript(file, *words):
 
 
 def lab_node(*variant):
-    """The lab's own node, or a broken variant of it."""
+    """Return Paxos Lab's own node, or a broken variant of it."""
     return python(HERE / "lab_node.py", *variant)
 
 
 def trial(program, serves=()):
-    """With time for all that must be done, and for nothing else."""
+    """Return a trial with time for all required work and none for optional work."""
     return Trial(program, 0, time.monotonic() + 170, frozenset(serves))

@@ -16,7 +16,11 @@ from paxos.protocol import (
 
 
 def acceptor(script):
-    """``a1`` accepts, ``p2`` promises, ``p2:1`` reports 1 too, ``c1`` is cut, ``n1`` refuses."""
+    """Record an acceptor's traffic from a script.
+
+    ``a1`` accepts ballot 1, ``p2`` promises ballot 2, and ``p2:1`` also reports ballot 1.
+    ``c1`` is an Accept without a reply, ``n1`` one with a Nack, and ``kill`` a restart.
+    """
     recording = Recording("try-acceptor", "An acceptor alone", {"main": 1}, acceptors_only=True)
     for word in script.split():
         if word == "kill":
@@ -36,15 +40,15 @@ def acceptor(script):
 
 
 def proposer(asked, *, tells=True):
-    """n3 asks these in both phases, and takes its value for chosen, by n1 and itself."""
+    """Record n3 running both phases with ``asked``, then claiming that n1 and n3 accepted."""
     recording = Recording("try-proposer", "A proposer alone", {"main": 1}, "n3")
     witness, ballot = recording.witness, Ballot(1, 3)
-    wish = witness.wished("n3", 1, "apple", 100)
+    request_event = witness.wished("n3", 1, "apple", 100)
     for node in asked:
         witness.exchanged("n3", node, Prepare(1, ballot), Promise(1, ballot, None))
     for node in asked:
         witness.exchanged("n3", node, Accept(1, ballot, "apple"), Accepted(1, ballot, "apple"))
     if tells:
         witness.exchanged("n3", "n2", Learn(1, ballot, "apple", (1, 3)), Learned(1))
-    witness.answered(wish, ClientAnswer("ok", "apple", yours=True))
+    witness.answered(request_event, ClientAnswer("ok", "apple", yours=True))
     return recording

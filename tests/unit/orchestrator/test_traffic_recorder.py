@@ -1,4 +1,4 @@
-"""A log from the wire: what is judged by it, what is not, and that every reader says the same."""
+"""Logs recorded from traffic: which rules can be checked, and that all readers agree."""
 
 import json
 from concurrent.futures import ThreadPoolExecutor
@@ -20,7 +20,7 @@ from tests.support.trial.traffic import acceptor, proposer
 
 
 def rules(recording, verdict):
-    """The rules that have a verdict."""
+    """Return the names of the rules that have this verdict."""
     found = recording.verdict()
     assert not found.unknown
     return " ".join(name for name, rule in found.rules.items() if rule.verdict == verdict)
@@ -44,20 +44,20 @@ def rules(recording, verdict):
         ("p2:1", "R2"),
     ],
 )
-def test_a_stranger_is_bound_by_what_it_said(script, broken):
-    """Only a Promise forbids; a pair whose Accept was cut counts from its first report."""
+def test_acceptor_under_test_is_checked_against_its_own_replies(script, broken):
+    """Only a Promise binds. An unanswered Accept counts once its proposal is first reported."""
     assert rules(acceptor(script), "violated") == broken
 
 
-def test_a_node_that_writes_its_own_log_is_bound_by_an_accepted_too():
-    """The leniency hangs on the log's word that it is from the wire."""
+def test_accepted_counts_as_a_promise_in_a_nodes_own_log():
+    """The weaker rule applies only if the log says that it was recorded from traffic."""
     lines = acceptor("a2 a1 p3:2").lines()
     own = [{name: line[name] for name in line.keys() - {"witnessed"}} for line in lines]
     assert check_lines(own).rules["R1"].verdict == "violated"
 
 
-def test_what_the_wire_cannot_show_is_not_kept():
-    """Disks, guests, played acceptors, learning without Learn, and replies inside."""
+def test_rules_that_traffic_cannot_show_are_not_checked():
+    """Traffic hides disks, guests, simulated acceptors, silent learning and internal replies."""
     assert rules(acceptor("a1 p2:1"), "ok") == "R1 R2"
     assert rules(proposer(["n1", "n3"]), "not judged") == "R1 R2 R6"
     assert rules(proposer(["n1", "n3"], tells=False), "not judged") == "R1 R2 R5 R6"
@@ -67,8 +67,8 @@ def test_what_the_wire_cannot_show_is_not_kept():
     assert rules(proposer(["n3"]), "violated") == "R4 R5 R7"
 
 
-def test_a_late_prepare_is_no_second_use_and_one_after_a_kill_is():
-    """Requests overtake each other on their way to the witness."""
+def test_old_prepare_is_ballot_reuse_only_after_a_restart():
+    """Requests can overtake each other on their way to the recorder."""
     for is_killed in (False, True):
         recording = Recording("try", "", {"main": 1}, "n3")
         for round_ in (1, 2):
@@ -80,8 +80,8 @@ def test_a_late_prepare_is_no_second_use_and_one_after_a_kill_is():
         assert rules(recording, "violated") == ("R3" if is_killed else "")
 
 
-def test_the_reply_of_a_killed_process_is_not_its_successors():
-    """It is not to be handed on."""
+def test_reply_of_a_killed_process_is_dropped_after_restart():
+    """The reply must not be forwarded."""
     recording = acceptor("")
     witness, ballot = recording.witness, Ballot(1, 101)
     entered = witness.delivered(witness.sent("g1", "n1", Prepare(1, ballot)))
@@ -90,8 +90,8 @@ def test_the_reply_of_a_killed_process_is_not_its_successors():
     assert witness.replied(entered, Promise(1, ballot, None)) is None
 
 
-def test_many_threads_write_one_whole_log():
-    """No line is lost, and none has another's number."""
+def test_concurrent_threads_write_one_complete_log():
+    """No event is lost, and no sequence number is used twice."""
     instances, ballot = {f"i{number}": number for number in range(1, 301)}, Ballot(1, 101)
     recording = Recording("try", "", instances, acceptors_only=True)
 
@@ -105,8 +105,8 @@ def test_many_threads_write_one_whole_log():
 
 
 @pytest.mark.parametrize(("last", "listed"), [("p2:1", "wire held"), ("p2", "VIOLATED")])
-def test_folder_and_merged_log_give_the_verdict_of_the_trial(tmp_path, last, listed):
-    """Also with a node that stays down, whose disk nobody can read."""
+def test_run_directory_and_merged_log_give_the_trials_verdict(tmp_path, last, listed):
+    """This holds even if a node stays down and its disk cannot be read."""
     recording = acceptor(f"a1 kill {last}")
     recording.killed()
     folder = recording.keep(Places(tmp_path))
@@ -122,13 +122,13 @@ def test_folder_and_merged_log_give_the_verdict_of_the_trial(tmp_path, last, lis
     assert [run.verdict for run in kept_runs(folder.parent)] == [listed]
 
 
-def test_a_log_from_the_wire_that_lacks_a_line_is_in_doubt():
-    """As any other."""
+def test_recorded_log_with_a_missing_event_has_unknown_verdict():
+    """The same applies to any other log."""
     lines = [one for one in acceptor("a1 p2:1").lines() if one["event"] != "accepted_sent"]
     assert check_lines(lines).verdict == "unknown"
 
 
-def test_whatif_does_not_speak_for_a_stranger():
-    """It would explore the lab's core."""
+def test_whatif_rejects_a_log_recorded_from_traffic():
+    """It would explore Paxos Lab's core instead of the implementation under test."""
     with pytest.raises(WhatIfError, match="seen on the wire"):
         find_moment(acceptor("a1").lines(), "end")
