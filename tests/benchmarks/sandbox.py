@@ -34,7 +34,7 @@ async (recipe) => {
 
 
 def duel(lines: int) -> dict[str, Any]:
-    """Return a recipe for endless competing proposals in nine instances, cut at ``lines`` events."""
+    """Return a recipe for an endless duel in nine instances, stopped after ``lines`` events."""
     names = [f"instance {number}" for number in range(1, 10)]
     loss = {"drop": {"name": "loss", "kinds": ["accept", "accepted"], "percent": 100}}
     asked = [

@@ -22,7 +22,7 @@ var folder = os.Getenv("PAXOS_STATE_DIR")
 type acceptor struct {
 	pb.UnimplementedPaxosServer
 	lock sync.Mutex
-	// The state of each instance. InstanceStatus holds the acceptor's fields Promised and Accepted.
+	// The state of each instance. An InstanceStatus has the fields Promised and Accepted.
 	states map[uint64]*pb.InstanceStatus
 }
 

@@ -13,7 +13,7 @@ import grpc
 pb, rpc = grpc.protos_and_services("paxos.proto")
 FOLDER = Path(os.environ["PAXOS_STATE_DIR"])  # Empty at first; it survives a restart.
 
-# The state of each instance. InstanceStatus holds the acceptor's fields `promised` and `accepted`.
+# The state of each instance. An InstanceStatus has the fields `promised` and `accepted`.
 states = {}
 lock = Lock()
 

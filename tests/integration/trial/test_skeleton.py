@@ -1,4 +1,4 @@
-"""``try --skeleton``: from a frame that starts, over red lines that teach, to one that is kept."""
+"""``try --skeleton`` writes a program whose failures guide the user to a passing acceptor."""
 
 import re
 
@@ -15,7 +15,7 @@ from tests.support.trial import programs
 
 pytestmark = pytest.mark.slow
 
-# What the comments ask for, place by place.
+# The code that each FILL comment asks for, in order.
 FILLINGS = {
     "python": (
         """if is_below(request.ballot, state.promised):
@@ -54,7 +54,7 @@ if (fs.existsSync(file)) return JSON.parse(fs.readFileSync(file));""",
 
 
 def filled(language, folder, count):
-    """The frame as a program, its first places filled in."""
+    """Write the skeleton, complete its first ``count`` places, and return it as a program."""
     write_skeleton(language, folder)
     (file,) = folder.glob("acceptor.*")
     text = file.read_text()
@@ -75,8 +75,8 @@ def _home(tmp_path_factory, monkeypatch):
     ("count", "story"),
     [(0, "Accept Prepare"), (1, r"Prepare \w+"), (2, r"\w+ killed \w+")],
 )
-def test_the_red_line_points_to_the_next_place(language, count, story, tmp_path):
-    """Accept, then Prepare; once it keeps the rules, only a kill breaks it."""
+def test_each_failure_points_to_the_next_fill(language, count, story, tmp_path):
+    """First Accept fails, then Prepare. Once both are correct, only a kill makes it fail."""
     result = checks.short_sequences(programs.trial(filled(language, tmp_path, count)))
     assert result.outcome is Outcome.BROKEN
     first_words = (re.match(r"\w+", step)[0] for step in result.story)
@@ -84,16 +84,16 @@ def test_the_red_line_points_to_the_next_place(language, count, story, tmp_path)
 
 
 @pytest.mark.parametrize("language", FILLINGS)
-def test_filled_in_it_is_kept(language, tmp_path):
-    """Also through a power loss, where this machine can show one."""
+def test_completed_skeleton_passes(language, tmp_path):
+    """It also survives a power loss, if this machine can simulate one."""
     trial = programs.trial(filled(language, tmp_path, 4))
     assert checks.short_sequences(trial).outcome is Outcome.KEPT
     assert checks.power_lost(trial).outcome in {Outcome.KEPT, Outcome.NOT_JUDGED}
 
 
 @pytest.mark.parametrize("language", LANGUAGES)
-def test_each_has_the_proto_file_four_places_and_its_command(language, tmp_path):
-    """And one that no test runs says so."""
+def test_skeleton_has_proto_file_four_fills_and_a_command(language, tmp_path):
+    """A skeleton that no test runs says so."""
     folder = tmp_path / "new" / "mine"
     done = CliRunner().invoke(try_command, ["--skeleton", language, str(folder)])
     assert done.exit_code == 0, done.output
@@ -108,8 +108,8 @@ def test_each_has_the_proto_file_four_places_and_its_command(language, tmp_path)
 @pytest.mark.parametrize(
     ("name", "said"), [("paxos.proto", "already contains paxos.proto"), ("src", "cannot write")]
 )
-def test_a_file_in_the_way_stays_and_nothing_is_written(name, said, tmp_path):
-    """Also where that shows only after the first files."""
+def test_existing_file_is_kept_and_nothing_is_written(name, said, tmp_path):
+    """This also holds if the conflict appears only after some files were written."""
     (tmp_path / name).write_text("mine")
     with pytest.raises(LabError, match=said):
         write_skeleton("rust", tmp_path)
@@ -117,15 +117,15 @@ def test_a_file_in_the_way_stays_and_nothing_is_written(name, said, tmp_path):
 
 
 @pytest.mark.parametrize("more", [["--json"], ["--image", "mine"], ["--", "node", "a.js"]])
-def test_it_goes_with_nothing_else(more, tmp_path):
-    """What would be passed over in silence is refused."""
+def test_skeleton_rejects_other_arguments(more, tmp_path):
+    """Arguments that would be ignored are rejected."""
     done = CliRunner().invoke(try_command, ["--skeleton", "js", str(tmp_path), *more])
     assert done.exit_code == 2
     assert not any(tmp_path.iterdir())
 
 
-def test_the_worked_example_shows_the_fillings_that_are_tried_here():
-    """And the page names every part."""
+def test_docs_show_the_code_that_is_tested_here():
+    """The page also lists every part."""
     text = (CODE / "docs/how-to/test-your-implementation.md").read_text(encoding="utf-8")
     shown = re.findall(r"```python\n(.*?)\n```", text, re.DOTALL)
     assert shown

@@ -16,7 +16,7 @@ fn is_below(one: Option<pb::Ballot>, other: Option<pb::Ballot>) -> bool {
 struct Memory {
     /// Empty at first; it survives a restart.
     folder: PathBuf,
-    /// The state of each instance. InstanceStatus holds the acceptor's fields promised and accepted.
+    /// The state of each instance. An InstanceStatus has the fields promised and accepted.
     states: HashMap<u64, pb::InstanceStatus>,
 }
 

@@ -13,7 +13,7 @@ import paxos.v1.PaxosOuterClass.*;
 public class Acceptor extends PaxosGrpc.PaxosImplBase {
   // Empty at first; it survives a restart.
   private final Path folder = Path.of(System.getenv("PAXOS_STATE_DIR"));
-  // The state of each instance. InstanceStatus holds the acceptor's fields promised and accepted.
+  // The state of each instance. An InstanceStatus has the fields promised and accepted.
   private final Map<Long, InstanceStatus> states = new HashMap<>();
 
   /** Compare ballots by round, then by node ID. */
