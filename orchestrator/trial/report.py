@@ -70,7 +70,7 @@ class Result:
     def row(self, name: str, width: int) -> str:
         """Format the part's row in the table of parts."""
         detail = ": ".join(filter(None, (rule_label(self.rule or ""), self.detail)))
-        head = f" {name:<21} {_WORDS[self.outcome]:<12}"
+        head = f" {name:<20} {_WORDS[self.outcome]:<13}"
         return "\n".join(wrapped(detail, width, head, " " * len(head))) or head.rstrip()
 
     def told(self, width: int) -> list[str]:
