@@ -4,7 +4,7 @@ That process writes its port and token to a discovery file in ``state/live/`` th
 can read. It holds a lock on the file while it lives. So the file of a killed process is never
 trusted, even if another process has reused its port or process ID.
 
-Names in this module call the daemon a *keeper*, and either kind of process a *holder*.
+Names in this module call the daemon a ``keeper``, and either kind of process a ``holder``.
 """
 
 import contextlib

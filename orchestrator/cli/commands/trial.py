@@ -101,8 +101,8 @@ def try_command(
     paxos-lab try -- node my-acceptor.js
     paxos-lab try my_classes.py   (subclasses of Acceptor, Proposer or Learner)
 
-    \b
     Your program runs with your permissions, without a sandbox.
+
     See docs/how-to/test-your-implementation.md.
 
     \b
