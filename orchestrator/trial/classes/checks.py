@@ -141,7 +141,7 @@ class Judges:
         if run.verdict.violations:
             return _broken(run, detail, _story(played.record))
         if least.rule != fuzz.LIVENESS or played.failure is None:
-            sentence = f"The fuzzer reported {rule_label(least.rule)}, but a replay did not."
+            sentence = f"The fuzzer reported {rule_label(str(least.rule))}, but a replay did not."
             return Result(Outcome.UNUSABLE, detail, sentence=sentence, run=run.folder)
         is_chosen = all(run.verdict.chosen.values())
         lack = (
