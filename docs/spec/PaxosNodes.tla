@@ -1,49 +1,48 @@
 ----------------------------- MODULE PaxosNodes -----------------------------
 (***************************************************************************)
-(* The node model of this project, once more and in another language: an   *)
-(* oracle for the explorer (docs/how-to/find-bugs.md, "The model").  TLC's number *)
-(* of distinct states must be the explorer's, configuration by             *)
-(* configuration; tests/integration/verification/test_tlc.py says so.                              *)
+(* TLA+ specification of the node model, used as an oracle for the model   *)
+(* checker (docs/explanation/model-checker.md).  For each configuration,   *)
+(* TLC must find the same number of distinct states as the model checker;  *)
+(* tests/integration/verification/test_tlc.py checks this.                 *)
 (*                                                                         *)
-(* The unit is the node: acceptor, proposer and learner together, with one *)
-(* memory and one disk.  The network is the set of all messages ever sent, *)
-(* so that delay, loss, duplication and re-ordering need no actions.  A    *)
-(* node carries out the effects of a step one by one, in their order, and  *)
-(* takes no input before it is done; a crash may cut them anywhere.        *)
+(* Each node is an acceptor, a proposer and a learner, with one memory and *)
+(* one disk.  The network is the set of all messages ever sent, so delay,  *)
+(* loss, duplication and reordering need no actions.  A node carries out   *)
+(* the effects of a step one by one, in order, and takes no input until it *)
+(* is done.  A crash may interrupt the effects anywhere.                   *)
 (*                                                                         *)
-(* What the core has and this does not: timers, clients' answers, and the  *)
-(* messages Status and Learned.  No message and no record here depends on  *)
-(* them.                                                                   *)
+(* The specification omits timers, replies to clients, and the messages    *)
+(* Status and Learned, because no message or record here depends on them.  *)
 (***************************************************************************)
 EXTENDS Integers, Sequences, FiniteSets
 
 CONSTANTS
   NodeCount,    \* how many nodes; all are acceptors and learners
-  Proposing,    \* how many of them, from 1 on, may begin ballots
-  Values,       \* what clients may wish for: strings, none of them ""
-  MaxBallots,   \* how many ballots may be begun in all
-  MaxCrashes,   \* how many kills and power losses there may be in all
-  MaxFaults     \* how many faults of a disk there may be in all
+  Proposing,    \* how many of them, starting with 1, may start ballots
+  Values,       \* the values that clients may propose: non-empty strings
+  MaxBallots,   \* the total number of ballots that may be started
+  MaxCrashes,   \* the total number of kills and power losses
+  MaxFaults     \* the total number of disk faults
 
 Node == 1..NodeCount
 QuorumSize == (NodeCount \div 2) + 1
 
 VARIABLES
-  up,           \* which nodes run
-  memory,       \* what a running node remembers
-  pending,      \* the effects of its last step that are still to be carried out
-  durable,      \* what a power loss leaves on its disk
-  cached,       \* what a kill leaves: with what was written and not synced
-  refused,      \* whose storage refuses to start, for ever
-  onceDurable,  \* each node's pairs that were durable at some time: for Agreement
-  messages,     \* all that was ever sent
-  ballots, crashes, faults  \* how often each has happened
+  up,           \* the nodes that are running
+  memory,       \* each running node's in-memory state
+  pending,      \* the effects of its last step that are not yet carried out
+  durable,      \* the disk state that survives a power loss
+  cached,       \* the disk state that survives a kill, with unsynced writes
+  refused,      \* the nodes whose storage permanently refuses to start
+  onceDurable,  \* each node's pairs that were ever durable; used by Agreement
+  messages,     \* all messages ever sent
+  ballots, crashes, faults  \* how many of each have happened
 
 vars == <<up, memory, pending, durable, cached, refused, onceDurable,
           messages, ballots, crashes, faults>>
 
 -----------------------------------------------------------------------------
-(* Ballots are integers here: rounds first, then nodes; 0 is none yet. *)
+(* Ballots are integers, ordered by round and then by node; 0 means none. *)
 
 BallotOf(round, node) == 100 * round + node
 RoundOf(ballot) == ballot \div 100
@@ -55,7 +54,7 @@ NothingLearned == [ballot |-> 0, value |-> "", acceptors |-> {}]
 EmptyDisk ==
   [promised |-> 0, accepted |-> NoPair, round |-> -1, learned |-> NothingLearned]
 
-(* What a start makes of a disk. *)
+(* The memory of a node that has just started from a disk. *)
 Recovered(disk) ==
   [promised |-> disk.promised, accepted |-> disk.accepted,    \* acceptor
    phase |-> "idle", ballot |-> 0, lastRound |-> disk.round,  \* proposer
@@ -87,13 +86,13 @@ LearnedRecord(learned) == Write([of |-> "learned", learned |-> learned])
 
 Send(message) == [kind |-> "send", message |-> message]
 
-(* To each of a set of nodes, in the order of their numbers. *)
+(* Send a message to each node of a set, in node order. *)
 SendToEach(nodes, Message(_)) ==
   LET inOrder == SelectSeq([n \in Node |-> n], LAMBDA n : n \in nodes)
   IN  [i \in 1..Len(inOrder) |-> Send(Message(inOrder[i]))]
 
-(* What is sent again changes nothing and takes no step: it is dropped as   *)
-(* soon as it stands first.                                                 *)
+(* Sending a message again changes nothing and is not a step: the effect    *)
+(* is dropped as soon as it is first in the queue.                          *)
 RECURSIVE Settled(_, _)
 Settled(effects, sent) ==
   IF effects /= <<>> /\ Head(effects).kind = "send" /\ Head(effects).message \in sent
@@ -108,8 +107,8 @@ Step(n, next, effects) ==
 AtRest(n) == n \in up /\ pending[n] = <<>>
 
 -----------------------------------------------------------------------------
-(* Phase 1(a).  A client wishes for a value, and a ballot is begun for it;  *)
-(* or the ballot under way is given up and the next one begun.              *)
+(* Phase 1(a).  A ballot is started for a client's value, or the current    *)
+(* ballot is abandoned and the next one is started.                         *)
 
 StartBallot(n) ==
   LET m == memory[n]
@@ -131,8 +130,8 @@ StartBallot(n) ==
       /\ UNCHANGED <<up, durable, cached, refused, onceDurable, messages, crashes, faults>>
 
 -----------------------------------------------------------------------------
-(* Messages.  Each operator is a handler of the core: what becomes of the   *)
-(* memory of node n, and which effects follow.                              *)
+(* Messages.  Each operator is a handler of the protocol core: it gives     *)
+(* the next memory of node n and the resulting effects.                     *)
 
 Nack(n, request) ==
   Send([type |-> "nack", from |-> n, to |-> request.from, ballot |-> request.ballot,
@@ -180,14 +179,14 @@ OnPromise(n, reply) ==
                                    !.pushing = [ballot |-> m.ballot, value |-> value]],
                    SendToEach(Node, Accept))
 
-(* A refusal.  Without hope for a quorum the ballot is given up. *)
+(* A Nack.  The ballot is abandoned once a quorum has become impossible. *)
 OnNack(n, reply) ==
   LET m == memory[n]
       refusals == m.refusedBy \cup {reply.from}
       after == [m EXCEPT !.highest = Max(m.highest, reply.promised), !.refusedBy = refusals]
   IN  /\ reply.ballot = m.ballot
       /\ m.phase \in {"preparing", "accepting"}
-      \* The same refusal once more says nothing.
+      \* A duplicate Nack has no effect.
       /\ after /= m
       /\ IF NodeCount - Cardinality(refusals) >= QuorumSize
          THEN Step(n, after, <<>>)
@@ -196,7 +195,7 @@ OnNack(n, reply) ==
 Learning(m, learned) ==
   [m EXCEPT !.learned = learned, !.tallies = {}, !.phase = "done", !.wish = ""]
 
-(* A learner counts, for each pair apart; with a quorum it tells its peers. *)
+(* A learner counts Accepted per pair, and sends Learn once it has a quorum. *)
 OnAccepted(n, reply) ==
   LET m == memory[n]
       tallies == m.tallies
@@ -240,9 +239,9 @@ MadeDurable(n, disk) ==
   /\ durable' = [durable EXCEPT ![n] = disk]
   /\ onceDurable' = [onceDurable EXCEPT ![n] = @ \cup ({disk.accepted} \ {NoPair})]
 
-(* A crash between a write and its sync needs no state of its own: a kill   *)
-(* there is one behind the sync, a power loss there one before the write.   *)
-(* What is learned is written without a sync; the next one takes it along.  *)
+(* A crash between a write and its sync needs no separate state: a kill     *)
+(* there equals one after the sync, and a power loss one before the write.  *)
+(* A learned value is written without a sync; the next sync flushes it.     *)
 WriteNext(n, record) ==
   /\ cached' = [cached EXCEPT ![n] = Written(@, record)]
   /\ IF record.of = "learned"
@@ -263,7 +262,7 @@ Effect(n) ==
   /\ UNCHANGED <<up, memory, refused, ballots, crashes, faults>>
 
 -----------------------------------------------------------------------------
-(* Crashes, starts, and faults of the disk. *)
+(* Crashes, starts and disk faults. *)
 
 Down(n) ==
   /\ up' = up \ {n}
@@ -297,7 +296,7 @@ Start(n) ==
 
 WritesNext(n) == n \in up /\ pending[n] /= <<>> /\ Head(pending[n]).kind = "write"
 
-(* A sync fails, and the process ends: it is never tried again. *)
+(* A sync fails and the process exits; a sync is never retried. *)
 FailSync(n) ==
   /\ WritesNext(n)
   /\ Head(pending[n]).record.of /= "learned"
@@ -316,7 +315,7 @@ TearWrite(n) ==
   /\ crashes' = crashes + 1 /\ faults' = faults + 1
   /\ UNCHANGED <<durable, refused, onceDurable, messages, ballots>>
 
-(* The last record is corrupt, or the disk is lost: no start ever again. *)
+(* The last record is corrupt or the disk is lost: the node never restarts. *)
 LoseDisk(n) ==
   /\ n \notin up \cup refused
   /\ faults < MaxFaults

@@ -1,18 +1,20 @@
-"""Every schedule of a bounded model, over the very classes that run in containers.
+"""Bounded model checker that runs the same protocol classes as the real nodes.
 
-``model``    the bounds;
-``node``     one node, and all that can happen to it;
-``rules``    R1 to R7, agreement, validity, and what must happen sometimes;
-``tables``   nodes as numbers, their steps as rows;
-``result``   a search: level after level, what it tells, what it found;
-``schedule`` a counterexample as a scenario that any world can play;
-``plain``    the engine with the standard library only: the reference;
-``arrays``   the engine with numpy: millions of states a second;
-``reduced``  a search that forgets messages which can do nothing any more;
-``latecomer`` one of all orders in which requests reach one acceptor;
-``messages`` another model, that of ``Paxos.tla``, whose counts others published.
+``model``     the bounds of a search;
+``node``      the state of one node and its transitions;
+``rules``     R1 to R7, agreement, validity, and the reachability properties;
+``tables``    transition tables over numbered node states;
+``result``    the breadth-first loop, its progress and its result;
+``schedule``  conversion of a counterexample to a scenario;
+``plain``     the reference engine, which needs only the standard library;
+``arrays``    the numpy engine, which visits millions of states a second;
+``reduced``   a search that drops messages that can no longer have an effect;
+``latecomer`` a search of all orders in which requests reach one acceptor;
+``from_here`` a search that starts from a given state;
+``choices``   a smaller search for the values that can still be chosen;
+``messages``  the model of ``Paxos.tla``, whose state counts are published.
 
-``docs/how-to/find-bugs.md`` describes the model and how to use it.
+``docs/explanation/model-checker.md`` describes the model, and ``docs/how-to/find-bugs.md`` its use.
 """
 
 from collections.abc import Collection
@@ -36,24 +38,24 @@ def explore(
     limit: int = 200_000_000,
     watch: Watch | None = None,
 ) -> Explored:
-    """Visit every state of a model, nearest first.
+    """Visit every state of a model, breadth-first.
 
     Args:
-        accused: the protocol; the correct one by default.
-        engine: ``plain`` or ``arrays``; by default the second where numpy can be loaded.
-        until: stop at the level at which one of these properties is broken, or seen.
-        limit: stop when more states than this were seen.
-        watch: called now and then; the search stops when it returns false.
+        accused: the protocol under test; the correct one by default.
+        engine: ``plain`` or ``arrays``; by default ``arrays`` if numpy can be loaded.
+        until: stop at the first level at which one of these properties is violated or reached.
+        limit: stop after more than this number of states.
+        watch: called periodically; the search stops when it returns false.
 
     Raises:
-        ModelError: the engine is not there, or the model too large for it.
-        NotReducible: a model without dead messages, and one of them was not dead.
+        ModelError: the engine is unavailable, or the model is too large for it.
+        NotReducible: the model drops dead messages, and one of them had an effect.
     """
     return search(model, accused, engine).run(until, limit, watch)
 
 
 def search(model: Model, accused: Accused | None = None, engine: str = "") -> Search:
-    """A search that has not begun yet; see :func:`explore`."""
+    """Create a search without starting it; see :func:`explore`."""
     tables = Tables(model, accused or Accused())
     if model.reduced and engine == "arrays":
         raise ModelError("dead messages are dropped by the plain engine only")
@@ -62,7 +64,7 @@ def search(model: Model, accused: Accused | None = None, engine: str = "") -> Se
     if engine == "plain":
         return PlainSearch(tables)
     if engine in {"", "arrays"}:
-        # It may be there and not load: built for newer processors, or for another Python.
+        # numpy may be installed and fail to load if it was built for another CPU or Python.
         try:
             from paxos.explorer.arrays import ArraySearch  # noqa: PLC0415
         except (ImportError, RuntimeError) as error:

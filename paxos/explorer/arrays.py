@@ -1,15 +1,13 @@
-"""The engine with numpy: a level of the search is gather, add, sort, compare.
+"""The numpy engine, which expands a level by gathering, adding, sorting and comparing arrays.
 
-A state is one 64-bit word: the numbers of the nodes' parts side by side, then
-what was used up. It is exact, for nothing is hashed, and it sorts. A row of
-the tables is a number to be added to the word. So a level costs a few passes
-over arrays, however many states it has, and the core is not called at all
-once the tables are full.
+A state is one 64-bit word: each node's part number, then the ballots, crashes and disk faults
+used. The encoding is exact, because nothing is hashed, and it is sortable. A table row is a number
+to add to the word. A level therefore costs a few array passes, however many states it has, and
+the protocol core is no longer called once the tables are full.
 
-Each level is kept as it was found, sorted, 8 bytes a state: the way back needs
-no pointers (:meth:`ArraySearch.trace` walks it). To tell what is new, all
-that was seen is kept once more, in a few sorted runs that are merged as they
-grow.
+Each level is kept sorted, at 8 bytes a state, so traces need no parent pointers
+(:meth:`ArraySearch.trace` searches backwards). To detect new states, all states seen are also
+kept in a few sorted runs, which are merged as they grow.
 """
 
 from collections.abc import Iterator, Sequence
@@ -25,7 +23,7 @@ from paxos.explorer.tables import ALL, PRICES, RULES, Tables, rules_of
 
 _U64: Final = np.uint64
 _ONE: Final = _U64(1)
-# The first bits of what is available stand for what can be paid: bit c for cost c.
+# The low bits of an availability mask are the budget: bit c is set if cost c is affordable.
 _RESERVED: Final = 8
 _CHUNK: Final = 1 << 16
 _EVERY_BIT: Final = _U64(0xFFFF_FFFF_FFFF_FFFF)
@@ -35,11 +33,11 @@ Numbers = np.ndarray[Any, np.dtype[np.int64]]
 
 @dataclass(frozen=True, slots=True)
 class Layout:
-    """How a state is laid out in a word, from the high bits down.
+    """The layout of a state in a word, from the high bits down.
 
     Attributes:
-        widths: bits for each node's part.
-        counters: bits for ballots, crashes, faults of a disk.
+        widths: the number of bits for each node's part.
+        counters: the number of bits for ballots, crashes and disk faults.
     """
 
     widths: tuple[int, ...]
@@ -47,23 +45,23 @@ class Layout:
 
     @property
     def shifts(self) -> tuple[int, ...]:
-        """The place of each node's lowest bit."""
+        """Return the position of each node's lowest bit."""
         below = (self.widths[position + 1 :] for position in range(len(self.widths)))
         return tuple(sum(widths + self.counters) for widths in below)
 
     @property
     def counter_shifts(self) -> tuple[int, int, int]:
-        """The place of each counter's lowest bit."""
+        """Return the position of each counter's lowest bit."""
         _, crashes, faults = self.counters
         return crashes + faults, faults, 0
 
     def pack(self, parts: Sequence[int], used: Sequence[int]) -> int:
-        """A state as a word."""
+        """Encode a state as a word."""
         places = zip((*parts, *used), self.shifts + self.counter_shifts, strict=True)
         return sum(number << shift for number, shift in places)
 
     def unpack(self, word: int) -> tuple[tuple[int, ...], tuple[int, int, int]]:
-        """The parts of a word, and what was used up."""
+        """Decode a word into the nodes' parts and the budget used."""
         places = zip(self.shifts + self.counter_shifts, self.widths + self.counters, strict=True)
         *parts, ballots, crashes, faults = (word >> at & (1 << width) - 1 for at, width in places)
         return tuple(parts), (ballots, crashes, faults)
@@ -86,7 +84,7 @@ class _NodeArrays:
         self.cost = np.zeros((64, 4), np.uint8)
 
     def reserve(self, parts: int, rows: int) -> None:
-        """Make room for so many parts, and so many rows of each."""
+        """Grow the arrays to hold ``parts`` parts with ``rows`` rows each."""
         have, columns = self.need.shape
         parts_cap = have
         while parts_cap < parts:
@@ -108,13 +106,13 @@ class _NodeArrays:
 
 
 def _unpacked(words: Words, shifts: Sequence[int], widths: Sequence[int]) -> Iterator[Words]:
-    """For each of these places in a word, the numbers that stand there."""
+    """Yield the values of each bit field of the words."""
     for shift, width in zip(shifts, widths, strict=True):
         yield words >> _U64(shift) & _U64((1 << width) - 1)
 
 
 def _lacking(run: Words | Numbers, sought: Words | Numbers) -> np.ndarray[Any, np.dtype[np.bool_]]:
-    """Which of those that are sought a sorted run does not hold."""
+    """Return a mask of the ``sought`` items that are not in the sorted ``run``."""
     if not len(run):
         return np.ones(len(sought), np.bool_)
     return np.not_equal(run.take(np.searchsorted(run, sought), mode="clip"), sought)
@@ -125,7 +123,7 @@ def _split(bits: int, words: int) -> list[int]:
 
 
 class ArrayTables:
-    """The tables as arrays, and one step of the search over them."""
+    """The transition tables as arrays, and the computation of successor states."""
 
     def __init__(self, tables: Tables) -> None:
         self.tables = tables
@@ -142,10 +140,10 @@ class ArrayTables:
         self.layout = Layout(tuple(width for _ in self.members), self.counters)
         self._take_over()
 
-    # From the tables.
+    # Copying from the tables.
 
     def _take_over(self) -> None:
-        """Bring in the parts that are new."""
+        """Copy newly numbered parts into the arrays."""
         for position, table in enumerate(self.tables.nodes):
             words = (len(table.arriving) + _RESERVED + 63) // 64
             if words > self.words[position]:
@@ -187,7 +185,7 @@ class ArrayTables:
         arrays.fresh[part] = False
 
     def _finish(self, position: int, parts: Sequence[int]) -> None:
-        """After parts were filled: bring in what is new, widen what is too narrow, add up."""
+        """Update the arrays after filling parts: new parts, known messages and deltas."""
         self._take_over()
         table, arrays = self.tables.nodes[position], self.nodes[position]
         words = self.words[position]
@@ -201,14 +199,14 @@ class ArrayTables:
 
     @property
     def is_too_narrow(self) -> bool:
-        """Whether some part's number no longer fits its place in the word."""
+        """Return whether some part number no longer fits its bit field."""
         return any(
             arrays.part_count > 1 << width
             for arrays, width in zip(self.nodes, self.layout.widths, strict=True)
         )
 
     def widen(self, arrays_of_words: list[Words]) -> list[Words]:
-        """Lay states out anew, with room for more parts; their order stays the same."""
+        """Re-encode states with wider fields for the parts; their order is preserved."""
         old = self.layout
         needed = [(arrays.part_count - 1).bit_length() for arrays in self.nodes]
         spare = 64 - sum(self.counters) - sum(needed)
@@ -241,22 +239,22 @@ class ArrayTables:
     # One step of the search.
 
     def parts_of(self, words: Words) -> list[Numbers]:
-        """The nodes' parts in each of these states."""
+        """Return each node's part numbers in these states."""
         by_node = _unpacked(words, self.layout.shifts, self.layout.widths)
         return [parts.astype(np.int64) for parts in by_node]
 
     def most_used(self, words: Words) -> list[int]:
-        """The most ballots, crashes and faults of a disk that one of these states has."""
+        """Return the most ballots, crashes and disk faults that any of these states has used."""
         counts = _unpacked(words, self.layout.counter_shifts, self.counters)
         return [int(used.max()) for used in counts]
 
     def budget(self, words: Words) -> Words:
-        """The reserved bits of what is available: a bit for each cost that can be paid."""
+        """Return the reserved bits of the availability mask: one for each affordable cost."""
         payable = np.full(len(words), (1 << _RESERVED) - 1, _U64)
         for place, (bound, width, shift) in enumerate(
             zip(self.bounds, self.counters, self.layout.counter_shifts, strict=True)
         ):
-            # The costs without this one.
+            # The costs that do not use this counter.
             without = sum(1 << cost for cost in range(_RESERVED) if not cost >> place & 1)
             if bound == 0:
                 payable &= _U64(without)
@@ -266,7 +264,7 @@ class ArrayTables:
         return payable
 
     def available(self, parts: Sequence[Numbers], position: int, budget: Words) -> Words:
-        """What each state offers to a node: its messages, and what can be paid for."""
+        """Return each state's availability mask for a node: its messages and the budget."""
         found = self.nodes[0].outgoing[position][parts[0]]
         for node in range(1, len(parts)):
             found |= self.nodes[node].outgoing[position][parts[node]]
@@ -274,7 +272,7 @@ class ArrayTables:
         return found
 
     def complete(self, parts: Sequence[Numbers], position: int, available: Words) -> None:
-        """Fill what the tables lack for these states."""
+        """Fill in the table rows that these states need."""
         arrays = self.nodes[position]
         mine = parts[position]
         lacking = (available & ~arrays.known[mine]).any(axis=1) | arrays.fresh[mine]
@@ -294,12 +292,11 @@ class ArrayTables:
         self._finish(position, list(wanted))
 
     def successors(self, words: Words) -> Iterator[tuple[int, Words, Numbers, Numbers]]:
-        """What can follow these states, node by node.
+        """Compute the successors of these states, node by node.
 
         Yields:
-            The node's position, the next states, and for each of them the
-            place among ``words`` of the state before it and the place of the
-            row among the node's.
+            The node's position, the successor states, the index in ``words`` of each one's
+            predecessor, and the index of the row that produced it.
         """
         parts = self.parts_of(words)
         budget = self.budget(words)
@@ -332,13 +329,13 @@ class ArrayTables:
 
 
 def chunks(words: Words) -> Iterator[Words]:
-    """Pieces of an array that fit a processor's cache."""
+    """Yield slices of an array that fit in a CPU cache."""
     for first in range(0, len(words), _CHUNK):
         yield words[first : first + _CHUNK]
 
 
 def unique(words: Words) -> Words:
-    """The same words, sorted, each once. ``numpy.unique`` is many times slower."""
+    """Return the words sorted and deduplicated. ``numpy.unique`` is many times slower."""
     words.sort()
     if len(words) < 2:
         return words
@@ -355,7 +352,7 @@ class Seen:
         self.runs: list[Words] = []
 
     def without(self, words: Words) -> Words:
-        """Those of these sorted states that were not seen."""
+        """Return those of the sorted states that have not been seen."""
         for run in self.runs:
             words = words[_lacking(run, words)]
         return words
@@ -387,24 +384,24 @@ class ArraySearch(Search):
 
     @property
     def distinct(self) -> int:
-        """How many states were seen."""
+        """Return the number of states seen."""
         return self._distinct
 
     @property
     def frontier(self) -> int:
-        """How many states the last level has."""
+        """Return the number of states in the last level."""
         return len(self._levels[-1])
 
     def expand(self) -> Iterator[None]:
-        """Go on by one level; yields after each piece of it."""
+        """Search one more level, yielding after each chunk."""
         pieces: list[Words] = []
         level, done = self._levels[-1], 0
         while done < len(level):
             piece = level[done : done + _CHUNK]
             following = list(self._arrays.successors(piece))
             if self._arrays.is_too_narrow:
-                # The tables have grown, and know this piece now: lay all out
-                # anew, and take it again.
+                # The tables have outgrown the layout. Re-encode all states and repeat this chunk,
+                # whose rows are now known.
                 everything = [*self._levels, *self._seen.runs, *pieces]
                 moved = self._arrays.widen(everything)
                 levels, runs = len(self._levels), len(self._seen.runs)
@@ -429,7 +426,7 @@ class ArraySearch(Search):
                 self._judge(piece)
                 yield
 
-    # What was found.
+    # Violations and traces.
 
     def _judge(self, words: Words) -> None:
         for name, word in self._judged.first_of_each(words):
@@ -454,7 +451,7 @@ class ArraySearch(Search):
         return self._move(position, self.tables.nodes[position].rows[part][column])
 
     def trace(self, word: int, depth: int) -> Trace:
-        """A shortest way to a state of the level ``depth`` (from 0), found from behind."""
+        """Return a shortest trace to a state at level ``depth`` (from 0), searching backwards."""
         moves: list[Move] = []
         for level in reversed(self._levels[:depth]):
             move, word = self._way_to(word, level)
@@ -472,22 +469,21 @@ class ArraySearch(Search):
 
 
 class Judged:
-    """The properties of whole states, judged once for each combination of facts.
+    """A check of the multi-node properties that runs once for each combination of facts.
 
-    A property that was told once is not looked for again, so it is enough to
-    know which combinations were met.
+    Each property is reported only once, so it is enough to remember which combinations were seen.
     """
 
     def __init__(self, tables: Tables, arrays: ArrayTables) -> None:
         self._tables = tables
         self._arrays = arrays
-        # Facts are numbered below this; a combination is a number to this base.
+        # Fact numbers are below this base, so a combination is encoded as its digits.
         self._base = 4
         self._met = np.zeros(0, np.int64)
         self._told: set[str] = set()
 
     def first_of_each(self, words: Words) -> Iterator[tuple[str, int]]:
-        """For each property that these states break or show for the first time: one of them."""
+        """Yield each newly violated or reached property, with one state that shows it."""
         self._grow()
         codes = np.zeros(len(words), np.int64)
         for arrays, parts in zip(self._arrays.nodes, self._arrays.parts_of(words), strict=True):

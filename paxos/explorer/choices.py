@@ -1,26 +1,22 @@
-"""Which values can still be chosen from a state on: a small search for the correct protocol.
+"""Search for the values that the correct protocol can still choose from a given state.
 
-A search over whole nodes (``tables``) grows with everything that a node can do,
-and five nodes with two ballots are out of its reach. What is chosen depends on
-less, so this search keeps less. It calls the real acceptors and proposers, and
-leaves out what no choice of the *correct* protocol depends on:
+The node model (``tables``) grows with everything that a node can do, so five nodes with two
+ballots are too large for it. This search calls the real acceptors and proposers, but omits what
+has no influence on the value that the *correct* protocol chooses:
 
-1. *Nobody learns.* Learning sets a proposer at rest and changes no acceptor: it
-   ends behaviour and adds none.
-2. *Nobody is refused.* A refusal only tells how high to go; here a ballot may
-   begin above any that somebody may have promised, whether its proposer knows
-   or not.
-3. *A promise is heard at once.* A promise that is heard later could as well have
-   been given later; one that is never heard only binds its acceptor, which takes
-   possible choices away and adds none.
-4. *Acceptors have no names.* A quorum is a number of acceptors, so states that
-   differ in who is who are one: a state holds its acceptors sorted.
-5. *What is over is forgotten*: requests that would be refused, promises of a
-   ballot that is past phase 1, and who accepted what can no longer be chosen.
+1. *No learning.* Learning stops a proposer and changes no acceptor, so it only removes behaviour.
+2. *No Nacks.* A Nack only says how high the next ballot must be. Here a ballot may start above
+   any ballot that may have been promised, whether or not its proposer knows about that one.
+3. *Promises arrive at once.* A Promise that arrives later could as well have been sent later. One
+   that never arrives only restricts its acceptor, which adds no possible choice.
+4. *Acceptors are interchangeable.* A quorum is a count of acceptors, so a state stores them
+   sorted, and states that differ by a permutation are the same.
+5. *Obsolete data is dropped*: requests that would be rejected, Promises for a ballot that is past
+   phase 1, and acceptances of proposals that can no longer be chosen.
 
-Each of these allows as much as real nodes can do, or more, so a value that
-cannot be chosen here cannot be chosen. None of them holds for every broken
-protocol, so those are searched as whole nodes. A test compares both searches.
+Each abstraction allows at least what real nodes can do, so a value that cannot be chosen here
+cannot be chosen at all. None of them is valid for every broken protocol, so those use the node
+model. A test compares the two searches.
 """
 
 from collections.abc import Callable, Iterator, Sequence
@@ -35,20 +31,20 @@ from paxos.explorer.tables import Interned, bits_of
 T = TypeVar("T")
 
 _REQUEST: Final = 1
-"""The number of the one client's wish that a begun ballot has here."""
+"""The request number of the single client request that each ballot has in this search."""
 
 
 @dataclass(frozen=True, slots=True)
 class AcceptorStart:
-    """An acceptor as the search finds it.
+    """An acceptor at the start of the search.
 
     Attributes:
-        node: whose it is; only what was heard before the search depends on that.
-        acceptor: its state; that of its disk, if it is down.
-        accepted: all that it ever accepted, what it has overwritten since included.
-        requests: Prepares and Accepts to it that may still arrive.
-        promises: Promises of it that may still arrive, with their addressees.
-        gone: whether it will never answer again, for its disk is lost.
+        node: its node ID, used only to match Promises that were received before the search.
+        acceptor: its state, taken from its disk if it is down.
+        accepted: every pair that it ever accepted, including overwritten ones.
+        requests: Prepares and Accepts that may still reach it.
+        promises: its Promises that may still be delivered, with their recipients.
+        gone: whether it has lost its disk and will never reply again.
     """
 
     node: protocol.NodeId
@@ -61,14 +57,14 @@ class AcceptorStart:
 
 @dataclass(frozen=True, slots=True)
 class ChoiceBounds:
-    """How often what may happen, from the state on.
+    """The bounds of the search, counted from the initial state.
 
     Attributes:
-        beginners: the nodes that may begin ballots.
-        values: what new clients may wish for.
-        ballots: how many ballots may be begun in all.
-        crashes: how many proposers may lose their memory in all.
-        limit: how many states are visited at most.
+        beginners: the nodes that may start ballots.
+        values: the values that new clients may propose.
+        ballots: the total number of ballots that may be started.
+        crashes: the total number of times that a proposer may lose its memory.
+        limit: the maximum number of states to visit.
     """
 
     beginners: tuple[protocol.NodeId, ...]
@@ -80,13 +76,13 @@ class ChoiceBounds:
 
 @dataclass(frozen=True, slots=True)
 class Choices:
-    """What was found.
+    """The result of the search.
 
     Attributes:
-        values: those that some state has chosen, in the order in which they were found.
-        two: whether some state has chosen two.
-        depth: how many levels.
-        complete: whether these are all that there are.
+        values: the values that are chosen in some state, in the order in which they were found.
+        two: whether two values are chosen in one state.
+        depth: the number of levels.
+        complete: whether every state was visited.
     """
 
     values: tuple[str, ...]
@@ -97,15 +93,15 @@ class Choices:
 
 
 class _Column(NamedTuple):
-    """An acceptor in a state, in small numbers.
+    """An acceptor within a state, encoded as small integers.
 
     Attributes:
-        kept: the number of its :class:`Acceptor`; -1 - that number if it is gone.
-        history: the pairs that it has accepted and that may still count, as bits.
-        accepts: the pairs that it alone is asked to accept, from before, as bits.
-        prepares: the proposers whose old Prepare may still arrive, as bits.
-        late: by proposer, the reports of old Promises that may still arrive.
-        heard: by proposer, the report that it counts in its present ballot; -1 for none.
+        kept: the number of its :class:`Acceptor`, or -1 minus that number if its disk is lost.
+        history: bit set of the pairs that it has accepted and that may still be chosen.
+        accepts: bit set of the Accepts that were sent to it before the search.
+        prepares: bit set of the proposers whose Prepare from before the search may still arrive.
+        late: for each proposer, the reports in earlier Promises that may still arrive.
+        heard: for each proposer, the report that it counts for its current ballot; -1 for none.
     """
 
     kept: int
@@ -116,7 +112,7 @@ class _Column(NamedTuple):
     heard: tuple[int, ...]
 
     def heard_as(self, position: int, report: int) -> "_Column":
-        """The same, where a proposer counts this report and waits for nothing old."""
+        """Return a copy in which a proposer counts this report and no old message is in flight."""
         return self._replace(
             prepares=self.prepares & ~(1 << position),
             late=_changed(self.late, position, ()),
@@ -125,12 +121,12 @@ class _Column(NamedTuple):
 
 
 class _State(NamedTuple):
-    """The columns are sorted, so that who is who makes no difference.
+    """A state of the search. The columns are sorted, which makes acceptors interchangeable.
 
     Attributes:
         columns: the number of each acceptor's :class:`_Column`.
-        pushed: the pairs that every acceptor is asked to accept, as bits.
-        chosen: the values that are chosen, as bits.
+        pushed: bit set of the pairs that were sent in an Accept to all acceptors.
+        chosen: bit set of the chosen values.
     """
 
     columns: tuple[int, ...]
@@ -142,7 +138,7 @@ class _State(NamedTuple):
 
 
 Watch = Callable[[int], bool]
-"""Called now and then with the count of states; the search stops when it returns false."""
+"""A callback that periodically receives the state count; false stops the search."""
 
 
 def find_choices(
@@ -151,22 +147,22 @@ def find_choices(
     bounds: ChoiceBounds,
     watch: Watch | None = None,
 ) -> Choices:
-    """Visit all that can happen, nearest first.
+    """Visit every reachable state, breadth-first.
 
     Args:
-        proposers: those that may act: the beginners, and whoever has a ballot
-            under way. One that has learned is to be left out.
+        proposers: the proposers that may start a ballot or have one in progress. The caller must
+            omit those that have learned.
     """
     search = _Search(acceptors, proposers, bounds)
     try:
         return search.run(watch)
     finally:
-        # Its caches refer to it, so that all its tables would wait for the collector.
+        # The caches form a reference cycle, which would keep the tables alive until the next GC.
         vars(search).clear()
 
 
 class _Search:
-    """What an acceptor or a proposer does is asked once and then looked up, by numbers."""
+    """The search. It calls each handler once per input and caches the result by number."""
 
     def __init__(
         self,
@@ -182,11 +178,11 @@ class _Search:
         self._pairs: Interned[protocol.Proposal] = Interned()
         self._values: Interned[str] = Interned()
         self._columns: Interned[_Column] = Interned()
-        # By acceptor, the pairs that it would newly accept, as bits; by pair, its value's bit.
+        # For each acceptor, the pairs that it would newly accept; for each pair, its value's bit.
         self._takes: list[int] = []
         self._value_bits: list[int] = []
         self._ids = tuple(proposer.config.node_id for proposer in proposers)
-        # What was begun before the search went to whom it went; later ballots go to all.
+        # Ballots from before the search reach only their actual recipients; new ones reach all.
         self._old = tuple(proposer.ballot for proposer in proposers)
         self._old_rounds = {0, *(ballot.round for ballot in self._old)} | {
             request.ballot.round for start in acceptors for request in start.requests
@@ -224,7 +220,7 @@ class _Search:
         values = tuple(self._values.items[bit] for bit in bits_of(chosen))
         return Choices(values, two, len(seen), depth, complete)
 
-    # Things as numbers.
+    # Numbering.
 
     def _column(self, start: AcceptorStart, proposers: Sequence[protocol.Proposer]) -> int:
         kept = self._acceptor(start.acceptor)
@@ -257,7 +253,7 @@ class _Search:
         return self._live_column(column)
 
     def _live_column(self, column: _Column) -> int:
-        """The number of a column, without requests that would be refused."""
+        """Return the number of a column after dropping requests that would be rejected."""
         kept, accepts = column.kept, column.accepts
         live = accepts & self._takes[kept] if kept >= 0 else 0
         return self._columns.number(column if live == accepts else column._replace(accepts=live))
@@ -288,14 +284,14 @@ class _Search:
         ballots: int,
         crashes: int,
     ) -> _State:
-        """The state that stands for this one: without what can make no difference any more.
+        """Return the canonical form of a state, without data that no longer matters.
 
-        A pair that nobody can newly accept has been chosen by now, or never
-        will be; either way who accepted it does not matter.
+        If no acceptor can newly accept a pair, it is either chosen already or never will be. In
+        both cases it does not matter which acceptors accepted it.
         """
         known, takes = self._columns.items, self._takes
         living = met = 0
-        # By how many acceptors accepted each pair, as bits: by one at least, by two, up to a quorum.
+        # by_count[k] is the bit set of pairs that more than k acceptors have accepted.
         by_count = [0] * self._quorum
         for number in columns:
             kept, history, accepts, _, _, _ = known[number]
@@ -318,11 +314,11 @@ class _Search:
         return _State(tuple(sorted(columns)), proposers, pushed & living, chosen, ballots, crashes)
 
     def _find_with_history(self, number: int, history: int) -> int:
-        """A column whose history has only those of its pairs that still count."""
+        """Return the column with its history reduced to the pairs that still count."""
         return self._columns.number(self._columns.items[number]._replace(history=history))
 
     def _find_acting(self, proposers: tuple[int, ...], may_begin: bool) -> tuple[int, ...]:
-        """The proposers when no crash is left, but -1 for one that will do nothing any more."""
+        """Replace proposers that can no longer act with -1. Valid only when no crash is left."""
         beginners = self._bounds.beginners if may_begin else ()
         known, preparing = self._proposers.items, protocol.Phase.PREPARING
         return tuple(
@@ -330,13 +326,13 @@ class _Search:
             for node, one in zip(self._ids, proposers, strict=True)
         )
 
-    # What can happen.
+    # Transitions.
 
     def _after(self, state: _State) -> Iterator[_State]:
         columns, proposers, pushed, chosen, ballots, crashes = state
         before = -1
         for place, number in enumerate(columns):
-            # Sorted: what an equal acceptor does was tried already.
+            # The columns are sorted, so an equal acceptor has just been expanded.
             if number == before:
                 continue
             before = number
@@ -357,13 +353,13 @@ class _Search:
             yield from self._begins(state, position)
 
     def _find_accepts(self, number: int, bit: int) -> int:
-        """A column after its acceptor has accepted a pair."""
+        """Return the column after its acceptor has accepted a pair."""
         column = self._columns.items[number]
         kept = self._acceptor(_accepted(self._acceptors.items[column.kept], self._pairs.items[bit]))
         return self._live_column(column._replace(kept=kept, history=column.history | 1 << bit))
 
     def _find_promises(self, number: int, position: int, proposer: int) -> tuple[int, ...]:
-        """A column after its promise to a proposer was heard, in each way in which that can be."""
+        """Return each possible column after a proposer has received this acceptor's Promise."""
         asking, column = self._proposers.items[proposer], self._columns.items[number]
         if asking.phase is not protocol.Phase.PREPARING:
             return ()
@@ -376,7 +372,7 @@ class _Search:
         )
 
     def _promised(self, number: int, ballot: protocol.Ballot) -> Iterator[tuple[int, int]]:
-        """What an acceptor is after it has promised, and what it reports; nothing if it refuses."""
+        """Yield the acceptor's state after promising and its report, or nothing if it rejects."""
         acceptor = self._acceptors.items[number]
         request = protocol.Prepare(acceptor.instance, ballot)
         after, effects = acceptor.on_prepare(ballot.node_id, request)
@@ -385,7 +381,7 @@ class _Search:
                 yield self._acceptor(after), self._reports.number(effect.message.accepted)
 
     def _settled(self, state: _State, position: int) -> _State:
-        """The state behind phase 2's beginning, if a quorum has just promised."""
+        """Return the state after starting phase 2, if a quorum has just promised."""
         known = self._columns.items
         heard = [known[number].heard[position] for number in state.columns]
         reports = sorted(number for number in heard if number >= 0)
@@ -398,7 +394,7 @@ class _Search:
         return self._reset(state._replace(pushed=state.pushed | 1 << bit), position, after)
 
     def _find_pushes(self, number: int, reports: Sequence[int]) -> tuple[int, int] | None:
-        """A proposer that a quorum has promised this, and the pair that it asks to accept."""
+        """Return the proposer after a quorum sent these reports, and the pair in its Accept."""
         proposer = self._proposers.items[number]
         *first, last = [
             protocol.Report(node, self._reports.items[report])
@@ -433,16 +429,16 @@ class _Search:
                 yield self._reset(state._replace(crashes=state.crashes + 1), position, after)
 
     def _find_begun(self, number: int, floor: int) -> tuple[int, ...]:
-        """A proposer after it has begun a ballot above a round, in each way in which that can be."""
+        """Return each possible proposer state after starting a ballot above round ``floor``."""
         proposer = self._proposers.items[number]
         raised = replace(proposer, highest=max(proposer.highest, protocol.Ballot(floor, 0)))
         return tuple(map(self._proposers.number, _begun(raised, self._bounds.values)))
 
     def _floors(self, state: _State) -> list[int]:
-        """What a refusal could tell a new ballot to go above: whatever anybody has promised.
+        """Return the rounds that a Nack could require a new ballot to exceed.
 
-        A ballot that was promised and then outdone may still be told of, so all
-        that were begun or asked for count.
+        A Nack may still report a promise that has since been superseded, so every ballot that was
+        started or sent counts.
         """
         kept = [self._columns.items[number].kept for number in state.columns]
         rounds = {self._acceptors.items[number].promised.round for number in kept if number >= 0}
@@ -452,26 +448,26 @@ class _Search:
         return sorted(rounds | self._old_rounds)
 
     def _reset(self, state: _State, position: int, number: int) -> _State:
-        """A proposer is another one, has heard nothing, and waits for nothing old."""
+        """Replace a proposer's state, and clear its Promises and old messages in flight."""
         columns, proposers, pushed, chosen, ballots, crashes = state
         unheard = [self._unheard(column, position) for column in columns]
         proposers = _changed(proposers, position, number)
         return self._normal(unheard, proposers, pushed, chosen, ballots, crashes)
 
     def _find_unheard(self, number: int, position: int) -> int:
-        """A column of which a proposer has heard nothing, and waits for nothing old."""
+        """Return the column with a proposer's report and old messages cleared."""
         return self._columns.number(self._columns.items[number].heard_as(position, -1))
 
 
 def _accepted(acceptor: protocol.Acceptor, pair: protocol.Proposal) -> protocol.Acceptor:
-    """An acceptor after it was asked to accept a pair; the same if it refuses."""
+    """Return the acceptor after an Accept for a pair; it is unchanged if it rejects."""
     request = protocol.Accept(acceptor.instance, pair.ballot, pair.value)
     after, _ = acceptor.on_accept(pair.ballot.node_id, request)
     return after if after.accepted == pair else acceptor
 
 
 def _begun(proposer: protocol.Proposer, values: Sequence[str]) -> Iterator[protocol.Proposer]:
-    """A proposer after it has begun a ballot: for those who wait, or for a new client."""
+    """Yield the proposer after starting a ballot, for its waiting clients or for a new one."""
     if proposer.wishes and proposer.phase is not protocol.Phase.IDLE:
         wishes = [proposer.wishes]
     else:
@@ -479,12 +475,12 @@ def _begun(proposer: protocol.Proposer, values: Sequence[str]) -> Iterator[proto
     for wished in wishes:
         begun, _ = replace(proposer, wishes=wished, attempt=0).begin()
         if begun.phase is protocol.Phase.PREPARING and begun.ballot != proposer.ballot:
-            # How high to go is told anew with each ballot.
+            # ``highest`` is reset, because each new ballot gets its own floor.
             yield _at_start(begun)
 
 
 def _at_start(proposer: protocol.Proposer) -> protocol.Proposer:
-    """A proposer without what no choice depends on; what it has heard stands in the columns."""
+    """Strip the fields that no choice depends on; the columns hold the received Promises."""
     wishes = tuple(protocol.Wish(_REQUEST, wish.value) for wish in proposer.wishes[:1])
     return replace(
         proposer,

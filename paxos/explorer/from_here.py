@@ -1,10 +1,8 @@
-"""A search that begins in the middle: what can still happen from a given state on.
+"""Model checking from a given state instead of from new nodes.
 
-Whoever knows the nodes as they are hands each in as a
-:class:`~paxos.explorer.tables.Start`. The bounds count what happens from there
-on. Beside the properties of every search this one notes which values can be
-chosen, for that is what a state decides: before a choice several can, after it
-one.
+The caller passes each node as a :class:`~paxos.explorer.tables.Start`, and the bounds count only
+what happens after that. Besides the usual properties, the search records which values can be
+chosen: several before a value is chosen, and only that value afterwards.
 """
 
 from collections.abc import Sequence
@@ -18,17 +16,17 @@ from paxos.explorer.tables import Start, Tables
 from paxos.protocol import NodeId
 
 CHOSEN = "chosen: "
-"""In front of a value: the name under which a search notes that it can be chosen."""
+"""Prefix of the property name that records that a value can be chosen."""
 
 
 @dataclass(frozen=True, slots=True)
 class Onward(Model):
-    """Bounds of what may happen from a given state on.
+    """Bounds for a search that starts from a given state.
 
     Attributes:
-        client_values: what clients may wish for, besides what was wished for.
-        known_values: what clients have wished for before.
-        beginners: the nodes that may begin ballots.
+        client_values: values that new clients may propose.
+        known_values: values that clients have already proposed.
+        beginners: the nodes that may start ballots.
     """
 
     client_values: tuple[str, ...] = ()
@@ -37,34 +35,34 @@ class Onward(Model):
 
     @property
     def wishes(self) -> tuple[str, ...]:
-        """The values that a client may wish for."""
+        """Return the values that a new client may propose."""
         return self.client_values
 
     @property
     def wished(self) -> tuple[str, ...]:
-        """Every value that a client has wished for, or may."""
+        """Return every value that a client has proposed or may propose."""
         return self.known_values + self.client_values
 
     def may_begin(self, node_id: NodeId) -> bool:
-        """Whether a node may begin ballots."""
+        """Return whether a node may start ballots."""
         return node_id in self.beginners
 
 
 class OnwardSearch(PlainSearch):
-    """Every state from here on."""
+    """A search of every state that is reachable from a given state."""
 
     def names_of(self, facts: Sequence[Facts]) -> tuple[str, ...]:
-        """The properties of a state, and the values that are chosen in it."""
+        """Return the properties of a state and the values that are chosen in it."""
         found = super().names_of(facts)
         values = sorted({value for _, value in chosen_pairs(facts)})
         return found + tuple(CHOSEN + value for value in values)
 
 
 class ReducedOnwardSearch(OnwardSearch, ReducedSearch):
-    """The same without dead messages."""
+    """An :class:`OnwardSearch` that drops dead messages."""
 
 
 def search_from(starts: Sequence[Start], model: Onward, accused: Accused) -> OnwardSearch:
-    """A search that has not begun yet; ``starts`` are the nodes, by position."""
+    """Create a search without starting it; ``starts`` holds the nodes in order."""
     tables = Tables(model, accused, starts)
     return ReducedOnwardSearch(tables) if model.reduced else OnwardSearch(tables)

@@ -1,8 +1,8 @@
-"""A search of few schedules with many ballots: all orders in which requests reach the last node.
+"""Narrow search with many ballots: all orders in which requests reach the last node.
 
-The other nodes get each ballot through phase 1, in one way only. An acceptor that accepts 2,
-then 1, and forgets 2 tells no lie before a third ballot asks, and with three ballots a search
-of all schedules does not come so far.
+The other nodes take each ballot through phase 1 in one fixed order. This finds an acceptor that
+accepts ballot 2, then accepts ballot 1 and forgets 2. That bug shows only in its Promise for a
+third ballot, and a full search with three ballots does not get that deep.
 """
 
 from collections.abc import Iterator
@@ -13,10 +13,10 @@ from paxos.protocol import Prepare, Promise
 
 
 class LatecomerSearch(PlainSearch):
-    """With whole steps, and a last node that no quorum needs."""
+    """The search. It requires whole steps, and a quorum that does not need the last node."""
 
     def rows(self, state: State) -> Iterator[tuple[int, Row, State]]:
-        """All that can happen to the last node, and the one next step of the others."""
+        """Yield every transition of the last node, and the single next step of the others."""
         done = {move.action for move in self.trace(state)}
         deliveries, beginnings = [], []
         for position, row, after in super().rows(state):

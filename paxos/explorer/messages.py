@@ -1,37 +1,34 @@
-"""The message-set model: the core's handlers under the semantics of ``Paxos.tla``.
+"""The message-set model: the real handlers under the semantics of Lamport's ``Paxos.tla``.
 
-A state is the set of all messages ever sent; none is ever removed, so loss,
-delay, duplication and re-ordering need no actions. What an acceptor remembers
-follows from what it has sent, and a proposer has no memory at all: its ballot
-may ask for acceptance as soon as the messages of a quorum allow it. The
-counts are those that others published for the same semantics:
+A state is the set of all messages ever sent. None is ever removed, so loss, delay, duplication
+and reordering need no actions. An acceptor's state follows from what it has sent. A proposer has
+no state: a ballot may send its Accept as soon as a quorum's Promises allow it. The state counts
+match those published for the same semantics:
 
     acceptors, values, ballots    distinct    generated    depth
     1, 1, (0, 1)                        25           82        9
     3, 2, (0, 1)                     3,921       23,563       17
     3, 2, (0, 1, 2)                185,369    1,361,380       25
 
-"Generated" counts the initial state and every way to a successor, repeated
-messages included; Phase2a counts once for each quorum (a minimal majority)
-and each promise in it that may dictate the value. Depth counts from 1.
+"Generated" counts the initial state and every transition, including repeated messages. Phase2a
+counts once for each quorum (a minimal majority) and each Promise in it that may determine the
+value. Depth counts from 1.
 
-The actions are the core's handlers under the guards of the specification:
+The actions are the core's handlers, restricted by the guards of the specification:
 
-Phase1a   a proposer begins (:meth:`Proposer.on_propose`);
-Phase1b   ``Acceptor.on_prepare``, when it promises a ballot that is not the one
-          promised already: the core answers that again, the specification not;
-Phase2a   ``Proposer.on_promise``, over any promises in any order, when that
-          makes it ask for acceptance, once per ballot;
-Phase2b   ``Acceptor.on_accept``, when it accepts, again included.
+Phase1a   a proposer starts a ballot (:meth:`Proposer.on_propose`);
+Phase1b   ``Acceptor.on_prepare``, except for the ballot that is already promised, which the core
+          answers again and the specification does not;
+Phase2a   ``Proposer.on_promise`` with any Promises in any order, if it sends an Accept; once per
+          ballot;
+Phase2b   ``Acceptor.on_accept``, if it accepts, including a repeated acceptance.
 
-Roles of a broken variant take the place of the correct ones. Then an acceptor
-may also start again, where :attr:`Roles.recover` changes what it remembers;
-and where that forgets the round, its proposer uses a number twice. Neither
-adds a state to the correct protocol. There is no disk in this model, so R6
-does not live here, and no timer. The rules are judged by messages alone.
+A broken variant's roles can replace the correct ones. An acceptor may then also restart, if
+:attr:`Roles.recover` changes its state, and if that function forgets the round, the proposer
+reuses a ballot. Neither adds states to the correct protocol. The model has no timers and no disk,
+so it does not check R6. The rules are checked on messages alone.
 
-States are integers: each acceptor's memory as the number of its interned
-state, then a bit for each message.
+A state is an integer: the number of each acceptor's interned state, then one bit per message.
 """
 
 from collections.abc import Callable, Iterable, Iterator
@@ -46,7 +43,7 @@ from paxos.protocol import Accept, Accepted, Ballot, Message, NodeId, Prepare, P
 CHOSEN: Final = "a value can be chosen"
 AGREEMENT: Final = "agreement"
 RULES: Final = ("R1", "R2", "R3", "R4", "R5", AGREEMENT)
-"""What always holds, if the protocol is correct."""
+"""The safety properties that this model checks."""
 
 MOST_ACCEPTORS: Final = 5
 _INSTANCE: Final = 1
@@ -58,11 +55,11 @@ _TELL_EVERY: Final = 50_000
 
 @dataclass(frozen=True, slots=True)
 class Trace:
-    """A shortest way to something.
+    """A shortest trace to a property.
 
     Attributes:
         what: a rule, or :data:`CHOSEN`.
-        steps: sentences; their number is the length.
+        steps: one sentence for each step.
     """
 
     what: str
@@ -71,7 +68,7 @@ class Trace:
 
 @dataclass(frozen=True, slots=True)
 class Progress:
-    """How far the search is: levels count from 1."""
+    """The progress of a search; levels count from 1."""
 
     distinct: int
     generated: int
@@ -81,13 +78,12 @@ class Progress:
 
 @dataclass(frozen=True, slots=True)
 class Explored:
-    """What the search found.
+    """The result of a search.
 
     Attributes:
-        distinct, generated, depth: the counts, as above.
-        complete: whether every state was visited; else it was stopped.
-        traces: by rule, the shortest way to its first breach; and the one to
-            :data:`CHOSEN`.
+        distinct, generated, depth: the counts, as defined in the module docstring.
+        complete: whether every state was visited; false if the search was stopped.
+        traces: the shortest trace to each violated rule and to :data:`CHOSEN`.
     """
 
     acceptors: int
@@ -101,9 +97,9 @@ class Explored:
 
     @property
     def verdicts(self) -> dict[str, str]:
-        """By rule ``holds``, ``violated``, or ``not found`` when it was stopped before.
+        """Return ``holds``, ``violated`` or, if the search was stopped, ``not found`` per rule.
 
-        :data:`CHOSEN` is the *sometimes*: ``reached`` or ``never``.
+        The reachability property :data:`CHOSEN` is ``reached``, ``never`` or ``not found``.
         """
         unseen = "holds" if self.complete else "not found"
         found = {rule: "violated" if rule in self.traces else unseen for rule in RULES}
@@ -112,7 +108,7 @@ class Explored:
 
     @property
     def first_broken(self) -> Trace | None:
-        """The trace to the rule that breaks first."""
+        """Return the shortest trace to a violation."""
         broken = [self.traces[rule] for rule in RULES if rule in self.traces]
         return min(broken, key=lambda trace: len(trace.steps), default=None)
 
@@ -129,12 +125,12 @@ def explore_messages(
     """Visit every state, breadth-first.
 
     Args:
-        acceptors: how many, 1 to 5.
-        values: how many different values proposers may wish for.
-        ballots: how many ballots there are: 0 to ``ballots - 1``.
-        roles: the correct ones, or a broken variant's.
-        until: stop when a way to each of these (rules, :data:`CHOSEN`) is known.
-        watch: told of the progress now and then; false stops the search.
+        acceptors: the number of acceptors, 1 to 5.
+        values: how many different values may be proposed.
+        ballots: the number of ballots, which are numbered 0 to ``ballots - 1``.
+        roles: the correct roles, or those of a broken variant.
+        until: stop when there is a trace to each of these rules or :data:`CHOSEN`.
+        watch: called periodically with the progress; false stops the search.
     """
     assert 1 <= acceptors <= MOST_ACCEPTORS, f"1 to {MOST_ACCEPTORS} acceptors, not {acceptors}"
     assert values >= 1, f"at least one value, not {values}"
@@ -147,13 +143,13 @@ def explore_messages(
 
 @dataclass(frozen=True, slots=True)
 class _Edge:
-    """A transition of one acceptor or ballot, for every state with the same key.
+    """A transition of one acceptor or ballot, shared by all states with the same key.
 
     Attributes:
-        change: the bits of the state to be turned over in the acceptors' memories.
-        sent: the bit of the message that is sent, in place; 0 for none.
-        ways: how often the specification counts it.
-        broken: the rules that it breaks.
+        change: the bits to flip in the acceptors' part of the state.
+        sent: the state bit of the message that is sent; 0 for none.
+        ways: how many times the specification counts this transition.
+        broken: the rules that it violates.
     """
 
     change: int
@@ -165,14 +161,14 @@ class _Edge:
 
 @dataclass(slots=True)
 class _Attempt:
-    """All that a proposer can do at one ballot, whatever promises it gets in whatever order.
+    """A proposer's possible states at one ballot, for any Promises in any order.
 
     Attributes:
-        nodes: its states, each with the values that it has asked to accept.
-        starts: the states right after it began, one for each value.
+        nodes: its states, each with the values for which it has sent an Accept.
+        starts: the states just after starting the ballot, one for each value.
         prepare: the bit of its Prepare; 0 for none.
-        ways: from (state, message) to the next state; only where something changes.
-        heeded: the messages that change anything, as bits.
+        ways: the next state for each (state, message) that changes anything.
+        heeded: bit set of the messages that change anything.
     """
 
     nodes: Interned[tuple[protocol.Proposer, frozenset[str]]] = field(default_factory=Interned)
@@ -184,7 +180,7 @@ class _Attempt:
 
 
 class _Model:
-    """The transitions of a state, each worked out by the core once."""
+    """The transition relation, with each transition computed once by the protocol core."""
 
     def __init__(self, acceptors: int, values: int, ballots: int, roles: protocol.Roles) -> None:
         self.bounds: Final = (acceptors, values, ballots)
@@ -194,17 +190,17 @@ class _Model:
         self.values: Final = tuple(f"v{number + 1}" for number in range(values))
         self.quorum: Final = protocol.majority(acceptors)
         self._config = roles.config(_INSTANCE, _PROPOSER, self.members, protocol.Settings())
-        # A number is reused when the round does not come back from the disk.
+        # A ballot is reused if the round is not recovered from the disk.
         self._reuses = roles.recover(protocol.Stored(round=1)).round != 1
         self._memories: Interned[protocol.Acceptor] = Interned()
         self._messages: list[tuple[NodeId, Message]] = []
         self._bits: dict[tuple[NodeId, Message], int] = {}
         self._attempts: dict[Ballot, _Attempt] = {}
-        # Bits of messages, in place: requests, replies by acceptor, acceptances.
+        # Masks of state bits: requests, each acceptor's replies, and Accepted messages.
         self._requests = 0
         self._replies = dict.fromkeys(self.members, 0)
         self._acceptances = 0
-        # For each acceptor: the bits of its memory, and its steps by all that they depend on.
+        # For each acceptor: the mask of its state, and its transitions by the bits they depend on.
         self._acceptor_steps: list[tuple[NodeId, int, dict[int, tuple[_Edge, ...]]]] = [
             (member, ((1 << _MEMORY_BITS) - 1) << self._shift(member), {})
             for member in self.members
@@ -214,17 +210,17 @@ class _Model:
         self.initial = sum(first << self._shift(member) for member in self.members)
         self._prepares = tuple(step for ballot in self.ballots for step in self._begin(ballot))
 
-    # --- what is asked --------------------------------------------------------
+    # --- queries --------------------------------------------------------------
 
     def steps(self, state: int) -> list[_Edge]:
-        """Every transition of a state, in a fixed order."""
+        """Return every transition of a state, in a fixed order."""
         found = list(self._prepares)
         for ballot in self.ballots:
             attempt = self._attempts[ballot]
             key = state & (attempt.heeded | self._requests)
             steps = attempt.steps.get(key)
             if steps is None:
-                # What is heeded may have grown, with what was known of it.
+                # ``heeded`` may grow during this call, so the key is computed again.
                 steps = self._attempt_steps(ballot, attempt, state)
                 attempt.steps[state & (attempt.heeded | self._requests)] = steps
             found += steps
@@ -237,7 +233,7 @@ class _Model:
         return found
 
     def chosen_and_learned(self, state: int) -> tuple[frozenset[str], frozenset[str]]:
-        """The values that a quorum has accepted at one ballot, and those that a learner may learn."""
+        """Return the values that are chosen, and the values that a learner may learn."""
         key = state & self._acceptances
         known = self._known.get(key)
         if known is None:
@@ -245,7 +241,7 @@ class _Model:
         return known
 
     def messages(self, bits: int) -> Iterator[tuple[NodeId, Message]]:
-        """The messages of a set, with their senders (0: a proposer)."""
+        """Return the messages in a bit set with their senders; sender 0 is a proposer."""
         return (self._messages[bit] for bit in bits_of(bits >> _MESSAGE_SHIFT))
 
     # --- acceptors ------------------------------------------------------------
@@ -306,7 +302,7 @@ class _Model:
     # --- proposers ------------------------------------------------------------
 
     def _begin(self, ballot: Ballot) -> Iterator[_Edge]:
-        """Phase1a; the same for every value, of which a Prepare says nothing."""
+        """Yield Phase1a, which is the same for all values because a Prepare carries none."""
         attempt = self._attempts[ballot] = _Attempt()
         idle = self.roles.proposer(self._config, last_round=ballot.round - 1)
         for value in self.values:
@@ -315,7 +311,7 @@ class _Model:
             attempt.starts.append(attempt.nodes.number((begun, _asked(effects))))
             if Prepare(_INSTANCE, ballot) in _sent(effects):
                 attempt.prepare = self._bit(0, Prepare(_INSTANCE, ballot))
-        # Who skips phase 1 sends none.
+        # A proposer that skips phase 1 sends no Prepare.
         if attempt.prepare:
             yield _Edge(
                 0, attempt.prepare, 1, (), f"ballot {_shown(ballot)} begins: Prepare to all"
@@ -324,7 +320,7 @@ class _Model:
     def _extend(
         self, attempt: _Attempt, nodes: range, promises: list[tuple[int, NodeId, Promise]]
     ) -> None:
-        """Give promises to states of a proposer, and all promises to states that come of it."""
+        """Deliver Promises to these proposer states, then all Promises to each new state."""
         todo = [(node, promise) for node in nodes for promise in promises]
         heeded = attempt.heeded
         while todo:
@@ -340,7 +336,7 @@ class _Model:
             if number == known:
                 todo += [(number, one) for one in self._promises()]
         if attempt.heeded != heeded:
-            # Keys of old were made without the bits that count from now on.
+            # The cached keys lack the bits that have just become relevant.
             attempt.steps.clear()
 
     def _promises(self) -> Iterator[tuple[int, NodeId, Promise]]:
@@ -349,7 +345,7 @@ class _Model:
                 yield bit, sender, message
 
     def _attempt_steps(self, ballot: Ballot, attempt: _Attempt, state: int) -> tuple[_Edge, ...]:
-        """Phase2a at a ballot: which values its proposer may ask to accept now."""
+        """Return the Phase2a transitions of a ballot: the Accepts that it may send now."""
         if attempt.prepare & ~state:
             return ()
         asked = frozenset(
@@ -357,7 +353,7 @@ class _Model:
             for _, request in self.messages(state & self._requests)
             if isinstance(request, Accept) and request.ballot == ballot
         )
-        # The specification's ways to a value: a quorum and a witness in it.
+        # The specification counts each quorum and each Promise in it that justifies the value.
         ways: dict[str, dict[tuple[protocol.Report, ...], int]] = {}
         for node in self._reach(attempt, state):
             proposer, sent = attempt.nodes.items[node]
@@ -376,7 +372,7 @@ class _Model:
         )
 
     def _reach(self, attempt: _Attempt, state: int) -> list[int]:
-        """The states of a proposer that the promises sent so far can bring about, in order."""
+        """Return the proposer states that the Promises sent so far can produce, sorted."""
         bits = [bit for bit, _, _ in self._promises() if bit & state & attempt.heeded]
         reached = set(attempt.starts)
         todo = list(attempt.starts)
@@ -402,7 +398,7 @@ class _Model:
         return tuple(broken)
 
     def _is_justified(self, value: str, reports: dict[NodeId, list[Proposal | None]]) -> bool:
-        """R4: some quorum reports nothing, or its highest report dictates the value."""
+        """Check R4: some quorum reports nothing, or its highest report has this value."""
         for members in combinations(sorted(reports), self.quorum):
             for answers in product(*(reports[member] for member in members)):
                 highest = _highest(answers)
@@ -422,9 +418,9 @@ class _Model:
         )
 
     def _learned(self, bits: int) -> frozenset[str]:
-        """What a learner learns that heard of these acceptances, or of some, each once or twice.
+        """Return what a learner can learn from any subset of these, each delivered once or twice.
 
-        Each set is given in one order: a learner counts and keeps no order.
+        Each subset is delivered in only one order, because a learner only counts.
         """
         learner: protocol.Learner = self.roles.learner(self._config)
         learned: frozenset[str] = frozenset()
@@ -443,24 +439,24 @@ def _sent(effects: list[protocol.Effect]) -> list[Message]:
 
 
 def _asked(effects: list[protocol.Effect]) -> frozenset[str]:
-    """The values that a proposer asks to accept."""
+    """Return the values of the Accepts among the effects."""
     return frozenset(message.value for message in _sent(effects) if isinstance(message, Accept))
 
 
 def _highest(reports: Iterable[Proposal | None]) -> list[Proposal]:
-    """Those of the reported pairs that have the highest ballot."""
+    """Return the reported proposals that have the highest ballot."""
     pairs = [pair for pair in reports if pair is not None]
     return [pair for pair in pairs if all(other.ballot <= pair.ballot for other in pairs)]
 
 
 def _witness_count(proposer: protocol.Proposer, value: str) -> int:
-    """How many promises may have dictated the value; 1 when it was free."""
+    """Count the Promises that may have determined the value; 1 if the choice was free."""
     highest = _highest(report.accepted for report in proposer.promises)
     return max(1, sum(pair.value == value for pair in highest))
 
 
 def _broken_by_reply(reply: Promise | Accepted, replies: list[Message]) -> tuple[str, ...]:
-    """R1 and R2, by what an acceptor has sent before."""
+    """Check R1 and R2 against the acceptor's earlier replies."""
     earlier = [sent for sent in replies if isinstance(sent, Promise | Accepted)]
     broken = ["R1"] if any(sent.ballot > reply.ballot for sent in earlier) else []
     if isinstance(reply, Promise):
@@ -479,7 +475,7 @@ def _reply_sentence(member: NodeId, reply: Promise | Accepted) -> str:
 
 
 def _shown(ballot: Ballot) -> int:
-    """A ballot as the specification counts it, from 0."""
+    """Return a ballot's number in the specification, which counts from 0."""
     return ballot.round - 1
 
 
@@ -487,7 +483,7 @@ def _shown(ballot: Ballot) -> int:
 
 
 class _Search:
-    """Breadth-first, with the way back to the initial state."""
+    """A breadth-first search that keeps each state's parent, for traces."""
 
     def __init__(
         self, model: _Model, until: frozenset[str] | None, watch: Callable[[Progress], bool]
@@ -512,7 +508,7 @@ class _Search:
         return Explored(*self._model.bounds, *counts, complete, self._traces)
 
     def _expand(self, level: list[int], following: list[int]) -> bool:
-        """Visit the successors of a level; whether to go on."""
+        """Visit the successors of a level, and return whether to continue."""
         parents, model = self._parents, self._model
         steps_of = model.steps
         for count, state in enumerate(level):
@@ -545,7 +541,7 @@ class _Search:
             self._note(AGREEMENT, state, step)
 
     def _note(self, what: str, state: int, last: _Edge) -> None:
-        """Keep the first way to something: the search is breadth-first, so none is shorter."""
+        """Keep the first trace to a property; in a breadth-first search none is shorter."""
         if what in self._traces:
             return
         way = [last.sentence]

@@ -1,4 +1,4 @@
-"""What is explored: how many nodes, what they may do, and how often."""
+"""The bounds of a model, the protocol under test, and the named models."""
 
 from dataclasses import dataclass, field
 from typing import Final
@@ -11,28 +11,28 @@ INSTANCE: Final = 1
 
 
 class ModelError(Exception):
-    """A model that cannot be explored; the text says which bound is wrong and what is possible."""
+    """A model that cannot be checked. The message names the bound and its valid range."""
 
 
 @dataclass(frozen=True, slots=True)
 class Model:
-    """A bounded model: everything that a schedule may do, and how often.
+    """A bounded model: what may happen in an interleaving, and how often.
 
     Attributes:
-        nodes: how many nodes there are; each is acceptor and learner.
-        proposing: how many of them, from n1 on, may begin ballots.
-        values: how many values a client may wish for.
-        ballots: how many ballots may be begun in all.
-        crashes: how many kills and power losses there may be in all.
-        disk_faults: how many faults of a disk there may be in all.
-        whole_steps: whether the effects of a step are carried out together,
-            and a crash may still cut them anywhere (a reduction: the network
-            and the disk of every state between two steps stay the same).
-        reduced: whether messages that can do nothing any more are dropped
-            (another reduction, see ``reduced``; with whole steps only).
-        name: for people; empty for a model that was put together by bounds.
-        recovered: how many nodes, from n1 on, may lose their disk and come back
-            without a vote. Each time it takes a crash and a fault of a disk.
+        nodes: the number of nodes; each is an acceptor and a learner.
+        proposing: how many nodes, starting with n1, may start ballots.
+        values: how many different values clients may propose.
+        ballots: the total number of ballots that may be started.
+        crashes: the total number of kills and power losses.
+        disk_faults: the total number of disk faults.
+        whole_steps: whether an input and all its effects form one transition. A crash can still
+            interrupt the effects anywhere, so this reduction keeps the network and the disks of
+            every state between two steps.
+        reduced: whether to drop messages that can no longer have an effect (a second reduction,
+            see the module ``reduced``). Requires ``whole_steps``.
+        name: the display name; empty for a model that was given by its bounds.
+        recovered: how many nodes, starting with n1, may lose their disk and return as non-voting
+            nodes. Each recovery uses one crash and one disk fault.
     """
 
     nodes: int = 3
@@ -71,37 +71,37 @@ class Model:
 
     @property
     def members(self) -> tuple[NodeId, ...]:
-        """The ids of the nodes."""
+        """Return the node IDs."""
         return tuple(range(1, self.nodes + 1))
 
     @property
     def allowance(self) -> tuple[int, int, int]:
-        """What a schedule may use up: ballots, crashes and faults of a disk."""
+        """Return the budget of an interleaving: ballots, crashes and disk faults."""
         return self.ballots, self.crashes, self.disk_faults
 
     @property
     def wishes(self) -> tuple[str, ...]:
-        """The values that a client may wish for."""
+        """Return the values that a client may propose."""
         return VALUES[: self.values]
 
     @property
     def wished(self) -> tuple[str, ...]:
-        """Every value that a client has wished for, or may: none else may be chosen."""
+        """Return every value that a client has proposed or may propose; no other may be chosen."""
         return self.wishes
 
     def may_begin(self, node_id: NodeId) -> bool:
-        """Whether a node may begin ballots."""
+        """Return whether a node may start ballots."""
         return node_id <= self.proposing
 
     @property
     def sometimes(self) -> tuple[str, ...]:
-        """What some state must show, else the model has shown nothing."""
+        """Return the properties that some state must reach, or else the check is vacuous."""
         duel = ("duel",) if self.proposing > 1 and self.ballots > 1 else ()
         return ("chosen", "learned", *duel, *(("recovered",) if self.recovered else ()))
 
     @property
     def bounds(self) -> str:
-        """The bounds in a few words."""
+        """Describe the bounds in a few words."""
         parts = [
             f"{self.nodes} nodes",
             f"{self.proposing} proposing",
@@ -123,14 +123,15 @@ class Model:
 
 @dataclass(frozen=True, slots=True)
 class Accused:
-    """What is put to the test: the roles, their settings, and how storage meets a fault.
+    """The protocol under test: its roles, their settings, and how its storage handles faults.
 
-    The correct protocol is the default; a broken variant is handed in by the
-    caller, and the explorer knows no variant by name.
+    The default is the correct protocol. The caller passes in a broken variant, because the model
+    checker does not import variants.
 
     Attributes:
-        only_promises_bind: its acceptor is held to "Paxos Made Simple" and no more: it
-            may answer below what it has accepted, and need report only what is below a ballot.
+        only_promises_bind: require only what "Paxos Made Simple" requires of an acceptor. It may
+            then answer ballots below one that it accepted, and a Promise need only report
+            proposals below its own ballot.
     """
 
     roles: Roles = ROLES

@@ -1,17 +1,17 @@
-"""One node of the model, and all that can happen to it.
+"""The state of one node in the model, and its transitions.
 
-A node is its memory (the real :class:`paxos.protocol.Instance`), the effects
-that it has not carried out yet, and its disk. Each function takes a
-:class:`Local` and returns the next one; none changes anything, and none looks
-at another node. What the node has *sent* is kept beside it
-(:mod:`paxos.explorer.tables`), for the network is the set of all messages
-ever sent.
+A node consists of its memory (the real :class:`paxos.protocol.Instance`), its pending effects and
+its disk. Each function takes a :class:`Local` and returns the next one. The functions are pure and
+never look at another node. The messages that a node has *sent* are kept separately
+(:mod:`paxos.explorer.tables`), because the network is the set of all messages ever sent.
 
-What is left out, because no message and no record depends on it: timers (a
-model starts ballots whenever it likes), clients' answers that are true,
-``Status`` and ``Learned`` (they only bring on, or stop, that a ``Learn`` is sent
-again, and a message of the set can arrive again and again as it is), and the
-fields that serve them alone.
+The model omits the following, because no message or record depends on them:
+
+- timers (the model may start a ballot at any time);
+- correct replies to clients;
+- ``Status`` and ``Learned``, which only start or stop retransmission of ``Learn`` (any message in
+  the set can already be delivered repeatedly);
+- the fields that only these use.
 """
 
 from collections.abc import Callable, Hashable, Iterable
@@ -29,14 +29,14 @@ Pair = tuple[protocol.Ballot, str]
 
 @dataclass(frozen=True, slots=True)
 class DiskState:
-    """What a node's disk holds.
+    """The contents of a node's disk.
 
     Attributes:
-        durable: what a power loss leaves.
-        cached: what a kill leaves: the same, with what was not synced yet.
-        older: what a storage that heals damage in silence would fall back
-            on; kept only where some variant does.
-        votes: false for one that has replaced a lost one.
+        durable: what survives a power loss.
+        cached: what survives a kill, which includes writes that are not yet synced.
+        older: the state that a storage would fall back to if it silently skipped a corrupt record;
+            kept only for variants that do so.
+        votes: false if this disk replaces a lost one.
     """
 
     durable: protocol.Stored = field(default_factory=protocol.Stored)
@@ -47,21 +47,18 @@ class DiskState:
 
 @dataclass(frozen=True, slots=True)
 class Ghost:
-    """What the rules must remember and no handler can read.
+    """Ghost variables: history that the rules need and that no handler can read.
 
     Attributes:
-        accepted: pairs that were durable here once and are not on the disk
-            any more. (Those that were told in an ``Accepted`` follow from
-            that, and are left out: see ``tables``.)
-        kept: what was durable last, where a fault of the disk or a broken
-            storage has taken it since; ``None`` where the disk still holds it.
-        unheeded: Promises of the ballot under way that arrived, and that the
-            proposer does not count.
-        unheard: what the proposer counts, and no Promise of that ballot said.
-        told_chosen: what its clients were told to be chosen, but for what it
-            has learned itself.
-        told_failed: what it has pushed of its own choice, and told its client
-            to have failed.
+        accepted: pairs that were once durable here and are no longer on the disk. Pairs that were
+            sent in an ``Accepted`` are omitted, because the network records them (see ``tables``).
+        kept: the last durable state, if a disk fault or a broken storage has since lost it;
+            ``None`` if the disk still holds it.
+        unheeded: Promises for the current ballot that arrived but that the proposer does not count.
+        unheard: Promises that the proposer counts but that never arrived for this ballot.
+        told_chosen: pairs reported to clients as chosen, except those that the node has learned.
+        told_failed: pairs that the node was free to propose, proposed for a client, and then
+            reported as failed.
     """
 
     accepted: frozenset[Pair] = frozenset()
@@ -77,14 +74,14 @@ NO_GHOST = Ghost()
 
 @dataclass(frozen=True, slots=True)
 class Local:
-    """All of a node but what it has sent.
+    """The state of a node, without the messages that it has sent.
 
     Attributes:
-        memory: ``None`` while its process is down.
-        pending: the effects of its last step that are still to be carried
-            out; only ``Persist`` and ``Send`` are kept.
-        disk: what outlives the process.
-        refused: whether its storage refused to start; then it stays down.
+        memory: ``None`` while the process is down.
+        pending: the effects of the last step that are not yet carried out; only ``Persist`` and
+            ``Send`` are kept.
+        disk: the state that survives the process.
+        refused: whether its storage refused to start, after which it stays down.
     """
 
     memory: protocol.Instance | None
@@ -94,7 +91,7 @@ class Local:
     refused: bool = False
 
     def key(self) -> Hashable:
-        """What tells two states of one node apart: all but what is the same in each of them."""
+        """Return a key that distinguishes states of one node; it omits the constant config."""
         memory = self.memory
         roles: Hashable = None
         if memory is not None:
@@ -113,17 +110,17 @@ def _without_config(role: object) -> Hashable:
 
 @cache
 def _reader_of(kind: type) -> Callable[[object], Hashable]:
-    # All fields of the class, whatever a broken one may have added.
+    # Read every field, including any that a broken subclass has added.
     return attrgetter(*(field.name for field in fields(kind) if field.name != "config"))
 
 
 def pairs_of(*known: protocol.Proposal | protocol.LearnedRecord | None) -> frozenset[Pair]:
-    """Ballot and value of each that is there."""
+    """Return the (ballot, value) pair of each argument that is not ``None``."""
     return frozenset([(one.ballot, one.value) for one in known if one is not None])
 
 
 def heard(local: Local) -> frozenset[protocol.Report]:
-    """The Promises of the ballot under way that arrived since it was begun."""
+    """Return the Promises that have arrived for the current ballot since it started."""
     if local.memory is None:
         return frozenset()
     counted = frozenset(local.memory.proposer.promises)
@@ -131,7 +128,7 @@ def heard(local: Local) -> frozenset[protocol.Report]:
 
 
 def newborn(model: Model, accused: Accused, node_id: protocol.NodeId) -> Local:
-    """A node that was formatted and started, and has done nothing yet."""
+    """Return a node that has just been formatted and started."""
     return Local(
         protocol.Instance.new(INSTANCE, node_id, model.members, accused.settings, accused.roles),
         disk=DiskState(
@@ -146,21 +143,21 @@ def as_found(
     disk: DiskState,
     ghost: Ghost,
 ) -> Local:
-    """A node as something else than this model has left it.
+    """Build a node from state that came from outside the model, such as a log.
 
     Args:
-        memory: ``None`` while it is down.
-        awaited: the effects of its last step that it has not carried out yet.
+        memory: ``None`` while the node is down.
+        awaited: the effects of its last step that are not yet carried out.
     """
     known = None if memory is None else _projected(memory)
     return _without_idle_ghost(Local(known, tuple(_kept(awaited)), disk, ghost))
 
 
-# What the network and the clients may do to a node that is up and at rest.
+# Inputs from the network and from clients, for a node that is up and has no pending effects.
 
 
 def deliver(local: Local, source: protocol.NodeId, message: Message) -> Local:
-    """A message arrives."""
+    """Deliver a message."""
     report = None
     if isinstance(message, protocol.Promise) and message.ballot == _at_rest(local).proposer.ballot:
         report = protocol.Report(source, message.accepted)
@@ -168,11 +165,11 @@ def deliver(local: Local, source: protocol.NodeId, message: Message) -> Local:
 
 
 def start_ballot(local: Local, value: str | None) -> Local | None:
-    """Begin a ballot: for a client's value, or again for the one under way (``None``).
+    """Start a ballot for a client's value, or retry the current one if ``value`` is ``None``.
 
     Returns:
-        ``None`` if that cannot be: a client's value begins a ballot only
-        where none is under way, and only such a one is begun again.
+        ``None`` if the action is not enabled. A client's value starts a ballot only at an idle
+        proposer, and only a proposer that is not idle can retry.
     """
     memory = _at_rest(local)
     phase = memory.proposer.phase
@@ -181,8 +178,8 @@ def start_ballot(local: Local, value: str | None) -> Local | None:
     if value is not None:
         after = _step(local, protocol.ProposeRequested(INSTANCE, 1, value, 0))
     else:
-        # Patience runs out, then the back-off: nothing can be sent between the
-        # two, so they are one action.
+        # The phase timeout fires, then the back-off ends. Nothing is sent between the two, so they
+        # form one action.
         after = local
         if phase in {protocol.Phase.PREPARING, protocol.Phase.ACCEPTING}:
             after = _step(after, _fired(protocol.Timer.PATIENCE, memory.proposer.ballot.round))
@@ -196,18 +193,18 @@ def start_ballot(local: Local, value: str | None) -> Local | None:
 
 
 def give_up(local: Local) -> Local | None:
-    """A client's time is up while the value is being pushed that it wished for.
+    """Time out a client's request while its value is in phase 2.
 
     Returns:
-        ``None`` if there is no such client, or it is not told that its value
-        failed: then nothing depends on it.
+        ``None`` if there is no such client or the reply is not ``failed``, because then nothing
+        depends on the timeout.
     """
     memory = _at_rest(local)
     proposer = memory.proposer
     if proposer.pushing is None or proposer.reported is not None:
         return None
     ballot, value = proposer.pushing.ballot, proposer.pushing.value
-    # The model keeps no note of what was sent for whom: this value was.
+    # The model drops the ``sent`` flag, so restore it: this value has been sent.
     wishes = tuple(replace(wish, sent=wish.value == value) for wish in proposer.wishes)
     if not any(wish.sent for wish in wishes):
         return None
@@ -223,19 +220,19 @@ def give_up(local: Local) -> Local | None:
     return replace(after, ghost=replace(after.ghost, told_failed=failed))
 
 
-# What a node does next by itself.
+# Carrying out pending effects.
 
 
 def persist(local: Local, accused: Accused, *, fails: bool = False) -> Local:
-    """Write and sync the next effect, a record.
+    """Write and sync the next effect, which must be a record.
 
-    A crash between write and sync needs no state of its own: a kill there is
-    one behind the sync, and a power loss there one before the write.
+    A crash between the write and the sync needs no separate state. A kill there equals a kill
+    after the sync, and a power loss there equals a power loss before the write.
 
     Args:
         local: a node whose next effect is a ``Persist``.
-        fails: whether the sync fails. Then nothing is durable, and what was
-            written counts as clean: a later sync does not bring it to the disk.
+        fails: whether the sync fails. Nothing becomes durable then, and the written pages are
+            marked clean, so a later sync does not flush them.
     """
     effect, rest = local.pending[0], local.pending[1:]
     assert isinstance(effect, protocol.Persist), f"{effect} is no record"
@@ -243,10 +240,10 @@ def persist(local: Local, accused: Accused, *, fails: bool = False) -> Local:
     cached = disk.cached.with_record(effect.record)
     if fails or not effect.sync or accused.faults.synced is Synced.CACHED:
         return replace(local, pending=rest, disk=replace(disk, cached=cached))
-    # A sync takes along what was written without one before.
+    # A sync also flushes earlier unsynced writes.
     durable = replace(disk.durable, learned=disk.cached.learned).with_record(effect.record)
     older = disk.durable if disk.older is not None else None
-    # The roles know best what an acceptor has: from here on this binds it.
+    # The new record replaces any lost state as what the node must recover from now on.
     ghost = replace(local.ghost, kept=None)
     after = replace(
         local, pending=rest, disk=DiskState(durable, cached, older, disk.votes), ghost=ghost
@@ -262,26 +259,26 @@ def sent(local: Local) -> Local:
 
 
 def at_rest(local: Local) -> Local:
-    """The same as if nothing were pending."""
+    """Return the node without its pending effects."""
     return Local(local.memory, (), local.disk, local.ghost, local.refused)
 
 
-# Crashes, starts, and faults of the disk.
+# Crashes, starts and disk faults.
 
 
 def kill(local: Local) -> Local:
-    """Memory is lost; the page cache outlives the process."""
+    """Kill the process: memory is lost, but the page cache survives."""
     return replace(local, memory=None, pending=(), ghost=_forgetful(local.ghost))
 
 
 def power_loss(local: Local) -> Local:
-    """Memory is lost, and so is what was not synced."""
+    """Cut the power: memory and unsynced writes are lost."""
     down = kill(local)
     return replace(down, disk=replace(local.disk, cached=local.disk.durable))
 
 
 def start(local: Local, accused: Accused, model: Model, node_id: protocol.NodeId) -> Local:
-    """A node starts from its disk: what it reads is durable before it serves."""
+    """Start a node from its disk. What it reads is made durable before it serves."""
     stored = accused.roles.recover(local.disk.cached)
     roles = accused.roles.of_node(votes=local.disk.votes)
     memory = protocol.Instance.recovered(
@@ -295,7 +292,7 @@ def start(local: Local, accused: Accused, model: Model, node_id: protocol.NodeId
 def start_as_copy(
     local: Local, accused: Accused, model: Model, node_id: protocol.NodeId, message: Message
 ) -> Local | None:
-    """A node that lost its disk takes a promise for its own that a peer once sent."""
+    """Start a node that lost its disk, using a peer's Promise as its own promise."""
     if not isinstance(message, protocol.Promise):
         return None
     stored = protocol.Stored(promised=message.ballot)
@@ -304,7 +301,7 @@ def start_as_copy(
 
 
 def torn_write(local: Local, accused: Accused) -> Local | None:
-    """Power is lost in the middle of the next effect's write."""
+    """Cut the power in the middle of the next write."""
     if not local.pending or not isinstance(local.pending[0], protocol.Persist):
         return None
     down = power_loss(local)
@@ -312,7 +309,7 @@ def torn_write(local: Local, accused: Accused) -> Local | None:
 
 
 def failed_sync(local: Local, accused: Accused) -> Local | None:
-    """The next effect's sync fails."""
+    """Fail the sync of the next record."""
     if not local.pending:
         return None
     effect = local.pending[0]
@@ -323,7 +320,7 @@ def failed_sync(local: Local, accused: Accused) -> Local | None:
 
 
 def corrupt(local: Local, accused: Accused) -> Local:
-    """The last record of a node that is down no longer verifies."""
+    """Corrupt the last record of a node that is down."""
     if accused.faults.corrupt is CorruptRecord.REFUSES:
         return replace(local, refused=True)
     assert local.disk.older is not None, "it keeps what to fall back on"
@@ -331,30 +328,30 @@ def corrupt(local: Local, accused: Accused) -> Local:
 
 
 def lose_disk(local: Local, accused: Accused) -> Local:
-    """The disk of a node that is down is gone."""
+    """Destroy the disk of a node that is down."""
     if accused.faults.lost is LostDisk.REFUSES:
         return replace(local, refused=True)
     return _lose(local, protocol.Stored())
 
 
 def recover(local: Local) -> Local:
-    """A node that is down loses its disk, and gets one without a vote.
+    """Replace the disk of a node that is down, which makes it a non-voting node.
 
-    What it has accepted still counts, and it is not expected to remember.
+    Its earlier acceptances still count towards a choice, but it need not remember them.
     """
     lost = _lose(local, protocol.Stored())
     return replace(lost, disk=replace(lost.disk, votes=False), ghost=replace(lost.ghost, kept=None))
 
 
 def _lose(local: Local, left: protocol.Stored) -> Local:
-    """Only this is left on a disk, whatever was made durable there."""
+    """Reduce the disk to ``left``, regardless of what was durable."""
     older = left if local.disk.older is not None else None
     after = _with_ghost(local, replace(local, disk=DiskState(left, left, older, local.disk.votes)))
     kept = local.ghost.kept or local.disk.durable
     return replace(after, ghost=replace(after.ghost, kept=None if kept == left else kept))
 
 
-# The parts.
+# Helpers.
 
 
 def _at_rest(local: Local) -> protocol.Instance:
@@ -376,7 +373,7 @@ def _step(
     after, effects = before.step(given)
     memory = _projected(after)
     ghost, proposer = local.ghost, memory.proposer
-    # What was heard and what is counted differ in broken proposers only.
+    # Promises received and Promises counted differ only in broken proposers.
     is_same_ballot = proposer.ballot == before.proposer.ballot
     if report is not None or not is_same_ballot or proposer.promises != before.proposer.promises:
         known = heard(local) if is_same_ballot else frozenset()
@@ -401,7 +398,7 @@ def _kept(effects: Iterable[protocol.Effect]) -> Iterable[protocol.Persist | pro
 
 
 def _projected(instance: protocol.Instance) -> protocol.Instance:
-    """The same, without what no message and no record depends on."""
+    """Return the instance without the fields that no message or record depends on."""
     proposer, learner = instance.proposer, instance.learner
     if proposer.attempt > 1 or any(wish.sent or wish.answered for wish in proposer.wishes):
         wishes = tuple(replace(wish, sent=False, answered=False) for wish in proposer.wishes)
@@ -420,7 +417,7 @@ def _forgetful(ghost: Ghost) -> Ghost:
 
 
 def _without_idle_ghost(local: Local) -> Local:
-    """Drop what was heard once no first Accept of the ballot can depend on it any more."""
+    """Drop the record of Promises once the ballot's first Accept can no longer depend on it."""
     if not local.ghost.unheeded and not local.ghost.unheard:
         return local
     if local.memory is not None and local.memory.proposer.phase is protocol.Phase.PREPARING:
@@ -434,7 +431,7 @@ def _without_idle_ghost(local: Local) -> Local:
 
 
 def _with_ghost(before: Local, after: Local) -> Local:
-    """Remember what was durable before and cannot be read off the disk any more."""
+    """Record accepted pairs that were durable before and are no longer on the disk."""
     was, now = before.disk.durable, after.disk.durable
     if was == now:
         return after

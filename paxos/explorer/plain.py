@@ -1,7 +1,7 @@
-"""The plain engine: one state after the other, with the standard library only.
+"""The plain engine, which visits one state at a time and uses only the standard library.
 
-It is the reference for the engine with numpy, and the one that runs in a
-browser tab. A state is a tuple: the nodes' parts, then what was used up.
+It is the reference for the numpy engine, and it is the engine that runs in the browser. A state
+is a tuple: each node's part number, then the ballots, crashes and disk faults used.
 """
 
 import operator
@@ -15,10 +15,10 @@ State = tuple[int, ...]
 
 
 class PlainSearch(Search):
-    """A breadth-first search over the tables.
+    """A breadth-first search over the transition tables.
 
     Attributes:
-        reached: for each state that was seen, how it was reached first.
+        reached: for each state seen, the transition that first reached it.
     """
 
     def __init__(self, tables: Tables) -> None:
@@ -33,16 +33,16 @@ class PlainSearch(Search):
 
     @property
     def distinct(self) -> int:
-        """How many states were seen."""
+        """Return the number of states seen."""
         return len(self.reached)
 
     @property
     def frontier(self) -> int:
-        """How many states the last level has."""
+        """Return the number of states in the last level."""
         return len(self._level)
 
     def rows(self, state: State) -> Iterator[tuple[int, Row, State]]:
-        """What can happen in a state: the node's position, the row, and the next state."""
+        """Yield each transition of a state: the node's position, the row, and the next state."""
         count = self.model.nodes
         parts, used = state[:count], state[count:]
         tables = self.tables.nodes
@@ -63,7 +63,7 @@ class PlainSearch(Search):
                     yield position, row, (*before, row.target, *behind, *spent)
 
     def _spent(self, used: tuple[int, ...], cost: int) -> tuple[int, ...] | None:
-        """What is used up when a cost is paid; ``None`` if that is too much."""
+        """Return the budget used after paying a cost, or ``None`` if that exceeds a bound."""
         key = used, cost
         if key not in self._paid:
             spent = tuple(map(operator.add, used, PRICES[cost]))
@@ -74,7 +74,7 @@ class PlainSearch(Search):
         return self._paid[key]
 
     def expand(self) -> Iterator[None]:
-        """Go on by one level; yields now and then."""
+        """Search one more level, yielding periodically."""
         following: list[State] = []
         for number, state in enumerate(self._level):
             for position, row, after in self.rows(state):
@@ -90,7 +90,7 @@ class PlainSearch(Search):
         self._level = following
 
     def trace(self, state: State) -> Trace:
-        """The way by which a state was reached first."""
+        """Return the path by which a state was first reached."""
         moves: list[Move] = []
         step = self.reached[state]
         while step is not None:
@@ -112,7 +112,7 @@ class PlainSearch(Search):
             self._note(found, state)
 
     def names_of(self, facts: Sequence[Facts]) -> tuple[str, ...]:
-        """The properties that a state breaks or shows, from what its nodes amount to."""
+        """Return the properties that a state violates or reaches, given its nodes' facts."""
         broken, shown = judge(facts, self.model.wished)
         return broken + shown
 

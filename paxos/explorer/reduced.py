@@ -1,21 +1,19 @@
-"""A search that forgets messages which can do nothing any more.
+"""State-space reduction that drops messages which can no longer have an effect.
 
-A message is *dead* when its delivery changes nothing that matters, now and
-ever: a Promise of a ballot whose proposer is past phase 1, an Accepted for a
-learner that has learned, a Prepare of a ballot that is over at its proposer,
-to an acceptor that has promised as much. A state without its dead messages
-behaves like the state with them, so the two are searched as one.
+A message is *dead* if delivering it, now or later, changes nothing that matters. Examples are a
+Promise whose proposer is past phase 1, an Accepted for a learner that has learned, and a Prepare
+for an abandoned ballot to an acceptor that has promised at least that ballot. A state behaves the
+same with and without its dead messages, so the search treats the two as one.
 
-That is an argument, and arguments are wrong for broken protocols first (it is
-how a study hid a planted bug). So it is put to the test while the search goes
-on, and :class:`NotReducible` ends the search when a test fails:
+This argument may be false for a broken protocol (such a reduction once hid a planted bug in a
+study). The search therefore tests it as it runs, and raises :class:`NotReducible` if a test fails:
 
-1. each message that is dropped is delivered to the real object once, which
-   must stay as it is, and may only answer what is dead itself;
-2. no step of a node makes a dead message alive again.
+1. Each dropped message is delivered once to the real object, which must not change and may reply
+   only with dead messages.
+2. No step of a node may make a dead message live again.
 
-Counts of a reduced search are its own, and never told as those of the model.
-It uses the plain engine, for what is left is small.
+The state counts of a reduced search are never reported as those of the full model. It uses the
+plain engine, because few states remain.
 """
 
 from collections import defaultdict
@@ -32,16 +30,16 @@ _Request = protocol.Prepare | protocol.Accept
 
 
 class NotReducible(Exception):
-    """A message that counts as dead did something: search this protocol without the reduction."""
+    """A supposedly dead message had an effect, so this protocol must be checked unreduced."""
 
 
 @dataclass(slots=True)
 class _Masks:
-    """What is known of a part, as bits of the messages that arrive somewhere.
+    """A lazily computed bit set over the messages that are addressed to one node.
 
     Attributes:
-        seen: how many of the messages are accounted for.
-        bits: those for which it holds.
+        seen: how many of the messages have been examined.
+        bits: the messages for which the condition holds.
     """
 
     seen: int = 0
@@ -51,32 +49,32 @@ class _Masks:
 class ReducedSearch(PlainSearch):
     """A breadth-first search over states without their dead messages.
 
-    With whole steps only: a node at work cannot be asked what a message would
-    do to it.
+    It requires whole steps, because a message cannot be test-delivered to a node that has pending
+    effects.
     """
 
     def __init__(self, tables: Tables) -> None:
         super().__init__(tables)
         self._crashes = self.model.crashes > 0
-        # By node and part: with which messages to it the node is done.
+        # For each node and part: the incoming messages that can no longer change it.
         self._done: list[dict[int, _Masks]] = [defaultdict(_Masks) for _ in self.model.members]
-        # By sender, its part and addressee: which requests are over at the sender.
+        # For each sender, part and recipient: the requests whose ballot the sender has finished.
         self._over: dict[tuple[int, int, int], _Masks] = defaultdict(_Masks)
         self._requests = [_Masks() for _ in self.model.members]
         self._stripped: dict[tuple[int, int, tuple[int, ...]], int] = {}
         self._tested_steps: set[tuple[int, int, int]] = set()
 
     def rows(self, state: State) -> Iterator[tuple[int, Row, State]]:
-        """What can happen in a state; the next state without its dead messages."""
+        """Yield each transition of a state, with dead messages removed from the next state."""
         for position, row, after in super().rows(state):
             self._test_step(position, state[position], row.target)
             bare = self.without_dead(after)
-            # What is sent and dead at once leads nowhere, but may break a rule.
+            # Sending a message that is dead at once changes no state, but may violate a rule.
             if bare != state or row.broken:
                 yield position, row, bare
 
     def without_dead(self, state: State) -> State:
-        """The state that stands for this one."""
+        """Return a state with its dead messages removed."""
         count = self.model.nodes
         parts = state[:count]
         bare = list(state)
@@ -107,7 +105,7 @@ class ReducedSearch(PlainSearch):
             self._stripped[key] = found
         return found
 
-    # What is dead, in bits.
+    # Bit sets of dead messages.
 
     def _requests_to(self, position: int) -> int:
         masks, arriving = self._requests[position], self.tables.nodes[position].arriving
@@ -146,14 +144,13 @@ class ReducedSearch(PlainSearch):
         local, sent = table.parts.items[part]
         return table.locals.items[local], table.sents.items[sent].outbox.accepted
 
-    # The tests.
+    # Run-time tests of the reduction.
 
     def _test_delivery(self, envelope: Envelope, local: Local, told: frozenset[Pair]) -> None:
-        """Deliver a message that a node is done with to the real object.
+        """Deliver a supposedly dead message to the real object, and check that it is harmless.
 
-        The node must stay as it is. What it may still do is answer a request,
-        about that request's ballot, which must be over before it is dropped;
-        or tell again what it has told.
+        The node must not change. It may repeat an Accepted that it has already sent, or reply to a
+        request about that request's ballot, which must be finished before the request is dropped.
         """
         if local.memory is None:
             return
@@ -177,7 +174,7 @@ class ReducedSearch(PlainSearch):
             )
 
     def _test_step(self, position: int, before: int, after: int) -> None:
-        """See that a node's step makes no dead message alive again."""
+        """Check that a node's step makes no dead message live again."""
         table = self.tables.nodes[position]
         key = position, before, after
         if key in self._tested_steps:
@@ -196,11 +193,11 @@ class ReducedSearch(PlainSearch):
 def _is_done_with(
     local: Local, envelope: Envelope, told: frozenset[Pair], *, crashes: bool
 ) -> bool:
-    """Whether a node itself stays as it is, whenever the message comes.
+    """Return whether the recipient's state stays the same, whenever the message arrives.
 
     Args:
-        told: what it has told to have accepted.
-        crashes: whether a node of the model may forget.
+        told: the pairs that it has sent in an Accepted.
+        crashes: whether nodes can crash in this model.
     """
     source, message = envelope.source, envelope.message
     promised = local.disk.durable.promised
@@ -238,21 +235,21 @@ def _is_done_with(
 
 
 def _knows(local: Local, *, crashes: bool) -> bool:
-    """Whether a node has learned, and will not forget it."""
+    """Return whether a node has learned a value and cannot forget it."""
     if local.disk.durable.learned is not None:
         return True
     return not crashes and local.memory is not None and local.memory.learner.learned is not None
 
 
 def _is_past(local: Local, ballot: protocol.Ballot) -> bool:
-    """Whether a proposer will never again be at a ballot of its own."""
+    """Return whether a proposer will never again be at this ballot of its own."""
     last = local.disk.durable.round
     at = local.memory.proposer.ballot if local.memory is not None else protocol.Ballot.ZERO
     return ballot.round < last or (ballot.round == last and at != ballot)
 
 
 def _is_over(local: Local, ballot: protocol.Ballot) -> bool:
-    """Whether a proposer has no use for an answer to a request of this ballot."""
+    """Return whether a proposer no longer needs replies for this ballot."""
     if _is_past(local, ballot):
         return True
     proposer = _proposer_at(local, ballot)
@@ -261,6 +258,6 @@ def _is_over(local: Local, ballot: protocol.Ballot) -> bool:
 
 
 def _proposer_at(local: Local, ballot: protocol.Ballot) -> protocol.Proposer | None:
-    """A node's proposer, if it is up and at this ballot."""
+    """Return the node's proposer if it is up and at this ballot."""
     memory = local.memory
     return memory.proposer if memory is not None and memory.proposer.ballot == ballot else None

@@ -1,4 +1,4 @@
-"""A search: what it tells while it runs and in the end, and what both engines share."""
+"""The search loop that both engines share, with its progress and result types."""
 
 import time
 from abc import ABC, abstractmethod
@@ -14,7 +14,7 @@ from paxos.protocol import NodeId
 
 @dataclass(frozen=True, slots=True)
 class Move:
-    """One step of a schedule: what happens, and at which node."""
+    """One step of an interleaving: an action and the node at which it happens."""
 
     node: NodeId
     action: Action
@@ -25,14 +25,14 @@ Trace = tuple[Move, ...]
 
 @dataclass(frozen=True, slots=True)
 class Progress:
-    """How far a search is.
+    """The progress of a search.
 
     Attributes:
-        distinct: states seen.
-        generated: how often a state was reached, the first one included.
-        depth: levels so far; the first state is level 1.
-        frontier: states of the last level, from which it goes on.
-        seconds: since it began.
+        distinct: the number of states seen.
+        generated: how many times any state was reached, including the initial state.
+        depth: the number of levels so far; the initial state is level 1.
+        frontier: the number of states in the last level, which are expanded next.
+        seconds: the time since the search started.
     """
 
     distinct: int
@@ -43,33 +43,33 @@ class Progress:
 
 
 Watch = Callable[[Progress], bool]
-"""Called now and then; the search stops when it returns false."""
+"""A callback that is called periodically; the search stops when it returns false."""
 
 
 class Ended(StrEnum):
-    """Why a search ended."""
+    """The reason why a search ended."""
 
     COMPLETE = "complete"
     """Every state of the model was visited."""
     FOUND = "found"
-    """It found what it was to stop at."""
+    """A property listed in ``until`` was violated or reached."""
     LIMIT = "limit"
-    """It met its limit of states."""
+    """The state limit was reached."""
     TOO_LARGE = "too large"
-    """Its states no longer fit the engine."""
+    """The states no longer fit the engine's representation."""
     STOPPED = "stopped"
-    """Whoever watched it stopped it."""
+    """The ``watch`` callback stopped the search."""
 
 
 @dataclass(frozen=True, slots=True)
 class Explored:
-    """What a search found.
+    """The result of a search.
 
     Attributes:
-        why: a sentence about that, where there is more to say.
-        call_count: how often the core was called.
-        most_used: the most ballots, crashes and faults of a disk that a state has.
-        traces: for each property that was broken, or seen, the shortest way there.
+        why: details of why the search ended, if there are any.
+        call_count: how many times the protocol core was called.
+        most_used: the most ballots, crashes and disk faults that any state has used.
+        traces: the shortest trace to each property that was violated or reached.
     """
 
     model: Model
@@ -82,26 +82,27 @@ class Explored:
 
     @property
     def distinct(self) -> int:
-        """How many states there are, as far as it came."""
+        """Return the number of states visited."""
         return self.progress.distinct
 
     @property
     def complete(self) -> bool:
-        """Whether every state was visited."""
+        """Return whether every state was visited."""
         return self.ended is Ended.COMPLETE
 
     @property
     def met_bounds(self) -> tuple[str, ...]:
-        """The bounds that some schedule used up, so that a larger one would have more states."""
+        """Return the bounds that some interleaving reached; raising them would add states."""
         names = ("ballots", "crashes", "disk_faults")
         counts = zip(names, self.most_used, self.model.allowance, strict=True)
         return tuple(name for name, used, bound in counts if used >= bound > 0)
 
     @property
     def verdicts(self) -> dict[str, str]:
-        """For each property: ``holds`` or ``broken``; for each *sometimes*: ``seen`` or ``never``.
+        """Return the verdict for each property.
 
-        ``unknown`` where the search ended before it could tell.
+        A safety property is ``holds`` or ``broken``, and a reachability property is ``seen`` or
+        ``never``. Either is ``unknown`` if the search ended too early to decide.
         """
         found = {}
         for name in ALWAYS:
@@ -112,7 +113,7 @@ class Explored:
 
     @property
     def first_broken(self) -> str | None:
-        """The *always* property that breaks first; of two at one depth the one told first."""
+        """Return the safety property with the shortest trace; ties follow ``ALWAYS``."""
         broken = [name for name in ALWAYS if name in self.traces]
         return min(broken, key=lambda name: len(self.traces[name]), default=None)
 
@@ -121,7 +122,7 @@ class Explored:
 
 
 class Search(ABC):
-    """What both engines have in common: level after level until something ends it."""
+    """Base class of both engines, which expands level after level until the search ends."""
 
     def __init__(self, tables: Tables) -> None:
         self.tables = tables
@@ -133,19 +134,19 @@ class Search(ABC):
     @property
     @abstractmethod
     def distinct(self) -> int:
-        """How many states were seen."""
+        """Return the number of states seen."""
 
     @property
     @abstractmethod
     def frontier(self) -> int:
-        """How many states the last level has."""
+        """Return the number of states in the last level."""
 
     @abstractmethod
     def expand(self) -> Iterator[None]:
-        """Go on by one level, and yield now and then, so that one can look and stop."""
+        """Search one more level, yielding periodically so that the caller can stop it."""
 
     def run(self, until: Collection[str], limit: int, watch: Watch | None) -> Explored:
-        """Search; see :func:`paxos.explorer.explore`."""
+        """Run the search; see :func:`paxos.explorer.explore`."""
         began, depth, ended, why = time.monotonic(), 0, Ended.COMPLETE, ""
 
         def progress() -> Progress:
@@ -165,7 +166,7 @@ class Search(ABC):
                     ended = Ended.STOPPED
                     break
             except ModelError as error:
-                # What was found so far is none the worse.
+                # The traces found so far remain valid.
                 ended, why = Ended.TOO_LARGE, str(error)
                 break
         return Explored(
@@ -179,7 +180,7 @@ class Search(ABC):
         )
 
     def use(self, used: Sequence[int]) -> None:
-        """Note what a state has used up."""
+        """Record the ballots, crashes and disk faults that a state has used."""
         ballots, crashes, faults = (max(pair) for pair in zip(self.most_used, used, strict=True))
         self.most_used = ballots, crashes, faults
 

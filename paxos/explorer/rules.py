@@ -1,9 +1,9 @@
-"""The rules, judged where a node of the model acts, and the properties of whole states.
+"""The model checker's implementation of the safety rules and reachability properties.
 
-R1 to R4 and R6 are about what one node does, so they are judged once per
-step when a table is filled. Agreement, validity, R5 and R7 need several nodes;
-for them a node is summed up as :class:`Facts`. Only names are shared with
-:mod:`paxos.checker`, which judges the counterexample's log once more.
+R1 to R4 and R6 concern a single node, so they are checked once per transition, when a table is
+filled. Agreement, validity, R5 and R7 involve several nodes, and use a summary of each node
+(:class:`Facts`). This module shares only the rule names with :mod:`paxos.checker`, which checks
+the counterexample's log independently.
 """
 
 from collections import Counter
@@ -16,10 +16,10 @@ from paxos.events.rules import RULEBOOK
 from paxos.explorer.node import Local, Pair, heard, pairs_of
 
 ALWAYS: Final = ("R1", "R2", "R3", "R4", "R5", "R6", "R7", "agreement", "validity")
-"""What must hold in every state, in the order in which it is told.
+"""The safety properties, which must hold in every state, in display order.
 
-These are the rules that this file judges, and not all that there may be: of any other
-a search must not say that it holds.
+The list is separate from the rulebook because a search must not report that a rule holds unless
+this module checks it.
 """
 TITLES: Final = {
     **{name: RULEBOOK[name].title for name in ALWAYS},
@@ -36,12 +36,12 @@ _NEEDS_A_VOTE: Final[dict[type, str]] = {
     protocol.Prepare: "R3",
     protocol.Accept: "R3",
 }
-"""A node that lost its disk may have promised anything, and used any ballot."""
+"""Messages that a non-voting node must not send, because it forgot its promises and ballots."""
 
 
 @dataclass(frozen=True, slots=True)
 class Outbox:
-    """What a node has sent, summed up for the rules."""
+    """A summary of the messages that a node has sent, as the rules need it."""
 
     replied: protocol.Ballot = protocol.Ballot.ZERO
     prepares: frozenset[tuple[protocol.NodeId, protocol.Ballot]] = frozenset()
@@ -51,7 +51,7 @@ class Outbox:
     def plus(
         self, to: protocol.NodeId, message: protocol.Message, *, only_promises_bind: bool = False
     ) -> "Outbox":
-        """The same with one message more."""
+        """Return a copy with one more message."""
         match message:
             case protocol.Prepare(_, ballot):
                 return replace(self, prepares=self.prepares | {(to, ballot)})
@@ -76,10 +76,10 @@ def broken_by_sending(
     *,
     only_promises_bind: bool = False,
 ) -> tuple[str, ...]:
-    """The rules that a node breaks by sending a message in this state, in order.
+    """Return the rules that a node violates by sending a message, in order.
 
     Args:
-        local: the sender before it sends.
+        local: the sender's state before it sends.
         outbox: what it has sent before.
     """
     if not local.disk.votes and type(send.message) in _NEEDS_A_VOTE:
@@ -101,8 +101,7 @@ def broken_by_sending(
             ):
                 broken.append("R6")
         case protocol.Prepare(_, ballot):
-            # The core sends each Prepare of a ballot once, so the same again
-            # is a ballot begun again.
+            # The core sends each Prepare once, so a repeated Prepare means a reused ballot.
             if (send.to, ballot) in outbox.prepares or ballot.node_id != node_id:
                 broken.append("R3")
         case protocol.Accept(_, ballot, value):
@@ -117,7 +116,7 @@ def broken_by_sending(
 
 
 def broken_by_starting(before: Local, recovered: protocol.Stored) -> tuple[str, ...]:
-    """R6 (b): what a node recovers is at least as new as what it last made durable."""
+    """Check R6 (b): a node recovers state at least as new as what it last made durable."""
     last = before.ghost.kept or before.disk.durable
     older = recovered.promised < last.promised or _number(recovered.accepted) < _number(
         last.accepted
@@ -126,7 +125,7 @@ def broken_by_starting(before: Local, recovered: protocol.Stored) -> tuple[str, 
 
 
 def accepted_on_disk(local: Local) -> frozenset[Pair]:
-    """The pairs that are durable at a node, or were once."""
+    """Return the (ballot, value) pairs that are, or ever were, durable at a node."""
     accepted = local.disk.durable.accepted
     if accepted is None:
         return local.ghost.accepted
@@ -155,7 +154,7 @@ def _is_durable(local: Local, ballot: protocol.Ballot, reported: protocol.Propos
     durable = local.disk.durable
     if max(durable.promised, _number(durable.accepted)) < ballot:
         return False
-    # A report of what it never had is R2's affair.
+    # Reporting a proposal that the acceptor never held violates R2, not R6.
     memory = local.memory
     if reported is None or memory is None or memory.acceptor.accepted != reported:
         return True
@@ -173,8 +172,8 @@ def _broken_by_first_accept(local: Local, value: str, members: int) -> list[str]
     pairs = pairs_of(*(report.accepted for report in reports))
     reported_at = [ballot for ballot, reported in pairs if reported == value]
     broken = [] if wished or reported_at else ["validity"]
-    # Some quorum among those heard must justify the value: for each report of
-    # it, those that reported nothing higher.
+    # Some quorum of the Promises received must justify the value. For each ballot at which the
+    # value was reported, count the acceptors that reported nothing higher.
     lowest = [min(map(_number, answers)) for answers in by_node.values()]
     dictated = any(sum(one <= ballot for one in lowest) >= quorum for ballot in reported_at)
     free = sum(None in answers for answers in by_node.values()) >= quorum
@@ -187,15 +186,15 @@ def _number(proposal: protocol.Proposal | None) -> protocol.Ballot:
 
 @dataclass(frozen=True, slots=True)
 class Facts:
-    """What the properties of a whole state need to know of one node.
+    """A summary of one node, for the properties that involve several nodes.
 
     Attributes:
-        accepted: what it has accepted: durable once, or told in an ``Accepted``.
-        learned: what its memory or its disk takes as chosen.
-        refused: whether its present ballot has been refused by somebody.
-        told_chosen: what its clients were told to be chosen, and it has not learned.
-        told_failed: what it pushed for a client alone that was told it failed.
-        votes: false once it was recovered.
+        accepted: the pairs that it ever made durable or sent in an ``Accepted``.
+        learned: the pairs that it has learned, in memory or on disk.
+        refused: whether its current ballot has received a Nack.
+        told_chosen: pairs that it reported to clients as chosen without having learned them.
+        told_failed: pairs that it proposed only for a client and then reported as failed.
+        votes: false once it has been recovered as a non-voting node.
     """
 
     accepted: frozenset[Pair]
@@ -207,7 +206,7 @@ class Facts:
 
     @classmethod
     def of(cls, local: Local) -> "Facts":
-        """Sum a node up, but for what it has sent."""
+        """Summarise a node, ignoring the messages that it has sent."""
         memory, disk = local.memory, local.disk
         in_memory = None if memory is None else memory.learner.learned
         refused = (
@@ -226,24 +225,24 @@ class Facts:
         )
 
     def told(self, outbox: Outbox) -> "Facts":
-        """The same with what it has sent."""
+        """Return a copy that includes the ``Accepted`` messages that the node has sent."""
         return replace(self, accepted=self.accepted | outbox.accepted)
 
 
 def chosen_pairs(facts: Sequence[Facts]) -> set[Pair]:
-    """The pairs that a quorum has accepted."""
+    """Return the pairs that a quorum has accepted."""
     quorum = protocol.majority(len(facts))
     counts = Counter(pair for one in facts for pair in one.accepted)
     return {pair for pair, count in counts.items() if count >= quorum}
 
 
 def judge(facts: Sequence[Facts], wishes: Sequence[str]) -> tuple[tuple[str, ...], tuple[str, ...]]:
-    """The *always* properties that a state breaks, and the *sometimes* ones that it shows.
+    """Return the safety properties that a state violates and the reachability ones that it reaches.
 
     Args:
-        facts: of each node.
-        wishes: what clients may wish for at all. That a value was wished for
-            *before* is judged where a proposer pushes it.
+        facts: the summary of each node.
+        wishes: all values that clients may propose. Whether a client proposed a value *before* it
+            was used is checked when a proposer sends its Accept.
     """
     pairs = chosen_pairs(facts)
     chosen = {value for _, value in pairs}

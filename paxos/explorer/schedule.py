@@ -1,9 +1,9 @@
-"""A counterexample as a scenario that any world can play, message by message.
+"""Conversion of a counterexample to a scenario with manual delivery.
 
-The explorer's moves become steps of ``docs/reference/scenario-format.md``: who proposes,
-which message is handed over, which timer fires, where a process dies. Played
-by hand like that, the real objects of the simulator, real processes and real
-containers come to the same violation, and the log's checker says so.
+The model checker's moves become the steps of ``docs/reference/scenario-format.md``: which node
+proposes, which message is delivered, which timer fires, and where a process crashes. The
+simulator, real processes and containers all reach the same violation with these steps, and the
+log checker confirms it.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
@@ -40,17 +40,16 @@ _OF_A_DISK: Final = {
 
 
 class NotPlayable(Exception):
-    """No world can play this move; the text says which and why."""
+    """A move that no scenario step can express. The message names the move and the reason."""
 
 
 @dataclass(frozen=True, slots=True)
 class Turn:
-    """A move with what a node made of it.
+    """A move together with its effects at the node.
 
     Attributes:
-        action: what happened; all effects of its step belong to it, but for
-            those that ``action.after`` cut off.
-        pending: the effects of its step.
+        action: the input. It includes all its effects, except those that ``action.after`` cut off.
+        pending: the effects of the step.
     """
 
     node: NodeId
@@ -60,21 +59,20 @@ class Turn:
 
 
 def turns(trace: Trace, model: Model, accused: Accused, starts: Sequence[Start] = ()) -> list[Turn]:
-    """The moves with their effects in them, carried out on the real objects again.
+    """Replay a trace on the real objects, and group each move with its effects.
 
-    In a trace of single effects they are gathered at the input that they
-    belong to: to carry an effect out earlier takes nothing from anybody, and
-    what no effect followed may as well be done at once.
+    If the trace has one move per effect, the effects are attached to the input that caused them.
+    This is sound because carrying out an effect earlier disables no later move, and effects that
+    the trace left pending may as well be carried out at once.
 
     Args:
-        starts: how the nodes began, by position; by default new. What is
-            pending there is no turn's.
+        starts: the initial nodes in order; new nodes by default. Effects that are already pending
+            there belong to no turn.
     """
     found: list[Turn] = []
     starts = starts or new_starts(model, accused)
     local = {member: starts[member - 1].local for member in model.members}
-    # Of the step that each node is at: its place among the turns, and how
-    # many of its effects are done.
+    # For each node's current step: its index in ``found``, and how many effects are done.
     current: dict[NodeId, tuple[int, int]] = {}
     sent: dict[NodeId, set[tuple[NodeId, Message]]] = {member: set() for member in model.members}
     for start in starts:
@@ -158,19 +156,18 @@ def steps(
     wish: str = "wish",
     copies: bool = False,
 ) -> list[StepData]:
-    """The steps of a scenario that plays a trace.
+    """Return the scenario steps that replay a trace.
 
     Args:
-        starts: how the nodes began, by position; by default new.
-        received: the messages that had arrived before.
-        wish: the first part of the names of clients' wishes.
-        copies: whether a node that starts with a copy of a promise is told as one that
-            lost its disk and starts. A world copies the highest promise that peers
-            hold, which may be another one: whether the rule breaks there as well is
-            seen when it is played.
+        starts: the initial nodes in order; new nodes by default.
+        received: the messages that were delivered before the trace.
+        wish: the prefix for the names of client requests.
+        copies: whether to express a node that starts with a copied promise as a disk loss and a
+            start. A real node copies the highest promise of its peers, which may differ from the
+            model's, so only running the steps shows whether the rule is violated there too.
 
     Raises:
-        NotPlayable: a world cannot do what the model did.
+        NotPlayable: a move cannot be expressed as a scenario step.
     """
     found: list[StepData] = []
     wishes = 0
@@ -213,7 +210,7 @@ def steps(
 
 
 def disk_fault(name: str, fault: str) -> StepData:
-    """The step that lets a node's disk fail."""
+    """Return the step that injects a disk fault at a node."""
     return {"disk_fault": {"node": name, "fault": fault}}
 
 
@@ -225,7 +222,7 @@ def _fires(turn: Turn, name: str) -> Iterator[StepData]:
 
 
 def described(envelope: Envelope, *, again: bool) -> StepData:
-    """A message as the step ``deliver`` names it; ``again`` if it was delivered before."""
+    """Describe a message for a ``deliver`` step; ``again`` marks a repeated delivery."""
     message = envelope.message
     found: StepData = {
         "kind": message_kind(message),
@@ -239,7 +236,7 @@ def described(envelope: Envelope, *, again: bool) -> StepData:
 
 
 def _kind(turn: Turn) -> str | None:
-    """The kind of input that a failpoint is to strike at; ``None`` for a timer, which has none."""
+    """Return the kind of input that a failpoint must match, or ``None`` for a timer."""
     envelope = turn.action.envelope
     if envelope is None:
         return "propose" if turn.action.value is not None else None
@@ -247,7 +244,7 @@ def _kind(turn: Turn) -> str | None:
 
 
 def _before_cut(turn: Turn, name: str, verb: str, done: int) -> Iterator[StepData]:
-    """What must be armed so that a step ends where it ended in the model."""
+    """Yield the faults to arm so that a step is interrupted at the same point as in the model."""
     if verb == "fail_sync":
         yield disk_fault(name, "fail_sync")
         return
@@ -272,18 +269,17 @@ def _before_cut(turn: Turn, name: str, verb: str, done: int) -> Iterator[StepDat
 
 
 def _point(pending: Sequence[Persist | Send], done: int) -> str:
-    """The failpoint that strikes after so many effects.
+    """Return the failpoint that triggers after ``done`` effects.
 
-    Between messages of one kind it makes no difference to anybody whether
-    those behind the cut were sent and never arrived, so that all sent is as
-    good as some.
+    The exact position among messages of one kind does not matter, because a message that is sent
+    and never delivered is equivalent to one that was not sent.
     """
     if done == 0:
         return "before_write"
     rest, last = pending[done:], pending[done - 1]
     if isinstance(last, Persist):
-        # Behind a record that is not synced there is no point but the next
-        # message: one that is out and never arrives.
+        # There is no failpoint after an unsynced record, so use the next message, which is sent
+        # but never delivered.
         if not last.sync and any(isinstance(effect, Send) for effect in rest):
             return "between_sends"
         return "after_sync" if not any(isinstance(e, Persist) for e in rest) else "between_sends"
@@ -301,7 +297,7 @@ def _after_cut(verb: str, name: str, accused: Accused) -> Iterator[StepData]:
 
 
 def told_move(move: Move) -> str:
-    """A move in words."""
+    """Describe a move in words."""
     name, action = node_name(move.node), move.action
     envelope = action.envelope
     match action.verb:
@@ -332,13 +328,13 @@ def told_move(move: Move) -> str:
 def scenario(
     trace: Trace, model: Model, accused: Accused, *, title: str, breaks: str | None
 ) -> dict[str, Any]:
-    """A whole scenario, as it stands in a file.
+    """Return a complete scenario for a trace, in the form in which it is saved.
 
     Args:
-        breaks: the property that is broken; ``None`` for a *sometimes* that is shown.
+        breaks: the violated property, or ``None`` if the trace shows a reachability property.
 
     Raises:
-        NotPlayable: a world cannot do what the model did.
+        NotPlayable: a move cannot be expressed as a scenario step.
     """
     data: dict[str, Any] = {"version": 1, "title": title}
     if accused.name:
@@ -360,10 +356,10 @@ def scenario(
 
 
 def told_by_a_log(trace: Trace, accused: Accused) -> Iterator[StepData]:
-    """What a log needs beyond the trace: a disk that lied is found out when the power fails.
+    """Yield the extra steps that make a false sync visible in the log.
 
-    The model knows at once that what was said is not durable. A node, and so
-    its log, believes its disk until it starts again.
+    The model knows at once that a reply was not durable. A node, and therefore its log, finds out
+    only when it restarts after a power loss.
     """
     last = trace[-1]
     if last.action.verb in {"deliver", "effect"}:
@@ -371,7 +367,7 @@ def told_by_a_log(trace: Trace, accused: Accused) -> Iterator[StepData]:
 
 
 def told_at_a_start(node: NodeId, accused: Accused) -> Iterator[StepData]:
-    """Let a node find out, and its log say, that its disk lied; nothing if the disk is honest."""
+    """Yield a power loss and a restart if the storage can report a false sync, else nothing."""
     faults = accused.faults
     if faults.synced is Synced.CACHED or faults.failed_sync is FailedSync.GOES_ON:
         yield {"power_loss": node_name(node)}
@@ -379,7 +375,7 @@ def told_at_a_start(node: NodeId, accused: Accused) -> Iterator[StepData]:
 
 
 def _last(played: Sequence[Turn]) -> StepData:
-    """The sight of the last step, without which the run has shown nothing."""
+    """Return the ``must_happen`` entry which proves that the run reached its last step."""
     lines = [_sight(turn) for turn in played]
     line = lines[-1]
     if lines.count(line) > 1:
@@ -388,7 +384,7 @@ def _last(played: Sequence[Turn]) -> StepData:
 
 
 def _sight(turn: Turn) -> StepData:
-    """What the log shows of a turn."""
+    """Return a pattern for the log event that a turn produces."""
     line: StepData = {"node": node_name(turn.node)}
     envelope, verb = turn.action.envelope, turn.action.verb
     if envelope is not None:

@@ -1,18 +1,16 @@
-"""The tables that both engines search: nodes as numbers, their steps as rows.
+"""The transition tables that both engines search.
 
-A state of the model is a tuple of small numbers, one a node, with the counts
-of what was used up (ballots, crashes, faults of a disk). A node's number
-stands for a :class:`Part`: its :class:`~paxos.explorer.node.Local` and the set
-of all that it has sent. The network is the union of these sets, so it needs
-nothing of its own ("collapse compression", Holzmann).
+A state of the model is a tuple of small integers, one per node, plus the ballots, crashes and
+disk faults used. A node's integer identifies a :class:`Part`: its
+:class:`~paxos.explorer.node.Local` state and the set of messages that it has sent. The network is
+the union of these sets, so it needs no storage of its own ("collapse compression", Holzmann).
 
-A :class:`Row` is one thing that can happen to a node in such a state: what it
-needs, what it costs, and the node's next number. Rows are made when a search
-first meets the node with the message: the core is called once for each
-(local state, message), however many states share the pair.
+A :class:`Row` is one transition of a part: the message that it needs, its cost, and the next
+part. Rows are created when a search first combines a part with a message, so the protocol core is
+called once for each (local state, message), however many states share that pair.
 
-Rows that change nothing are no rows. Everything that a message may do to a
-node is tried, so this is found out on the real object, and never guessed.
+A transition that changes nothing gets no row. This is determined by delivering the message to the
+real object, and is never assumed.
 """
 
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
@@ -30,7 +28,7 @@ T = TypeVar("T")
 
 
 class Cost:
-    """What an action uses up, as bits. They are plain numbers: a search asks for them all the time."""
+    """Bit flags for the budget that an action uses; plain integers, because they are read often."""
 
     NOTHING: Final = 0
     BALLOT: Final = 1
@@ -39,12 +37,12 @@ class Cost:
 
 
 PRICES: Final = tuple((cost & 1, cost >> 1 & 1, cost >> 2 & 1) for cost in range(8))
-"""By cost: the same as counts of ballots, crashes and faults of a disk."""
+"""For each cost, the number of ballots, crashes and disk faults that it uses."""
 
 
 @dataclass(frozen=True, slots=True)
 class Envelope:
-    """A message of the network, with its sender and its addressee."""
+    """A message with its sender and its recipient."""
 
     source: NodeId
     to: NodeId
@@ -53,17 +51,17 @@ class Envelope:
 
 @dataclass(frozen=True, slots=True)
 class Action:
-    """Something that happens at a node.
+    """An action at a node.
 
     Attributes:
-        verb: ``start_ballot``, ``give_up``, ``deliver``, ``effect``, ``kill``,
-            ``power_loss``, ``start``, or a fault of the disk: ``fail_sync``,
-            ``torn_write``, ``corrupt``, ``lose_disk``, ``copy``, ``recover``.
-        value: what a client wishes for; ``None`` where a ballot is begun again.
-        envelope: what is delivered, or whose promise is copied.
-        after: with whole steps: what cuts this action's effects short
-            (``kill``, ``power_loss``, ``fail_sync``, ``torn_write``), and
-            after how many of them; ``None`` when all are carried out.
+        verb: ``start_ballot``, ``give_up``, ``deliver``, ``effect``, ``kill``, ``power_loss``,
+            ``start``, or a disk fault: ``fail_sync``, ``torn_write``, ``corrupt``, ``lose_disk``,
+            ``copy``, ``recover``.
+        value: the client's value, or ``None`` if the proposer retries.
+        envelope: the message that is delivered, or the Promise that is copied.
+        after: with whole steps, the fault that interrupts this action (``kill``, ``power_loss``,
+            ``fail_sync``, ``torn_write``) and the number of effects done before it; ``None`` if
+            all effects are carried out.
     """
 
     verb: str
@@ -74,11 +72,11 @@ class Action:
 
 @dataclass(frozen=True, slots=True)
 class Start:
-    """A node as a search finds it, where that does not begin with new nodes.
+    """The initial state of a node, for a search that does not start with new nodes.
 
     Attributes:
-        network: what it has sent and may still arrive, in the order of sending.
-        told: all that it has ever sent, for the rules.
+        network: its messages that may still be delivered, in the order in which they were sent.
+        told: every message that it has ever sent, for the rules.
     """
 
     local: Local
@@ -87,24 +85,24 @@ class Start:
 
 
 def new_starts(model: Model, accused: Accused) -> list[Start]:
-    """New nodes that have sent nothing, by position."""
+    """Return new nodes that have sent nothing, in order."""
     return [Start(nodes.newborn(model, accused, member)) for member in model.members]
 
 
 class Part(NamedTuple):
-    """A node in a state: its local state, and its :class:`Sent`, both by number."""
+    """A node within a state: the numbers of its local state and of its :class:`Sent`."""
 
     local: int
     sent: int
 
 
 class Sent(NamedTuple):
-    """What a node has sent.
+    """The messages that a node has sent.
 
     Attributes:
-        bits: the messages that the network holds of it.
-        outbox: all that it ever sent, as the rules see it. It follows from
-            ``bits`` but where dead messages are dropped.
+        bits: bit set of its messages that are in the network.
+        outbox: a summary of everything that it ever sent, for the rules. It follows from ``bits``
+            unless dead messages are dropped.
     """
 
     bits: int
@@ -112,15 +110,14 @@ class Sent(NamedTuple):
 
 
 class Row(NamedTuple):
-    """One thing that can happen to a node.
+    """One transition of a node.
 
     Attributes:
         action: the number of the :class:`Action`.
-        need: the bit, among those for this node, of the message that it
-            takes; -1 for none.
-        cost: what it uses up.
-        target: the node's next number.
-        broken: the rules that it breaks, as bits in the order of ``RULES``.
+        need: the bit of the message that it receives, among those for this node; -1 for none.
+        cost: the budget that it uses.
+        target: the number of the node's next part.
+        broken: the rules that it violates, as bits in the order of ``RULES``.
     """
 
     action: int
@@ -131,7 +128,7 @@ class Row(NamedTuple):
 
 
 RULES: Final = ("R1", "R2", "R3", "R4", "R6", "validity")
-"""The rules that a single step can break, in the order of the bits of a row."""
+"""The rules that a single transition can violate, in the order of the bits of ``Row.broken``."""
 
 
 ALL: Final = -1
@@ -139,10 +136,10 @@ NOT_EVEN_OWN: Final = -2
 
 
 class Interned(Generic[T]):
-    """Things as numbers, in the order in which they were met.
+    """A table that numbers objects in the order in which they are first seen.
 
     Args:
-        key: what tells two of them apart; by default the thing itself.
+        key: returns what distinguishes two objects; by default the object itself.
     """
 
     def __init__(self, key: Callable[[T], Hashable] | None = None) -> None:
@@ -151,7 +148,7 @@ class Interned(Generic[T]):
         self._numbers: dict[Hashable, int] = {}
 
     def number(self, item: T) -> int:
-        """The number of a thing, new or old."""
+        """Return an object's number, assigning one if the object is new."""
         key = item if self._key is None else self._key(item)
         known = self._numbers.setdefault(key, len(self.items))
         if known == len(self.items):
@@ -163,22 +160,21 @@ class Interned(Generic[T]):
 
 
 class NodeTable:
-    """All that is known of one node: its parts, and the rows of each.
+    """The transition table of one node: its parts, and the rows of each.
 
     Attributes:
         locals: its local states, by number.
-        parts: by number. Number 0 is the node as it begins.
-        rows: by part; filled by :meth:`Tables.fill`.
-        known: by part: the bits of the messages that its rows take account
-            of; ``ALL`` where no message can do anything, ``NOT_EVEN_OWN``
-            before the part was met.
-        facts: by part: the number of its :class:`Facts`.
-        outgoing: by part: what it has sent to each node, by position, as bits
-            of those arriving there.
-        arriving: the messages to this node, in the order of their bits.
-        deliveries: by the same bits: the numbers of their actions.
-        leaving: the messages of this node, in the order of theirs.
-        call_count: how often the core was called for it.
+        parts: its parts, by number. Part 0 is the initial one.
+        rows: each part's rows; filled by :meth:`Tables.fill`.
+        known: for each part, the bit set of messages that its rows cover. It is ``ALL`` if no
+            message can have an effect, and ``NOT_EVEN_OWN`` until the part is first filled.
+        facts: for each part, the number of its :class:`Facts`.
+        outgoing: for each part and each recipient's position, the messages sent, as bits of the
+            recipient's ``arriving``.
+        arriving: the messages to this node, in bit order.
+        deliveries: the number of the action that delivers each of those messages.
+        leaving: the messages from this node, in bit order.
+        call_count: how many times the protocol core was called for this node.
     """
 
     def __init__(self, node_id: NodeId) -> None:
@@ -194,8 +190,7 @@ class NodeTable:
         self.deliveries: list[int] = []
         self.leaving: Interned[Envelope] = Interned()
         self.call_count = 0
-        # What follows from a set of sent messages alone, and from a local
-        # state alone, is found once.
+        # Caches for results that depend only on the sent messages or only on the local state.
         self.sents: Interned[Sent] = Interned()
         self.nothing_sent = self.sents.number(Sent(0, Outbox()))
         self.outgoing_of: dict[int, tuple[int, ...]] = {}
@@ -206,12 +201,12 @@ class NodeTable:
         self.effects: dict[int, Effected] = {}
 
     def sent_envelopes(self, sent: int) -> Iterator[Envelope]:
-        """The messages that the network holds, in the order in which the search met them."""
+        """Return this node's messages in the network, in the order of their bits."""
         return (self.leaving.items[bit] for bit in bits_of(self.sents.items[sent].bits))
 
 
 class Edge(NamedTuple):
-    """What a node can do by itself in a local state, whatever it has sent."""
+    """A transition of a local state, independent of what the node has sent."""
 
     action: int
     cost: int
@@ -220,9 +215,9 @@ class Edge(NamedTuple):
 
 
 class Effected(NamedTuple):
-    """What becomes of a local state when its next effect is carried out.
+    """The result of carrying out the next effect of a local state.
 
-    ``bit`` is that of the message that leaves, -1 for a record.
+    ``bit`` identifies the message that is sent, and is -1 for a record.
     """
 
     after: int
@@ -230,7 +225,7 @@ class Effected(NamedTuple):
 
 
 def bits_of(word: int) -> Iterator[int]:
-    """The places of the bits of a number, lowest first."""
+    """Yield the positions of the set bits, lowest first."""
     while word:
         low = word & -word
         yield low.bit_length() - 1
@@ -238,15 +233,15 @@ def bits_of(word: int) -> Iterator[int]:
 
 
 class Tables:
-    """The tables of all nodes of a model.
+    """The transition tables of all nodes of a model.
 
     Args:
-        starts: how each node begins, by position; by default new, with nothing sent.
+        starts: the initial nodes in order; by default new nodes that have sent nothing.
 
     Attributes:
-        nodes: by position; node id 1 is at 0.
-        broken_at_start: the rules that a step breaks which was under way when a
-            search from somewhere began, as bits.
+        nodes: the table of each node; node 1 is at index 0.
+        broken_at_start: bit set of the rules violated by a step that was already in progress in
+            the initial state.
     """
 
     def __init__(self, model: Model, accused: Accused, starts: Sequence[Start] = ()) -> None:
@@ -258,12 +253,12 @@ class Tables:
         self.nodes = [NodeTable(member) for member in model.members]
         self.broken_at_start = 0
         for table, start in zip(self.nodes, starts or new_starts(model, accused), strict=False):
-            # A step under way is carried out to its end where steps are whole.
+            # With whole steps, a step that is in progress is completed first.
             first, sent = table.locals.number(start.local), self._sent(table, start)
             self.broken_at_start |= self._settled(table, first, sent)[1]
 
     def _sent(self, table: NodeTable, start: Start) -> int:
-        """The number of what a node has sent before a search began."""
+        """Return the number of the messages that a node sent before the search, as a ``Sent``."""
         bits, outbox = 0, Outbox()
         for envelope in start.network:
             bits |= 1 << self._leaving_bit(table, Send(envelope.to, envelope.message))
@@ -275,18 +270,18 @@ class Tables:
 
     @property
     def call_count(self) -> int:
-        """How often the core was called."""
+        """Return how many times the protocol core was called."""
         return sum(table.call_count for table in self.nodes)
 
     def available(self, position: int, parts: Sequence[int]) -> int:
-        """The bits of the messages that the network holds for a node."""
+        """Return the bit set of the messages in the network for a node."""
         found = 0
         for table, part in zip(self.nodes, parts, strict=True):
             found |= table.outgoing[part][position]
         return found
 
     def fill(self, position: int, part: int, available: int) -> bool:
-        """See that a part's rows take account of these messages, by their bits.
+        """Extend a part's rows to cover the messages in the bit set ``available``.
 
         Returns:
             Whether anything was new.
@@ -306,7 +301,7 @@ class Tables:
         return True
 
     def _is_closed(self, table: NodeTable, part: int) -> bool:
-        """Whether no message can do anything to a node, for it is down or at work."""
+        """Return whether a node cannot receive, because it is down or has pending effects."""
         local = table.locals.items[table.parts.items[part].local]
         if local.memory is None:
             copies = self.accused.faults.lost is LostDisk.COPIES and not local.refused
@@ -316,7 +311,7 @@ class Tables:
     # Rows.
 
     def _own_rows(self, table: NodeTable, part: int) -> Iterator[Row]:
-        """What can happen to a node without a message."""
+        """Yield the transitions of a part that need no message."""
         local, sent = table.parts.items[part]
         steps = table.own_steps.get(local)
         if steps is None:
@@ -354,7 +349,7 @@ class Tables:
             yield from self._cut_rows(table, sent, step, bit)
 
     def _cut_rows(self, table: NodeTable, sent: int, step: Edge, bit: int) -> Iterator[Row]:
-        """A step whose effects something cuts short, or disturbs."""
+        """Yield the versions of a step in which a crash or a disk fault interrupts its effects."""
         local, broken, done = step.after, step.broken, 0
         while table.locals.items[local].pending:
             for verb, cost, after in self._cuts(table, local, done):
@@ -367,12 +362,12 @@ class Tables:
 
     def _cuts(self, table: NodeTable, number: int, done: int) -> Iterator[tuple[str, int, int]]:
         local = table.locals.items[number]
-        # Before the first effect a crash is one before the step.
+        # A crash before the first effect equals a crash before the step.
         crashes = self._crashes(local) if done else ()
         for action, cost, after in (*crashes, *self._disturbed(local)):
             yield action.verb, cost, table.locals.number(after)
 
-    # Steps of a node, whatever it has sent.
+    # Transitions of a local state, independent of what the node has sent.
 
     def _own_steps(self, table: NodeTable, number: int) -> Iterator[Edge]:
         local = table.locals.items[number]
@@ -414,7 +409,7 @@ class Tables:
             yield Action("power_loss"), Cost.CRASH, nodes.power_loss(local)
 
     def _disturbed(self, local: Local) -> Iterator[tuple[Action, int, Local]]:
-        """What a fault of the disk makes of the next effect."""
+        """Yield the disk faults that can hit the next effect."""
         if not self.model.disk_faults:
             return
         failed = nodes.failed_sync(local, self.accused)
@@ -425,19 +420,19 @@ class Tables:
             yield Action("torn_write"), Cost.CRASH | Cost.DISK_FAULT, torn
 
     def _delivered(self, table: NodeTable, number: int, bit: int) -> int:
-        """A local state that is not closed, after a message; the same if nothing changes."""
+        """Return the local state after receiving a message; the same if nothing changes."""
         local, envelope = table.locals.items[number], table.arriving[bit]
         if local.memory is not None:
             table.call_count += 1
             return table.locals.number(nodes.deliver(local, envelope.source, envelope.message))
-        # A node whose disk is lost takes over what a peer has promised to it.
+        # A node that lost its disk copies a Promise that a peer sent to it.
         copied = nodes.start_as_copy(local, self.accused, self.model, envelope.to, envelope.message)
         return number if copied is None else table.locals.number(copied)
 
     # Effects.
 
     def _carried_out(self, table: NodeTable, number: int, sent: int) -> tuple[int, int, int]:
-        """Carry the next effect out: the local state, what was sent, and the rules broken."""
+        """Carry out the next effect; return the local state, the sent set and any violations."""
         effected = table.effects.get(number)
         if effected is None:
             effected = table.effects[number] = self._effected(table, number)
@@ -479,9 +474,9 @@ class Tables:
         return table.leaving.number(envelope)
 
     def _settled(self, table: NodeTable, local: int, sent: int) -> tuple[int, int]:
-        """The number of a node in this state, and the rules broken on the way to it.
+        """Return the part that this state settles into, and the rules violated on the way.
 
-        What is sent again changes nothing, so it takes no step of its own.
+        Sending a message again changes nothing, so it does not count as a step.
         """
         broken = 0
         while table.locals.items[local].pending:
@@ -493,10 +488,10 @@ class Tables:
         return self.part(table, local, sent), broken
 
     def part(self, table: NodeTable, number: int, sent: int) -> int:
-        """The number of a node in this local state that has sent this, new or old."""
+        """Return the number of the part with this local state and sent set, adding it if new."""
         local, outbox = table.locals.items[number], table.sents.items[sent].outbox
         if local.ghost.accepted & outbox.accepted:
-            # It follows from what was sent.
+            # These pairs follow from the sent messages, so the ghost need not keep them.
             accepted = local.ghost.accepted - outbox.accepted
             local = replace(local, ghost=replace(local.ghost, accepted=accepted))
             number = table.locals.number(local)
@@ -537,7 +532,7 @@ def _bits(broken: Iterable[str]) -> int:
 
 
 def rules_of(word: int) -> tuple[str, ...]:
-    """The names of the rules whose bits are set."""
+    """Return the names of the rules whose bits are set."""
     return tuple(RULES[bit] for bit in bits_of(word))
 
 
