@@ -1,18 +1,18 @@
-"""What can still happen from a moment of a run on, real or simulated.
+"""What-if analysis: model checking that starts from an event of a real or simulated run.
 
-The log up to a moment is turned into the state of every node, and that is
-handed to the explorer: can it still go wrong from here, and which values can
-still be chosen? It joins two things that know nothing of each other, the
-replay of a log (:mod:`paxos.conformance`) and the search
-(:mod:`paxos.explorer`), and is pure as they are: lines in, JSON out.
+The log up to that event is turned into the state of every node. The model checker then reports
+whether a rule can still be violated and which values can still be chosen. The package connects
+log replay (:mod:`paxos.conformance`) and the search (:mod:`paxos.explorer`), which do not import
+each other. Like them it does no I/O: it takes events and returns JSON.
 
-``moment``  which line is meant, and what the run was;
-``missing`` which lines of what happened up to there are not in the log;
-``present`` each node as it is there: memory, disk, what it has sent;
-``bounds``  how far to look;
-``correct`` the search for the correct protocol, ``whole`` that for any other;
-``by_hand`` the run and the way on as one scenario;
-``answer``  the question, and the answer as JSON.
+``moment``  selection of the event and the instance;
+``missing`` detection of earlier events that are missing from the log;
+``present`` reconstruction of each node's memory, disk and sent messages;
+``bounds``  the bounds of the search;
+``correct`` the search for the correct protocol;
+``whole``   the search for broken protocols and disk faults;
+``by_hand`` conversion of the run and a counterexample to one scenario;
+``answer``  the entry point and its JSON result.
 """
 
 from paxos.whatif.answer import MOST, whatif

@@ -1,4 +1,4 @@
-"""The question from a moment of a run on, and its answer as JSON."""
+"""The entry point of what-if analysis, and its JSON result."""
 
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
@@ -22,7 +22,7 @@ LIMIT_OF_CHOICES: Final = 40_000
 LIMIT_OF_NODES: Final = 300_000
 
 MOST: Final = {"ballots": 4, "crashes": 3, "disk_faults": 2}
-"""The most that a question may allow of each."""
+"""The maximum of each bound."""
 
 
 def whatif(
@@ -39,46 +39,47 @@ def whatif(
     watch: Watch | None = None,
     torn: Mapping[str, str] | None = None,
 ) -> dict[str, Any]:
-    """Say what can still happen from a moment of a run on.
+    """Report what can still happen after an event of a run.
 
     Args:
-        lines: of all nodes and the runner, in any order.
-        at: a line's name, how many lines have happened, ``chosen`` or ``end``.
+        lines: the events of all nodes and the orchestrator, in any order.
+        at: an event ID, a position in the merged log (from 1), ``chosen`` or ``end``.
         run: the content of ``run.json``, if there is one.
-        instance: its number or name; needed only where it is not plain.
-        accused: the protocol that ran and goes on; the correct one by default.
-        ballots: how many further ballots may be begun, in all.
-        crashes: how many kills and power losses there may be, in all; by default
-            none, and one for a broken protocol that shows at a crash only.
-        disk_faults: how many faults of a disk; by default none, and one where
-            what is broken is how a disk is kept.
-        limit: how many states are visited at most; by default what takes some
-            seconds: :data:`LIMIT_OF_CHOICES` for the correct protocol, where each
-            state stands for many, else :data:`LIMIT_OF_NODES`.
-        torn: the names of files that end in half a line, which is not among the
-            lines: by the node whose own file it is, else by ``""``.
+        instance: its number or name; needed only if it is ambiguous.
+        accused: the protocol that ran and continues; the correct one by default.
+        ballots: the total number of further ballots.
+        crashes: the total number of kills and power losses; by default 0, or 1 for a broken
+            protocol whose bug needs a crash.
+        disk_faults: the number of disk faults; by default 0, or 1 for a broken storage whose bug
+            needs one.
+        limit: the maximum number of states. The defaults take a few seconds:
+            :data:`LIMIT_OF_CHOICES` for the correct protocol, where each state represents many,
+            and :data:`LIMIT_OF_NODES` otherwise.
+        torn: the names of files that end in a partial line, which is not in ``lines``. The key is
+            the node that owns the file, or ``""``.
 
     Returns:
-        JSON: ``v``, ``at``, ``instance``, ``variant``; ``verdict`` (``safe within
-        bounds``, ``can go wrong``, ``already wrong``, ``unknown``) with a
-        ``sentence``; ``chosen``: the value that is chosen already, or null;
-        ``can_choose``: the values that can still be chosen, as far as the search
-        came, and ``any_other``: whether a new client's could (then all that clients have
-        wished for are among ``can_choose``, for they may ask again); ``states``,
-        ``depth``; ``complete``: whether all was searched within the ``bounds``,
-        and ``ballots_searched``: with how many further ballots it was (for the
-        correct protocol; ``safe within bounds`` means so many), or null: not even with none;
-        ``properties``: by name ``holds``, ``broken``, ``seen``, ``never`` or
-        ``unknown``; ``way``: the shortest way
-        to what goes wrong, in sentences; ``steps``: the same as steps of a
-        scenario played by hand, and ``not_playable``: why there are none, or
-        null; ``scenario``: the run up to there and the way on, as one scenario for
-        new nodes played by hand, and ``no_scenario``: why there is none, or null;
-        ``nodes``: each with what it is taken to be; ``abstracts``: what
-        the search leaves out; ``assumed``: what the log does not tell.
+        A JSON object with ``v``, ``at``, ``instance``, ``variant`` and these keys:
+
+        - ``verdict``: ``safe within bounds``, ``can go wrong``, ``already wrong`` or ``unknown``,
+          explained by ``sentence``.
+        - ``chosen``: the value that is already chosen, or null.
+        - ``can_choose``: the values that the search found can still be chosen.
+        - ``any_other``: whether a new client's value can be chosen. If so, ``can_choose`` includes
+          every value proposed so far, because clients may retry.
+        - ``states``, ``depth``; ``complete``: whether everything within ``bounds`` was searched.
+        - ``ballots_searched``: for the correct protocol, the most further ballots with which the
+          search completed, which is what ``safe within bounds`` refers to; null if none did.
+        - ``properties``: ``holds``, ``broken``, ``seen``, ``never`` or ``unknown``, by name.
+        - ``way``: the shortest counterexample, in sentences.
+        - ``steps``: the same as scenario steps; ``not_playable``: why there are none, or null.
+        - ``scenario``: the run up to the event plus the counterexample, for new nodes with manual
+          delivery; ``no_scenario``: why there is none, or null.
+        - ``nodes``: the reconstructed state of each node.
+        - ``abstracts``: the search's abstractions; ``assumed``: facts that the log does not give.
 
     Raises:
-        WhatIfError: the question cannot be asked.
+        WhatIfError: the log or an argument is invalid.
     """
     protocol = accused or Accused()
     crashes = _crashes(protocol) if crashes is None else crashes
@@ -117,7 +118,7 @@ def whatif(
 
 
 def _assumed_of(torn: Mapping[str, str], moment: Moment) -> list[str]:
-    """What a torn end leaves open. A node writes ahead, so whatever is lost was still to come."""
+    """Describe truncated files. Nodes log before they act, so lost events had not happened yet."""
     goes_on = {line["node"] for line in moment.after}
     return [
         f"{file} ends in half a line: what followed had not happened yet"
@@ -127,12 +128,12 @@ def _assumed_of(torn: Mapping[str, str], moment: Moment) -> list[str]:
 
 
 def _crashes(accused: Accused) -> int:
-    """How many crashes it takes to see what is broken."""
+    """Return the number of crashes needed to expose the protocol's bug."""
     return int(accused.roles.recover is not ROLES.recover or accused.faults != DiskFaults())
 
 
 def _disk_faults(accused: Accused) -> int:
-    """How many faults of a disk it takes to see what is broken."""
+    """Return the number of disk faults needed to expose the protocol's bug."""
     return int(replace(accused.faults, synced=DiskFaults().synced) != DiskFaults())
 
 
@@ -141,7 +142,7 @@ def _is_correct(accused: Accused) -> bool:
 
 
 def _frame(moment: Moment, now: Now, bounds: Bounds) -> dict[str, Any]:
-    """All that an answer holds, before anything is known."""
+    """Return a result with every key set to its value before the search."""
     chosen = moment.verdict.chosen.get(moment.instance)
     return {
         "v": SCHEMA_VERSION,

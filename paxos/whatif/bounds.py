@@ -1,4 +1,4 @@
-"""The bounds of a question, and words that both searches use."""
+"""The bounds of a what-if search, and the verdicts and helpers that both searches share."""
 
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass
@@ -29,13 +29,13 @@ Watch = choices.Watch
 
 @dataclass(frozen=True, slots=True)
 class Bounds:
-    """How far to look.
+    """The bounds of a what-if search.
 
     Attributes:
-        ballots, crashes, disk_faults: how many of each may still happen, in all.
-        limit: how many states are visited at most.
-        beginners: the nodes that may begin ballots.
-        fresh: values for new clients, which nobody has wished for before.
+        ballots, crashes, disk_faults: the total number of each that may still happen.
+        limit: the maximum number of states to visit.
+        beginners: the nodes that may start ballots.
+        fresh: values for new clients, which no client has proposed before.
     """
 
     ballots: int
@@ -46,31 +46,31 @@ class Bounds:
     fresh: tuple[str, ...]
 
     def choosable(self, values: Collection[str], now: Now) -> tuple[list[Any], bool]:
-        """Of what a search has chosen: the run's values as logged, and whether a new client's."""
+        """Return the run's choosable values as logged, and whether a new value is choosable."""
         known = [value for value in values if value not in self.fresh]
         any_other = len(known) < len(values)
         return restored(with_known(known, now) if any_other else known), any_other
 
 
 def fresh_values(known: tuple[str, ...]) -> tuple[str, ...]:
-    """Values that no client has wished for: so many that there are two at least, and one is new."""
+    """Return unused values: at least one, and enough to make two with the known ones."""
     unused = [value for value in VALUES if value not in known]
     unused += [f"value {number}" for number in range(1, 3)]
     return tuple(unused[: max(1, 2 - len(known))])
 
 
 def with_known(values: Iterable[str], now: Now) -> list[str]:
-    """Values that can be chosen, where a new client's can be.
+    """Return the values that can be chosen, given that a new client's value can be.
 
-    Then so can any that a client has wished for before: it may ask again, or its
-    wish may still be on its way to a node, and to the node it is as good as new.
-    Only new values are searched, for they stand for these as well.
+    Any value proposed earlier can then be chosen too: its client may retry, or its request may
+    still be in flight, and a node treats it like a new one. The search therefore tries only new
+    values, which represent these as well.
     """
     return list(dict.fromkeys((*values, *now.values)))
 
 
 def can_begin(node: NodeNow) -> bool:
-    """Whether a node may begin a ballot: not if it has learned, or if its disk is lost."""
+    """Return whether a node may start a ballot: it has not learned, and has not lost its disk."""
     local = node.start.local
     memory = local.memory
     learned = local.disk.cached.learned
@@ -80,7 +80,7 @@ def can_begin(node: NodeNow) -> bool:
 
 
 def beginners(now: Now) -> tuple[NodeId, ...]:
-    """Who may begin ballots: whoever has one under way, and others up to two in all."""
+    """Select the nodes that may start ballots: all active proposers, then idle ones up to two."""
     able = [node for node in now.nodes if can_begin(node)]
     busy = [
         node_key(node.name)
@@ -89,12 +89,12 @@ def beginners(now: Now) -> tuple[NodeId, ...]:
         and node.start.local.memory.proposer.phase not in {Phase.IDLE, Phase.DONE}
     ]
     idle = [node_key(node.name) for node in able if node_key(node.name) not in busy]
-    # The lowest and the highest: ballots of equal rounds are ordered by node.
+    # Take the lowest and the highest, because ballots of the same round are ordered by node.
     others = dict.fromkeys((*([] if busy else idle[:1]), *reversed(idle)))
     more = max(_BEGINNERS - len(busy), 0)
     return tuple(sorted({*busy, *list(others)[:more]}))
 
 
 def counted(number: int, word: str) -> str:
-    """A number with its word: ``no further ballot``, ``2 further ballots``."""
+    """Format a count with its noun: ``no further ballot``, ``2 further ballots``."""
     return f"{number or 'no'} {word}{'s' if number > 1 else ''}"

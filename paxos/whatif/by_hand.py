@@ -1,9 +1,9 @@
-"""A run up to a moment, and the way on from there, as one scenario played by hand.
+"""Conversion of a run's beginning and a counterexample to one scenario with manual delivery.
 
-Whatever world a run was of, its nodes took inputs: wishes, messages, timers,
-starts and ends. Handed over in the same order to new nodes, they lead to the
-same states; then the way goes on. Where something cannot be handed over like
-that (a guest's message, a long value), there is no scenario, with a reason.
+In every world, nodes are driven by inputs: client requests, messages, timers, starts and crashes.
+The same inputs in the same order bring new nodes to the same states, from which the counterexample
+continues. If an input cannot be replayed (a guest's message, a long value), the result is a reason
+instead of a scenario.
 """
 
 from collections.abc import Iterator
@@ -21,25 +21,25 @@ from paxos.whatif.present import Now
 _WISH: Final = "wish-"
 _ENDS: Final = frozenset({"kill", "power_loss", "stop"})
 _POINTS: Final = {words: point for point, words in (*WORDS.items(), *SIMULATED_WORDS.items())}
-"""The points at which a process may end, by their words in a log."""
+"""The failpoints, by the text that names them in a log."""
 _TIMERS: Final = frozenset({"patience", "retry", "give_up", "own_ballot"})
 """Timers that a step of an acceptor or proposer may depend on."""
 _LEFT_OUT: Final = frozenset({"learned_received", "status_received"})
-"""Messages that only bring on that something is told again."""
+"""Messages that only trigger retransmission."""
 
 
 class NotByHand(Exception):
-    """The run cannot be handed over step by step; the text says why."""
+    """The run cannot be replayed with manual delivery. The message gives the reason."""
 
 
 def scenario_of(moment: Moment, now: Now, way: list[StepData], breaks: str) -> dict[str, Any]:
-    """A scenario that plays the run up to a moment and then goes a way on.
+    """Return a scenario that replays the run up to an event and then runs the steps in ``way``.
 
     Args:
-        breaks: what is broken at the end of the way.
+        breaks: the rule that is violated at the end.
 
     Raises:
-        NotByHand: it cannot be played by hand.
+        NotByHand: the run cannot be replayed with manual delivery.
     """
     for node in now.nodes:
         if not node.start.local.disk.votes:
@@ -80,13 +80,13 @@ def _handed_over(moment: Moment) -> Iterator[StepData]:
         if event == "fault_applied":
             yield from _fault(line)
         elif event == "node_started" and line["node"] in ready:
-            # One that reads its disk still is as good as down.
+            # A node that is still reading its disk counts as down.
             ready.remove(line["node"])
             if line["node"] in started or line["incarnation"] > 1:
                 yield {"start": line["node"]}
             started.add(line["node"])
         elif event == "failpoint_armed":
-            # One that has not struck yet is forgotten: from here on others decide.
+            # Skip a failpoint that has not triggered yet: the counterexample decides from here.
             if line["node"] in struck:
                 yield from _failpoint(line, moment.instance)
         elif event == "failpoint_hit":
@@ -120,7 +120,7 @@ def _failpoint(line: Line, instance: int) -> Iterator[StepData]:
 
 def _fault(line: Line) -> Iterator[StepData]:
     if line["mechanism"] == "failpoint":
-        # It struck where it was armed.
+        # The failpoint step already covers this fault.
         return
     for node in line["targets"]:
         if line["fault"] in _ENDS:

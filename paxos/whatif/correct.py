@@ -1,4 +1,4 @@
-"""The correct protocol from here on: which values can still be chosen."""
+"""What-if search for the correct protocol: which values can still be chosen."""
 
 from collections.abc import Collection
 from dataclasses import replace
@@ -22,12 +22,11 @@ _ABSTRACTS: Final = (
 
 
 def search_choices(moment: Moment, now: Now, bounds: Bounds, watch: Watch | None) -> dict[str, Any]:
-    """What a search of choices adds to an answer.
+    """Search for the values that can be chosen, and return the keys to add to the result.
 
-    It looks with no further ballot first, then with one, then with more: what
-    fewer show is soon known, and is the answer if more are too many. One ballot
-    may be a new client's at a node that has nothing under way, so that it shows
-    whether such a client has a chance.
+    The search runs with no further ballot, then with one, and so on. Smaller searches finish
+    quickly and provide the answer if a larger one reaches the limit. With one ballot, an idle node
+    may also start it, which shows whether a new client's value can be chosen.
     """
     acceptors = [_acceptor(node, now) for node in now.nodes]
     idle = [
@@ -49,7 +48,7 @@ def search_choices(moment: Moment, now: Now, bounds: Bounds, watch: Watch | None
     values = dict.fromkeys(value for one in (*done, found) for value in one.values)
     two = any(one.two for one in (*done, found))
     known, any_other = bounds.choosable(values, now)
-    # Without a further ballot there is little to say, unless none was asked for.
+    # A search with no further ballot says too little, unless that is what was requested.
     is_known = found.complete or len(done) > 1
     sentence = _told_choices(moment, known, any_other=any_other, two=two, complete=found.complete)
     if not found.complete:
@@ -72,7 +71,7 @@ def search_choices(moment: Moment, now: Now, bounds: Bounds, watch: Watch | None
 
 
 def _told_limit(searched: int, found: Choices, bounds: Bounds) -> str:
-    """How far the search came, as a clause: with fewer ballots than ``searched`` it saw all."""
+    """Describe how far the search got; it completed with fewer than ``searched`` ballots."""
     why = "the limit was reached" if found.states > bounds.limit else "the search was stopped"
     after = f"{why}, for {found.states:,} states were not all"
     if not searched:
@@ -84,10 +83,10 @@ def _told_limit(searched: int, found: Choices, bounds: Bounds) -> str:
 def _told_choices(
     moment: Moment, known: list[Any], *, any_other: bool, two: bool, complete: bool
 ) -> str:
-    """What can be chosen, in a sentence; what cannot only as far as it is known."""
+    """Describe what can be chosen, and qualify any claim that an incomplete search cannot prove."""
     chosen = moment.verdict.chosen.get(moment.instance)
     names = [show("value", value) for value in known]
-    # Where the search ended early, what it did not find may be there all the same.
+    # An incomplete search may have missed values.
     far = "" if complete else "as far as was searched, "
     if two:
         return "two values can be chosen from here"
@@ -96,7 +95,7 @@ def _told_choices(
             f"{show('value', chosen.value)} is chosen, and {far}nothing else can be chosen any more"
         )
     if any_other:
-        # Where nobody has asked for anything yet there is no client to be another one than.
+        # If no client has proposed anything yet, "any other" would make no sense.
         named = f"{', '.join(names)} or any other" if names else "any"
         return f"nothing is chosen yet: {far}{named} client's value can still be, and never two"
     if len(names) == 1:
@@ -139,7 +138,7 @@ def _acceptor(node: NodeNow, now: Now) -> AcceptorStart:
 def _proposer(
     node: NodeNow, now: Now, beginners: Collection[protocol.NodeId]
 ) -> protocol.Proposer | None:
-    """A proposer that may still act, if this is one."""
+    """Return the node's proposer if it may still act."""
     local = node.start.local
     memory = local.memory
     number = node_key(node.name)

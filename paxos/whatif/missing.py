@@ -1,8 +1,8 @@
-"""Which lines are missing of what a node did up to a moment.
+"""Detection of events before the starting point that are missing from the log.
 
-Where lines are missing is what the checker finds (:mod:`paxos.checker.gaps`).
-Here it is decided which of that is of the past. A log that is handed in only up
-to the present lacks what was still to come, and nothing else.
+The checker finds the gaps (:mod:`paxos.checker.gaps`), and this module decides which of them lie
+before the starting point. A log that is still being written lacks only future events, which does
+not count as a gap.
 """
 
 from collections.abc import Iterator, Sequence
@@ -23,13 +23,13 @@ _NEEDS_A_PROCESS: Final = frozenset({"kill", "power_loss", "stop", "restart", "s
 def missing_lines(
     merged: Sequence[Line], place: int, run: Run | None, known: Verdict
 ) -> tuple[str, ...]:
-    """Why what the nodes did up to a moment is not known, in sentences; empty if it is.
+    """Return one sentence for each gap that makes the nodes' state unknown.
 
     Args:
-        merged: all lines, in merged order.
-        place: which of them is the moment.
-        run: the runner's table, if there is one.
-        known: what the checker says of all lines.
+        merged: all events, in merged order.
+        place: the index of the starting event.
+        run: the content of ``run.json``, if there is one.
+        known: the checker's verdict on all events.
     """
     quoted = _last_quoted(merged)
     latest: dict[str, Key] = {}
@@ -58,9 +58,9 @@ def missing_lines(
             found += _of_no_line(node, own, merged, log.manifest)
             continue
         for key, reason in own.gaps:
-            # Just before its next line it may be of the past or not: nobody knows.
+            # A gap just before the node's next event may be in the past, so it counts.
             is_past = node not in ahead or key < ahead[node]
-            # One log that ends early lost its end; where all do, that is the present.
+            # If one log ends early, it is truncated. If all do, the run is still in progress.
             is_end = key > own.ends_at
             goes_on = is_finished or (node in quoted and quoted[node][0] > own.ends_at)
             if is_past and (goes_on or not is_end):
@@ -72,7 +72,7 @@ def missing_lines(
 
 
 def _last_quoted(merged: Sequence[Line]) -> dict[str, tuple[Key, Line]]:
-    """The last line of each node that another line names as its cause, with that line."""
+    """Return each node's last event that is cited as a cause, with the event that cites it."""
     quoted: dict[str, tuple[Key, Line]] = {}
     for line in merged:
         if "cause" in line:
@@ -85,9 +85,9 @@ def _last_quoted(merged: Sequence[Line]) -> dict[str, tuple[Key, Line]]:
 def _of_no_line(
     node: str, own: NodeLog, merged: Sequence[Line], manifest: Manifest
 ) -> Iterator[str]:
-    """A node of which there is no line at all is new, unless anything says that it ran."""
+    """Report a node without events if there is evidence that it ran; otherwise it is new."""
     if node in manifest.begins:
-        # A piece begins where the run does, so no present lacks all of it.
+        # ``run.json`` lists a log for this node from the start of the run, so it cannot be empty.
         yield own.gaps[0][1]
         return
     for line in merged:
@@ -97,7 +97,7 @@ def _of_no_line(
 
 
 def _tells_of(line: Line, node: str) -> bool:
-    """Whether somebody else's line says that a node ran."""
+    """Return whether an event from elsewhere shows that a node ran."""
     if line["event"] == "fault_applied":
         return line["fault"] in _NEEDS_A_PROCESS and node in line["targets"]
     if line["event"] in _ENDED:

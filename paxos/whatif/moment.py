@@ -1,4 +1,4 @@
-"""Which moment of which run is meant."""
+"""Selection of the event and the instance at which a what-if search starts."""
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
@@ -14,20 +14,20 @@ _MOST_DIGITS: Final = 18
 
 
 class WhatIfError(Exception):
-    """The question cannot be asked; the text is a sentence that says why."""
+    """An invalid log or argument for what-if analysis. The message gives the reason."""
 
 
 @dataclass(frozen=True, slots=True)
 class Moment:
-    """A line of a run, with all that happened up to it.
+    """An event of a run, with everything that happened before it.
 
     Attributes:
-        before: the merged lines up to it, it included.
-        after: those behind it; only what they tell of the past is looked at.
-        run: the runner's table, or what the log says of itself, if there is one.
-        instance: the number of the instance in question.
-        verdict: what the rules say of the lines up to it.
-        missing: sentences: which lines of what happened up to it are not there.
+        before: the merged events up to and including this one.
+        after: the later events, used only for what they reveal about the past.
+        run: the content of ``run.json``, or the equivalent from the log, if there is one.
+        instance: the number of the instance to analyse.
+        verdict: the checker's verdict on ``before``.
+        missing: sentences that describe earlier events missing from the log.
     """
 
     at: Line
@@ -41,7 +41,7 @@ class Moment:
 
     @property
     def name(self) -> str:
-        """The line's name."""
+        """Return the event ID."""
         return line_id(self.at)
 
 
@@ -51,18 +51,18 @@ def find_moment(
     run: Mapping[str, Any] | None = None,
     instance: int | str | None = None,
 ) -> Moment:
-    """Find the moment that is meant.
+    """Find the event that ``at`` refers to.
 
     Args:
-        lines: of all nodes and the runner, in any order.
-        at: a line's name; how many lines of the merged log have happened; ``chosen``
-            for the moment of the first choice; ``end``.
+        lines: the events of all nodes and the orchestrator, in any order.
+        at: an event ID, a position in the merged log (from 1), ``chosen`` for the event at which
+            a value is first chosen, or ``end``.
         run: the content of ``run.json``, if there is one.
-        instance: its number, or its name in the scenario; needed only where
-            the line itself is of none and the run has several.
+        instance: its number, or its name in the scenario; needed only if the run has several
+            instances and the event belongs to none.
 
     Raises:
-        WhatIfError: there is no such moment.
+        WhatIfError: there is no such event.
     """
     try:
         given = None if run is None else Run.parse(run)
@@ -104,7 +104,7 @@ def find_moment(
 
 
 def variant_of(lines: Iterable[Line], run: Mapping[str, Any] | None) -> str | None:
-    """The broken variant that ran, as the table, the runner or the nodes say; ``None`` for none."""
+    """Return the broken variant named in ``run.json`` or in the log, or ``None``."""
     if run is not None and run.get("variant"):
         return str(run["variant"])
     for line in lines:
@@ -121,7 +121,7 @@ def _listed(known: Verdict) -> str:
 
 
 def _instance(known: Verdict, run: Run | None, wanted: int | str | None) -> int | None:
-    """The number that is meant; ``None`` where only the line can tell."""
+    """Return the instance number, or ``None`` if it must be taken from the event."""
     if wanted is None:
         return next(iter(known.chosen)) if len(known.chosen) == 1 else None
     number = wanted
@@ -134,7 +134,7 @@ def _instance(known: Verdict, run: Run | None, wanted: int | str | None) -> int 
 
 
 def _is_number(text: str) -> bool:
-    """Whether this is a number of a size that a log can hold."""
+    """Return whether the text is a number small enough to occur in a log."""
     return text.isdecimal() and len(text) <= _MOST_DIGITS
 
 

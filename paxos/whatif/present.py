@@ -1,9 +1,9 @@
-"""Every node as it is at a moment of a log: memory, disk, and what it has sent.
+"""Reconstruction of each node's memory, disk and sent messages at an event of a log.
 
-Memory is what the core makes of the inputs that the log holds, so it is known
-as far as the log is the core's (:mod:`paxos.conformance` says where it is not).
-The disk is what lines say to be written and synced. Who is up is what the
-runner's lines say, and those of nodes that ended.
+Memory comes from replaying the logged inputs through the protocol core, so it is known only while
+the log conforms to the core (:mod:`paxos.conformance` reports where it does not). The disk comes
+from the logged writes and syncs. Which nodes are up comes from the orchestrator's events and from
+the nodes' own exit events.
 """
 
 from collections.abc import Iterable
@@ -28,15 +28,15 @@ _NOTHING_STORED: Final = {"promised": NO_BALLOT, "accepted": None, "round": -1, 
 
 @dataclass(frozen=True, slots=True)
 class NodeNow:
-    """One node at the moment.
+    """The reconstructed state of one node.
 
     Attributes:
-        name: ``n1``.
+        name: for example ``n1``.
         status: ``up``, ``paused`` or ``down``.
-        start: the node as the explorer takes it.
-        memory: its whole memory as the core has it; ``None`` while it is down.
-        awaited: the effects of its step under way that are still to come.
-        received: the messages that it has received already.
+        start: the node as an initial state for the model checker.
+        memory: its complete state in the protocol core; ``None`` while it is down.
+        awaited: the effects of its current step that are not yet carried out.
+        received: the messages that it has already received.
     """
 
     name: str
@@ -48,12 +48,12 @@ class NodeNow:
 
     @property
     def votes(self) -> bool:
-        """Whether it may still promise, accept and begin ballots: not once its disk was lost."""
+        """Return whether it may promise, accept and start ballots; false after a disk loss."""
         return self.start.local.disk.votes and not self.start.local.refused
 
     @property
     def about_to_send(self) -> tuple[Envelope, ...]:
-        """The messages of the step under way, as they will be sent."""
+        """Return the messages that its current step has yet to send."""
         source = node_key(self.name)
         return tuple(
             Envelope(source, effect.to, effect.message)
@@ -64,13 +64,13 @@ class NodeNow:
 
 @dataclass(frozen=True, slots=True)
 class Now:
-    """All nodes at the moment, in order.
+    """The reconstructed state of all nodes, in order.
 
     Attributes:
         accused: the protocol, with the settings that the instance has in this run.
-        values: what clients have wished for, in the order in which they did.
-        assumed: sentences: what the log does not tell and was taken for granted.
-        doubts: sentences: why the state cannot be relied on; empty if it can.
+        values: the values that clients have proposed, in order.
+        assumed: sentences that state assumptions about facts that the log does not give.
+        doubts: sentences that say why the state is unreliable; empty if it is reliable.
     """
 
     nodes: tuple[NodeNow, ...]
@@ -82,17 +82,17 @@ class Now:
 
 @dataclass(slots=True)
 class _Past:
-    """What one node's lines say of it, beside what a replay knows."""
+    """What one node's events show, in addition to what the replay tracks."""
 
     replay: NodeReplay
     disk: DiskState = field(default_factory=DiskState)
-    # Another instance's sync takes this one's learned value along.
+    # A sync for another instance also makes this instance's learned value durable.
     told: list[Envelope] = field(default_factory=list)
     received: set[Envelope] = field(default_factory=set)
     ever_durable: set[Pair] = field(default_factory=set)
-    # Promises that arrived in the present life, by ballot.
+    # The Promises received in the current incarnation, by ballot.
     heard: dict[protocol.Ballot, set[protocol.Report]] = field(default_factory=dict)
-    # Whether it has told of its disk in this life, and whether it serves.
+    # Whether this incarnation has logged its recovered state, and whether it is serving.
     recovered: bool = True
     serves: bool = True
     hurt: str = ""
@@ -100,28 +100,28 @@ class _Past:
     votes: bool = True
 
     def keep(self, cached: protocol.Stored) -> None:
-        """This is what a kill would leave."""
+        """Set the state that would survive a kill."""
         self.disk = replace(self.disk, cached=cached)
 
     def remember(self) -> None:
-        """What is durable now stays accepted, whatever becomes of the disk."""
+        """Record the durable pair as accepted, whatever happens to the disk later."""
         self.ever_durable |= nodes.pairs_of(self.disk.durable.accepted)
 
 
 def accepted_in(told: Iterable[Envelope]) -> frozenset[Pair]:
-    """The pairs that these messages say to be accepted."""
+    """Return the pairs in the Accepted messages among these."""
     said = (envelope.message for envelope in told)
     return frozenset((one.ballot, one.value) for one in said if isinstance(one, protocol.Accepted))
 
 
 def reconstruct(moment: Moment, accused: Accused) -> Now:
-    """The state of every node.
+    """Reconstruct the state of every node.
 
     Args:
-        accused: what ran: the correct protocol, or the run's variant.
+        accused: the protocol that ran: the correct one, or the run's variant.
 
     Raises:
-        WhatIfError: the members are no nodes n1 to nN, as every model has them.
+        WhatIfError: the members are not n1 to nN, which every model requires.
     """
     if moment.members != tuple(f"n{number}" for number in range(1, len(moment.members) + 1)):
         raise WhatIfError(f"the explorer knows clusters of n1 to nN, not {moment.members}")
@@ -146,7 +146,7 @@ class _Reconstruction:
         self._world = cluster.everybody_up(moment.members)
         self._values: dict[str, None] = {}
         self._assumed: list[str] = []
-        # Of a node that is down as well: what it sent, and what is on its disk, is from its lines.
+        # This includes nodes that are down, because their messages and disks come from the log.
         self._doubts = list(moment.missing)
 
     def run(self) -> Now:
@@ -170,7 +170,7 @@ class _Reconstruction:
         assumed = tuple(dict.fromkeys(self._assumed))
         return Now(found, accused, tuple(self._values), assumed, tuple(self._doubts))
 
-    # --- lines ------------------------------------------------------------------------
+    # --- events -----------------------------------------------------------------------
 
     def _take(self, past: _Past, line: Line) -> None:
         event = line["event"]
@@ -222,7 +222,7 @@ class _Reconstruction:
         return Envelope(node_key(source), node_key(to), message_of(body_of(line)))
 
     def _take_members(self, line: Line) -> None:
-        """A table that somebody else wrote may name others; then nobody knows what a quorum is."""
+        """Mark the state as unreliable if an event lists other members: the quorum is unclear."""
         named = tuple(line["members"])
         if named != self._moment.members:
             self._doubts.append(
@@ -259,13 +259,13 @@ class _Reconstruction:
         if line["instance"] == self._number:
             body = body_of(line)
             if body["record"] == "round":
-                # One without its round says nothing; the replay finds that it is not the core's.
+                # Ignore a record without a round; the replay reports it as non-conforming.
                 cached = replace(cached, round=body.get("round", cached.round))
             elif body["record"] == "acceptor":
-                # A log of another program may leave out that nothing was promised.
+                # Another implementation's log may omit ``promised`` if nothing was promised.
                 found = self._stored({**body, "learned": None})
                 cached = replace(cached, promised=found.promised, accepted=found.accepted)
-        # A sync takes along whatever was written before it.
+        # A sync also flushes everything that was written before it.
         durable = cached if is_durable else disk.durable
         older = disk.older
         if older is not None and durable != disk.durable:
@@ -277,19 +277,19 @@ class _Reconstruction:
         past.recovered = True
         roles = self._accused.roles
         if roles.recover is not protocol.ROLES.recover and roles.recover(past.disk.cached) == found:
-            # What it hides is there all the same.
+            # The state that a broken ``recover`` hides is still on the disk.
             found = past.disk.cached
         past.disk = replace(past.disk, durable=found, cached=found)
         past.remember()
 
     def _replaced(self, past: _Past) -> None:
-        """A disk without a vote takes the old one's place; what that held stays accepted."""
+        """Replace the disk with a non-voting one; the old disk's acceptance still counts."""
         past.disk = replace(past.disk, durable=past.disk.cached)
         past.remember()
         past.disk, past.hurt, past.votes = DiskState(), "", False
 
     def _read(self, line: Line) -> protocol.Stored:
-        """What a ``disk_read`` has found of the instance."""
+        """Return the instance's state from a ``disk_read`` event."""
         listed = {item["instance"]: item for item in line["instances"]}
         return self._stored(body_of(listed.get(self._number, {})))
 
@@ -302,7 +302,7 @@ class _Reconstruction:
         view = self._world["nodes"].get(name, {})
         status = "up" if view.get("status") in {"unseen", None} else view["status"]
         if not past.serves:
-            # It reads its disk: as good as down, and about to be up.
+            # A node that is still reading its disk counts as down.
             status = "down"
         if not past.has_lines:
             self._assumed.append(f"{name} is taken for new, for the log holds no line of it")
@@ -341,7 +341,7 @@ class _Reconstruction:
         return present.instance, present.awaited
 
     def _settle_disk(self, name: str, past: _Past, present: Present | None) -> None:
-        """What a process that ended in the midst of a step has left on the disk."""
+        """Determine what a process that crashed in the middle of a step left on its disk."""
         written = past.disk.cached
         for effect in present.awaited if present is not None else ():
             if isinstance(effect, protocol.Persist):
@@ -359,7 +359,7 @@ class _Reconstruction:
         past.keep(written if later is None else later)
 
     def _read_later(self, name: str) -> protocol.Stored | None:
-        """What was found on a disk behind the moment: the past, told later."""
+        """Return what a later event found on the disk, which reveals its state at the crash."""
         if self._accused.roles.recover is not protocol.ROLES.recover:
             return None
         for line in self._moment.after:
@@ -368,7 +368,7 @@ class _Reconstruction:
             if line["node"] != name:
                 continue
             if line.get("votes") is False:
-                # From here on it is another disk.
+                # The disk has been replaced, so later events say nothing about the old one.
                 return None
             if line["event"] == "node_ready":
                 return protocol.Stored()
@@ -387,5 +387,5 @@ class _Reconstruction:
 
 
 def _bare(settings: protocol.Settings) -> protocol.Settings:
-    """Settings of the model, in which no node begins a ballot without a client."""
+    """Return the settings for the model, in which no node starts a ballot without a client."""
     return replace(settings, own_ballots=False)

@@ -1,4 +1,4 @@
-"""A broken protocol, or failing disks, from here on: every schedule of whole nodes."""
+"""What-if search in the node model, for broken protocols and for disk faults."""
 
 from typing import Any, Final
 
@@ -10,11 +10,11 @@ from paxos.whatif.bounds import ABSTRACTS, SAFE, UNKNOWN, WRONG, Bounds, Watch, 
 from paxos.whatif.present import Now
 
 _WISH: Final = "from-here-"
-"""In front of the number of a client's wish, in the steps of the way."""
+"""Prefix for the names of client requests in a counterexample's steps."""
 
 
 def search_nodes(now: Now, bounds: Bounds, watch: Watch | None) -> dict[str, Any]:
-    """What a search of whole nodes adds to an answer."""
+    """Search the node model, and return the keys to add to the result."""
     model = Onward(
         nodes=len(now.nodes),
         proposing=1,
@@ -31,7 +31,7 @@ def search_nodes(now: Now, bounds: Bounds, watch: Watch | None) -> dict[str, Any
     search = search_from(starts, model, now.accused)
 
     def goes_on(at: Progress) -> bool:
-        # What is found first is at the least depth, for every level before was finished.
+        # The first violation has minimal depth, because all earlier levels are complete.
         found = any(name in search.traces for name in ALWAYS)
         return not found and at.distinct <= bounds.limit and (watch is None or watch(at.distinct))
 
@@ -85,7 +85,7 @@ def _wrong(now: Now, model: Onward, searched: Explored, broken: str) -> dict[str
     played: list[dict[str, Any]] = []
     reason = None
     try:
-        # A way is played before it is told, so a step that a world may do otherwise may be tried.
+        # The steps are run before they are reported, so an inexact step (a copy) is worth trying.
         played = steps(
             trace,
             model,
