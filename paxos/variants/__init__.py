@@ -1,14 +1,13 @@
-"""Broken protocols, by name: what each rule prevents, shown by breaking it.
+"""Deliberately broken variants of the protocol, which show what each rule prevents.
 
-Each variant is the correct protocol, storage or driver with one small change,
-and a real system that once had it. They exist so that every rule of the
-checker has something real to catch. Nothing but ``node/unsafe.py``, the
-command line and tests may import this package; the container image does not
-contain it.
+Each variant is the correct protocol, storage or driver with one small change, and names a real
+system that had the bug or a place where it is taught. They give every rule of the checker a real
+bug to catch. Only ``node/unsafe.py``, the command line and tests may import this package, and the
+container image does not contain it.
 
-``gallery`` the table · ``variant`` what is told of one · ``acceptors``,
-``proposers``, ``learners``, ``answers``, ``drivers``, ``storages`` a file for each
-variant: what is broken, what is correct there, and its story.
+``gallery`` is the registry, and ``variant`` defines the description of a variant. The packages
+``acceptors``, ``proposers``, ``learners``, ``answers``, ``drivers`` and ``storages`` have one file
+per variant, with its broken code and its description.
 """
 
 from paxos.variants.gallery import GROUPS, VARIANTS, UnknownVariant, load

@@ -1,4 +1,4 @@
-"""The gallery: every broken variant, by the part that is broken."""
+"""The registry of broken variants, grouped by the component that is broken."""
 
 from difflib import get_close_matches
 from typing import Final
@@ -9,7 +9,7 @@ from paxos.variants.variant import Variant
 
 
 class UnknownVariant(Exception):
-    """No variant has this name; the text names those that are spelt most like it."""
+    """An unknown variant name. The message suggests the most similar names."""
 
 
 GROUPS: Final = {
@@ -20,21 +20,21 @@ GROUPS: Final = {
     "drivers": drivers.GROUP,
     "storages": storages.GROUP,
 }
-"""The variants by the part that is broken, in the order in which they are told."""
+"""The variants by broken component, in display order."""
 
 VARIANTS: Final[dict[str, Variant]] = {
     variant.name: variant for group in GROUPS.values() for variant in group
 }
 
 _NAME_CHARACTERS: Final = 60
-"""No variant's name is longer; of a stranger's no more is told."""
+"""No variant has a longer name, so errors truncate untrusted names to this length."""
 
 
 def load(name: str) -> Variant:
-    """The variant of this name.
+    """Return the variant with this name.
 
     Raises:
-        UnknownVariant: there is none of this name.
+        UnknownVariant: there is no such variant.
     """
     if name not in VARIANTS:
         near = get_close_matches(name[:_NAME_CHARACTERS], VARIANTS, n=3, cutoff=0)

@@ -1,4 +1,4 @@
-"""What is told of a broken variant."""
+"""The description of a broken variant."""
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
@@ -9,14 +9,14 @@ from paxos.protocol import ROLES, Roles
 from paxos.storage import KEEPING, Keeping
 
 LIVENESS: Final = "liveness"
-"""What a variant breaks that is safe, and may never get a value chosen."""
+"""The value of ``breaks`` for a variant that is safe but may never get a value chosen."""
 
 TOLD: Final = "(as told)"
-"""Stands behind what was not looked up where it happened."""
+"""Marks a source that was not checked against the original."""
 
 
 class Insight(StrEnum):
-    """What the lab exists to show, and a variant takes away."""
+    """A principle of Paxos that the lab demonstrates and that a variant violates."""
 
     PHASES = "Two phases: prepare and promise, then accept and accepted"
     ONE_VALUE = "Only one value can ever be chosen"
@@ -31,15 +31,15 @@ class Insight(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Size:
-    """The bounds of a model of the explorer.
+    """The bounds of a model for the model checker.
 
     Attributes:
-        nodes: how many, each with an acceptor, a proposer and a learner.
-        proposing: how many of them begin ballots.
-        values: how many values clients wish for.
-        ballots: how many ballots may be begun in all.
-        crashes: how many kills and power losses there may be in all.
-        disk_faults: how many faults of a disk.
+        nodes: the number of nodes, each with an acceptor, a proposer and a learner.
+        proposing: how many of them start ballots.
+        values: how many different values clients propose.
+        ballots: the total number of ballots that may be started.
+        crashes: the total number of kills and power losses.
+        disk_faults: the total number of disk faults.
     """
 
     nodes: int = 3
@@ -52,14 +52,14 @@ class Size:
 
 @dataclass(frozen=True, slots=True)
 class InMessages:
-    """What the explorer's message-set model shows, which has acceptors and no nodes.
+    """A variant's results in the message-set model, which has acceptors instead of nodes.
 
     Attributes:
-        rule: the rule that breaks first.
-        steps: the length of the shortest way to that.
-        two_values_steps: and of that to two values chosen, or learned; ``None``
-            if there is none within the bounds.
-        safe_ballots: with so many ballots every schedule keeps agreement.
+        rule: the rule that is violated first.
+        steps: the length of the shortest counterexample.
+        two_values_steps: the length of the shortest trace in which two values are chosen or
+            learned; ``None`` if there is none within the bounds.
+        safe_ballots: the number of ballots with which agreement still holds.
     """
 
     rule: str
@@ -75,31 +75,31 @@ class InMessages:
 class Variant:
     """A broken protocol, storage or driver: the correct one with one small change.
 
-    Steps are those of the explorer with whole steps: an input with all of its
-    effects is one, and so is a crash.
+    Lengths are counted in whole steps: an input with all its effects is one step, and so is a
+    crash.
 
     Attributes:
         name: its name on the command line.
-        change: what was changed, in a sentence.
-        breaks: the rule that it breaks first in a log, or ``liveness``.
-        insight: what it takes away.
-        seen_in: a real system that had it, or where it is taught.
-        story: how that came about there, or why it is tempting.
-        seeds: within how many seeds, from 1 on, the simulator finds it.
-        exposed_by: the smallest size at which the explorer finds a violation;
-            ``None`` for what no finite schedule shows, or none within reach.
-        steps: the length of the shortest schedule that breaks a rule there.
-        two_values_at: a size at which the explorer finds two values chosen, or
-            learned; ``None`` where that is not within its reach.
-        two_values_steps: the length of the shortest schedule to that.
-        in_messages: what its message-set model shows; ``None`` if nothing.
-        roles: the roles with the change in them.
-        keeping: the storage with the change in it.
-        settings: the fields of ``Settings`` that the change is made of.
-        shown: the real protocol's handler, and the broken one in its place; the first
-            is ``None`` where the broken one is no method.
-        repairs: for each broken function that is no method, one with the same
-            arguments that does what the real protocol does; a test holds it to that.
+        change: one sentence that describes the change.
+        breaks: the first rule that it violates in a log, or ``liveness``.
+        insight: the principle that it violates.
+        seen_in: a real system that had the bug, or where it is taught.
+        story: how the bug arose there, or why the mistake is tempting.
+        seeds: the fuzzer finds it within seeds 1 to this number.
+        exposed_by: the smallest size at which the model checker finds a violation; ``None`` if no
+            finite interleaving shows the bug, or the shortest is too long to find.
+        steps: the length of the shortest counterexample at that size.
+        two_values_at: a size at which the model checker finds two values chosen or learned;
+            ``None`` if that needs too large a search.
+        two_values_steps: the length of the shortest trace to that.
+        in_messages: its results in the message-set model; ``None`` if that finds nothing.
+        roles: the roles, including the change.
+        keeping: the storage, including the change.
+        settings: the fields of ``Settings`` that make up the change.
+        shown: the correct handler and the broken one that replaces it; the first is ``None`` if
+            the broken one is not a method.
+        repairs: for each broken function that is not a method, a function with the same
+            arguments that behaves like the correct protocol; a test verifies this.
     """
 
     name: str

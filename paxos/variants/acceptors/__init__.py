@@ -1,4 +1,4 @@
-"""Acceptors that break a promise, hide what they accepted, or refuse too much."""
+"""Broken acceptors, which break a promise, hide what they accepted, or reject too much."""
 
 from paxos.variants.acceptors import (
     accept_below_promise,

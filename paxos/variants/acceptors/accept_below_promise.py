@@ -7,12 +7,12 @@ from paxos.variants.variant import InMessages, Insight, Size, Variant
 
 
 class AcceptsBelowPromise(Acceptor):
-    """Phase 2(b) without its condition."""
+    """An acceptor whose phase 2(b) does not check its promise."""
 
     __slots__ = ()
 
     def on_accept(self, source: NodeId, message: Accept) -> tuple[Acceptor, list[Effect]]:
-        """Accept whatever is asked."""
+        """Accept every proposal."""
         accepted = replace(
             self,
             promised=max(self.promised, message.ballot),

@@ -5,7 +5,7 @@ from paxos.variants.variant import LIVENESS, Insight, Variant
 
 
 class AcceptsOnce(Acceptor):
-    """Phase 2(b) with "once accepted, always accepted"."""
+    """An acceptor that never replaces its accepted proposal."""
 
     __slots__ = ()
 

@@ -7,12 +7,12 @@ from paxos.variants.variant import InMessages, Insight, Size, Variant
 
 
 class KeepsPromiseLow(Acceptor):
-    """Phase 2(b) that is no promise."""
+    """An acceptor whose phase 2(b) does not raise its promise."""
 
     __slots__ = ()
 
     def on_accept(self, source: NodeId, message: Accept) -> tuple[Acceptor, list[Effect]]:
-        """Accept, and go on answering ballots below."""
+        """Accept the proposal, but keep answering lower ballots."""
         if message.ballot < self.promised:
             return self, [self._nack(source, message.ballot)]
         accepted = replace(self, accepted=Proposal(message.ballot, message.value))

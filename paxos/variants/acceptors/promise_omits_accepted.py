@@ -7,12 +7,12 @@ from paxos.variants.variant import TOLD, InMessages, Insight, Size, Variant
 
 
 class OmitsAccepted(Acceptor):
-    """Phase 1(b) without its second half."""
+    """An acceptor whose phase 1(b) does not report its accepted proposal."""
 
     __slots__ = ()
 
     def on_prepare(self, source: NodeId, message: Prepare) -> tuple[Acceptor, list[Effect]]:
-        """Promise, and say nothing of what was accepted."""
+        """Send a Promise that reports nothing."""
         if message.ballot < self.promised:
             return self, [self._nack(source, message.ballot)]
         reply = Send(source, Promise(self.instance, message.ballot, None))

@@ -7,7 +7,7 @@ from paxos.variants.variant import InMessages, Insight, Size, Variant
 
 
 class ReportsPromised(Acceptor):
-    """Phase 1(b) with the right value under the wrong number."""
+    """An acceptor whose phase 1(b) reports the right value with the wrong ballot."""
 
     __slots__ = ()
 

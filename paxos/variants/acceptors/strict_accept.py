@@ -7,12 +7,12 @@ from paxos.variants.variant import LIVENESS, Insight, Size, Variant
 
 
 class AcceptsOnlyAbovePromise(Acceptor):
-    """Phase 2(b) with > where it should be ≥."""
+    """An acceptor whose phase 2(b) uses > instead of ≥."""
 
     __slots__ = ()
 
     def on_accept(self, source: NodeId, message: Accept) -> tuple[Acceptor, list[Effect]]:
-        """Refuse the very ballot that was promised."""
+        """Reject even the ballot that was promised."""
         if message.ballot <= self.promised:
             return self, [self._nack(source, message.ballot)]
         accepted = replace(

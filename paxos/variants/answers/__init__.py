@@ -1,4 +1,4 @@
-"""Proposers that keep every rule among nodes, and tell their clients what is not so."""
+"""Broken proposers that follow the protocol between nodes but give clients wrong replies."""
 
 from paxos.variants.answers import answer_when_promised, own_value_told, unknown_as_failed
 

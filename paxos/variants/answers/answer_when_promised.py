@@ -7,12 +7,12 @@ from paxos.variants.variant import Insight, Size, Variant
 
 
 class AnswersWhenPromised(Proposer):
-    """Phase 2(a) that takes its own beginning for its success."""
+    """A proposer that treats the start of phase 2 as success."""
 
     __slots__ = ()
 
     def _push(self) -> tuple[Proposer, list[Effect]]:
-        """Ask for acceptance, and tell every client at once that the value is chosen."""
+        """Send Accept, and immediately reply to every client that the value is chosen."""
         pushed, effects = super()._push()
         if pushed.pushing is None:
             return pushed, effects

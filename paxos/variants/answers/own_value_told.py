@@ -7,12 +7,12 @@ from paxos.variants.variant import Insight, Size, Variant
 
 
 class TellsItsClientsValue(Proposer):
-    """The end of an instance, told to each client as its own success."""
+    """A proposer that reports any decision to each client as that client's success."""
 
     __slots__ = ()
 
     def on_learned(self, learned: Proposal) -> tuple[Proposer, list[Effect]]:
-        """Tell every client that its own value is chosen, whichever is."""
+        """Reply to each client that its own value is chosen, whichever value was."""
         after, effects = super().on_learned(learned)
         return after, [
             replace(effect, learned=Proposal(learned.ballot, effect.wanted))

@@ -7,12 +7,12 @@ from paxos.variants.variant import Insight, Size, Variant
 
 
 class TellsUnknownAsFailed(Proposer):
-    """The end of a client's patience, taken for the end of its value."""
+    """A proposer that treats a client's timeout as a definite failure."""
 
     __slots__ = ()
 
     def on_give_up(self, request: int) -> tuple[Proposer, list[Effect]]:
-        """Answer that the value failed, also where an Accept of it is on its way."""
+        """Reply that the proposal failed, even if an Accept for it is in flight."""
         after, effects = super().on_give_up(request)
         return after, [
             replace(effect, outcome=Outcome.FAILED) if isinstance(effect, Answer) else effect

@@ -1,4 +1,4 @@
-"""Drivers that carry effects out in another order, or forget a part at a start."""
+"""Broken drivers, which reorder effects or lose part of the state at a restart."""
 
 from paxos.variants.drivers import accepted_forgotten, promise_forgotten, reply_before_write
 from paxos.variants.proposers import number_reused

@@ -7,12 +7,12 @@ from paxos.variants.variant import InMessages, Insight, Size, Variant
 
 
 def forget_accepted(stored: Stored) -> Stored:
-    """An acceptor that remembers what it promised, but not what it accepted."""
+    """Recover the promise but not the accepted proposal."""
     return replace(stored, accepted=None)
 
 
 def keep_accepted(stored: Stored) -> Stored:
-    """What is correct: all that was stored is remembered."""
+    """Recover all stored state, which is the correct behaviour."""
     return stored
 
 

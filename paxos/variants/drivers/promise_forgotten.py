@@ -7,13 +7,13 @@ from paxos.variants.variant import InMessages, Insight, Size, Variant
 
 
 def forget_promise(stored: Stored) -> Stored:
-    """An acceptor that remembers what it accepted, but not what it promised."""
+    """Recover the accepted proposal but not the promise."""
     accepted = stored.accepted
     return replace(stored, promised=Ballot.ZERO if accepted is None else accepted.ballot)
 
 
 def keep_promise(stored: Stored) -> Stored:
-    """What is correct: all that was stored is remembered."""
+    """Recover all stored state, which is the correct behaviour."""
     return stored
 
 

@@ -5,8 +5,8 @@ from paxos.variants.variant import Insight, Size, Variant
 
 
 def reply_first(effects: list[Effect]) -> list[Effect]:
-    """Every reply of an acceptor before the write that it relies on."""
-    # A proposer still persists its round first: one change, and no number is reused.
+    """Move an acceptor's replies ahead of the write that they depend on."""
+    # A proposer still persists its round first, so this variant has one bug and reuses no ballot.
     writes: list[Effect] = [
         effect
         for effect in effects
@@ -16,7 +16,7 @@ def reply_first(effects: list[Effect]) -> list[Effect]:
 
 
 def write_first(effects: list[Effect]) -> list[Effect]:
-    """What is correct: effects stay in the order that the roles gave them."""
+    """Keep the effects in their original order, which is the correct behaviour."""
     return effects
 
 

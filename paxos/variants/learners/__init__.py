@@ -1,4 +1,4 @@
-"""Learners, and a notion of quorums, that see a quorum where there is none."""
+"""Broken learners, which count a quorum where there is none."""
 
 from paxos.variants.learners import accepted_counted_twice, across_ballots, small_quorum
 from paxos.variants.proposers import half_quorum

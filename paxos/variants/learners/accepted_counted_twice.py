@@ -6,12 +6,12 @@ from paxos.variants.variant import InMessages, Insight, Size, Variant
 
 
 class CountsAcceptedTwice(Learner):
-    """§2.3 that counts replies, and not acceptors."""
+    """A learner (§2.3) that counts replies instead of acceptors."""
 
     __slots__ = ()
 
     def on_accepted(self, source: NodeId, message: Accepted) -> tuple[Learner, list[Effect]]:
-        """Count the acceptance of an acceptor that is counted already once more."""
+        """Count a duplicate Accepted as if it came from another acceptor."""
         proposal = Proposal(message.ballot, message.value)
         counted = self.counted(proposal)
         if self.learned is None and source in counted and len(counted) + 1 >= self.config.quorum:

@@ -5,12 +5,12 @@ from paxos.variants.variant import InMessages, Insight, Size, Variant
 
 
 class CountsAcrossBallots(Learner):
-    """§2.3 that asks who accepted the value, and not at which ballot."""
+    """A learner (§2.3) that counts acceptances by value and ignores their ballots."""
 
     __slots__ = ()
 
     def counted(self, proposal: Proposal) -> tuple[NodeId, ...]:
-        """The acceptors known to have accepted this value at any ballot."""
+        """Return the acceptors known to have accepted this value at any ballot."""
         return tuple(
             sorted(
                 {

@@ -7,7 +7,7 @@ from paxos.variants.variant import TOLD, InMessages, Insight, Size, Variant
 
 
 class LearnsTooEarly(Learner):
-    """§2.3 with a quorum that is too small."""
+    """A learner (§2.3) whose quorum is too small."""
 
     __slots__ = ()
 
@@ -17,8 +17,8 @@ class LearnsTooEarly(Learner):
         acceptors = tuple(sorted({*self.counted(proposal), source}))
         if self.learned is not None or 2 * len(acceptors) < len(self.config.members) - 1:
             return super().on_accepted(source, message)
-        # The others ask for a quorum as evidence and ignore this one; the node
-        # itself and its client are deceived.
+        # Peers require a quorum as evidence and ignore this Learn, so only this node and its
+        # client get the wrong result.
         return _learn_and_tell(self, proposal, acceptors)
 
 

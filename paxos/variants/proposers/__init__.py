@@ -1,4 +1,4 @@
-"""Proposers that push the wrong value, count the wrong promises, or give up."""
+"""Broken proposers, which propose the wrong value, count the wrong Promises, or give up."""
 
 from paxos.variants.proposers import (
     half_quorum,

@@ -5,13 +5,13 @@ from paxos.variants.variant import InMessages, Insight, Size, Variant
 
 
 class HalfIsEnough(Config):
-    """Quorums that need not meet when the number of acceptors is even."""
+    """A configuration whose quorums need not intersect if the number of acceptors is even."""
 
     __slots__ = ()
 
     @property
     def quorum(self) -> int:
-        """Half of the acceptors, rounded up."""
+        """Return half the number of acceptors, rounded up."""
         return (len(self.members) + 1) // 2
 
 

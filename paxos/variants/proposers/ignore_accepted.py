@@ -5,12 +5,12 @@ from paxos.variants.variant import TOLD, InMessages, Insight, Size, Variant
 
 
 class IgnoresReports(Proposer):
-    """Phase 2(a) with the client's value always."""
+    """A proposer whose phase 2(a) always uses the client's value."""
 
     __slots__ = ()
 
     def highest_report(self) -> Report | None:
-        """Pretend that no promise reports anything, if a client has a wish."""
+        """Ignore all reported proposals while there is a client request."""
         return None if self.wishes else super().highest_report()
 
 

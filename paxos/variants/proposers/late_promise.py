@@ -7,12 +7,12 @@ from paxos.variants.variant import InMessages, Insight, Size, Variant
 
 
 class ReopensPhase2(Proposer):
-    """Phase 2(a) that is never settled."""
+    """A proposer that can run phase 2(a) several times in one ballot."""
 
     __slots__ = ()
 
     def on_promise(self, source: NodeId, message: Promise) -> tuple[Proposer, list[Effect]]:
-        """Begin phase 2 anew, at the same ballot, with every promise that comes late."""
+        """Restart phase 2 of the same ballot for every late Promise."""
         if self.phase is not Phase.ACCEPTING or message.ballot != self.ballot:
             return super().on_promise(source, message)
         unsettled = replace(self, phase=Phase.PREPARING)

@@ -5,12 +5,12 @@ from paxos.variants.variant import TOLD, InMessages, Insight, Variant
 
 
 class TakesLowestReport(Proposer):
-    """Phase 2(a) with < where it should be >."""
+    """A proposer whose phase 2(a) uses < instead of >."""
 
     __slots__ = ()
 
     def highest_report(self) -> Report | None:
-        """The promise that reports the lowest-numbered proposal."""
+        """Return the Promise that reports the lowest-numbered proposal."""
         highest: Report | None = None
         for report in self.promises:
             if report.accepted is None:

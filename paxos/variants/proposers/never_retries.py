@@ -7,12 +7,12 @@ from paxos.variants.variant import LIVENESS, Insight, Variant
 
 
 class NeverRetries(Proposer):
-    """One attempt."""
+    """A proposer that makes only one attempt."""
 
     __slots__ = ()
 
     def _back_off(self) -> tuple[Proposer, list[Effect]]:
-        """Wait for promises that will not come."""
+        """Become idle instead of scheduling a retry."""
         return replace(self, phase=Phase.IDLE), []
 
 

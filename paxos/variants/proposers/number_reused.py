@@ -7,12 +7,12 @@ from paxos.variants.variant import InMessages, Insight, Size, Variant
 
 
 def forget_round(stored: Stored) -> Stored:
-    """A proposer that counts from the beginning after every start."""
+    """Forget the last round used, so that the proposer starts again from the first."""
     return replace(stored, round=-1)
 
 
 def keep_round(stored: Stored) -> Stored:
-    """What is correct: all that was stored is remembered."""
+    """Recover all stored state, which is the correct behaviour."""
     return stored
 
 

@@ -7,12 +7,12 @@ from paxos.variants.variant import Insight, Size, Variant
 
 
 class SharesNumbers(Proposer):
-    """Phase 1(a) with numbers that are not its own."""
+    """A proposer whose ballots are not unique to it."""
 
     __slots__ = ()
 
     def begin(self) -> tuple[Proposer, list[Effect]]:
-        """Number ballots by their round alone: two proposers may use one number."""
+        """Number ballots by round alone, so that two proposers may use the same ballot."""
         begun, effects = super().begin()
         if begun.phase is not Phase.PREPARING:
             return begun, effects

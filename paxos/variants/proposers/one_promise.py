@@ -5,12 +5,12 @@ from paxos.variants.variant import TOLD, InMessages, Insight, Size, Variant
 
 
 class NeedsOnePromise(Proposer):
-    """Phase 2(a) with a quorum of one."""
+    """A proposer whose phase 1 quorum is one acceptor."""
 
     __slots__ = ()
 
     def on_promise(self, source: NodeId, message: Promise) -> tuple[Proposer, list[Effect]]:
-        """Ask for acceptance as soon as one acceptor has promised."""
+        """Send Accept as soon as one acceptor has promised."""
         counted, effects = super().on_promise(source, message)
         if counted.phase is Phase.PREPARING and counted.promises:
             return counted._push()

@@ -5,12 +5,12 @@ from paxos.variants.variant import InMessages, Insight, Size, Variant
 
 
 class CountsPromisesTwice(Proposer):
-    """Phase 2(a) that counts replies, and not acceptors."""
+    """A proposer that counts replies instead of acceptors."""
 
     __slots__ = ()
 
     def on_promise(self, source: NodeId, message: Promise) -> tuple[Proposer, list[Effect]]:
-        """Count the promise of an acceptor that is counted already once more."""
+        """Count a duplicate Promise as if it came from another acceptor."""
         is_repeated = (
             message.ballot == self.ballot
             and self.phase is Phase.PREPARING

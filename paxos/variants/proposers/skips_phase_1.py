@@ -5,12 +5,12 @@ from paxos.variants.variant import InMessages, Insight, Size, Variant
 
 
 class SkipsPhase1(Proposer):
-    """Phase 2 alone."""
+    """A proposer that runs only phase 2."""
 
     __slots__ = ()
 
     def begin(self) -> tuple[Proposer, list[Effect]]:
-        """Choose a number and ask for acceptance at once."""
+        """Choose a ballot and send Accept immediately."""
         begun, effects = super().begin()
         if begun.phase is not Phase.PREPARING or not self.wishes:
             return begun, effects

@@ -7,12 +7,12 @@ from paxos.variants.variant import LIVENESS, Insight, Variant
 
 
 class HeedsStaleNacks(Proposer):
-    """A refusal is a refusal."""
+    """A proposer that reacts to Nacks for its earlier ballots."""
 
     __slots__ = ()
 
     def on_nack(self, source: NodeId, message: Nack) -> tuple[Proposer, list[Effect]]:
-        """Let a refusal of an older ballot end the phase 2 that is under way."""
+        """Abandon the current phase 2 when a Nack for an older ballot arrives."""
         if message.ballot < self.ballot and self.phase is Phase.ACCEPTING:
             return replace(self, phase=Phase.IDLE), [self._cancel_patience()]
         return super().on_nack(source, message)

@@ -7,12 +7,12 @@ from paxos.variants.variant import InMessages, Insight, Size, Variant
 
 
 class CountsStalePromises(Proposer):
-    """Phase 2(a) without a look at what was promised."""
+    """A proposer that does not check the ballot of a Promise."""
 
     __slots__ = ()
 
     def on_promise(self, source: NodeId, message: Promise) -> tuple[Proposer, list[Effect]]:
-        """Count a promise of whatever ballot for the one under way."""
+        """Count a Promise for any ballot towards the current one."""
         return super().on_promise(source, replace(message, ballot=self.ballot))
 
 

@@ -1,7 +1,7 @@
-"""Storages that heal in silence what they should refuse, or lose what they said was safe.
+"""Broken storages, which silently ignore damage or lose data that they reported as durable.
 
-They change the real storage and work on its real files. How the explorer,
-whose disk is a model, is to see each stands in ``faults`` of its ``Keeping``.
+They modify the real storage and work on its real files. The model checker has only a model of the
+disk, so ``faults`` in each variant's ``Keeping`` describes the same behaviour for it.
 """
 
 from paxos.variants.storages import (

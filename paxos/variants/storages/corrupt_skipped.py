@@ -14,7 +14,7 @@ from paxos.variants.variant import Insight, Size, Variant
 def open_leaving_out(
     files: Files, cluster: str, node_id: NodeId, members: Collection[NodeId]
 ) -> tuple[Storage, Recovered]:
-    """Begin the next incarnation; leave out records that do not verify."""
+    """Open the storage, skipping records that fail verification."""
     try:
         return open_storage(files, cluster, node_id, members)
     except Damaged:
@@ -26,12 +26,12 @@ def open_leaving_out(
 def open_or_refuse(
     files: Files, cluster: str, node_id: NodeId, members: Collection[NodeId]
 ) -> tuple[Storage, Recovered]:
-    """What is correct: a record that does not verify is refused."""
+    """Refuse to start if a record fails verification, which is the correct behaviour."""
     return open_storage(files, cluster, node_id, members)
 
 
 def _leave_out(files: Files) -> None:
-    """Write every segment anew without what does not verify, and number the records again."""
+    """Rewrite every segment without its corrupt records, and renumber the rest."""
     found = kept = 0
     for name in list_segments(files.names()):
         lines: list[bytes] = []

@@ -16,7 +16,7 @@ _FIRST = segment_name(1)
 def open_or_format(
     files: Files, cluster: str, node_id: NodeId, members: Collection[NodeId]
 ) -> tuple[Storage, Recovered]:
-    """Begin the next incarnation; take a directory without state for that of a new node."""
+    """Open the storage, treating a directory without state as that of a new node."""
     with located(files):
         if _FIRST not in files.names():
             _format_again(files, cluster, node_id, members)
@@ -26,12 +26,12 @@ def open_or_format(
 def open_or_refuse(
     files: Files, cluster: str, node_id: NodeId, members: Collection[NodeId]
 ) -> tuple[Storage, Recovered]:
-    """What is correct: a directory without state is refused."""
+    """Refuse to start if the directory has no state, which is the correct behaviour."""
     return open_storage(files, cluster, node_id, members)
 
 
 def _format_again(files: Files, cluster: str, node_id: NodeId, members: Collection[NodeId]) -> None:
-    """Format, but count the starts on: else lines of the log would share their names."""
+    """Format the disk but keep the incarnation count, so that event IDs stay unique."""
     starts = int(files.read(STARTS)) if STARTS in files.names() else 0
     entries: list[FormatRecord | IncarnationRecord] = [
         FormatRecord(cluster, node_id, tuple(sorted(members))),

@@ -1,6 +1,6 @@
 """The broken variant ``promises-copied``."""
 
-# ruff: noqa: ARG001 - what is correct has the arguments of what is broken
+# ruff: noqa: ARG001 - the correct function takes the same arguments as the broken one
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
@@ -14,7 +14,7 @@ from paxos.variants.variant import Insight, Size, Variant
 def copy_promises(
     storage: Storage, recovered: Recovered, peers: Sequence[Mapping[int, Stored]]
 ) -> Recovered:
-    """Make up for a lost disk: take the highest promise that a peer holds for one's own."""
+    """Replace a lost disk's promises with the highest promise that any peer holds."""
     if recovered.instances:
         return recovered
     promises: dict[int, Ballot] = {}
@@ -30,7 +30,7 @@ def copy_promises(
 def copy_nothing(
     storage: Storage, recovered: Recovered, peers: Sequence[Mapping[int, Stored]]
 ) -> Recovered:
-    """What is correct: nothing is taken from peers."""
+    """Copy nothing from peers, which is the correct behaviour."""
     return recovered
 
 

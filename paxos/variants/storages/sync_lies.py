@@ -9,16 +9,16 @@ from paxos.variants.variant import Insight, Size, Variant
 
 
 class NeverSyncs(Storage):
-    """What is written is in the page cache, and looks as if it were on the disk."""
+    """A storage that leaves writes in the page cache and reports them as durable."""
 
     def sync(self) -> None:
-        """Report success."""
+        """Report success without syncing."""
 
 
 def open_lying(
     files: Files, cluster: str, node_id: NodeId, members: Collection[NodeId]
 ) -> tuple[Storage, Recovered]:
-    """Begin the next incarnation, with a sync that does nothing."""
+    """Open the storage with a sync that does nothing."""
     _, recovered = open_storage(files, cluster, node_id, members)
     return NeverSyncs(files, read_disk(files)), recovered
 

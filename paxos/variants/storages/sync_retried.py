@@ -10,10 +10,10 @@ from paxos.variants.variant import Insight, Size, Variant
 
 
 class RetriesSync(Storage):
-    """After a failed sync the kernel calls the bytes clean: the second one syncs nothing."""
+    """A storage that retries a failed sync, although the kernel has marked the pages clean."""
 
     def sync(self) -> None:
-        """Try a sync that failed once more."""
+        """Retry a failed sync once."""
         try:
             super().sync()
         except StorageFailed:
@@ -24,7 +24,7 @@ class RetriesSync(Storage):
 def open_retrying(
     files: Files, cluster: str, node_id: NodeId, members: Collection[NodeId]
 ) -> tuple[Storage, Recovered]:
-    """Begin the next incarnation, with a sync that is tried again."""
+    """Open the storage with a sync that retries."""
     _, recovered = open_storage(files, cluster, node_id, members)
     return RetriesSync(files, read_disk(files)), recovered
 

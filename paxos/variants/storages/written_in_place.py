@@ -12,10 +12,10 @@ from paxos.variants.variant import Insight, Size, Variant
 
 
 class WritesInPlace(Storage):
-    """``open(name, "w")``: the old state is gone before the new one is there."""
+    """A storage that, like ``open(name, "w")``, erases the old state before writing the new."""
 
     def append(self, records: Sequence[Record]) -> list[int]:
-        """Empty the file, and write all that it held, and the records, into it again."""
+        """Truncate the file, then write its old content and the new records."""
         name = segment_name(self._index)
         held = self._files.read(name)
         _truncate(self._files, name)
@@ -26,7 +26,7 @@ class WritesInPlace(Storage):
 def open_in_place(
     files: Files, cluster: str, node_id: NodeId, members: Collection[NodeId]
 ) -> tuple[Storage, Recovered]:
-    """Begin the next incarnation; take an empty file, or a first part of one, for a new one."""
+    """Open the storage, treating an empty or partly written file as that of a new node."""
     with located(files):
         if _FIRST in files.names() and not files.read(_FIRST).endswith(b"\t\n"):
             _format_again(files, cluster, node_id, members)
@@ -39,8 +39,8 @@ def open_in_place(
 
 
 def _truncate(files: Files, name: str) -> None:
-    # Storage has no verb that shortens a file, for it never does that. An
-    # empty one under the same name is what a truncated one looks like.
+    # ``Files`` cannot truncate, because the correct storage never does. Renaming an empty file
+    # over this one has the same result.
     files.write("truncated", 0, b"")
     files.rename("truncated", name)
     files.sync_directory()
