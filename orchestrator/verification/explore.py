@@ -1,4 +1,4 @@
-"""``paxos-lab explore``: every schedule of a bounded model, and the shortest way to go wrong."""
+"""The ``explore`` command: runs the model checker and replays the shortest counterexample."""
 
 import contextlib
 import json
@@ -49,17 +49,17 @@ _STYLES: Final = {
     "unknown": "yellow",
 }
 MESSAGES: Final = "messages"
-"""The name of the model that is explored in another way: the messages of ``Paxos.tla``."""
+"""The name of the message-set model of ``Paxos.tla``, which has its own search."""
 
 
 def accused_of(variant: str | None) -> explorer.Accused:
-    """A released name; the lab itself asks ``paxos.parts``."""
+    """Return a variant as the protocol under test. Kept for compatibility; see ``paxos.parts``."""
     return accused_by(parts_of(variant))
 
 
 @dataclass(frozen=True, slots=True)
 class Search:
-    """What was asked for on the command line."""
+    """The options of one search, from the command line."""
 
     model: explorer.Model
     accused: explorer.Accused
@@ -70,11 +70,11 @@ class Search:
 
 
 def run_explore(wish: Search) -> int:
-    """Explore a model, tell what was found, and play the shortest counterexample.
+    """Check a model, print the result, and replay the shortest counterexample.
 
     Returns:
-        0 if everything holds that should; 1 if a property is broken, or what
-        must happen sometimes never does; 3 if the search was cut short.
+        0 if all properties hold; 1 if a safety property is violated or a reachability property is
+        never reached; 3 if the search ended early.
     """
     _tell_subject(wish)
     with _watched(quiet=wish.as_json) as progress:
@@ -115,7 +115,7 @@ def _tell(wish: Search, found: explorer.Explored, cost: dict[str, float]) -> int
 
 
 def run_messages(acceptors: int, values: int, ballots: int, *, as_json: bool) -> int:
-    """Explore the message-set model, whose counts others published; the exit code."""
+    """Check the message-set model, and return the exit code."""
     with _watched(quiet=as_json) as progress:
         found = messages.explore_messages(acceptors, values, ballots, watch=progress)
     return _tell_messages(found, as_json=as_json)
@@ -143,7 +143,7 @@ def _tell_messages(found: messages.Explored, *, as_json: bool) -> int:
 
 @dataclass
 class _Progress:
-    """Tells how far a search is, on a terminal; stops it when asked to."""
+    """A ``watch`` callback that shows progress on a terminal and can stop the search."""
 
     status: Status | None
     stopped: bool = False
@@ -161,7 +161,7 @@ class _Progress:
         return not self.stopped
 
     def stop(self) -> None:
-        """Let the search end at its next look."""
+        """Stop the search at its next progress report."""
         self.stopped = True
 
 
@@ -175,11 +175,11 @@ def _watched(*, quiet: bool) -> Iterator[_Progress]:
 
 
 def _cost(cpu_before_s: float = 0.0) -> dict[str, float]:
-    """What the process that searched has used."""
+    """Return the CPU time and peak memory of the process that ran the search."""
     return {"cpu_seconds": round(time.process_time() - cpu_before_s, 3), "peak_mib": peak_mib()}
 
 
-# What was found.
+# The result.
 
 
 def _show(console: Console, found: explorer.Explored) -> None:
@@ -255,9 +255,9 @@ def _as_json(found: explorer.Explored, wish: Search) -> dict[str, Any]:
 def _play_counterexample(
     console: Console, found: explorer.Explored, wish: Search
 ) -> dict[str, Any]:
-    """Play the shortest way to what was looked for on the simulator's real objects.
+    """Replay the shortest counterexample in the simulator.
 
-    That is the first broken property, or agreement where that was asked for.
+    It leads to the first violated property, or to agreement with ``--until agreement``.
     """
     first = found.first_broken
     if first is None:
@@ -308,12 +308,12 @@ _UNTIL: Final = {"nothing": (), "broken": explorer.ALWAYS, "agreement": ("agreem
 
 @dataclass(frozen=True, slots=True)
 class _Job:
-    """One model of a command.
+    """The work for one model.
 
     Attributes:
-        run: searches and tells it here, with its progress; the exit code.
-        task: searches it anywhere.
-        tell: tells what the task has returned; the exit code.
+        run: searches in this process with progress, prints the result, and returns the exit code.
+        task: searches in any process.
+        tell: prints the task's result and returns the exit code.
     """
 
     run: Callable[[], int]
@@ -328,10 +328,10 @@ def explore_asked(
     scheduler: str | None = None,
     **options: Any,
 ) -> int:
-    """Explore what the options of the command line say; the worst exit code of its models.
+    """Check the models given on the command line, and return the worst exit code.
 
     Raises:
-        LabError: they contradict each other, or name what is not there.
+        LabError: the options conflict, or name an unknown model or variant.
     """
     names: Sequence[str | None] = [model] if isinstance(model, str) else model or [None]
     asked = [_asked(name, *others, **options) for name in names]
@@ -350,7 +350,7 @@ def explore_asked(
 def _search_anywhere(
     search_for: Callable[..., Search], variant: str | None
 ) -> tuple[explorer.Explored, dict[str, float]]:
-    """Roles cannot be pickled, so a variant travels by its name."""
+    """Run a search in any process. The variant is passed by name: roles cannot be pickled."""
     before_s = time.process_time()
     found = _search(search_for(accused=accused_by(parts_of(variant))), go_on)
     return found, _cost(before_s)
@@ -391,7 +391,7 @@ def _asked(
     accused = accused_by(parts_of(variant))
     try:
         chosen = _chosen(model, variant if not given else None)
-        # Changed by a bound, it is no longer the model of that name.
+        # A named model loses its name when an option changes it.
         name = "" if given or reduced or whole_steps else chosen.name
         chosen = replace(chosen, name=name, **given)  # type: ignore[arg-type]
         chosen = replace(
@@ -414,7 +414,7 @@ def _asked(
 
 
 def _chosen(model: str | None, variant: str | None) -> explorer.Model:
-    """The model that is named, or else the one that is meant."""
+    """Return the named model, the smallest that exposes the variant, or the default."""
     if model is not None:
         if model not in explorer.MODELS:
             raise LabError(

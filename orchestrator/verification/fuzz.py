@@ -1,4 +1,4 @@
-"""A fuzz from the command line: told as it goes, reduced, saved, and told again."""
+"""The ``fuzz`` command: shows progress, then shrinks, saves and reports the first failure."""
 
 import json
 import shlex
@@ -34,13 +34,13 @@ EXIT_INTERRUPTED: Final = 130
 
 
 def run_fuzz(wish: FuzzOrder, places: Places, *, as_json: bool) -> int:
-    """Fuzz, and tell what came of it; the exit code.
+    """Run the fuzzer, print the result, and return the exit code.
 
     Raises:
         LabError: there is no such variant.
     """
     parts = parts_of(wish.variant)
-    # Beside JSON progress is shown, and no sentence.
+    # With --json, progress goes to stderr and the report is suppressed.
     console, spoken = make_console(stderr=as_json), make_console(quiet=as_json)
     last = "" if wish.seconds is not None else f" to {wish.first + wish.count - 1}"
     paragraph(spoken, f"Seeds {wish.first}{last}.")
@@ -70,10 +70,10 @@ def run_fuzz(wish: FuzzOrder, places: Places, *, as_json: bool) -> int:
 
 
 def seed_range(seeds: str | None, *, bounded: bool) -> tuple[int, int]:
-    """The first seed and how many there are.
+    """Parse ``--seeds``, and return the first seed and the number of seeds.
 
     Raises:
-        LabError: that is no range.
+        LabError: the text is not a valid range.
     """
     if seeds is None:
         return new_seed(), MOST_SEED if bounded else DEFAULT_COUNT
@@ -97,7 +97,7 @@ def seed_range(seeds: str | None, *, bounded: bool) -> tuple[int, int]:
 
 @contextmanager
 def _shown(console: Console, wish: FuzzOrder) -> Iterator[Callable[[FuzzResult], None]]:
-    """Show how far it has come, on a terminal."""
+    """Show a progress bar on a terminal."""
     if not console.is_terminal:
         yield lambda _found: None
         return
@@ -142,7 +142,7 @@ def _what(outcome: Outcome) -> str:
 
 
 def _save(console: Console, places: Places, found: Outcome, parts: Parts) -> dict[str, Any]:
-    """Reduce a finding, play it again, and keep it: what a program is told of it."""
+    """Shrink a failing plan, replay and save it, and return its JSON description."""
     with _shrinking(console) as progress:
         shrunk = shrink(found, parts, progress)
     least = shrunk.outcome
@@ -169,7 +169,7 @@ def _save(console: Console, places: Places, found: Outcome, parts: Parts) -> dic
 
 
 def _evidence(outcome: Outcome) -> str:
-    """The first violation, and what else the rules say; empty if there is none."""
+    """Return the verdict as text with only its first violation, or "" if there is none."""
     verdict = outcome.verdict
     if not verdict.violations:
         return ""

@@ -1,7 +1,7 @@
-"""Seeds in bulk on all cores or a cluster: blocks of them go out, and come back in order.
+"""Parallel fuzzing: blocks of seeds run on all cores or on a cluster, and return in order.
 
-The order makes the result the same however many processes there are: the
-first finding that is told is that of the lowest seed.
+Because of the order, the result does not depend on the number of processes: the reported failure
+is always that of the lowest seed.
 """
 
 import time
@@ -19,20 +19,20 @@ from paxos.simulator.fuzz import SOMETIMES, SOMETIMES_RECOVERED, Tally, find
 from paxos.simulator.plan import NODE_COUNTS
 
 BLOCK: Final = 10
-"""How many seeds a process takes at a time: less than a second's work."""
+"""The number of seeds in a task, which takes less than a second."""
 
 CLUSTER_BLOCK: Final = 40
-"""The same on a cluster, where handing out a task costs as much as a seed."""
+"""The number of seeds in a task on a cluster, where scheduling a task costs as much as a seed."""
 
 _parts_of: Final = cache(parts_of)
 
 
 @dataclass(slots=True)
 class FuzzResult:
-    """What a fuzz has shown so far.
+    """The result of fuzzing so far.
 
     Attributes:
-        seed: the lowest seed that shows something wrong, if there is one.
+        seed: the lowest failing seed, if there is one.
     """
 
     first: int
@@ -44,15 +44,15 @@ class FuzzResult:
 
 @dataclass(frozen=True, slots=True)
 class FuzzOrder:
-    """What to fuzz.
+    """The options of a fuzzing run.
 
     Attributes:
-        node_counts: how many nodes there may be; empty: those of the plans.
-        variant: the broken variant that runs, if one does.
-        seconds: after how long no further block is begun; ``None``: never.
-        jobs: how many processes; with 1 there is none but this.
+        node_counts: the possible cluster sizes; empty for the plans' default.
+        variant: the broken variant to run, if any.
+        seconds: the time after which no further block starts; ``None`` for no limit.
+        jobs: the number of processes; with 1, seeds run in this process.
         recovers: whether nodes lose their disks and are recovered.
-        scheduler: the address of a Dask cluster that works instead of the processes.
+        scheduler: the address of a Dask cluster to use instead of local processes.
     """
 
     first: int
@@ -66,9 +66,9 @@ class FuzzOrder:
 
 
 def fuzz(wish: FuzzOrder, progress: Callable[[FuzzResult], None]) -> FuzzResult:
-    """Run the seeds until one shows something wrong, or all are run, or the time is up.
+    """Run seeds until one fails, all are done, or the time is up.
 
-    Ctrl-C ends it, and what is known is returned.
+    Ctrl-C stops the run, and the partial result is returned.
     """
     found = FuzzResult(wish.first, Tally(facts=SOMETIMES_RECOVERED if wish.recovers else SOMETIMES))
     began = time.monotonic()

@@ -1,4 +1,4 @@
-"""A broken variant before its three judges: explorer, log checker, simulator."""
+"""Detection of a broken variant by the model checker, the log checker and the fuzzer."""
 
 from collections.abc import Sequence
 from dataclasses import asdict, dataclass
@@ -16,33 +16,33 @@ from paxos.simulator.player import play
 from paxos.variants import Size, Variant, load
 
 LIMIT: Final = 60_000_000
-"""States after which the explorer gives up; the correct protocol needs fewer at every size here."""
+"""The model checker's state limit; the correct protocol needs fewer states at every size here."""
 
 CORRECT_SIZES: Final = (
     Size(proposing=1, values=1, ballots=2),
     Size(proposing=1, values=1, ballots=1, crashes=1, disk_faults=1),
 )
-"""Where the correct protocol is explored to the end: most variants are caught at no more."""
+"""The sizes at which the correct protocol is checked completely; most variants need no more."""
 
 CORRECT_SEEDS: Final = 200
-"""How many seeds of the correct protocol are looked at."""
+"""The number of seeds with which the correct protocol is fuzzed."""
 
 NEVER: Final = "chosen"
-"""The *sometimes* that a variant may fail: a value can be chosen."""
+"""The reachability property that a variant may fail: a value can be chosen."""
 
 
 @dataclass(frozen=True, slots=True)
 class Tried:
-    """What the judges said of one variant, or of the correct protocol.
+    """The results of the three checks for one variant, or for the correct protocol.
 
     Attributes:
-        name: the variant's; empty for the correct protocol.
-        breaks: what it should break; empty for the correct protocol.
-        explored: the property that breaks first in the explorer, or
-            :data:`NEVER`; ``None`` if none does, or it was not asked.
-        steps: the length of the shortest schedule to it.
-        logged: the rule that is broken first in that schedule's log.
-        fuzzed: what the first seed that finds anything breaks first.
+        name: the variant's name; empty for the correct protocol.
+        breaks: the rule that it should violate; empty for the correct protocol.
+        explored: the first property that the model checker finds violated, or :data:`NEVER`;
+            ``None`` if there is none or the model checker did not run.
+        steps: the length of the shortest counterexample.
+        logged: the first rule violated in that counterexample's log.
+        fuzzed: the first rule violated by the first failing seed.
     """
 
     name: str
@@ -56,7 +56,7 @@ class Tried:
 
     @property
     def caught(self) -> bool:
-        """Whether every judge that was asked has found something, and the right thing in a log."""
+        """Return whether every check found a bug, and each log violates the expected rule."""
         if self.is_explored and self.explored is None:
             return False
         if self.logged is not None and self.logged != self.breaks:
@@ -65,19 +65,19 @@ class Tried:
 
     @property
     def as_it_should_be(self) -> bool:
-        """A variant is caught; the correct protocol is not flagged."""
+        """Return whether a variant was caught, or the correct protocol was not flagged."""
         if self.name:
             return self.caught
         return self.explored is None and self.fuzzed is None
 
 
 def try_named(name: str | None) -> Tried:
-    """Try a variant, or the correct protocol: a name can be sent to another process."""
+    """Check a variant, or the correct protocol for ``None``; a name can be sent to a worker."""
     return try_correct() if name is None else try_variant(load(name))
 
 
 def try_variant(variant: Variant) -> Tried:
-    """Put a variant before its judges."""
+    """Run the model checker, the log checker and the fuzzer on a variant."""
     explored = steps = logged = None
     if variant.exposed_by is not None:
         found = explore_size(variant.name, variant.exposed_by)
@@ -95,7 +95,7 @@ def try_variant(variant: Variant) -> Tried:
 
 
 def try_correct() -> Tried:
-    """Put the correct protocol before the same judges."""
+    """Run the model checker and the fuzzer on the correct protocol."""
     explored = None
     for size in CORRECT_SIZES:
         explored = explored or first_found(explore_size(None, size))
@@ -104,27 +104,27 @@ def try_correct() -> Tried:
 
 
 def _first_finding(variant: Variant | None, seeds: int) -> tuple[str | None, int | None]:
-    """Its rule and its seed."""
+    """Return the violated rule and the seed of the first failure."""
     outcome = fuzz(variant, seeds)
     return (None, None) if outcome is None else (outcome.rule, outcome.plan.seed)
 
 
 def model_of(size: Size) -> Model:
-    """The explorer's model of a size: an input with all of its effects is one step."""
+    """Return the model of a size, in which an input and all its effects are one step."""
     return Model(**asdict(size), whole_steps=True)
 
 
 def explore_size(
     variant: str | None, size: Size, until: Sequence[str] = ALWAYS, limit: int = LIMIT
 ) -> Explored:
-    """Every schedule of a size, until something is found."""
+    """Check the model of a size until a property in ``until`` is violated."""
     return explore(
         model_of(size), accused_of(parts_of(variant)), until=until, limit=limit, watch=go_on
     )
 
 
 def in_messages(variant: Variant) -> Trace | None:
-    """The shortest way to break a rule in the message-set model."""
+    """Return the shortest counterexample in the message-set model."""
     bounds = variant.in_messages
     assert bounds is not None, f"{variant.name} shows nothing there"
     return explore_messages(
@@ -138,16 +138,16 @@ def in_messages(variant: Variant) -> Trace | None:
 
 
 def first_found(found: Explored) -> str | None:
-    """The property that is broken first, or :data:`NEVER` if no schedule chooses a value."""
+    """Return the first violated property, or :data:`NEVER` if no value is ever chosen."""
     if found.first_broken is not None:
         return found.first_broken
     return NEVER if found.verdicts.get(NEVER) == "never" else None
 
 
 def replayed(variant: str | None, found: Explored) -> str | None:
-    """The rule that the checker reports first of the shortest schedule's log.
+    """Replay the shortest counterexample, and return the first rule that the checker reports.
 
-    ``None`` if no world can play it.
+    Returns ``None`` if the counterexample cannot be expressed as a scenario.
     """
     name = found.first_broken
     assert name is not None, "something was found"
@@ -163,7 +163,7 @@ def replayed(variant: str | None, found: Explored) -> str | None:
 
 
 def fuzz(variant: Variant | None, seeds: int) -> Outcome | None:
-    """What the first seed of so many that finds anything found."""
+    """Run seeds 1 to ``seeds``, and return the first failure."""
     return find(
         filter(go_on, range(1, seeds + 1)), parts_of(None if variant is None else variant.name)
     )

@@ -1,4 +1,4 @@
-"""What is told of a broken variant: what changed, where it was seen, and docs/reference/variants.md."""
+"""Descriptions and diffs of the broken variants, and the generator of their reference page."""
 
 import difflib
 import inspect
@@ -13,7 +13,7 @@ from paxos.protocol import ROLES, Roles, Settings
 from paxos.variants import GROUPS, LIVENESS, TOLD, VARIANTS, InMessages, Size, Variant
 
 _CONTEXT: Final = 100
-"""Rows of a diff around a change: all that a handler has."""
+"""Lines of context in a diff, enough to show a complete handler."""
 _DOCSTRING: Final = re.compile(r'^ +""".*?"""\n', re.DOTALL | re.MULTILINE)
 _COMMAND: Final = "paxos-lab variants --docs > docs/reference/variants.md"
 
@@ -40,7 +40,7 @@ What is marked *{told}* was not looked up where it happened.
 
 
 def diff(variant: Variant) -> list[str]:
-    """What changed, as lines of a unified diff of the handler, without docstrings and comments."""
+    """Return the change as the lines of a unified diff, without docstrings and comments."""
     rows: list[str] = []
     for change in changes(variant):
         rows += _diff(*change.rows)
@@ -48,7 +48,7 @@ def diff(variant: Variant) -> list[str]:
 
 
 def bounds(size: Size) -> str:
-    """A size in words."""
+    """Describe a model size in words."""
     parts = [
         f"{size.nodes} nodes",
         f"{size.proposing} proposing",
@@ -63,7 +63,7 @@ def bounds(size: Size) -> str:
 
 
 def smallest(variant: Variant) -> list[str]:
-    """Sentences: where it shows, and where it does not show yet."""
+    """Return sentences about the smallest models that expose a variant, and those that do not."""
     told = []
     if variant.exposed_by is None:
         told.append(
@@ -105,7 +105,7 @@ def _bounds_of_messages(found: InMessages) -> str:
 
 
 def markdown() -> str:
-    """docs/reference/variants.md."""
+    """Return the text of docs/reference/variants.md."""
     rows = [
         "# Broken variants",
         "",
@@ -175,16 +175,14 @@ def _count(number: int | None, word: str, ending: str = "s") -> str:
 
 @dataclass(frozen=True, slots=True)
 class Change:
-    """One thing that a variant changes, and what stands there in the correct protocol.
+    """One change that a variant makes, with its counterpart in the correct protocol.
 
     Attributes:
-        name: the handler's, or the setting's.
-        owner: the class that the broken handler stands in; ``None`` for a plain function
-            and for a setting.
-        broken: the handler; ``None`` for a setting.
-        correct: what it replaces; ``None`` where there is nothing, or only a default.
-        rows: what was there and what is there instead, as lines of source without
-            docstrings and comments.
+        name: the name of the handler or setting.
+        owner: the class that defines the broken handler; ``None`` for a function or a setting.
+        broken: the broken handler; ``None`` for a setting.
+        correct: the handler that it replaces; ``None`` if there is none, or only a default.
+        rows: the source lines before and after the change, without docstrings and comments.
     """
 
     name: str
@@ -195,7 +193,7 @@ class Change:
 
 
 def changes(variant: Variant) -> Iterator[Change]:
-    """All that a variant changes, in the order in which it is told."""
+    """Yield a variant's changes in display order."""
     of_roles = list(_changes_of_roles(variant))
     yield from of_roles
     if variant.shown is not None and all(one.broken is not variant.shown[1] for one in of_roles):
@@ -223,32 +221,32 @@ def _changes_of_roles(variant: Variant) -> Iterator[Change]:
 
 
 def _owner(function: Callable[..., object]) -> type | None:
-    """The class that a function stands in, if it stands in one."""
+    """Return the class that defines a function, if any."""
     name, _, inner = function.__qualname__.rpartition(".")
     found = vars(sys.modules[function.__module__]).get(name) if inner and name else None
     return found if isinstance(found, type) else None
 
 
 def bare_source(thing: Handler) -> list[str]:
-    """The source of a function, without its docstring and comments."""
+    """Return the source of a function without its docstring and comments."""
     function = thing.fget if isinstance(thing, property) else thing
     assert function is not None, "a property can be read"
     source = textwrap.dedent(inspect.getsource(function))
     rows = _DOCSTRING.sub("", source, count=1).splitlines()
     rows = [row for row in rows if not row.lstrip().startswith("#")]
-    # A role's own module must quote its name where it stands for a type.
+    # A role's own module must quote its class name in annotations; remove those quotes.
     return [re.sub(r'tuple\["(\w+)"', r"tuple[\1", row) for row in rows]
 
 
 def _source_of_default(name: str) -> list[str]:
-    """The line of ``Roles`` that says what happens if nothing is broken."""
+    """Return the line of ``Roles`` that defines a field's default."""
     rows = inspect.getsource(Roles).splitlines()
     return [row.strip() for row in rows if row.strip().startswith(f"{name}:")][-1:]
 
 
 def _diff(correct: list[str], broken: list[str]) -> list[str]:
     if any("super()." in row for row in broken):
-        # It stands around the correct one, and takes nothing away from it.
+        # The broken handler wraps the correct one, so the diff removes nothing.
         correct = []
     rows = list(difflib.unified_diff(correct, broken, lineterm="", n=_CONTEXT))[2:]
     return [row for row in rows if not row.startswith("@@")]

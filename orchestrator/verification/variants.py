@@ -1,4 +1,4 @@
-"""``paxos-lab variants`` and ``variant NAME``: the gallery of broken protocols, tried and told."""
+"""The ``variants`` and ``variant NAME`` commands, which test and describe broken variants."""
 
 import json
 from collections.abc import Sequence
@@ -29,12 +29,12 @@ _DIFF_STYLES: Final = {"-": "red", "+": "green"}
 def run_variants(
     names: Sequence[str], *, as_json: bool, jobs: int = 1, scheduler: str | None = None
 ) -> int:
-    """Put variants before their judges, and with all of them the correct protocol.
+    """Check that variants are detected, and print a row for each.
 
-    Prints a row for each.
+    Without names, this checks all variants and the correct protocol.
 
     Returns:
-        0 if each was caught, and the correct protocol was not flagged; else 1.
+        0 if every variant was caught and the correct protocol was not flagged; otherwise 1.
     """
     wanted = [_loaded(name).name for name in names] if names else (*VARIANTS, None)
     tasks = [partial(variant_checks.try_named, name) for name in wanted]
@@ -57,10 +57,10 @@ def run_variants(
 
 
 def run_variant(name: str) -> int:
-    """Tell the story of one variant, and play the shortest schedule that shows it.
+    """Describe one variant, and replay its shortest counterexample.
 
     Returns:
-        0 if it was caught, else 1.
+        0 if it was caught; otherwise 1.
     """
     variant = _loaded(name)
     console = make_console()

@@ -1,4 +1,4 @@
-"""``paxos-lab whatif RUN --at EVENT``: can it still go wrong from there, and what can be chosen."""
+"""The ``whatif`` command, which runs the model checker from an event of a run."""
 
 import json
 from collections.abc import Mapping
@@ -39,21 +39,21 @@ def run_whatif(
     *,
     as_json: bool,
 ) -> int:
-    """Ask the explorer what can happen from a line of a run on, and tell it.
+    """Run the model checker from an event of a run, and print the result.
 
     Args:
-        given: a run's name, its folder, or a file of lines.
-        at: as ``--at``.
-        bounds: ``instance``, ``ballots``, ``crashes``, ``disk_faults``, ``limit``;
+        given: a run's name, its directory, or a log file.
+        at: the value of ``--at``.
+        bounds: ``instance``, ``ballots``, ``crashes``, ``disk_faults`` and ``limit``;
             ``None`` for those that were not given.
-        variant: the broken variant that ran, where the log does not say so.
-        save: where to write the way as a scenario.
+        variant: the broken variant that ran, if the log does not name it.
+        save: where to write the counterexample as a scenario.
 
     Returns:
-        0 it is safe within the bounds; 1 it can go wrong, or has; 3 unknown.
+        0 if it is safe within the bounds; 1 if a rule can be or has been violated; 3 if unknown.
 
     Raises:
-        LabError: there is no such run, or no such line in it.
+        LabError: there is no such run or event.
     """
     lines, table, torn = _read(given)
     named = variant or variant_of(lines, table)
@@ -82,7 +82,7 @@ def run_whatif(
 
 
 def _read(given: str) -> tuple[list[Line], Mapping[str, Any] | None, dict[str, str]]:
-    """The lines of a run, its table if there is one, and which files are torn at their end."""
+    """Return a run's events, its ``run.json`` if any, and the files that end in a partial line."""
     path = Path(given)
     if not path.exists():
         path = Places.from_environment().logs / given
@@ -110,7 +110,7 @@ def _read(given: str) -> tuple[list[Line], Mapping[str, Any] | None, dict[str, s
 
 
 def _played(found: Mapping[str, Any]) -> dict[str, Any] | None:
-    """The way, played on the simulator's real objects: what the log's checker says of it."""
+    """Replay the counterexample in the simulator, and return the checker's finding."""
     if found["scenario"] is None:
         return None
     try:
@@ -188,7 +188,7 @@ def _tell_played(
 
 
 def found_rule(played: Mapping[str, Any]) -> str:
-    """The first breach of a played way, as a clause."""
+    """Describe the first violation of a replayed counterexample."""
     return f"{played['first_broken']}: {played['sentence']}."
 
 
@@ -214,6 +214,6 @@ def _pair(pair: Mapping[str, Any] | None) -> str:
 
 
 def _printable(text: str) -> str:
-    """A stranger's value on one line, and harmless to a terminal."""
+    """Shorten an untrusted value to one line that is safe to print on a terminal."""
     short = text if len(text) <= 24 else f"{text[:23]}…"
     return "".join(c if c.isprintable() else "\N{REPLACEMENT CHARACTER}" for c in short)

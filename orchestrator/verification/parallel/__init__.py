@@ -1,11 +1,11 @@
-"""Many tasks that need nothing of each other: in this process, on its cores, or on a cluster.
+"""Execution of independent tasks in this process, in a process pool, or on a Dask cluster.
 
 ``base``           the interface of a pool of workers;
 ``processes``      a pool of local processes;
 ``dask``           the client of a Dask cluster;
 ``serialization``  how a task is sent to a Dask worker and run there.
 
-Results come in the order of the tasks, so an answer does not depend on who did the work.
+Results are returned in task order, so they do not depend on which worker ran a task.
 """
 
 import math
@@ -28,17 +28,17 @@ def results(
     scheduler: str | None = None,
     seconds: float | None = None,
 ) -> Generator[T, None, None]:
-    """What the tasks return, in their order. Close it: that cancels what is still out.
+    """Yield the tasks' results in order. Closing the generator cancels outstanding tasks.
 
     Args:
-        tasks: each can be pickled, and may be run twice. A list is handed out at once,
-            an iterator only as workers become free.
-        jobs: how many processes; with 1 there is none but this.
-        scheduler: the address of a Dask cluster that works instead of them.
-        seconds: after how long no further task is begun.
+        tasks: each must be picklable and safe to run twice. A list is submitted at once, and an
+            iterator only as workers become free.
+        jobs: the number of processes; with 1, tasks run in this process.
+        scheduler: the address of a Dask cluster to use instead of local processes.
+        seconds: the time after which no further task starts.
 
     Raises:
-        LabError: the cluster cannot do the work.
+        LabError: the cluster cannot run the tasks.
     """
     deadline = time.monotonic() + (math.inf if seconds is None else seconds)
     in_time = takewhile(lambda _: time.monotonic() <= deadline, tasks)

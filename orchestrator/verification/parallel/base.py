@@ -1,4 +1,4 @@
-"""What a sweep asks of those who do its work, and what a task may ask of them."""
+"""The interface of a worker pool, and cooperative cancellation of tasks."""
 
 from collections.abc import Callable
 from concurrent.futures import Future
@@ -8,18 +8,18 @@ from typing import Final, Protocol, TypeVar
 T = TypeVar("T")
 
 IS_CANCELLED: Final = ContextVar[Callable[[], bool]]("is_cancelled", default=lambda: False)
-"""How the task of this thread finds out that nobody waits for it; set by who runs it."""
+"""Returns whether this thread's task has been cancelled; set by the worker that runs it."""
 
 
 class Cancelled(Exception):
-    """Ends a task that nobody waits for, so that half a result is never taken for a whole."""
+    """Raised in a cancelled task, so that a partial result is never mistaken for a complete one."""
 
 
 def go_on(_progress: object = None) -> bool:
-    """For a long task to call now and then; it will do as the ``watch`` of a search.
+    """Check for cancellation. Long tasks call this periodically, or pass it as ``watch``.
 
     Raises:
-        Cancelled: its sweep has ended.
+        Cancelled: the task has been cancelled.
     """
     if IS_CANCELLED.get()():
         raise Cancelled
@@ -27,16 +27,16 @@ def go_on(_progress: object = None) -> bool:
 
 
 class Workers(Protocol):
-    """Other processes, here or elsewhere."""
+    """A pool of local or remote worker processes."""
 
     def ahead(self) -> int:
-        """How many tasks should be out, so that none is idle and few are run in vain."""
+        """Return how many tasks to keep outstanding, so that no worker idles and few are wasted."""
 
     def submit(self, task: Callable[[], T]) -> Future[T]:
-        """Hand out a task."""
+        """Submit a task."""
 
     def wait(self, future: Future[T], deadline: float) -> bool:
-        """Wait for a task; false if it was given up at the deadline (of ``time.monotonic``)."""
+        """Wait for a task; return false if the ``time.monotonic`` deadline ended the wait."""
 
     def close(self) -> None:
-        """Cancel what is out."""
+        """Cancel outstanding tasks."""

@@ -1,4 +1,4 @@
-"""Workers of a Dask cluster that exists already. What a dead one had, Dask gives to another."""
+"""Worker pool on an existing Dask cluster. Dask reassigns the tasks of a worker that dies."""
 
 import asyncio
 import logging
@@ -22,10 +22,10 @@ _UNFIT: Final = (ImportError, serialization.OtherCode)
 
 
 class DaskCluster:
-    """The workers of the scheduler at an address; they may come and go.
+    """The workers of a Dask scheduler, which may join and leave at any time.
 
     Raises:
-        LabError: there is no scheduler, or a worker does not have this very lab.
+        LabError: the scheduler is unreachable, or a worker has different Paxos Lab code.
     """
 
     def __init__(self, address: str) -> None:
@@ -33,7 +33,7 @@ class DaskCluster:
         self._worker_count = 0
         self._looked = -math.inf
         self._note = ""
-        # What goes wrong is told in a sentence here, and in pages there.
+        # Silence Dask's long error logs, because this class reports each failure in one sentence.
         logging.getLogger("distributed.client").setLevel(logging.CRITICAL)
         try:
             self._client: Any = distributed.Client(address, timeout=CONNECT_S, set_as_default=False)
@@ -52,15 +52,15 @@ class DaskCluster:
             raise
 
     def ahead(self) -> int:
-        """Several for each worker, for one machine may be much slower than the others."""
+        """Return several tasks per worker, because one machine may be much slower than the rest."""
         self._look()
         return 8 * max(self._worker_count, 1)
 
     def submit(self, task: Callable[[], T]) -> Future[T]:
-        """Hand out a task; its result is fetched as soon as it is there."""
+        """Submit a task; its result is fetched as soon as it is ready."""
         if self._client.status != "running":
             raise self._gone()
-        # Without a timeout of 0 Dask takes tasks that come together in any order.
+        # Without fifo_timeout=0, Dask runs tasks that are submitted together in any order.
         sent = self._client.submit(
             pickle.loads, serialization.packed(task), pure=False, fifo_timeout=0
         )
@@ -76,7 +76,7 @@ class DaskCluster:
         return future.done()
 
     def close(self) -> None:
-        """Leave: the scheduler cancels the tasks of a client that is gone."""
+        """Disconnect, which makes the scheduler cancel this client's tasks."""
         self._client.close()
 
     async def _fetch(self, sent: Any) -> Any:
@@ -93,7 +93,7 @@ class DaskCluster:
             raise self._gone() from error
 
     def _look(self) -> None:
-        """Count the workers now and then, and say once what holds the work up."""
+        """Count the workers periodically, and print once what is delaying the work."""
         if time.monotonic() < self._looked + _LOOK_EVERY_S:
             return
         if self._client.status != "running":

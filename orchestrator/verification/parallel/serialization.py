@@ -1,7 +1,7 @@
-"""A task on its way to a worker of Dask, and what the worker does with it.
+"""Serialisation of tasks for Dask workers.
 
-Dask is given bytes, and ``pickle.loads`` to call on them. So its scheduler needs no lab,
-and a worker compares its code with the client's before it unpacks the task.
+Dask receives bytes and calls ``pickle.loads`` on them. The scheduler therefore does not need Paxos
+Lab, and a worker can compare its code with the client's before it unpickles the task.
 """
 
 import hashlib
@@ -22,25 +22,25 @@ def _code_digest() -> str:
     # A digest of no files would match every worker, whatever code it has.
     assert paths, f"no source files were found in {root}"
     for path in paths:
-        # A clone has elsewhere what a package carries, and an editor's lock is no module.
+        # Skip files that only an installed package bundles here, and editors' lock files.
         if "carried" not in path.relative_to(root).parts and path.stem.isidentifier():
             digest.update(path.read_bytes())
     return digest.hexdigest()
 
 
 CODE: Final = _code_digest()
-"""Taken once: a worker goes on with the modules that it has loaded, whatever the files say."""
+"""Computed once, because a worker keeps its loaded modules even if the files change."""
 
 _ALONE: Final = threading.Lock()
-"""The simulator's caches and the collector's settings belong to the process: threads take turns."""
+"""Runs one task at a time, because the simulator's caches and the GC settings are per process."""
 
 
 class OtherCode(Exception):
-    """The worker's lab is not the client's."""
+    """The worker's Paxos Lab code differs from the client's."""
 
 
 class _Call:
-    """Is unpickled by calling the function."""
+    """An object that calls a function when it is unpickled."""
 
     def __init__(self, function: Callable[..., object], *arguments: object) -> None:
         self._call = function, arguments
@@ -50,12 +50,12 @@ class _Call:
 
 
 def probe() -> bytes:
-    """What can be loaded only by a process that has this very lab."""
+    """Return a pickle that loads only in a process with identical Paxos Lab code."""
     return pickle.dumps(_Call(_compare, CODE))
 
 
 def packed(task: Callable[[], object]) -> bytes:
-    """What gives the task's pickled result when such a worker loads it."""
+    """Return a pickle that, when a matching worker loads it, yields the task's pickled result."""
     return pickle.dumps(_Call(_run, CODE, pickle.dumps(task)))
 
 
@@ -73,5 +73,5 @@ def _run(code: str, task: bytes) -> bytes:
         with _ALONE:
             return pickle.dumps(pickle.loads(task)())  # noqa: S301 - as every task of Dask
     except Cancelled:
-        # Dask forgets it, or begins it anew should it be wanted again by now.
+        # Dask drops the task, or restarts it if it has been requested again.
         raise distributed.Reschedule from None
