@@ -29,6 +29,7 @@ from orchestrator.verification import parallel
 from orchestrator.verification.limits import STATE_LIMIT as LIMIT
 from orchestrator.verification.parallel.base import go_on
 from paxos import explorer
+from paxos.events.rules import rule_label
 from paxos.explorer import messages
 from paxos.explorer.schedule import NotPlayable, scenario, told_move
 from paxos.parts import accused_of as accused_by
@@ -38,9 +39,10 @@ from paxos.variants import load
 _BOUND_NAMES: Final = {
     "ballots": "ballots",
     "crashes": "crashes",
-    "disk_faults": "faults of a disk",
+    "disk_faults": "disk faults",
 }
 _BAD: Final = {"broken", "never"}
+_UNDECIDED: Final = "Rules without a violation so far are unknown."
 _STYLES: Final = {
     "holds": "green",
     "seen": "green",
@@ -99,7 +101,9 @@ def _search(wish: Search, watch: explorer.Watch) -> explorer.Explored:
 def _tell_subject(wish: Search) -> None:
     console = make_console(quiet=wish.as_json)
     subject = f"the broken variant {wish.accused.name}" if wish.accused.name else "the protocol"
-    paragraph(console, f"Every schedule of {subject} with {wish.model.bounds}.", "bold")
+    paragraph(
+        console, f"Checking every interleaving of {subject} with {wish.model.bounds}.", "bold"
+    )
 
 
 def _tell(wish: Search, found: explorer.Explored, cost: dict[str, float]) -> int:
@@ -130,11 +134,11 @@ def _tell_messages(found: messages.Explored, *, as_json: bool) -> int:
     paragraph(
         console,
         f"{found.distinct:,} distinct states, {found.generated:,} generated, "
-        f"depth {found.depth}" + ("." if found.complete else ", and then it was stopped."),
+        f"depth {found.depth}" + ("." if found.complete else "; the search was stopped."),
         "bold",
     )
     for name, verdict in found.verdicts.items():
-        console.print(f"  {name:<26} {verdict}")
+        console.print(f"  {rule_label(name):<26} {verdict}")
     verdicts = set(found.verdicts.values())
     if verdicts & {"violated", "never"}:
         return 1
@@ -153,10 +157,10 @@ class _Progress:
             rate = ""
             seconds = getattr(counts, "seconds", 0.0)
             if seconds > 0:
-                rate = f", {counts.distinct / seconds:,.0f} a second"
+                rate = f", {counts.distinct / seconds:,.0f}/s"
             self.status.update(
                 f"level {counts.depth}: {counts.distinct:,} states{rate}, "
-                f"{counts.frontier:,} at the front, {peak_mib()} MiB"
+                f"{counts.frontier:,} queued, {peak_mib()} MiB"
             )
         return not self.stopped
 
@@ -168,7 +172,9 @@ class _Progress:
 @contextlib.contextmanager
 def _watched(*, quiet: bool) -> Iterator[_Progress]:
     is_shown = sys.stderr.isatty() and not quiet
-    with Console(stderr=True).status("begins") if is_shown else contextlib.nullcontext() as status:
+    with (
+        Console(stderr=True).status("starting") if is_shown else contextlib.nullcontext() as status
+    ):
         progress = _Progress(status)
         with at_interrupt(progress.stop):
             yield progress
@@ -194,8 +200,8 @@ def _show(console: Console, found: explorer.Explored) -> None:
     paragraph(
         console,
         f"{progress.distinct:,} distinct states, {progress.generated:,} generated, depth "
-        f"{progress.depth}, in {progress.seconds:.1f} s: {rate:,.0f} a second. The core was "
-        f"called {found.call_count:,} times.",
+        f"{progress.depth}, in {progress.seconds:.1f} s ({rate:,.0f} states/s). The protocol "
+        f"core was called {found.call_count:,} times.",
     )
     paragraph(console, _how_it_ended(found))
 
@@ -205,21 +211,21 @@ def _how_it_ended(found: explorer.Explored) -> str:
         case explorer.Ended.COMPLETE:
             names = [_BOUND_NAMES[name] for name in found.met_bounds]
             met = " and ".join([", ".join(names[:-1]), names[-1]] if names[1:] else names)
-            beyond = f" The bound on {met} was met: beyond it nothing is known." if met else ""
-            return f"That is every state within the bounds.{beyond}"
+            beyond = f" The bound on {met} was reached; nothing beyond it was checked."
+            return f"Visited every state within the bounds.{beyond if met else ''}"
         case explorer.Ended.FOUND:
-            return "It stopped at the level at which it found what it looked for."
+            return "The search stopped at the depth of the shortest counterexample."
         case explorer.Ended.LIMIT:
             return (
-                f"It met its limit, with {found.progress.frontier:,} states at the front: what "
-                "is not broken so far is unknown. A higher --limit goes on."
+                f"The search reached its state limit with {found.progress.frontier:,} states "
+                f"queued. {_UNDECIDED} Raise --limit to search further."
             )
         case explorer.Ended.TOO_LARGE:
-            return f"It ended early: {found.why}. What is not broken so far is unknown."
+            return f"The search ended early: {found.why}. {_UNDECIDED}"
         case explorer.Ended.STOPPED:
             return (
-                f"It was stopped, with {found.progress.frontier:,} states at the front: what is "
-                "not broken so far is unknown."
+                f"The search was stopped with {found.progress.frontier:,} states queued. "
+                f"{_UNDECIDED}"
             )
 
 
@@ -263,7 +269,7 @@ def _play_counterexample(
     if first is None:
         return {}
     name = wish.until[0] if len(wish.until) == 1 and wish.until[0] in found.traces else first
-    title = f"The shortest way to break {name}"
+    title = f"Shortest counterexample to {rule_label(name)}"
     if wish.accused.name:
         title += f" with {wish.accused.name}"
     told: dict[str, Any] = {"first_broken": first, "played": name}
@@ -272,7 +278,7 @@ def _play_counterexample(
         ending = "shortest" if name == first else name
         story = parse(f"{wish.accused.name or 'counterexample'}-{ending}", data)
     except (NotPlayable, ScenarioError) as error:
-        paragraph(console, f"No world can play the schedule ({error}), so here it is in moves:")
+        paragraph(console, f"The counterexample cannot be replayed ({error}). Its steps are:")
         moves = [told_move(move) for move in found.traces[name]]
         for number, move in enumerate(moves, start=1):
             paragraph(console, f"{number:3} {move}")
@@ -286,12 +292,12 @@ def _play_counterexample(
     if name not in {violation.rule for violation in result.verdict.violations}:
         paragraph(
             console,
-            f"The log's checker does not say that {name} was broken there: explorer and "
-            "checker disagree, which is a bug of the lab.",
+            f"The log checker found no violation of {rule_label(name)} in the replay. It "
+            "disagrees with the model checker, which is a bug in Paxos Lab.",
             "bold red",
         )
-    console.print(f"The schedule: {shlex.quote(Places.shown(path))}", soft_wrap=True)
-    console.print(f"The log: {shlex.quote(Places.shown(result.folder))}", soft_wrap=True)
+    console.print(f"Counterexample: {shlex.quote(Places.shown(path))}", soft_wrap=True)
+    console.print(f"Log: {shlex.quote(Places.shown(result.folder))}", soft_wrap=True)
     return told | {
         "scenario": str(path),
         "folder": str(result.folder),
@@ -387,7 +393,7 @@ def _asked(
         _refuse_for_messages({**given, **others})
         return _asked_messages(acceptors, given, as_json=as_json)
     if acceptors is not None:
-        raise LabError("--acceptors is for the model `messages`; here it is --nodes")
+        raise LabError("--acceptors applies only to the model `messages`; use --nodes instead")
     accused = accused_by(parts_of(variant))
     try:
         chosen = _chosen(model, variant if not given else None)
@@ -418,7 +424,7 @@ def _chosen(model: str | None, variant: str | None) -> explorer.Model:
     if model is not None:
         if model not in explorer.MODELS:
             raise LabError(
-                f"there is no model {model!r}; there are: {', '.join((*explorer.MODELS, MESSAGES))}"
+                f"unknown model {model!r}; use one of: {', '.join((*explorer.MODELS, MESSAGES))}"
             )
         return explorer.MODELS[model]
     if variant is None:
@@ -426,8 +432,8 @@ def _chosen(model: str | None, variant: str | None) -> explorer.Model:
     size = load(variant).exposed_by
     if size is None:
         raise LabError(
-            f"no model of whole nodes that can be searched shows {variant}; see `paxos-lab variant "
-            f"{variant}`, `paxos-lab fuzz --variant {variant}`, or give bounds"
+            f"no node model that is small enough to check exposes {variant}; run `paxos-lab "
+            f"variant {variant}` or `paxos-lab fuzz --variant {variant}`, or give your own bounds"
         )
     return explorer.Model(**asdict(size), whole_steps=True)
 
@@ -440,7 +446,8 @@ def _refuse_for_messages(given: dict[str, object]) -> None:
     ]
     if wrong:
         raise LabError(
-            f"the model `messages` has --acceptors, --values and --ballots, not {', '.join(wrong)}"
+            "the model `messages` takes --acceptors, --values and --ballots, "
+            f"not {', '.join(wrong)}"
         )
 
 
@@ -449,7 +456,7 @@ def _asked_messages(acceptors: int | None, given: dict[str, int], *, as_json: bo
     most = {"acceptors": messages.MOST_ACCEPTORS, "values": len(explorer.VALUES), "ballots": 7}
     for name, value in chosen.items():
         if not 1 <= value <= most[name]:
-            raise LabError(f"{name} is {value}, and may be 1 to {most[name]}")
+            raise LabError(f"{name} must be from 1 to {most[name]}, not {value}")
     size = chosen["acceptors"], chosen["values"], chosen["ballots"]
     return _Job(
         partial(run_messages, *size, as_json=as_json),

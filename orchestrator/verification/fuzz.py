@@ -22,6 +22,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import Places
 from orchestrator.verification.fuzz_batches import FuzzOrder, FuzzResult, fuzz
+from paxos.events.rules import rule_label
 from paxos.scenario import parse
 from paxos.simulator.fuzz import LIVENESS, LIVENESS_S, SOMETIMES, Outcome, run_seed
 from paxos.simulator.parts import Parts
@@ -31,6 +32,20 @@ from paxos.simulator.shrink import reproduces, shrink
 
 DEFAULT_COUNT: Final = 1_000
 EXIT_INTERRUPTED: Final = 130
+
+_COVERAGE_LABELS: Final = {
+    "an acceptor refused": "an acceptor sent a Nack",
+    "two ballots met": "two ballots competed",
+    "a proposer gave way to a reported value": "a proposer adopted a reported value",
+    "a node started again": "a node restarted",
+    "a message was lost at a gate": "a message filter dropped a message",
+    "a message passed more than once": "a message was duplicated",
+    "a power loss took bytes": "a power loss discarded unsynced data",
+    "a disk was hurt": "a disk fault was injected",
+    "a start was refused": "a node refused to start",
+    "a recovered node passed a wish on": "a recovered node forwarded a request",
+}
+"""Display text for the coverage facts, whose own names are fixed because they are JSON keys."""
 
 
 def run_fuzz(wish: FuzzOrder, places: Places, *, as_json: bool) -> int:
@@ -86,9 +101,11 @@ def seed_range(seeds: str | None, *, bounded: bool) -> tuple[int, int]:
             start = int(first)
             count = int(last) - start + 1
     except ValueError as error:
-        raise LabError(f"--seeds is A..B or a number, 1..300 say, and not {seeds!r}") from error
+        raise LabError(
+            f"--seeds must be a range such as 1..300 or a number of seeds, not {seeds!r}"
+        ) from error
     if count < 1 or start < 0:
-        raise LabError(f"--seeds {seeds} names no seed")
+        raise LabError(f"--seeds {seeds} is empty or negative; give a range such as 1..300")
     return start, count
 
 
@@ -113,7 +130,9 @@ def _shown(console: Console, wish: FuzzOrder) -> Iterator[Callable[[FuzzResult],
 
         def update(found: FuzzResult) -> None:
             tally, seconds = found.tally, max(found.seconds, 0.001)
-            told = f"{tally.seed_count / seconds:,.0f}/s, {tally.line_count / seconds:,.0f} lines/s"
+            told = (
+                f"{tally.seed_count / seconds:,.0f}/s, {tally.line_count / seconds:,.0f} events/s"
+            )
             bar.update(task, completed=tally.seed_count, told=told)
 
         yield update
@@ -126,7 +145,7 @@ def _shrinking(console: Console) -> Iterator[Callable[[int, int], None]]:
         return
     with console.status("") as status:
         yield lambda runs, commands: status.update(
-            f"Reducing: {runs} plans tried, {commands} commands left"
+            f"Shrinking: {runs} plans tried, {commands} commands left"
         )
 
 
@@ -136,9 +155,10 @@ def _shrinking(console: Console) -> Iterator[Callable[[int, int], None]]:
 def _what(outcome: Outcome) -> str:
     if outcome.rule == LIVENESS:
         return (
-            f"did not decide within {LIVENESS_S} s of virtual time after everything was put right"
+            f"violates liveness: not every node learned a value within {LIVENESS_S} s of virtual "
+            "time after all faults were healed"
         )
-    return f"breaks {outcome.rule}"
+    return f"violates {rule_label(str(outcome.rule))}"
 
 
 def _save(console: Console, places: Places, found: Outcome, parts: Parts) -> dict[str, Any]:
@@ -185,23 +205,21 @@ def _tell_tally(console: Console, found: FuzzResult) -> None:
     tally, seconds = found.tally, max(found.seconds, 0.001)
     paragraph(
         console,
-        f"{tally.seed_count:,} seeds, {tally.line_count:,} lines judged in {seconds:.1f} s: "
-        f"{tally.seed_count / seconds:,.0f} seeds/s, {tally.line_count / seconds:,.0f} lines/s.",
+        f"{tally.seed_count:,} seeds, {tally.line_count:,} events checked in {seconds:.1f} s: "
+        f"{tally.seed_count / seconds:,.0f} seeds/s, {tally.line_count / seconds:,.0f} events/s.",
     )
     for fact in tally.facts:
-        console.print(f"  {fact:<42} in {tally.seen[fact]:>9,} seeds", style="dim")
+        label = _COVERAGE_LABELS.get(fact, fact)
+        console.print(f"  {label:<42} in {tally.seen[fact]:>9,} seeds", style="dim")
     if tally.slowest_s:
         paragraph(
             console,
-            f"Once everything was put right, the slowest took {tally.slowest_s:.1f} s of virtual "
-            f"time to decide; {LIVENESS_S} s are allowed.",
+            f"After all faults were healed, the slowest seed took {tally.slowest_s:.1f} s of "
+            f"virtual time to decide; the limit is {LIVENESS_S} s.",
         )
     if tally.unseen:
-        paragraph(
-            console,
-            f"NOT seen in any seed: {'; '.join(tally.unseen)}. More seeds show more.",
-            "yellow",
-        )
+        unseen = "; ".join(_COVERAGE_LABELS.get(fact, fact) for fact in tally.unseen)
+        paragraph(console, f"Not seen in any seed: {unseen}. Run more seeds.", "yellow")
 
 
 def _tell_end(
@@ -209,16 +227,20 @@ def _tell_end(
 ) -> None:
     tally = found.tally
     if found.interrupted:
-        paragraph(console, "Interrupted: this is what is known so far.", "yellow")
+        paragraph(console, "Interrupted: the results so far are shown.", "yellow")
     if tally.unknown_count:
-        paragraph(console, f"Not judged to the end: {tally.unknown_count} seeds.", "yellow")
+        paragraph(console, f"Not completely checked: {tally.unknown_count} seeds.", "yellow")
     if saved is None:
         if _shows_nothing(found):
-            paragraph(console, "Nothing was broken, and nothing is shown by that.", "yellow")
+            text = (
+                "Inconclusive: no violation was found, but no seed chose a value or some seeds "
+                "were not completely checked."
+            )
+            paragraph(console, text, "yellow")
         else:
             text = (
-                f"Nothing found in {tally.seed_count:,} seeds: safety held, and where a client asked "
-                "when all was put right, every node that ran learned in time."
+                f"Nothing found in {tally.seed_count:,} seeds: safety held. Whenever a client "
+                "proposed after the faults were healed, every running node learned a value in time."
             )
             paragraph(console, text, "bold green")
         whole(console, f"Again: {command(_again(wish, tally.seed_count))}")
@@ -226,8 +248,8 @@ def _tell_end(
     console.print()
     paragraph(
         console,
-        f"Reduced from {saved['commands_before']} commands to {saved['commands']}, in "
-        f"{saved['plans_tried']} plans. What is left:",
+        f"Shrunk from {saved['commands_before']} commands to {saved['commands']} after trying "
+        f"{saved['plans_tried']} plans. The remaining steps:",
         "bold",
     )
     for step in saved["steps"]:
@@ -236,7 +258,7 @@ def _tell_end(
     console.print(saved["evidence"], soft_wrap=True, style="red", markup=False)
     console.print()
     if not saved["reproduces"]:
-        paragraph(console, "The saved scenario does NOT end in the same way: a bug of the lab.")
+        paragraph(console, "The saved scenario does NOT reproduce this, which is a Paxos Lab bug.")
     path = shlex.quote(Places.shown(Path(saved["scenario"])))
     paragraph(console, f"Log: {Places.shown(Path(saved['folder']))}")
     again = command(f"paxos-lab scenario {path} --world sim --seed {saved['seed']}")

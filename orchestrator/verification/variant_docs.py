@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, fields
 from typing import Final
 
+from paxos.events.rules import rule_label
 from paxos.protocol import ROLES, Roles, Settings
 from paxos.variants import GROUPS, LIVENESS, TOLD, VARIANTS, InMessages, Size, Variant
 
@@ -22,20 +23,26 @@ Handler = Callable[..., object] | property
 _NONE: Final = "-"
 
 _OPENING: Final = """\
-{count} protocols that are wrong, each by one small change, with the real bug behind it.
-They show what each rule prevents, and that checker, explorer and simulator find it.
-`make variants` tries all of them and fails if one survives.
-`paxos-lab variant NAME` tells the story of one, and plays its shortest schedule.
-Each is a file below `paxos/variants/`, listed in the `__init__.py` beside it.
+Paxos Lab includes {count} broken variants of Paxos, each with one small bug.
+They show what each rule prevents, and that the log checker, the model checker and the fuzzer find real bugs.
 
-*Breaks first* is the rule that the checker reports first from a log.
-*Whole nodes* is the smallest model of the explorer that shows it (nodes / that propose / values / ballots, and where there are any / crashes / faults of a disk), and the steps to it: an input with all of its effects is one step, and so is a crash.
-*Two values* is one in which it finds two values chosen, or learned, and the steps to that; a dash where that is not within its reach.
-*Messages* is its other model, that of `Paxos.tla`: acceptors / values / ballots, the rule that breaks first there and the steps to it, and the steps to two values chosen, or learned.
-It has no disk, so what forgets at a restart breaks R6 over a log, and the rule named there later.
-*Safe at* is how many ballots still keep agreement there.
-*Seeds* is within how many seeds of `paxos-lab fuzz` it is found.
-What is marked *{told}* was not looked up where it happened.
+```
+paxos-lab variant ignore-accepted   # describe one and replay its shortest counterexample
+paxos-lab variants                  # test all; fails if one is not caught
+```
+
+Each variant is a file under `paxos/variants/`, listed in the `__init__.py` beside it.
+[The model checker](../explanation/model-checker.md) describes the two models in the table.
+
+| Column | Meaning |
+|---|---|
+| Violates | The first rule that the checker reports in a log. |
+| Node model | The smallest model that exposes the bug, as nodes/proposers/values/ballots, followed by /crashes/disk faults if there are any; then the length of the shortest counterexample. An input with all its effects is one step, and so is a crash. |
+| Two values | A node model in which two values are chosen or learned, and the number of steps. A dash means that the model checker does not get that far. |
+| Message set | The size of the message-set model as acceptors/values/ballots; the first rule violated and the number of steps; the number of steps until two values are chosen or learned. This model has no disk, so a variant that forgets state at a restart violates R6 in a log and the rule shown here later. |
+| Safe at | The number of ballots with which agreement still holds in the message-set model. |
+| Seeds | `paxos-lab fuzz` finds the bug within seeds 1 to this number. |
+| Seen in | Where the bug occurred or is taught. Sources marked *{told}* were not checked against the original. |
 """
 
 
@@ -58,7 +65,7 @@ def bounds(size: Size) -> str:
     if size.crashes:
         parts.append(_count(size.crashes, "crash", "es"))
     if size.disk_faults:
-        parts.append(f"{_count(size.disk_faults, 'fault')} of a disk")
+        parts.append(_count(size.disk_faults, "disk fault"))
     return ", ".join(parts)
 
 
@@ -67,34 +74,37 @@ def smallest(variant: Variant) -> list[str]:
     told = []
     if variant.exposed_by is None:
         told.append(
-            "No finite schedule shows it: something good stays away for ever."
+            "It is a liveness bug, so no finite counterexample exists."
             if variant.breaks == LIVENESS
-            else "Whole nodes: not within reach of the explorer, the shortest schedule is too long."
+            else "Node model: the shortest counterexample is too long for the model checker."
         )
     elif variant.breaks == LIVENESS:
-        told.append(f"Whole nodes: {bounds(variant.exposed_by)}: no schedule chooses a value.")
+        told.append(f"Node model with {bounds(variant.exposed_by)}: no value is ever chosen.")
     else:
-        told.append(f"Whole nodes: {bounds(variant.exposed_by)}; {_count(variant.steps, 'step')}.")
+        told.append(
+            f"Node model with {bounds(variant.exposed_by)}: "
+            f"a violation after {_count(variant.steps, 'step')}."
+        )
     if variant.two_values_at is not None:
         told.append(
-            f"Two values: {bounds(variant.two_values_at)}; "
-            f"{_count(variant.two_values_steps, 'step')}."
+            f"Node model with {bounds(variant.two_values_at)}: two values are chosen or learned "
+            f"after {_count(variant.two_values_steps, 'step')}."
         )
     found = variant.in_messages
     if found is not None:
         told.append(
-            f"Messages alone: {_bounds_of_messages(found)}; "
-            f"{found.rule} after {_count(found.steps, 'step')}"
+            f"Message-set model with {_bounds_of_messages(found)}: "
+            f"{rule_label(found.rule)} is violated after {_count(found.steps, 'step')}"
             + (
                 "."
                 if found.two_values_steps is None
-                else f", two values after {found.two_values_steps}."
+                else f", and two values are chosen or learned after {found.two_values_steps}."
             )
         )
         if found.safe_ballots > 1:
             told.append(
-                f"With {found.safe_ballots} ballots, whatever the schedule, at most one value is "
-                "chosen: a bound is a bound."
+                f"With {found.safe_ballots} ballots no interleaving chooses two values, so a "
+                "bounded check of agreement would miss this bug."
             )
     return told
 
@@ -109,10 +119,10 @@ def markdown() -> str:
     rows = [
         "# Broken variants",
         "",
-        f"<!-- Made by `{_COMMAND}`; a test keeps it true. -->",
+        f"<!-- Generated by `{_COMMAND}`; a test checks that it is current. -->",
         "",
         _OPENING.format(count=len(VARIANTS), told=TOLD[1:-1]),
-        "| Variant | Breaks first | Whole nodes | Two values | Messages | Safe at | Seeds | Seen in |",
+        "| Variant | Violates | Node model | Two values | Message set | Safe at | Seeds | Seen in |",
         "|---|---|---|---|---|---|---|---|",
         *(_row(variant) for variant in VARIANTS.values()),
     ]
@@ -137,8 +147,8 @@ def _row(variant: Variant) -> str:
         messages = f"{size}: {found.rule} {found.steps}, {found.two_values_steps or _NONE}"
         safe = str(found.safe_ballots or _NONE)
     return (
-        f"| [{variant.name}](#{variant.name}) | {variant.breaks} | {nodes} | {two} | {messages} "
-        f"| {safe} | {variant.seeds} | {variant.seen_in} |"
+        f"| [{variant.name}](#{variant.name}) | {rule_label(variant.breaks)} | {nodes} | {two} "
+        f"| {messages} | {safe} | {variant.seeds} | {variant.seen_in} |"
     )
 
 
@@ -147,7 +157,7 @@ def _section(variant: Variant) -> list[str]:
         f"### {variant.name}",
         "",
         variant.change,
-        f"It takes away: *{variant.insight}*.",
+        f"Related principle: *{variant.insight}*.",
         "",
         f"Seen in {variant.seen_in}. {variant.story}",
         "",

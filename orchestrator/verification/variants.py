@@ -18,6 +18,7 @@ from orchestrator.verification import parallel, variant_checks
 from orchestrator.verification.explore import Search, run_explore
 from orchestrator.verification.variant_docs import diff, smallest
 from paxos.events import line_id, narrate
+from paxos.events.rules import RULEBOOK, rule_label
 from paxos.explorer import ALWAYS
 from paxos.parts import accused_of, parts_of
 from paxos.variants import VARIANTS, UnknownVariant, Variant, load
@@ -39,7 +40,8 @@ def run_variants(
     wanted = [_loaded(name).name for name in names] if names else (*VARIANTS, None)
     tasks = [partial(variant_checks.try_named, name) for name in wanted]
     console = make_console(quiet=as_json)
-    console.print(Text(f"{'':<23} {'breaks':<9} {'explorer':<15} {'log':<5} simulator", "bold"))
+    header = f"{'variant':<23} {'violates':<9} {'model checker':<15} {'log':<5} fuzzer"
+    console.print(Text(header, "bold"))
     tried = []
     with closing(parallel.results(tasks, jobs, scheduler)) as results:
         for one in results:
@@ -48,9 +50,12 @@ def run_variants(
     caught = sum(one.caught for one in tried if one.name)
     paragraph(
         console,
-        f"{caught} of {len(names) or len(VARIANTS)} caught. Explorer and log: the rule that "
-        "breaks first, and in how many steps; simulator: the first seed that finds it.",
+        f"{caught} of {len(names) or len(VARIANTS)} caught. Each column gives the first violation "
+        "found: by the model checker (with the counterexample's length), in that counterexample's "
+        "log, and by the fuzzer (with the seed).",
     )
+    if rules := [rule_label(rule) for rule in RULEBOOK if any(rule == one.breaks for one in tried)]:
+        paragraph(console, f"Rules: {', '.join(rules)}.")
     if as_json:
         click.echo(json.dumps([_as_json(one) for one in tried], indent=1))
     return 0 if all(one.as_it_should_be for one in tried) else 1
@@ -64,9 +69,10 @@ def run_variant(name: str) -> int:
     """
     variant = _loaded(name)
     console = make_console()
-    console.rule(Text(f"{variant.name}, breaks {variant.breaks} first", "bold"), align="left")
+    title = f"{variant.name} violates {rule_label(variant.breaks)}"
+    console.rule(Text(title, "bold"), align="left")
     paragraph(console, variant.change, "bold")
-    paragraph(console, f"It takes away: {variant.insight}.")
+    paragraph(console, f"Related principle: {variant.insight}.")
     paragraph(console, f"Seen in {variant.seen_in}. {variant.story}")
     for sentence in smallest(variant):
         paragraph(console, sentence)
@@ -86,9 +92,10 @@ def run_variant(name: str) -> int:
 def _tell_messages(console: Console, variant: Variant) -> None:
     trace = variant_checks.in_messages(variant)
     if trace is None:
-        paragraph(console, "It survived the message-set model.", "bold red")
+        paragraph(console, "The message-set model did not expose it.", "bold red")
         return
-    paragraph(console, f"The shortest way to break {trace.what}, by messages alone:", "bold")
+    title = f"Shortest counterexample to {rule_label(trace.what)} in the message-set model:"
+    paragraph(console, title, "bold")
     for number, sentence in enumerate(trace.steps, 1):
         paragraph(console, f"{number:>3}  {sentence}.", indent="     ")
     console.print()
@@ -97,19 +104,19 @@ def _tell_messages(console: Console, variant: Variant) -> None:
 def _tell_seed(console: Console, variant: Variant) -> int:
     outcome = variant_checks.fuzz(variant, variant.seeds)
     if outcome is None:
-        paragraph(console, f"It survived {variant.seeds} seeds of the simulator.", "bold red")
+        paragraph(console, f"The fuzzer did not find it in {variant.seeds} seeds.", "bold red")
         return 1
-    told = f"Seed {outcome.plan.seed} of the simulator: "
+    told = f"Seed {outcome.plan.seed} of the fuzzer violates "
     if outcome.verdict.violations:
         first = outcome.verdict.violations[0]
-        paragraph(console, f"{told}{first.rule}, for {first.sentence}.", "bold")
+        paragraph(console, f"{told}{rule_label(first.rule)}: {first.sentence}.", "bold")
         for line in first.lines:
             paragraph(console, f"{line_id(line):<10} {narrate(line)}", indent="  ")
     else:
         paragraph(
             console,
-            f"{told}nothing unsafe happens, everything is put right, clients ask once more, and "
-            "no value is learned.",
+            f"{told}liveness: safety holds, but no value is learned even after all faults are "
+            "healed and clients propose again.",
             "bold",
         )
     return 0 if outcome.rule == variant.breaks else 1

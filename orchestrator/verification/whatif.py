@@ -19,6 +19,7 @@ from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import Places
 from paxos.checker import LogFormatError, check_lines, log_files, torn_ends, whole_lines
 from paxos.events import Line, line_id, narrate
+from paxos.events.rules import rule_label
 from paxos.parts import accused_of
 from paxos.scenario import ScenarioError, parse
 from paxos.simulator.player import play
@@ -58,7 +59,7 @@ def run_whatif(
     lines, table, torn = _read(given)
     named = variant or variant_of(lines, table)
     known = {name: number for name, number in bounds.items() if number is not None}
-    with waiting("Looking at all that can happen from there on ..."):
+    with waiting("Checking every interleaving from that event ..."):
         try:
             found = whatif(
                 lines, at, run=table, accused=accused_of(parts_of(named)), torn=torn, **known
@@ -74,10 +75,10 @@ def run_whatif(
         line = next(line for line in lines if line_id(line) == found["at"])
         _tell(make_console(), line, found, played)
         if save is not None and found["scenario"] is None:
-            reason = found["no_scenario"] or "nothing was found that goes wrong"
+            reason = found["no_scenario"] or "no counterexample was found"
             click.echo(f"Nothing was saved: {reason}.")
         elif save is not None:
-            click.echo(f"The way is in {Places.shown(save)}.")
+            click.echo(f"Saved the counterexample to {Places.shown(save)}.")
     return _CODES.get(found["verdict"], _UNKNOWN)
 
 
@@ -87,7 +88,7 @@ def _read(given: str) -> tuple[list[Line], Mapping[str, Any] | None, dict[str, s
     if not path.exists():
         path = Places.from_environment().logs / given
     if not path.exists():
-        raise LabError(f"there is no run {given!r}: give its name, its folder, or a .jsonl file")
+        raise LabError(f"there is no run {given!r}; give a run name, run directory or .jsonl file")
     try:
         files = log_files(path)
         lines = list(whole_lines(files))
@@ -100,11 +101,11 @@ def _read(given: str) -> tuple[list[Line], Mapping[str, Any] | None, dict[str, s
             try:
                 content = json.loads(table.read_bytes())
             except RecursionError as error:
-                raise LabError(f"{table} is no runner's table: it is nested too deeply") from error
+                raise LabError(f"{table} is not a valid run.json: nested too deeply") from error
             except ValueError as error:
-                raise LabError(f"{table} is no runner's table: {error}") from error
+                raise LabError(f"{table} is not a valid run.json: {error}") from error
             if not isinstance(content, dict):
-                raise LabError(f"{table} is no runner's table: it holds no object")
+                raise LabError(f"{table} is not a valid run.json: it must hold a JSON object")
             return lines, content, torn
     return lines, None, torn
 
@@ -138,29 +139,31 @@ def _tell(
         paragraph(console, _node_row(node), indent="  ")
     console.print()
     bounds = found["bounds"]
-    who = ", ".join(bounds["may_begin"]) or "nobody"
+    who = ", ".join(bounds["may_begin"]) or "no node"
     parts = [
-        f"{counted(bounds['ballots'], 'further ballot')} ({who} may begin one)",
+        f"{counted(bounds['ballots'], 'further ballot')} ({who} may start one)",
         f"{bounds['crashes'] or 'no'} {'crash' if bounds['crashes'] == 1 else 'crashes'}",
     ]
     if bounds["disk_faults"]:
-        parts.append(f"{counted(bounds['disk_faults'], 'fault')} of a disk")
-    states = f"{found['states']:,} states, which are {'' if found['complete'] else 'not '}all"
+        parts.append(counted(bounds["disk_faults"], "disk fault"))
+    extent = "complete" if found["complete"] else "incomplete"
     if found["states"]:
-        paragraph(console, f"Bounds: {', '.join(parts)}; {states}.")
+        states = f"Visited {found['states']:,} states; the search is {extent}."
+        paragraph(console, f"Bounds: {', '.join(parts)}. {states}")
     for name, of in found["properties"].items():
         if of in {"broken", "holds"}:
-            console.print(Text(f"  {name:<10} {of}", "bold red" if of == "broken" else ""))
+            style = "bold red" if of == "broken" else ""
+            console.print(Text(f"  {rule_label(name):<26} {of}", style))
     if found["way"]:
         console.print()
-        console.print(Text("The shortest way there:", "bold"))
+        console.print(Text("Shortest counterexample:", "bold"))
         for number, move in enumerate(found["way"], start=1):
             paragraph(console, f"{number:3} {move}")
     _tell_played(console, found, played)
     for kind in ("abstracts", "assumed"):
         if found[kind]:
             console.print()
-            what = "It is searched as if" if kind == "abstracts" else "It is assumed that"
+            what = "Abstractions" if kind == "abstracts" else "Assumptions"
             paragraph(console, f"{what}: {'; '.join(found[kind])}.", "dim")
 
 
@@ -169,27 +172,24 @@ def _tell_played(
 ) -> None:
     reason = found["not_playable"] or found["no_scenario"]
     if reason:
-        paragraph(console, f"No world can play it from the beginning: {reason}.")
+        paragraph(console, f"The counterexample cannot be replayed from the start: {reason}.")
     if played is None:
         return
     console.print()
     if played["first_broken"] is None:
         paragraph(
             console,
-            "Played on the simulator, nothing is broken: explorer and checker disagree, which "
-            "is a bug of the lab.",
+            "The log checker found no violation in the replay. It disagrees with the model "
+            "checker, which is a bug in Paxos Lab.",
             "bold red",
         )
         return
-    paragraph(
-        console,
-        f"Played on the simulator, message by message, the log's checker says {found_rule(played)}",
-    )
+    paragraph(console, f"A replay in the simulator confirms it. {found_rule(played)}")
 
 
 def found_rule(played: Mapping[str, Any]) -> str:
     """Describe the first violation of a replayed counterexample."""
-    return f"{played['first_broken']}: {played['sentence']}."
+    return f"{rule_label(played['first_broken'])} was violated: {played['sentence']}."
 
 
 def _node_row(node: Mapping[str, Any]) -> str:

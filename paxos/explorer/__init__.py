@@ -58,7 +58,7 @@ def search(model: Model, accused: Accused | None = None, engine: str = "") -> Se
     """Create a search without starting it; see :func:`explore`."""
     tables = Tables(model, accused or Accused())
     if model.reduced and engine == "arrays":
-        raise ModelError("dead messages are dropped by the plain engine only")
+        raise ModelError("only the plain engine can drop dead messages; use --engine plain")
     if model.reduced:
         return ReducedSearch(tables)
     if engine == "plain":
@@ -70,11 +70,12 @@ def search(model: Model, accused: Accused | None = None, engine: str = "") -> Se
         except (ImportError, RuntimeError) as error:
             if engine:
                 raise ModelError(
-                    "the engine `arrays` needs numpy, which is not installed or does not load here"
+                    "the `arrays` engine needs numpy, which is not installed or failed to load; "
+                    "use --engine plain"
                 ) from error
             return PlainSearch(tables)
         return ArraySearch(tables)
-    raise ModelError(f"there is no engine {engine!r}, only {' and '.join(ENGINES)}")
+    raise ModelError(f"unknown engine {engine!r}; use {' or '.join(ENGINES)}")
 
 
 __all__ = [

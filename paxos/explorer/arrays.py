@@ -212,8 +212,8 @@ class ArrayTables:
         spare = 64 - sum(self.counters) - sum(needed)
         if spare < 0:
             raise ModelError(
-                f"this model is too large: its nodes' parts need {' + '.join(map(str, needed))} "
-                f"bits, and {64 - sum(self.counters)} are there; lower a bound"
+                f"this model is too large: a state needs {' + '.join(map(str, needed))} bits for "
+                f"its nodes, and only {64 - sum(self.counters)} are available; lower a bound"
             )
         share, more = divmod(spare, len(needed))
         widths = tuple(bits + share + (position < more) for position, bits in enumerate(needed))

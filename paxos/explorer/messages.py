@@ -313,9 +313,7 @@ class _Model:
                 attempt.prepare = self._bit(0, Prepare(_INSTANCE, ballot))
         # A proposer that skips phase 1 sends no Prepare.
         if attempt.prepare:
-            yield _Edge(
-                0, attempt.prepare, 1, (), f"ballot {_shown(ballot)} begins: Prepare to all"
-            )
+            yield _Edge(0, attempt.prepare, 1, (), f"a proposer sends Prepare({_shown(ballot)})")
 
     def _extend(
         self, attempt: _Attempt, nodes: range, promises: list[tuple[int, NodeId, Promise]]
@@ -366,7 +364,7 @@ class _Model:
                 self._bit(0, Accept(_INSTANCE, ballot, value)),
                 sum(found.values()),
                 self._broken_by_accept(ballot, value, asked, state),
-                f"ballot {_shown(ballot)} asks to accept {value}",
+                f"a proposer sends Accept({_shown(ballot)}, {value})",
             )
             for value, found in sorted(ways.items())
         )
@@ -468,10 +466,10 @@ def _broken_by_reply(reply: Promise | Accepted, replies: list[Message]) -> tuple
 
 def _reply_sentence(member: NodeId, reply: Promise | Accepted) -> str:
     if isinstance(reply, Accepted):
-        return f"n{member} accepts {reply.value} at {_shown(reply.ballot)}"
+        return f"n{member} sends Accepted({_shown(reply.ballot)}, {reply.value})"
     pair = reply.accepted
-    report = "nothing" if pair is None else f"{pair.value}, accepted at {_shown(pair.ballot)}"
-    return f"n{member} promises {_shown(reply.ballot)} and reports {report}"
+    report = "nothing" if pair is None else f"({_shown(pair.ballot)}, {pair.value})"
+    return f"n{member} sends Promise({_shown(reply.ballot)}), which reports {report}"
 
 
 def _shown(ballot: Ballot) -> int:

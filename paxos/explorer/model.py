@@ -56,18 +56,24 @@ class Model:
             ("disk_faults", self.disk_faults, 0, 3),
         ):
             if not least <= number <= most:
-                raise ModelError(f"{what} is {number}, and may be {least} to {most}")
+                raise ModelError(f"{what} must be from {least} to {most}, not {number}")
         if not 0 <= self.recovered <= tolerated(self.nodes):
             raise ModelError(
-                f"recovered is {self.recovered}, and may be 0 to {tolerated(self.nodes)}: "
-                "a quorum must be left to vote"
+                f"recovered must be from 0 to {tolerated(self.nodes)}, not {self.recovered}, "
+                "because a quorum of voting nodes must remain"
             )
         if self.recovered > min(self.crashes, self.disk_faults):
-            raise ModelError("each recovered node takes a crash and a fault of a disk: add those")
+            raise ModelError(
+                "each recovered node uses one crash and one disk fault; set --crashes and "
+                f"--disk-faults to at least {self.recovered}"
+            )
         if self.recovered and self.reduced:
-            raise ModelError("no message is dead for a node that may forget all: don't drop them")
+            raise ModelError(
+                "dead messages cannot be dropped with recovered nodes, because a node that loses "
+                "its disk may react to any old message; remove --reduce or --recovered"
+            )
         if self.reduced and not self.whole_steps:
-            raise ModelError("dead messages are dropped between whole steps only: add those")
+            raise ModelError("dropping dead messages requires whole steps; set whole_steps too")
 
     @property
     def members(self) -> tuple[NodeId, ...]:
@@ -111,7 +117,7 @@ class Model:
         ]
         if self.disk_faults:
             faults = "fault" if self.disk_faults == 1 else "faults"
-            parts.append(f"{self.disk_faults} {faults} of a disk")
+            parts.append(f"{self.disk_faults} disk {faults}")
         if self.recovered:
             parts.append(f"{self.recovered} recovered")
         if self.whole_steps:

@@ -169,8 +169,8 @@ class ReducedSearch(PlainSearch):
                     harmless = False
         if not harmless:
             raise NotReducible(
-                f"{message} to n{envelope.to} counts as dead, and does something: search this "
-                "protocol without the reduction"
+                f"{message} to n{envelope.to} was dropped as dead but has an effect; check this "
+                "protocol without --reduce"
             )
 
     def _test_step(self, position: int, before: int, after: int) -> None:
@@ -185,8 +185,8 @@ class ReducedSearch(PlainSearch):
             again |= self._over_at(position, before, to) & ~self._over_at(position, after, to)
         if again:
             raise NotReducible(
-                f"a step of n{table.node_id} makes a message matter again that counted as dead: "
-                "search this protocol without the reduction"
+                f"a step of n{table.node_id} makes a dropped message relevant again; check this "
+                "protocol without --reduce"
             )
 
 

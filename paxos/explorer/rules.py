@@ -23,12 +23,12 @@ this module checks it.
 """
 TITLES: Final = {
     **{name: RULEBOOK[name].title for name in ALWAYS},
-    "agreement": "at most one value is chosen, and learned",
-    "validity": "a chosen value was wished for",
+    "agreement": "at most one value is chosen or learned",
+    "validity": "a chosen value was proposed",
     "chosen": "a value can be chosen",
     "learned": "every node can learn it",
-    "duel": "two proposers can duel",
-    "recovered": "a node without a vote can learn",
+    "duel": "two proposers can compete",
+    "recovered": "a non-voting node can learn",
 }
 _NEEDS_A_VOTE: Final[dict[type, str]] = {
     protocol.Promise: "R1",

@@ -10,13 +10,14 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Final
 
+from paxos.events import show
 from paxos.events.messages import NO_PAIR as NO_PAIR  # noqa: PLC0414 - released here
 from paxos.explorer import node as nodes
 from paxos.explorer.model import INSTANCE, Accused, Model
 from paxos.explorer.node import Local
 from paxos.explorer.result import Move, Trace
 from paxos.explorer.tables import Action, Envelope, Start, new_starts
-from paxos.protocol import Message, NodeId, Persist, Phase, Send, Timer, node_name
+from paxos.protocol import Message, NodeId, Persist, Phase, Promise, Send, Timer, node_name
 from paxos.protocol.kinds import message_kind
 from paxos.recorder import carried_by
 from paxos.storage import FailedSync, Synced
@@ -36,6 +37,16 @@ _OF_A_DISK: Final = {
     "torn_write": nodes.torn_write,
     "corrupt": nodes.corrupt,
     "lose_disk": nodes.lose_disk,
+}
+_FAULT_TEXTS: Final = {
+    "kill": "{} is killed",
+    "power_loss": "{} loses power",
+    "start": "{} restarts",
+    "fail_sync": "a sync fails at {}",
+    "torn_write": "{} loses power during a write",
+    "corrupt": "the last record of {} is corrupted",
+    "lose_disk": "{} loses its disk",
+    "recover": "{} loses its disk and becomes a non-voting node",
 }
 
 
@@ -203,7 +214,7 @@ def steps(
             case "copy" if copies:
                 found += [disk_fault(name, "lose"), {"start": name}]
             case verb:
-                raise NotPlayable(f"no world can do this by hand: {verb} at {name}")
+                raise NotPlayable(f"scenarios have no step for the move `{verb}` at {name}")
         if cut is not None:
             found += _after_cut(cut[0], name, accused)
     return found
@@ -251,7 +262,7 @@ def _before_cut(turn: Turn, name: str, verb: str, done: int) -> Iterator[StepDat
     if verb == "torn_write":
         torn = turn.pending[done]
         if isinstance(torn, Persist) and not torn.sync:
-            raise NotPlayable("power cannot be made to fail within a write that is not synced")
+            raise NotPlayable("a scenario cannot inject a power loss during an unsynced write")
         yield disk_fault(name, "tear")
         point = "before_sync"
     else:
@@ -302,26 +313,36 @@ def told_move(move: Move) -> str:
     envelope = action.envelope
     match action.verb:
         case "start_ballot" if action.value is not None:
-            text = f"a client asks {name} for {action.value}, and it begins a ballot"
+            text = f"a client proposes {show('value', action.value)} at {name}, starting a ballot"
         case "start_ballot":
-            text = f"{name} gives its ballot up and begins the next"
+            text = f"{name} abandons its ballot and starts a higher one"
         case "give_up":
-            text = f"{name}'s client has waited long enough, and is told that its value failed"
+            text = f"{name} replies to a client that timed out that its proposal failed"
         case "deliver" | "copy" as verb:
             assert envelope is not None, "a message is taken"
-            about = described(envelope, again=False)
-            kind = about.pop("kind")
-            source, _ = about.pop("from"), about.pop("to")
-            fields = " ".join(f"{key} {value}" for key, value in about.items())
-            does = "takes" if verb == "deliver" else "starts with a copy of"
-            text = f"{name} {does} {source}'s {kind} ({fields})"
+            does = "receives" if verb == "deliver" else "restarts with a copy of"
+            text = f"{name} {does} {_message_text(envelope)}"
         case "effect":
-            text = f"{name} carries its next effect out"
+            text = f"{name} carries out its next write or send"
         case verb:
-            text = f"{name}: {verb.replace('_', ' ')}"
+            text = _FAULT_TEXTS[verb].format(name)
     if action.after is not None:
         verb, done = action.after
-        text += f"; {verb.replace('_', ' ')} after {done} of its effects"
+        text += f"; after {done} of the step's effects, {_FAULT_TEXTS[verb].format(name)}"
+    return text
+
+
+def _message_text(envelope: Envelope) -> str:
+    """Describe a message, for example ``Accept(1.n1, 'apple') from n1``."""
+    message = envelope.message
+    arguments = [
+        show(field, getattr(message, field))
+        for field in ("ballot", "value")
+        if hasattr(message, field)
+    ]
+    text = f"{type(message).__name__}({', '.join(arguments)}) from {node_name(envelope.source)}"
+    if isinstance(message, Promise) and (pair := message.accepted) is not None:
+        text += f", which reports ({pair.ballot}, {show('value', pair.value)})"
     return text
 
 
@@ -343,14 +364,14 @@ def scenario(
         data["breaks"] = breaks
     data |= {
         "manual": True,
-        "predict": f"The shortest way that there is within {model.bounds}. Where does it go wrong?",
+        "predict": f"The shortest counterexample with {model.bounds}. Which step goes wrong?",
         "nodes": model.nodes,
         "instances": [INSTANCE_NAME],
         "settings": {"own_ballots": False},
         "steps": [*steps(trace, model, accused), *told_by_a_log(trace, accused)],
         "expectations": [],
         "must_happen": [_last(turns(trace, model, accused))],
-        "notice": "Every step is needed: no schedule within these bounds gets there with fewer.",
+        "notice": "Every step is needed: no shorter counterexample exists within these bounds.",
     }
     return data
 
@@ -380,7 +401,7 @@ def _last(played: Sequence[Turn]) -> StepData:
     line = lines[-1]
     if lines.count(line) > 1:
         line = {**line, "count": lines.count(line)}
-    return {"fact": "the schedule came to its last step", "lines": [line]}
+    return {"fact": "the run reached its last step", "lines": [line]}
 
 
 def _sight(turn: Turn) -> StepData:

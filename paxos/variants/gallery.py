@@ -39,7 +39,7 @@ def load(name: str) -> Variant:
     if name not in VARIANTS:
         near = get_close_matches(name[:_NAME_CHARACTERS], VARIANTS, n=3, cutoff=0)
         raise UnknownVariant(
-            f"no variant is called {name[:_NAME_CHARACTERS]!r}; the nearest are "
+            f"unknown variant {name[:_NAME_CHARACTERS]!r}; the closest names are "
             f"{', '.join(near)}, and docs/reference/variants.md lists all {len(VARIANTS)}"
         )
     return VARIANTS[name]

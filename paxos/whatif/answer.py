@@ -6,7 +6,7 @@ from typing import Any, Final
 
 from paxos.conformance import restored
 from paxos.events import Line
-from paxos.events.rules import RULEBOOK
+from paxos.events.rules import RULEBOOK, rule_label
 from paxos.explorer import ALWAYS, Accused
 from paxos.protocol import ROLES, Proposal
 from paxos.storage import DiskFaults
@@ -86,9 +86,9 @@ def whatif(
     disk_faults = _disk_faults(protocol) if disk_faults is None else disk_faults
     for name, number in (("ballots", ballots), ("crashes", crashes), ("disk_faults", disk_faults)):
         if not 0 <= number <= MOST[name]:
-            raise WhatIfError(f"{name} is {number}, and may be 0 to {MOST[name]}")
+            raise WhatIfError(f"{name} must be from 0 to {MOST[name]}, not {number}")
     if limit is not None and limit < 1:
-        raise WhatIfError(f"the limit is {limit}, and must be at least 1")
+        raise WhatIfError(f"limit must be at least 1, not {limit}")
     moment = find_moment(lines, at, run, instance)
     now = reconstruct(moment, protocol)
     for_choices = _is_correct(protocol) and not disk_faults
@@ -100,11 +100,11 @@ def whatif(
         known = {one.rule for one in wrong}
         return answer | {
             "verdict": ALREADY,
-            "sentence": f"{wrong[0].rule} is broken: {wrong[0].sentence}",
+            "sentence": f"{rule_label(wrong[0].rule)} was violated: {wrong[0].sentence}",
             "properties": {name: "broken" for name in RULEBOOK if name in known},
         }
     if now.doubts:
-        return answer | {"sentence": f"what is so at {moment.name} is not known: {now.doubts[0]}"}
+        return answer | {"sentence": f"the state at {moment.name} is not known: {now.doubts[0]}"}
     if for_choices:
         return answer | search_choices(moment, now, bounds, watch)
     answer |= search_nodes(now, bounds, watch)
@@ -121,7 +121,7 @@ def _assumed_of(torn: Mapping[str, str], moment: Moment) -> list[str]:
     """Describe truncated files. Nodes log before they act, so lost events had not happened yet."""
     goes_on = {line["node"] for line in moment.after}
     return [
-        f"{file} ends in half a line: what followed had not happened yet"
+        f"{file} ends in a partial line, and the lost events had not happened yet"
         for node, file in torn.items()
         if node not in goes_on and (node or not goes_on)
     ]

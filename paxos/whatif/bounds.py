@@ -16,10 +16,10 @@ ALREADY: Final = "already wrong"
 UNKNOWN: Final = "unknown"
 
 ABSTRACTS: Final = (
-    "every message that was sent may still arrive: once, again or never",
-    "timers fire whenever that matters, and clients wait for ever",
-    "whoever is paused or down may come back at any time",
-    "a step under way at that moment is carried out to its end",
+    "every sent message may still be delivered once, repeatedly or never",
+    "timers may fire at any time, and clients never time out",
+    "a node that is paused or down may return at any time",
+    "a step that is in progress at the starting event is completed",
 )
 
 _BEGINNERS: Final = 2

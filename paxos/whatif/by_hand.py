@@ -12,6 +12,7 @@ from typing import Any, Final
 from paxos.conformance import body_of, message_of
 from paxos.events import Line, line_id, node_key
 from paxos.events.failpoints import SIMULATED_WORDS, WORDS
+from paxos.events.rules import rule_label
 from paxos.explorer import Envelope
 from paxos.explorer.schedule import StepData, described, disk_fault
 from paxos.protocol import NumberScheme
@@ -44,7 +45,8 @@ def scenario_of(moment: Moment, now: Now, way: list[StepData], breaks: str) -> d
     for node in now.nodes:
         if not node.start.local.disk.votes:
             raise NotByHand(
-                f"{node.name} was recovered, and no hand carries the wishes it passes on"
+                f"{node.name} is a non-voting node, and manual delivery cannot replay the "
+                "client requests that it forwards"
             )
     name = "fruit"
     for known, number in (moment.run.instances if moment.run is not None else {}).items():
@@ -58,14 +60,14 @@ def scenario_of(moment: Moment, now: Now, way: list[StepData], breaks: str) -> d
         data |= {"variant": now.accused.name, "breaks": breaks}
     return data | {
         "manual": True,
-        "predict": f"Up to {moment.name} it is the run. Where does it go wrong from there?",
+        "predict": f"The steps replay the run up to {moment.name}. Which later step goes wrong?",
         "nodes": len(moment.members),
         "instances": [name],
         "settings": settings,
         "steps": [*_handed_over(moment), *way],
         "expectations": [],
-        "must_happen": [{"fact": "the way was gone to its end", "lines": {"event": "run_started"}}],
-        "notice": f"{breaks} is broken with the last step.",
+        "must_happen": [{"fact": "the run started", "lines": {"event": "run_started"}}],
+        "notice": f"The last step violates {rule_label(breaks)}.",
     }
 
 
@@ -109,7 +111,7 @@ def _handed_over(moment: Moment) -> Iterator[StepData]:
 def _failpoint(line: Line, instance: int) -> Iterator[StepData]:
     point = _POINTS.get(line["failpoint"])
     if point is None or line.get("instance", instance) != instance:
-        raise NotByHand(f"{line['node']} was to end at a point of another instance")
+        raise NotByHand(f"the failpoint at {line['node']} is unknown or for another instance")
     step: StepData = {"node": line["node"], "point": point}
     if "message_kind" in line:
         step["kind"] = line["message_kind"]
@@ -127,7 +129,7 @@ def _fault(line: Line) -> Iterator[StepData]:
             yield {line["fault"]: node}
         elif line["fault"] == "disk_fault":
             if "fault" not in line["detail"]:
-                raise NotByHand(f"{line_id(line)} does not say what the disk did")
+                raise NotByHand(f"event {line_id(line)} does not name the kind of disk fault")
             yield disk_fault(node, line["detail"]["fault"])
 
 
@@ -140,7 +142,7 @@ def _envelope(line: Line) -> Envelope:
 
 def _text(value: object, line: Line) -> str:
     if not isinstance(value, str):
-        raise NotByHand(f"a long value is known by its digest alone ({line_id(line)})")
+        raise NotByHand(f"the log holds only the digest of a long value ({line_id(line)})")
     return value
 
 

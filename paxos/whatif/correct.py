@@ -16,8 +16,8 @@ from paxos.whatif.present import NodeNow, Now, accepted_in
 
 _ABSTRACTS: Final = (
     *ABSTRACTS,
-    "nobody is told what is chosen, for that only ends what a node does",
-    "a new ballot may be as high as it needs to be, whether its proposer knows that or not",
+    "learning is ignored, because it only stops a node from acting",
+    "a new ballot may exceed any promise, even one that its proposer has not seen",
 )
 
 
@@ -72,12 +72,12 @@ def search_choices(moment: Moment, now: Now, bounds: Bounds, watch: Watch | None
 
 def _told_limit(searched: int, found: Choices, bounds: Bounds) -> str:
     """Describe how far the search got; it completed with fewer than ``searched`` ballots."""
-    why = "the limit was reached" if found.states > bounds.limit else "the search was stopped"
-    after = f"{why}, for {found.states:,} states were not all"
+    why = "reached the state limit" if found.states > bounds.limit else "was stopped"
+    after = f"{why} after {found.states:,} states"
     if not searched:
-        return f"even with no further ballot {after}"
+        return f"even with no further ballot the search {after}"
     whole = counted(searched - 1, "further ballot")
-    return f"all was searched with {whole}, and with {searched} {after}"
+    return f"the search completed with {whole}, but with {searched} it {after}"
 
 
 def _told_choices(
@@ -87,25 +87,26 @@ def _told_choices(
     chosen = moment.verdict.chosen.get(moment.instance)
     names = [show("value", value) for value in known]
     # An incomplete search may have missed values.
-    far = "" if complete else "as far as was searched, "
+    far = "" if complete else "in the states searched, "
     if two:
         return "two values can be chosen from here"
     if chosen is not None:
-        return (
-            f"{show('value', chosen.value)} is chosen, and {far}nothing else can be chosen any more"
-        )
+        return f"{show('value', chosen.value)} is chosen, and {far}no other value can be chosen"
     if any_other:
         # If no client has proposed anything yet, "any other" would make no sense.
         named = f"{', '.join(names)} or any other" if names else "any"
-        return f"nothing is chosen yet: {far}{named} client's value can still be, and never two"
+        return (
+            f"nothing is chosen yet: {far}{named} client's value can still be chosen, "
+            "but never two values"
+        )
     if len(names) == 1:
-        return f"nothing is chosen yet, and {far}only {names[0]} can still be"
+        return f"nothing is chosen yet, and {far}only {names[0]} can still be chosen"
     if names:
         listed = ", ".join(names[:-1]) + f" or {names[-1]}"
-        return f"nothing is chosen yet: {far}{listed} can still be, and never two"
+        return f"nothing is chosen yet: {far}{listed} can still be chosen, but never two values"
     if not complete:
-        return "nothing is chosen, and as far as was searched nothing can be"
-    return "nothing is chosen, and within these bounds nothing can be"
+        return "nothing is chosen, and in the states searched nothing can be chosen"
+    return "nothing is chosen, and within these bounds nothing can be chosen"
 
 
 def _acceptor(node: NodeNow, now: Now) -> AcceptorStart:

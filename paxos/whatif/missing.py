@@ -92,7 +92,7 @@ def _of_no_line(
         return
     for line in merged:
         if _tells_of(line, node):
-            yield f"the log of {node} is missing, and {line_id(line)} tells that it ran"
+            yield f"the log of {node} is missing, but event {line_id(line)} shows that it ran"
             return
 
 

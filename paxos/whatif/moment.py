@@ -73,22 +73,22 @@ def find_moment(
         table = run_told(merged) if given is None else given
         known = check_lines(merged, run)
     except (LogFormatError, KeyError, TypeError, ValueError) as error:
-        raise WhatIfError(f"that is no log: {error}") from error
+        raise WhatIfError(f"the log is invalid: {error}") from error
     if not merged:
         raise WhatIfError("the log is empty")
     if known.not_judged:
         raise WhatIfError(
-            "this run was seen on the wire, which does not show what a stranger's program "
-            "would do next; `paxos-lab check` tells what it did"
+            "this run was recorded from network traffic, which does not show what the "
+            "implementation under test would do next; use `paxos-lab check` to see what it did"
         )
     if not known.members:
-        raise WhatIfError("no line says who the members are, so nobody knows what a quorum is")
+        raise WhatIfError("no event lists the cluster's members, so the quorum size is unknown")
     number = _instance(known, table, instance)
     place = _place(merged, at, known, number)
     if number is None:
         number = merged[place].get("instance", 0)
         if number not in known.chosen:
-            raise WhatIfError(f"say which instance: the run has {_listed(known)}")
+            raise WhatIfError(f"specify an instance: the run has {_listed(known)}")
     assert number is not None, "it was given, or the line is of one"
     before = tuple(merged[: place + 1])
     return Moment(
@@ -146,13 +146,13 @@ def _place(merged: list[Line], at: str | int, known: Verdict, instance: int | No
     if isinstance(at, int) or _is_number(at):
         count = int(at)
         if not 1 <= count <= len(merged):
-            raise WhatIfError(f"there is no line {count}: the log has {len(merged):,}")
+            raise WhatIfError(f"there is no event {count}: the log has {len(merged):,} events")
         return count - 1
     for place, line in enumerate(merged):
         if line_id(line) == at:
             return place
     raise WhatIfError(
-        f"there is no line {at!r} in the log; give a line's name (n1/1/20), its number, "
+        f"there is no event {at!r} in the log; give an event ID (n1/1/20), a position, "
         f"`{CHOSEN}` or `{END}`"
     )
 

@@ -124,7 +124,7 @@ def reconstruct(moment: Moment, accused: Accused) -> Now:
         WhatIfError: the members are not n1 to nN, which every model requires.
     """
     if moment.members != tuple(f"n{number}" for number in range(1, len(moment.members) + 1)):
-        raise WhatIfError(f"the explorer knows clusters of n1 to nN, not {moment.members}")
+        raise WhatIfError(f"the model checker needs nodes named n1 to nN, not {moment.members}")
     return _Reconstruction(moment, accused).run()
 
 
@@ -212,7 +212,7 @@ class _Reconstruction:
                     report = protocol.Report(envelope.source, message.accepted)
                     past.heard.setdefault(message.ballot, set()).add(report)
             elif line["source"] not in self._pasts:
-                self._assumed.append("messages of guests are left out")
+                self._assumed.append("messages from guests are ignored")
 
     def _envelope(self, line: Line, source: str, to: str) -> Envelope | None:
         if source not in self._pasts or to not in self._pasts:
@@ -226,8 +226,8 @@ class _Reconstruction:
         named = tuple(line["members"])
         if named != self._moment.members:
             self._doubts.append(
-                f"{line_id(line)} names the members {', '.join(named)}, "
-                f"and the run is one of {', '.join(self._moment.members)}"
+                f"event {line_id(line)} lists the members {', '.join(named)}, "
+                f"but the run has {', '.join(self._moment.members)}"
             )
 
     def _take_wish(self, line: Line) -> None:
@@ -305,7 +305,7 @@ class _Reconstruction:
             # A node that is still reading its disk counts as down.
             status = "down"
         if not past.has_lines:
-            self._assumed.append(f"{name} is taken for new, for the log holds no line of it")
+            self._assumed.append(f"{name} is a new node, because the log has no events from it")
         present = past.replay.present(self._number)
         memory, awaited = self._memory(name, past, present, status)
         if status == "down" and past.votes:
@@ -328,7 +328,7 @@ class _Reconstruction:
             return None, ()
         if present is None:
             if past.has_lines:
-                self._doubts.append(f"lines of {name} are missing, so its memory is not known")
+                self._doubts.append(f"events of {name} are missing, so its memory is not known")
             settings = _bare(protocol.Settings())
             members = tuple(node_key(member) for member in self._moment.members)
             roles = self._accused.roles.of_node(votes=past.votes)
@@ -336,7 +336,7 @@ class _Reconstruction:
         if present.departure is not None:
             where = line_id(present.departure.line)
             self._doubts.append(
-                f"{name} departs from the core at {where} ({present.departure.sentence})"
+                f"{name} deviates from the protocol core at {where} ({present.departure.sentence})"
             )
         return present.instance, present.awaited
 
@@ -354,7 +354,7 @@ class _Reconstruction:
         later = self._read_later(name)
         if later is None:
             self._assumed.append(
-                f"{name} ended within a step: what it was writing is taken to be on its disk"
+                f"{name} crashed during a step, and its last write reached the disk"
             )
         past.keep(written if later is None else later)
 

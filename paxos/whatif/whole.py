@@ -56,12 +56,13 @@ def search_nodes(now: Now, bounds: Bounds, watch: Watch | None) -> dict[str, Any
         return frame | _wrong(now, model, searched, searched.first_broken)
     variant = f" with {now.accused.name}" if now.accused.name else ""
     if searched.complete:
-        sentence = f"no rule can break from here{variant}, within these bounds"
+        sentence = f"no rule can be violated from here{variant}, within these bounds"
         return frame | {"verdict": SAFE, "sentence": sentence}
     why = f" ({searched.why})" if searched.ended is Ended.TOO_LARGE else ""
     sentence = (
-        f"no rule breaks within {counted(max(searched.progress.depth - 2, 0), 'further step')}"
-        f"{variant}; beyond that {searched.distinct:,} states were not all{why}"
+        f"no rule is violated within "
+        f"{counted(max(searched.progress.depth - 2, 0), 'further step')}{variant}; "
+        f"the search stopped after {searched.distinct:,} states{why}"
     )
     return frame | {"verdict": UNKNOWN, "sentence": sentence}
 
@@ -71,8 +72,8 @@ def _wrong(now: Now, model: Onward, searched: Explored, broken: str) -> dict[str
     if not trace:
         return {
             "verdict": WRONG,
-            "sentence": f"{broken} ({TITLES[broken]}) breaks with the step under way",
-            "way": ["the step under way is carried out to its end"],
+            "sentence": f"{broken} ({TITLES[broken]}) is violated by the step in progress",
+            "way": ["the step in progress is completed"],
             "steps": [
                 step
                 for node in now.nodes
@@ -101,7 +102,7 @@ def _wrong(now: Now, model: Onward, searched: Explored, broken: str) -> dict[str
     count = counted(len(trace), "further step")
     return {
         "verdict": WRONG,
-        "sentence": f"{broken} ({TITLES[broken]}) can break from here, within {count}",
+        "sentence": f"{broken} ({TITLES[broken]}) can be violated from here, within {count}",
         "way": [told_move(move) for move in trace],
         "steps": played,
         "not_playable": reason,

@@ -63,7 +63,7 @@ def _cluster(scheduler: str) -> Workers:
             from orchestrator.verification.parallel.dask import DaskCluster  # noqa: PLC0415 - an extra
     except ModuleNotFoundError as error:
         raise LabError(
-            f"--scheduler needs Dask ({error}): install the lab with its extra, "
+            f"--scheduler needs Dask ({error}); install the extra "
             "paxos-lab[dask]; in a clone: .venv/bin/pip install -e '.[dask]'"
         ) from error
     return DaskCluster(scheduler)

@@ -39,8 +39,8 @@ class DaskCluster:
             self._client: Any = distributed.Client(address, timeout=CONNECT_S, set_as_default=False)
         except (OSError, ValueError, TypeError, RuntimeError) as error:
             raise LabError(
-                f"no scheduler of Dask answers at {address} ({error}): "
-                "give the address that `dask scheduler` prints"
+                f"cannot connect to a Dask scheduler at {address} ({error}); "
+                "use the address that `dask scheduler` prints"
             ) from error
         try:
             answers = self._client.run(pickle.loads, serialization.probe(), on_error="return")
@@ -86,8 +86,8 @@ class DaskCluster:
             raise _unfit("a worker", error) from error
         except distributed.KilledWorker as error:
             raise LabError(
-                f"one worker after another died of the same task, last {error.last_worker.address}"
-                ": see its log; a model may need a higher --memory-limit of `dask worker`"
+                f"the same task killed several workers, most recently {error.last_worker.address}"
+                "; see its log. A model may need a higher --memory-limit for `dask worker`"
             ) from error
         except (CancelledError, OSError) as error:
             raise self._gone() from error
@@ -107,19 +107,21 @@ class DaskCluster:
         if not threads:
             note = f"Waiting for a worker: `dask worker {self._address} --nthreads 1`."
         elif max(threads.values()) > 1:
-            note = "A worker's threads take turns: start it with `--nworkers CORES --nthreads 1`."
+            note = (
+                "Workers run one task at a time: start them with `--nworkers CORES --nthreads 1`."
+            )
         if note and note != self._note:
             click.echo(note, err=True)
         self._note = note
 
     def _gone(self) -> LabError:
         return LabError(
-            f"the scheduler at {self._address} is gone, or has cancelled the work: see its log"
+            f"the scheduler at {self._address} is gone or cancelled the work; see its log"
         )
 
 
 def _unfit(worker: str, error: Exception) -> LabError:
-    what = f"cannot load the lab ({error})"
+    what = f"cannot import Paxos Lab ({error})"
     if isinstance(error, serialization.OtherCode):
-        what = "has other code than this lab, and might give other answers"
-    return LabError(f"{worker} {what}: install this very paxos-lab there, and start it anew")
+        what = "has different Paxos Lab code, so its results might differ"
+    return LabError(f"{worker} {what}; install the same paxos-lab there and restart the worker")

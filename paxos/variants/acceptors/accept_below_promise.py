@@ -26,11 +26,13 @@ class AcceptsBelowPromise(Acceptor):
 
 VARIANT = Variant(
     name="accept-below-promise",
-    change="An acceptor accepts whatever it is asked to, also below its promise.",
+    change="An acceptor accepts every proposal, even one below its promise.",
     breaks="R1",
     insight=Insight.ONE_VALUE,
     seen_in="textbooks, as a mistake to avoid",
-    story="Phase 2(b) looks like a plain write. Its condition is all that a promise is worth.",
+    story=(
+        "Phase 2(b) looks like a plain write, but without its ballot check a promise means nothing."
+    ),
     exposed_by=Size(proposing=1, values=1, ballots=2),
     steps=8,
     seeds=20,

@@ -18,13 +18,13 @@ class AcceptsOnce(Acceptor):
 
 VARIANT = Variant(
     name="accepts-once",
-    change="An acceptor accepts one proposal, and never another.",
+    change="An acceptor accepts one proposal and never another.",
     breaks=LIVENESS,
     insight=Insight.ONE_VALUE,
     seen_in='"Paxos Made Simple" §2.2',
     story=(
-        "The paper's own argument: were one proposal all that an acceptor may accept, every "
-        "acceptor could have accepted one, and no majority the same."
+        "The paper explains why this fails: each acceptor could accept a different proposal, so "
+        "that none ever has a majority."
     ),
     seeds=5,
     roles=Roles(acceptor=AcceptsOnce),

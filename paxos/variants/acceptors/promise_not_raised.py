@@ -24,13 +24,15 @@ class KeepsPromiseLow(Acceptor):
 
 VARIANT = Variant(
     name="promise-not-raised",
-    change="An acceptor that accepts at a ballot goes on answering ballots below it.",
+    change=(
+        "An acceptor does not raise its promise when it accepts, so it still answers lower ballots."
+    ),
     breaks="R1",
     insight=Insight.ONE_VALUE,
     seen_in="ScyllaDB #6139",
     story=(
-        "Conflicting transactions could be chosen when prepare and accept went to different "
-        "quorums: an accept that comes without its prepare must count as a promise."
+        "Conflicting transactions could be chosen when Prepare and Accept went to different "
+        "quorums. An Accept that arrives without its Prepare must also count as a promise."
     ),
     exposed_by=Size(proposing=1, values=1, ballots=2),
     steps=8,

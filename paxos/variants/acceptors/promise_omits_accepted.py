@@ -24,11 +24,11 @@ class OmitsAccepted(Acceptor):
 
 VARIANT = Variant(
     name="promise-omits-accepted",
-    change="A promise never reports what its acceptor has accepted.",
+    change="A Promise never reports the proposal that the acceptor has accepted.",
     breaks="R2",
     insight=Insight.BINDING,
     seen_in=f"an analysis of EPaxos {TOLD}",
-    story="The second half of a promise carries what was chosen into every later ballot.",
+    story="That report is what carries a chosen value into every later ballot.",
     exposed_by=Size(proposing=1, values=1, ballots=1),
     steps=7,
     seeds=5,

@@ -25,13 +25,15 @@ class ReportsPromised(Acceptor):
 
 VARIANT = Variant(
     name="promised-as-accepted",
-    change="A promise reports the accepted value at the number promised, not accepted.",
+    change=(
+        "A Promise reports the accepted value with the promised ballot instead of the accepted one."
+    ),
     breaks="R2",
     insight=Insight.BINDING,
     seen_in="swiftpaxos #3",
     story=(
-        "Two ballots of a record were written to the same bytes, the second over the first; "
-        "so a value came back with a number that it never had."
+        "A record's two ballots were written to the same bytes, so the second overwrote the "
+        "first. A value was then read back with a ballot that it never had."
     ),
     exposed_by=Size(proposing=1, values=1, ballots=2),
     steps=9,

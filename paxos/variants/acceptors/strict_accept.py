@@ -26,11 +26,17 @@ class AcceptsOnlyAbovePromise(Acceptor):
 
 VARIANT = Variant(
     name="strict-accept",
-    change="An acceptor accepts only above its promise, not at it.",
+    change=(
+        "An acceptor accepts only ballots above its promise, and rejects the promised ballot "
+        "itself."
+    ),
     breaks=LIVENESS,
     insight=Insight.PHASES,
     seen_in="textbooks, as a mistake to avoid",
-    story="Greater than, where it should be at least: nobody accepts what it has promised.",
+    story=(
+        "The code uses > instead of ≥, so an acceptor rejects the Accept that follows its own "
+        "Promise."
+    ),
     exposed_by=Size(proposing=1, values=1, ballots=1),
     seeds=5,
     roles=Roles(acceptor=AcceptsOnlyAbovePromise),

@@ -29,13 +29,13 @@ class AnswersWhenPromised(Proposer):
 
 VARIANT = Variant(
     name="answer-when-promised",
-    change="A client is told that its value is chosen once a quorum has promised.",
+    change="A proposer reports a value to its client as chosen as soon as a quorum has promised.",
     breaks="R7",
     insight=Insight.PHASES,
     seen_in="textbooks, as a mistake to avoid",
     story=(
-        "A quorum has said yes, and the rest looks like a formality. It said yes to a "
-        "number: until a quorum has accepted, another value may still be chosen."
+        "After phase 1 the rest looks like a formality. But the quorum has agreed only to a "
+        "ballot, and another value may be chosen until a quorum has accepted."
     ),
     exposed_by=Size(proposing=1, values=1, ballots=1),
     steps=5,

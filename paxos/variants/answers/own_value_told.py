@@ -24,13 +24,13 @@ class TellsItsClientsValue(Proposer):
 
 VARIANT = Variant(
     name="own-value-told",
-    change="Each client is told that its own value is chosen, whichever is.",
+    change="A proposer reports to each client that its own value was chosen, even if another was.",
     breaks="R7",
     insight=Insight.BINDING,
     seen_in="textbooks, as a mistake to avoid",
     story=(
-        "The ballot went through, so the call returns without an error; that it went "
-        "through with another's value is lost on the way."
+        "The ballot succeeded, so the call returns without an error. The caller never finds out "
+        "that it succeeded with another client's value."
     ),
     exposed_by=Size(),
     steps=11,

@@ -22,13 +22,15 @@ class TellsUnknownAsFailed(Proposer):
 
 VARIANT = Variant(
     name="unknown-as-failed",
-    change="A client whose time is up is told that its value failed, whatever was sent.",
+    change=(
+        "A proposer reports a timed-out request as failed, even if it has already sent an Accept."
+    ),
     breaks="R7",
     insight=Insight.RETRIES,
     seen_in="textbooks, as a mistake to avoid",
     story=(
-        "Nothing came back in time, so it reads like a failure. The value may be chosen a "
-        "moment later, and whoever believed the answer does the same thing twice."
+        "A timeout looks like a failure. But the value may be chosen a moment later, and a client "
+        "that trusts the reply and retries performs its operation twice."
     ),
     exposed_by=Size(proposing=1, values=1, ballots=1),
     steps=8,

@@ -18,13 +18,13 @@ def keep_accepted(stored: Stored) -> Stored:
 
 VARIANT = Variant(
     name="accepted-forgotten",
-    change="An acceptor forgets at a restart what it has accepted.",
+    change="An acceptor forgets its accepted proposal when it restarts.",
     breaks="R6",
     insight=Insight.PERSISTENCE,
     seen_in="ScyllaDB #6149",
     story=(
-        "What an acceptor had accepted expired after a time; an older proposal, which had "
-        "not, was taken up again."
+        "An accepted proposal expired after a time. An older proposal that had not expired was "
+        "then proposed again."
     ),
     exposed_by=Size(proposing=1, values=1, ballots=1, crashes=1),
     steps=7,

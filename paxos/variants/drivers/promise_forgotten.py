@@ -19,11 +19,11 @@ def keep_promise(stored: Stored) -> Stored:
 
 VARIANT = Variant(
     name="promise-forgotten",
-    change="An acceptor forgets its promise at a restart.",
+    change="An acceptor forgets its promise when it restarts.",
     breaks="R6",
     insight=Insight.PERSISTENCE,
     seen_in="PySyncObj PR 202",
-    story="Its log was kept over a restart, and what it had promised was not.",
+    story="The log survived a restart, but the node's promise did not.",
     exposed_by=Size(proposing=1, values=1, ballots=1, crashes=1),
     steps=3,
     seeds=5,

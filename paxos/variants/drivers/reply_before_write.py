@@ -22,11 +22,13 @@ def write_first(effects: list[Effect]) -> list[Effect]:
 
 VARIANT = Variant(
     name="reply-before-write",
-    change="An acceptor replies first and writes afterwards.",
+    change="An acceptor replies before it writes to disk.",
     breaks="R6",
     insight=Insight.PERSISTENCE,
     seen_in="PySyncObj #84",
-    story="It acknowledged what was not on its disk yet: an issue open since 2018.",
+    story=(
+        "A node acknowledged data that was not yet on its disk. The issue has been open since 2018."
+    ),
     exposed_by=Size(proposing=1, values=1, ballots=1),
     steps=2,
     seeds=5,

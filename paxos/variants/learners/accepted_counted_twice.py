@@ -21,13 +21,13 @@ class CountsAcceptedTwice(Learner):
 
 VARIANT = Variant(
     name="accepted-counted-twice",
-    change="A learner counts an acceptance that arrives twice as those of two acceptors.",
+    change="A learner counts a duplicate Accepted as if it came from a second acceptor.",
     breaks="R5",
     insight=Insight.QUORUMS,
     seen_in="booth PR 47",
     story=(
-        "Its learner added up acceptances over renewals, until there were more of them than "
-        "acceptors; from then on it always had a quorum."
+        "The learner kept adding up acceptances across renewals until they outnumbered the "
+        "acceptors. From then on it always had a quorum."
     ),
     exposed_by=Size(proposing=1, values=1, ballots=1),
     steps=8,

@@ -25,11 +25,14 @@ class CountsAcrossBallots(Learner):
 
 VARIANT = Variant(
     name="across-ballots",
-    change="A learner counts who accepted a value, at whatever ballots.",
+    change="A learner counts the acceptors of a value across different ballots.",
     breaks="R5",
     insight=Insight.ONE_VALUE,
     seen_in="textbooks, as a mistake to avoid",
-    story="A value is chosen at one ballot. A majority that accepted it at two proves nothing.",
+    story=(
+        "A value is chosen only when a majority accepts it in one ballot. A majority that is "
+        "spread over two ballots proves nothing."
+    ),
     exposed_by=Size(proposing=1, values=1, ballots=2),
     steps=14,
     seeds=5,

@@ -33,11 +33,11 @@ def _learn_and_tell(
 
 VARIANT = Variant(
     name="small-quorum",
-    change="A learner takes 2·acceptances ≥ n - 1 for a quorum: two of five.",
+    change="A learner uses a quorum that is too small (2·acceptances ≥ n - 1): two of five.",
     breaks="R5",
     insight=Insight.MINORITY,
-    seen_in=f"the course dslabs, wrong on purpose {TOLD}",
-    story="A course gives it to its students, to be found by their model checker.",
+    seen_in=f"the dslabs course, as a deliberate bug {TOLD}",
+    story="The course gives this bug to students to find with their model checker.",
     exposed_by=Size(proposing=1, values=1, ballots=1),
     steps=7,
     seeds=5,

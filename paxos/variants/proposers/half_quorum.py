@@ -17,11 +17,14 @@ class HalfIsEnough(Config):
 
 VARIANT = Variant(
     name="half-quorum",
-    change="A quorum is half of the acceptors, rounded up: right for odd numbers only.",
+    change="A quorum is half of the acceptors, rounded up, which is a majority only for odd sizes.",
     breaks="R4",
     insight=Insight.QUORUMS,
     seen_in="textbooks, as a mistake to avoid",
-    story="(n + 1) // 2 and n // 2 + 1 agree on 3, 5 and 7.",
+    story=(
+        "(n + 1) // 2 equals the correct n // 2 + 1 for 3, 5 and 7 nodes, so the usual cluster "
+        "sizes hide the bug."
+    ),
     exposed_by=Size(nodes=4, proposing=1, values=1, ballots=1),
     steps=5,
     seeds=20,

@@ -16,11 +16,15 @@ class IgnoresReports(Proposer):
 
 VARIANT = Variant(
     name="ignore-accepted",
-    change="A proposer pushes its client's value, whatever the promises report.",
+    change=(
+        "A proposer always proposes its client's value, ignoring the values that Promises report."
+    ),
     breaks="R4",
     insight=Insight.BINDING,
     seen_in=f"NicolasT/paxos 4b144a1 {TOLD}",
-    story="Its client asked for pear; that it must push apple looks like somebody's mistake.",
+    story=(
+        "The client proposed pear, so it looks like a mistake that the proposer must propose apple."
+    ),
     exposed_by=Size(proposing=2, values=2, ballots=2),
     steps=11,
     seeds=20,

@@ -22,13 +22,12 @@ class ReopensPhase2(Proposer):
 
 VARIANT = Variant(
     name="late-promise",
-    change="A promise that comes late begins phase 2 of its ballot anew.",
+    change="A Promise that arrives after the quorum restarts phase 2 of the same ballot.",
     breaks="R3",
     insight=Insight.NUMBERS,
     seen_in="happy-simulator",
     story=(
-        "Every answer beyond the quorum starts phase 2 again, and may bring another value to "
-        "a ballot that has one."
+        "Each reply beyond the quorum starts phase 2 again, and may give the ballot a second value."
     ),
     exposed_by=Size(proposing=2, values=2, ballots=2),
     steps=13,

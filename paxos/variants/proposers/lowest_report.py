@@ -26,11 +26,11 @@ class TakesLowestReport(Proposer):
 
 VARIANT = Variant(
     name="lowest-report",
-    change="A proposer pushes the lowest-numbered value reported, not the highest.",
+    change="A proposer proposes the reported value with the lowest ballot instead of the highest.",
     breaks="R4",
     insight=Insight.BINDING,
     seen_in=f"DiscoveringPaxos 8924256 {TOLD}",
-    story="Two reports must differ before it matters, so most tests never see it.",
+    story="The bug matters only when two Promises report different values, so most tests miss it.",
     seeds=50,
     in_messages=InMessages("R4", 14, 17, ballots=3, safe_ballots=2),
     roles=Roles(proposer=TakesLowestReport),

@@ -18,13 +18,13 @@ class NeverRetries(Proposer):
 
 VARIANT = Variant(
     name="never-retries",
-    change="A proposer without a quorum does not try again.",
+    change="A proposer that gets no quorum never retries.",
     breaks=LIVENESS,
     insight=Insight.RETRIES,
     seen_in="multi-paxos-example #4",
     story=(
-        "It waited for a quorum of promises or one of nacks. With some acceptors down, three "
-        "answers of five may be neither."
+        "The proposer waited for a quorum of Promises or a quorum of Nacks. With some acceptors "
+        "down, three replies out of five may form neither."
     ),
     seeds=50,
     roles=Roles(proposer=NeverRetries),

@@ -4,11 +4,14 @@ from paxos.variants.variant import LIVENESS, TOLD, Insight, Variant
 
 VARIANT = Variant(
     name="no-backoff",
-    change="A proposer tries again at once, without waiting.",
+    change="A proposer retries immediately, without back-off.",
     breaks=LIVENESS,
     insight=Insight.RETRIES,
     seen_in=f"libpaxos #6 {TOLD}",
-    story="Two proposers go on outbidding each other: each phase 1 ends the other's phase 2.",
+    story=(
+        "Two proposers keep pre-empting each other: each one's phase 1 makes the other's phase 2 "
+        "fail."
+    ),
     seeds=50,
     settings={"backoff": False},
 )

@@ -18,13 +18,13 @@ def keep_round(stored: Stored) -> Stored:
 
 VARIANT = Variant(
     name="number-reused",
-    change="A proposer forgets at a restart which rounds it has used.",
+    change="A proposer forgets which rounds it has used when it restarts.",
     breaks="R3",
     insight=Insight.NUMBERS,
     seen_in="PaxosCluster #1",
     story=(
-        "It kept no proposal number on disk. Issue 145 of phxpaxos asks how that one does "
-        "without: it begins above what its own acceptor has promised."
+        "It kept no proposal number on disk. Issue 145 of phxpaxos asks how that project manages "
+        "without one: its proposer starts above the promise of its own acceptor."
     ),
     exposed_by=Size(proposing=1, values=1, ballots=2, crashes=1),
     steps=3,

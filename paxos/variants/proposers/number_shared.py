@@ -27,11 +27,14 @@ class SharesNumbers(Proposer):
 
 VARIANT = Variant(
     name="number-shared",
-    change="A proposer numbers its ballots by round alone, so two may use one number.",
+    change="A ballot consists of the round alone, so two proposers can use the same ballot.",
     breaks="R3",
     insight=Insight.NUMBERS,
     seen_in="textbooks, as a mistake to avoid",
-    story="A plain counter or a clock, without the proposer's id: unique until two meet.",
+    story=(
+        "A plain counter or a clock, without the proposer's ID, looks unique until two proposers "
+        "pick the same number."
+    ),
     exposed_by=Size(proposing=2, values=1, ballots=1),
     steps=1,
     seeds=5,

@@ -19,11 +19,14 @@ class NeedsOnePromise(Proposer):
 
 VARIANT = Variant(
     name="one-promise",
-    change="A proposer asks for acceptance as soon as one acceptor has promised.",
+    change="A proposer sends Accept as soon as one acceptor has promised.",
     breaks="R4",
     insight=Insight.QUORUMS,
-    seen_in=f"clusters whose quorum sizes were set by hand {TOLD}",
-    story="Quorums of the two phases may differ, but each must meet each.",
+    seen_in=f"clusters whose quorum sizes were set manually {TOLD}",
+    story=(
+        "The two phases may use different quorum sizes, but every phase 1 quorum must intersect "
+        "every phase 2 quorum."
+    ),
     exposed_by=Size(proposing=1, values=1, ballots=1),
     steps=3,
     seeds=5,

@@ -23,11 +23,14 @@ class CountsPromisesTwice(Proposer):
 
 VARIANT = Variant(
     name="promise-counted-twice",
-    change="A proposer counts a promise that arrives twice as those of two acceptors.",
+    change="A proposer counts a duplicate Promise as if it came from a second acceptor.",
     breaks="R4",
     insight=Insight.QUORUMS,
     seen_in="happy-simulator",
-    story="Its list of answers grows with each that arrives, and is as good as its length.",
+    story=(
+        "The proposer appends every reply to a list, and compares only the list's length with the "
+        "quorum."
+    ),
     exposed_by=Size(proposing=1, values=1, ballots=1),
     steps=4,
     seeds=5,

@@ -5,13 +5,13 @@ from paxos.variants.variant import LIVENESS, Insight, Variant
 
 VARIANT = Variant(
     name="ranges-starve",
-    change="Each proposer owns a block of 1,000 numbers; the highest block outbids all.",
+    change="Each proposer owns a block of 1,000 ballot numbers, so the highest block always wins.",
     breaks=LIVENESS,
     insight=Insight.SCHEMES,
     seen_in="the classic script that teaches Paxos",
     story=(
-        "0-999, 1000-1999, 2000-2999 never collide, and that is all: with the proposer of the "
-        "highest block gone, nobody can ever outbid its promises."
+        "The blocks 0-999, 1000-1999 and 2000-2999 never collide, so the scheme is safe. But if "
+        "the proposer with the highest block stops, no other can ever exceed its ballots."
     ),
     seeds=50,
     settings={"scheme": NumberScheme.RANGES},

@@ -20,11 +20,14 @@ class SkipsPhase1(Proposer):
 
 VARIANT = Variant(
     name="skips-phase-1",
-    change="A proposer asks for acceptance at once, without asking for promises.",
+    change="A proposer sends Accept immediately, without running phase 1.",
     breaks="R4",
     insight=Insight.PHASES,
     seen_in="textbooks, as a mistake to avoid",
-    story="A leader may skip phase 1 for later instances, once it has done it for all of them.",
+    story=(
+        "A leader may skip phase 1 for later instances, but only after it has run phase 1 once "
+        "for all of them."
+    ),
     exposed_by=Size(proposing=1, values=1, ballots=1),
     steps=1,
     seeds=5,

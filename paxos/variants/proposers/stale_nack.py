@@ -20,11 +20,11 @@ class HeedsStaleNacks(Proposer):
 
 VARIANT = Variant(
     name="stale-nack",
-    change="A refusal of an older ballot makes a proposer abandon its phase 2.",
+    change="A Nack for an older ballot makes a proposer abandon its current phase 2.",
     breaks=LIVENESS,
     insight=Insight.RETRIES,
     seen_in="textbooks, as a mistake to avoid",
-    story="A refusal is news about one ballot, and says nothing about the next.",
+    story="A Nack applies to one ballot and says nothing about the next.",
     seeds=200,
     roles=Roles(proposer=HeedsStaleNacks),
     shown=(Proposer.on_nack, HeedsStaleNacks.on_nack),

@@ -18,13 +18,13 @@ class CountsStalePromises(Proposer):
 
 VARIANT = Variant(
     name="stale-promises",
-    change="A proposer counts promises of an older ballot for the one under way.",
+    change="A proposer counts Promises for an older ballot towards its current one.",
     breaks="R4",
     insight=Insight.QUORUMS,
     seen_in="MyPaxos #18",
     story=(
-        "A delayed answer to the first prepare completed the quorum of the second, and two "
-        "values were chosen."
+        "A delayed reply to the first Prepare completed the quorum for the second, and two values "
+        "were chosen."
     ),
     exposed_by=Size(proposing=1, values=1, ballots=2),
     steps=6,

@@ -54,13 +54,13 @@ LEAVES_OUT = Keeping(
 
 VARIANT = Variant(
     name="corrupt-skipped",
-    change="A start leaves out records that do not verify.",
+    change="A starting node skips records that fail verification.",
     breaks="R6",
     insight=Insight.PERSISTENCE,
     seen_in="cocagne/paxos durable.py",
     story=(
-        "It says so itself: a file that turned bad on disk counts as one that was never "
-        "written, the state before is used, and a promise may be broken."
+        "The source documents this: a corrupt file is treated as never written, so the previous "
+        "state is used and a promise may be broken."
     ),
     exposed_by=Size(proposing=1, values=1, ballots=1, crashes=1, disk_faults=1),
     steps=4,

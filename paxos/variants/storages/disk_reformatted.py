@@ -46,13 +46,13 @@ REFORMATS = Keeping(open=open_or_format, faults=DiskFaults(lost=LostDisk.EMPTY))
 
 VARIANT = Variant(
     name="disk-reformatted",
-    change="A node whose disk was lost starts as if it were new.",
+    change="A node that has lost its disk starts as a new node.",
     breaks="R6",
     insight=Insight.PERSISTENCE,
     seen_in='"Protocol-Aware Recovery"',
     story=(
-        "FAST'18 names it among the ways to recover that look safe: delete what is damaged, "
-        "start empty, and answer at once."
+        "The FAST'18 paper lists this among the recovery methods that only look safe: delete the "
+        "damaged data, start empty, and serve immediately."
     ),
     exposed_by=Size(proposing=1, values=1, ballots=1, crashes=1, disk_faults=1),
     steps=4,

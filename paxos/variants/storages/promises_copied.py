@@ -39,11 +39,11 @@ COPIES = Keeping(open=open_or_format, copy=copy_promises, faults=DiskFaults(lost
 
 VARIANT = Variant(
     name="promises-copied",
-    change="A node whose disk was lost copies a peer's promises, and answers again.",
+    change="A node that has lost its disk copies its peers' promises and votes again.",
     breaks="R6",
     insight=Insight.PERSISTENCE,
     seen_in="textbooks, as a mistake to avoid",
-    story="A peer's promise says nothing of what this node had promised, or accepted.",
+    story="A peer's promise says nothing about what this node had promised or accepted.",
     exposed_by=Size(proposing=1, values=1, ballots=1, crashes=1, disk_faults=1),
     steps=4,
     seeds=20,

@@ -28,13 +28,14 @@ LIES = Keeping(open=open_lying, faults=DiskFaults(synced=Synced.CACHED))
 
 VARIANT = Variant(
     name="sync-lies",
-    change="A sync reports success, and leaves what was written in the page cache.",
+    change="A sync reports success but leaves the data in the page cache.",
     breaks="R6",
     insight=Insight.PERSISTENCE,
     seen_in="NATS #7564, #7567",
     story=(
-        "JetStream acknowledged at once and synced every two minutes; one node's power "
-        "failure was enough for two histories. A kill shows nothing."
+        "JetStream acknowledged writes immediately and synced every two minutes. A power failure "
+        "on one node was enough to produce two histories. Killing the process does not expose the "
+        "bug."
     ),
     exposed_by=Size(proposing=1, values=1, ballots=1),
     steps=2,

@@ -36,13 +36,13 @@ RETRIES = Keeping(
 
 VARIANT = Variant(
     name="sync-retried",
-    change="A sync that failed is tried again, and its success believed.",
+    change="A failed sync is retried, and the retry's success is trusted.",
     breaks="R6",
     insight=Insight.PERSISTENCE,
     seen_in='"fsyncgate", PostgreSQL 2018',
     story=(
-        "After a failed sync the kernel may drop the bytes and call them clean: the second "
-        "try succeeds over nothing."
+        "After a failed sync the kernel may discard the data and mark the pages clean, so the "
+        "retry succeeds without writing anything."
     ),
     exposed_by=Size(proposing=1, values=1, ballots=1, disk_faults=1),
     steps=2,

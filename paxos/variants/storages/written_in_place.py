@@ -51,13 +51,13 @@ IN_PLACE = Keeping(open=open_in_place, faults=DiskFaults(torn=TornRecord.EMPTY))
 
 VARIANT = Variant(
     name="written-in-place",
-    change="State is written by emptying its file and filling it again.",
+    change="A node saves its state by truncating the file and rewriting it.",
     breaks="R6",
     insight=Insight.PERSISTENCE,
     seen_in="RedisRaft #127",
     story=(
-        "It asks what a crash in the middle of a write leaves, and wants the state that "
-        "changes in a file of its own, and the log only appended to."
+        "The issue asks what a crash in the middle of a write leaves behind. It proposes a "
+        "separate file for mutable state, and an append-only log."
     ),
     exposed_by=Size(proposing=1, values=1, ballots=1, crashes=1, disk_faults=1),
     steps=7,
