@@ -101,11 +101,13 @@ def _read(given: str) -> tuple[list[Line], Mapping[str, Any] | None, dict[str, s
             try:
                 content = json.loads(table.read_bytes())
             except RecursionError as error:
-                raise LabError(f"{table} is not a valid run.json: nested too deeply") from error
+                raise LabError(
+                    f"{table} is not a valid run description: nested too deeply"
+                ) from error
             except ValueError as error:
-                raise LabError(f"{table} is not a valid run.json: {error}") from error
+                raise LabError(f"{table} is not a valid run description: {error}") from error
             if not isinstance(content, dict):
-                raise LabError(f"{table} is not a valid run.json: it must hold a JSON object")
+                raise LabError(f"{table} is not a valid run description: not a JSON object")
             return lines, content, torn
     return lines, None, torn
 

@@ -70,7 +70,7 @@ def search(model: Model, accused: Accused | None = None, engine: str = "") -> Se
         except (ImportError, RuntimeError) as error:
             if engine:
                 raise ModelError(
-                    "the `arrays` engine needs numpy, which is not installed or failed to load; "
+                    "the engine `arrays` needs numpy, which is not installed or failed to load; "
                     "use --engine plain"
                 ) from error
             return PlainSearch(tables)

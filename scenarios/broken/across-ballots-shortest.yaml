@@ -1,11 +1,11 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
-title: The shortest way to break R5 with across-ballots
+title: Shortest counterexample to R5 (justified learning) with across-ballots
 variant: across-ballots
 breaks: R5
 manual: true
-predict: The shortest way that there is within 3 nodes, 1 proposing, 1 value, 2 ballots, 0 crashes. 
-  Where does it go wrong?
+predict: The shortest counterexample with 3 nodes, 1 proposing, 1 value, 2 ballots, 0 crashes. Which
+  step goes wrong?
 nodes: 3
 instances: [fruit]
 settings: {own_ballots: false}
@@ -27,9 +27,9 @@ steps:
 - deliver: {kind: accepted, from: n2, to: n1, ballot: 1.n1, value: apple}
 expectations: []
 must_happen:
-- fact: the schedule came to its last step
+- fact: the run reached its last step
   lines:
   - node: n1
     event: accepted_received
     source: n2
-notice: 'Every step is needed: no schedule within these bounds gets there with fewer.'
+notice: 'Every step is needed: no shorter counterexample exists within these bounds.'

@@ -1,11 +1,11 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
-title: The shortest way to break R3 with late-promise
+title: Shortest counterexample to R3 (one value per ballot) with late-promise
 variant: late-promise
 breaks: R3
 manual: true
-predict: The shortest way that there is within 3 nodes, 2 proposing, 2 values, 2 ballots, 0 crashes.
-  Where does it go wrong?
+predict: The shortest counterexample with 3 nodes, 2 proposing, 2 values, 2 ballots, 0 crashes. 
+  Which step goes wrong?
 nodes: 3
 instances: [fruit]
 settings: {own_ballots: false}
@@ -25,9 +25,9 @@ steps:
 - deliver: {kind: promise, from: n2, to: n2, ballot: 1.n2, accepted: 1.n1}
 expectations: []
 must_happen:
-- fact: the schedule came to its last step
+- fact: the run reached its last step
   lines:
   - node: n2
     event: promise_received
     source: n2
-notice: 'Every step is needed: no schedule within these bounds gets there with fewer.'
+notice: 'Every step is needed: no shorter counterexample exists within these bounds.'

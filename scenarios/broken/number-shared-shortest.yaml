@@ -1,11 +1,11 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
-title: The shortest way to break R3 with number-shared
+title: Shortest counterexample to R3 (one value per ballot) with number-shared
 variant: number-shared
 breaks: R3
 manual: true
-predict: The shortest way that there is within 3 nodes, 2 proposing, 1 value, 1 ballot, 0 crashes. 
-  Where does it go wrong?
+predict: The shortest counterexample with 3 nodes, 2 proposing, 1 value, 1 ballot, 0 crashes. Which 
+  step goes wrong?
 nodes: 3
 instances: [fruit]
 settings: {own_ballots: false}
@@ -13,8 +13,8 @@ steps:
 - propose: {name: wish1, at: n2, value: apple}
 expectations: []
 must_happen:
-- fact: the schedule came to its last step
+- fact: the run reached its last step
   lines:
   - node: n2
     event: propose_received
-notice: 'Every step is needed: no schedule within these bounds gets there with fewer.'
+notice: 'Every step is needed: no shorter counterexample exists within these bounds.'

@@ -1,11 +1,11 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
-title: The shortest way to break R7 with own-value-told
+title: Shortest counterexample to R7 (honest answer) with own-value-told
 variant: own-value-told
 breaks: R7
 manual: true
-predict: The shortest way that there is within 3 nodes, 2 proposing, 2 values, 2 ballots, 0 crashes.
-  Where does it go wrong?
+predict: The shortest counterexample with 3 nodes, 2 proposing, 2 values, 2 ballots, 0 crashes. 
+  Which step goes wrong?
 nodes: 3
 instances: [fruit]
 settings: {own_ballots: false}
@@ -23,9 +23,9 @@ steps:
 - deliver: {kind: learn, from: n1, to: n2, ballot: 1.n1, value: apple}
 expectations: []
 must_happen:
-- fact: the schedule came to its last step
+- fact: the run reached its last step
   lines:
   - node: n2
     event: learn_received
     source: n1
-notice: 'Every step is needed: no schedule within these bounds gets there with fewer.'
+notice: 'Every step is needed: no shorter counterexample exists within these bounds.'

@@ -1,11 +1,11 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
-title: The shortest way to break R6 with promise-forgotten
+title: Shortest counterexample to R6 (durable before reply) with promise-forgotten
 variant: promise-forgotten
 breaks: R6
 manual: true
-predict: The shortest way that there is within 3 nodes, 1 proposing, 1 value, 1 ballot, 1 crash. 
-  Where does it go wrong?
+predict: The shortest counterexample with 3 nodes, 1 proposing, 1 value, 1 ballot, 1 crash. Which 
+  step goes wrong?
 nodes: 3
 instances: [fruit]
 settings: {own_ballots: false}
@@ -17,8 +17,8 @@ steps:
 - start: n2
 expectations: []
 must_happen:
-- fact: the schedule came to its last step
+- fact: the run reached its last step
   lines:
   - node: n2
     event: node_started
-notice: 'Every step is needed: no schedule within these bounds gets there with fewer.'
+notice: 'Every step is needed: no shorter counterexample exists within these bounds.'

@@ -1,11 +1,11 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
-title: The shortest way to break R6 with reply-before-write
+title: Shortest counterexample to R6 (durable before reply) with reply-before-write
 variant: reply-before-write
 breaks: R6
 manual: true
-predict: The shortest way that there is within 3 nodes, 1 proposing, 1 value, 1 ballot, 0 crashes. 
-  Where does it go wrong?
+predict: The shortest counterexample with 3 nodes, 1 proposing, 1 value, 1 ballot, 0 crashes. Which 
+  step goes wrong?
 nodes: 3
 instances: [fruit]
 settings: {own_ballots: false}
@@ -14,9 +14,9 @@ steps:
 - deliver: {kind: prepare, from: n1, to: n2, ballot: 1.n1}
 expectations: []
 must_happen:
-- fact: the schedule came to its last step
+- fact: the run reached its last step
   lines:
   - node: n2
     event: prepare_received
     source: n1
-notice: 'Every step is needed: no schedule within these bounds gets there with fewer.'
+notice: 'Every step is needed: no shorter counterexample exists within these bounds.'

@@ -1,11 +1,11 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
-title: The shortest way to break R7 with unknown-as-failed
+title: Shortest counterexample to R7 (honest answer) with unknown-as-failed
 variant: unknown-as-failed
 breaks: R7
 manual: true
-predict: The shortest way that there is within 3 nodes, 1 proposing, 1 value, 1 ballot, 0 crashes. 
-  Where does it go wrong?
+predict: The shortest counterexample with 3 nodes, 1 proposing, 1 value, 1 ballot, 0 crashes. Which 
+  step goes wrong?
 nodes: 3
 instances: [fruit]
 settings: {own_ballots: false}
@@ -20,9 +20,9 @@ steps:
 - fire: {node: n1, timer: give_up}
 expectations: []
 must_happen:
-- fact: the schedule came to its last step
+- fact: the run reached its last step
   lines:
   - node: n1
     event: timeout_fired
     timer: give_up
-notice: 'Every step is needed: no schedule within these bounds gets there with fewer.'
+notice: 'Every step is needed: no shorter counterexample exists within these bounds.'

@@ -109,7 +109,9 @@ class TestSheet:
         page.get_by_label("the whole run").check()
         picture = made(page, "SVG picture")[1].decode()
         root = ET.fromstring(picture)  # noqa: S314
-        assert root.findtext(f"{SVG}title", "").startswith("Space-time view of The shortest way")
+        assert root.findtext(f"{SVG}title", "").startswith(
+            "Space-time view of Shortest counterexample"
+        )
         assert "Each node is a lane" in root.findtext(f"{SVG}desc", "")
         drawn = page.context.new_page()
         drawn.set_content(picture)

@@ -111,7 +111,7 @@ class TestExplore:
                 ),
                 timeout=180_000,
             )
-            expect(told).to_contain_text("the limit was reached")
+            expect(told).to_contain_text("reached the state limit")
         settled(page)
         panel, sentence = page.locator("#panel").bounding_box(), head.bounding_box()
         assert panel is not None

@@ -77,7 +77,7 @@ class TestNewRun:
         page = open_recipe(sandbox, recipe(seed=38, nodes=5))
         page.get_by_role("button", name="New run…").click()
         choice = page.locator(".new-run").get_by_label("Protocol")
-        sentence = "An acceptor accepts whatever it is asked to, also below its promise."
+        sentence = "An acceptor accepts every proposal, even one below its promise."
         expect(choice.locator("option", has_text=sentence)).to_have_count(1)
         choice.select_option(label=sentence)
         expect(page.locator(".chosen-variant")).to_have_text(f"{sentence} accept-below-promise")

@@ -80,7 +80,7 @@ class TestQuestions:
         page.get_by_role("button", name="Explore from event").click()
         told = page.locator(".explore .answer")
         expect(told.locator("dd").first).to_have_text("any client's")
-        expect(told).to_contain_text("any client's value can still be, and never two")
+        expect(told).to_contain_text("any client's value can still be chosen, but never two")
 
     @pytest.mark.parametrize("width", [1360, 390])
     def test_why_there_is_no_branch_may_be_long_and_is_only_text(

@@ -88,7 +88,9 @@ class TestEnds:
         assert result.exit_code == 0, result.output
         assert "138 distinct states, 252 generated, depth 31" in result.output
         assert "every state within the bounds" in result.output
-        assert "beyond it" in result.output, "a bound that was met is said"
+        assert "nothing beyond it" in " ".join(result.output.split()), (
+            "a bound that was met is said"
+        )
 
     def test_1_when_something_is_broken(self, call: Call) -> None:
         """With the story of the shortest way there, and where it is kept."""
@@ -109,27 +111,30 @@ class TestEnds:
         """Nothing is broken so far, and that is all that is known."""
         result = call("explore", "tiny", "--limit", "100")
         assert result.exit_code == 3
-        assert "unknown. A higher --limit goes on." in " ".join(result.output.split())
+        assert "unknown. Raise --limit to search further." in " ".join(result.output.split())
 
     @pytest.mark.parametrize(
         ("words", "text"),
         [
-            (["--nodes", "20"], "nodes is 20, and may be 1 to 9"),
-            (["--nodes", "2", "--proposing", "3"], "proposing is 3, and may be 1 to 2"),
-            (["tiny", "--ballots", "9"], "ballots is 9, and may be 1 to 7"),
-            (["nosuch"], "no model 'nosuch'; there are: tiny, .*messages"),
-            (["tiny", "--acceptors", "3"], "--acceptors is for the model `messages`"),
-            (["messages", "--nodes", "3"], "has --acceptors, --values and --ballots, not --nodes"),
-            (["messages", "--acceptors", "9"], "acceptors is 9, and may be 1 to 5"),
-            (["messages", "--acceptors", "0"], "acceptors is 0, and may be 1 to 5"),
-            (["messages", "--values", "0"], "values is 0, and may be 1 to"),
-            (["messages", "--ballots", "0"], "ballots is 0, and may be 1 to"),
+            (["--nodes", "20"], "nodes must be from 1 to 9, not 20"),
+            (["--nodes", "2", "--proposing", "3"], "proposing must be from 1 to 2, not 3"),
+            (["tiny", "--ballots", "9"], "ballots must be from 1 to 7, not 9"),
+            (["nosuch"], "unknown model 'nosuch'; use one of: tiny, .*messages"),
+            (["tiny", "--acceptors", "3"], "--acceptors applies only to the model `messages`"),
+            (
+                ["messages", "--nodes", "3"],
+                "takes --acceptors, --values and --ballots, not --nodes",
+            ),
+            (["messages", "--acceptors", "9"], "acceptors must be from 1 to 5, not 9"),
+            (["messages", "--acceptors", "0"], "acceptors must be from 1 to 5, not 0"),
+            (["messages", "--values", "0"], "values must be from 1 to 4, not 0"),
+            (["messages", "--ballots", "0"], "ballots must be from 1 to 7, not 0"),
             (["messages", "--limit", "5"], "not --limit"),
             (["messages", "--until", "nothing"], "not --until"),
             (["messages", "--variant", "small-quorum"], "not --variant"),
             (["messages", "--engine", "plain"], "not --engine"),
-            (["--variant", "nosuch"], "no variant is called 'nosuch'; the nearest are .*lists all"),
-            (["tiny", "--reduce", "--engine", "arrays"], "by the plain engine only"),
+            (["--variant", "nosuch"], "unknown variant 'nosuch'; the closest names .*lists all"),
+            (["tiny", "--reduce", "--engine", "arrays"], "only the plain engine"),
         ],
     )
     def test_2_and_a_sentence_when_it_cannot_be(
@@ -155,7 +160,7 @@ class TestEnds:
         told = " ".join(result.output.split())
         assert "too large" in told
         assert "lower a bound" in told
-        assert "What is not broken so far is unknown." in told
+        assert "Rules without a violation so far are unknown." in told
 
 
 class TestJson:
@@ -231,7 +236,11 @@ class TestTerminal:
         assert not done.stderr
         assert len(done.stdout.splitlines()) > 12
         # Paths are in lines of their own, whole, so that they can be copied.
-        lines = [line for line in done.stdout.splitlines() if not line.startswith("The ")]
+        lines = [
+            line
+            for line in done.stdout.splitlines()
+            if not line.startswith(("Counterexample: ", "Log: "))
+        ]
         assert max(len(line) for line in lines) <= WIDTH
 
     def test_an_interrupt_gives_what_is_known(
@@ -248,7 +257,7 @@ class TestTerminal:
         monkeypatch.setattr(_Progress, "__call__", interrupted)
         result = call("explore", "pair")
         assert result.exit_code == 3
-        assert "It was stopped" in result.output
+        assert "The search was stopped" in result.output
         assert re.search(r"agreement .*unknown", result.output)
         assert "depth 9" in result.output
         assert signal.getsignal(signal.SIGINT) is signal.default_int_handler

@@ -73,7 +73,7 @@ def test_a_finding_is_told_kept_and_can_be_played_again(runner: CliRunner) -> No
     arguments = ["fuzz", "--seeds", "1..60", "--variant", "ignore-accepted", "--jobs", "1"]
     result = runner.invoke(app, arguments)
     assert result.exit_code == 1, result.output
-    assert "breaks R4" in result.output
+    assert "violates R4 (justified accept)" in result.output
     command = result.output.splitlines()[-1]
     assert command.startswith("Again: .venv/bin/paxos-lab scenario ")
     again = runner.invoke(app, command.split()[2:])
@@ -98,7 +98,7 @@ def test_a_fuzz_in_which_nothing_was_shown_says_so(runner: CliRunner) -> None:
     """Exit 3: no value was chosen in any seed, so nothing is known of safety."""
     result = runner.invoke(app, ["fuzz", "--seeds", "1..1", "--time", "0", "--jobs", "1"])
     assert result.exit_code == 3, result.output
-    assert "nothing is shown by that" in result.output
+    assert "Inconclusive: no violation was found" in result.output
 
 
 @pytest.mark.parametrize("seeds", ["5..1", "apple", "1..", "0", "-3..4"])

@@ -51,8 +51,8 @@ def test_a_chosen_value_is_safe(home: Path) -> None:
     result = call(home, "whatif", "late-proposer", "--at", "chosen")
     assert result.exit_code == 0, result.output
     told = " ".join(result.output.split())
-    assert "'apple' is chosen, and nothing else can be chosen any more." in told
-    assert "which are all." in told
+    assert "'apple' is chosen, and no other value can be chosen." in told
+    assert "the search is complete." in told
     assert "\x1b" not in result.output
     assert max(map(len, result.output.splitlines())) <= 80
 
@@ -66,10 +66,14 @@ def test_what_can_go_wrong_is_told_step_by_step(home: Path, tmp_path: Path) -> N
     assert result.exit_code == 1, result.output
     told = " ".join(result.output.split())
     assert "can go wrong: R4 (justified accept) " in told
-    assert "The shortest way there:" in told
-    assert "Played on the simulator, message by message, the log's checker says R4: n5" in told
+    assert "Shortest counterexample:" in told
+    assert "A replay in the simulator confirms it. R4 (justified accept) was violated: n5" in told
     # A path is not broken.
-    rows = [row for row in result.output.splitlines() if not row.startswith("The way is in")]
+    rows = [
+        row
+        for row in result.output.splitlines()
+        if not row.startswith("Saved the counterexample to")
+    ]
     assert max(map(len, rows)) <= 80
     # What is saved is a scenario like any other, and caught.
     again = call(home, "scenario", str(way), "--world", "sim", "--seed", "3")
@@ -92,14 +96,14 @@ def test_a_torn_end_is_told_as_what_was_assumed(home: Path) -> None:
     assert result.exit_code == 0, result.output
     told = " ".join(result.output.split())
     assert (
-        "It is assumed that: events.jsonl ends in half a line: what followed had not happened yet."
+        "Assumptions: events.jsonl ends in a partial line, and the lost events had not happened yet."
     ) in told
 
 
 def test_a_torn_end_does_not_concern_an_earlier_moment(home: Path) -> None:
     """What followed then is in the log."""
     result = call(home, "whatif", str(cut_within_a_line(home)), "--at", "30", "--ballots", "0")
-    assert "half a line" not in result.output
+    assert "partial line" not in " ".join(result.output.split())
 
 
 def test_the_torn_end_of_one_node_concerns_it_until_its_last_line(home: Path) -> None:
@@ -117,21 +121,24 @@ def test_the_torn_end_of_one_node_concerns_it_until_its_last_line(home: Path) ->
     last, before = (json.loads(raw)["seq"] for raw in (own["n3"][-1], own["n3"][-2]))
     for seq, concerns in ((last, True), (before, False)):
         asked = ("whatif", str(folder), "--at", f"n3/1/{seq}", "--ballots", "0")
-        assert ("n3.jsonl ends in half a line" in call(home, *asked).output) is concerns
+        assert ("n3.jsonl ends in a partial line" in call(home, *asked).output) is concerns
 
 
 def test_what_has_gone_wrong_is_told_so(home: Path) -> None:
     """Exit code 1."""
     result = call(home, "whatif", "broken--ignore-accepted", "--at", "end")
     assert result.exit_code == 1
-    assert "already wrong: R4 is broken: n5 sent Accept(1.n5, 'pear')" in result.output
+    assert (
+        "already wrong: R4 (justified accept) was violated: n5 sent Accept(1.n5, 'pear')"
+        in " ".join(result.output.split())
+    )
 
 
 def test_too_few_states_make_it_unknown(home: Path) -> None:
     """Exit code 3."""
     result = call(home, "whatif", "late-proposer", "--at", "20", "--limit", "1")
     assert result.exit_code == 3
-    assert "not all" in " ".join(result.output.split())
+    assert "the search is incomplete" in " ".join(result.output.split())
 
 
 def test_a_program_gets_json(home: Path) -> None:
@@ -166,10 +173,10 @@ def test_a_file_of_lines_will_do(home: Path) -> None:
     ("words", "sentence"),
     [
         (["nowhere", "--at", "end"], "there is no run 'nowhere'"),
-        (["late-proposer", "--at", "n9/9/9"], "there is no line 'n9/9/9' in the log"),
-        (["late-proposer", "--at", "end", "--ballots", "9"], "ballots is 9"),
+        (["late-proposer", "--at", "n9/9/9"], "there is no event 'n9/9/9' in the log"),
+        (["late-proposer", "--at", "end", "--ballots", "9"], "ballots must be from 0 to 4, not 9"),
         (["late-proposer", "--at", "end", "--instance", "melon"], "there is no instance melon"),
-        (["late-proposer", "--at", "end", "--variant", "nonsense"], "no variant is called"),
+        (["late-proposer", "--at", "end", "--variant", "nonsense"], "unknown variant"),
         (["late-proposer"], "Missing option '--at'"),
     ],
 )
@@ -189,7 +196,7 @@ def test_an_answer_without_a_way_is_told_though_one_was_to_be_saved(home: Path) 
     saved = call(home, *asked, "--save", str(home / "way.yaml"))
     assert (saved.exit_code, answer.exit_code) == (0, 0)
     assert answer.output in saved.output
-    assert "Nothing was saved: nothing was found that goes wrong." in saved.output
+    assert "Nothing was saved: no counterexample was found." in saved.output
     assert not (home / "way.yaml").exists()
 
 
@@ -197,7 +204,7 @@ def test_a_broken_table_gets_a_sentence(home: Path) -> None:
     """It is not taken for none."""
     (home / "logs" / "late-proposer" / "run.json").write_text("[1", encoding="utf-8")
     result = call(home, "whatif", "late-proposer", "--at", "end")
-    assert "is no runner's table" in (str(result.exception) + result.output)
+    assert "is not a valid run description" in (str(result.exception) + result.output)
 
 
 def test_check_says_why(home: Path) -> None:

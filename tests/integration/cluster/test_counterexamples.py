@@ -12,6 +12,7 @@ import pytest
 
 from orchestrator.scenarios.files import BROKEN, read_scenario
 from orchestrator.verification.explore import accused_of, write_scenario
+from paxos.events.rules import rule_label
 from paxos.explorer import ALWAYS, Model, explore
 from paxos.explorer.schedule import scenario
 from paxos.scenario import parse
@@ -60,7 +61,7 @@ def test_a_recorded_counterexample_is_the_shortest_that_the_explorer_finds(name:
     found = explore(model, accused, until=ALWAYS)
     rule = found.first_broken
     assert rule is not None
-    title = f"The shortest way to break {rule} with {name}"
+    title = f"Shortest counterexample to {rule_label(rule)} with {name}"
     data = scenario(found.traces[rule], found.model, accused, title=title, breaks=rule)
     path = BROKEN / f"{name}-shortest.yaml"
     if RECORDING:

@@ -229,7 +229,10 @@ class TestWhatIf:
         (now,) = (one for one in reconstruct(moment, Accused()).nodes if one.name == node)
         assert str(now.start.local.disk.durable.promised) == NO_BALLOT
         # The core writes what it promised, so that is what the replay says.
-        assert "departs from the core" in whatif(lines, place + 1, run=run, limit=50)["sentence"]
+        assert (
+            "deviates from the protocol core"
+            in whatif(lines, place + 1, run=run, limit=50)["sentence"]
+        )
 
     def test_a_record_without_its_round_says_nothing(self) -> None:
         """The replay finds that it is not the core's, and says so."""
@@ -238,7 +241,7 @@ class TestWhatIf:
         del lines[place]["round"]
         answer = whatif(lines, place + 1, run=run, limit=50)
         assert answer["verdict"] == "unknown"
-        assert "departs from the core" in answer["sentence"]
+        assert "deviates from the protocol core" in answer["sentence"]
 
     def test_a_record_of_another_kind_changes_no_disk(self) -> None:
         """Only an acceptor's and a round are known."""
@@ -261,7 +264,7 @@ class TestWhatIf:
         lines = changed("fault_applied", fault="disk_fault", detail={}, mechanism="disk")
         moment = find_moment(lines, "end", instance=1)
         now = reconstruct(moment, Accused())
-        with pytest.raises(NotByHand, match="does not say what the disk did"):
+        with pytest.raises(NotByHand, match="does not name the kind of disk fault"):
             scenario_of(moment, now, [], "agreement")
 
     @pytest.mark.parametrize(
@@ -276,7 +279,7 @@ class TestWhatIf:
         accused = accused_of(run.get("variant"))
         answer = whatif(lines, at, run={**run, "members": ["n1"]}, limit=50, accused=accused)
         assert answer["verdict"] == "unknown"
-        assert f"names the members {everybody}, and the run is one of n1" in answer["sentence"]
+        assert f"lists the members {everybody}, but the run has n1" in answer["sentence"]
 
 
 class TestTables:

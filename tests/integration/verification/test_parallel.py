@@ -142,9 +142,9 @@ def test_other_code_is_refused_by_each_task_and_at_the_start(address, monkeypatc
     results = parallel.results(itertools.repeat(int, 100), scheduler=address)
     next(results)
     monkeypatch.setattr(serialization, "CODE", "other")
-    with pytest.raises(LabError, match="a worker has other code"):
+    with pytest.raises(LabError, match="a worker has different Paxos Lab code"):
         list(results)
-    with pytest.raises(LabError, match=r"the worker at tcp://\S+ has other code"):
+    with pytest.raises(LabError, match=r"the worker at tcp://\S+ has different Paxos Lab code"):
         list(parallel.results([int], scheduler=address))
 
 
@@ -153,7 +153,7 @@ def test_a_worker_without_the_lab_is_named(client, address):
     worker, name = min(client.nthreads()), serialization.__name__
     client.run(lambda: sys.modules.update({name: None}), workers=[worker])
     try:
-        with pytest.raises(LabError, match=f"{worker} cannot load the lab"):
+        with pytest.raises(LabError, match=f"{worker} cannot import Paxos Lab"):
             list(parallel.results([int], scheduler=address))
     finally:
         client.run(lambda: sys.modules.pop(name), workers=[worker])
@@ -175,7 +175,7 @@ def test_a_late_worker_is_waited_for_and_its_threads_take_turns(monkeypatch):
         with pytest.raises(LabError, match=r"is gone.*Nothing was found in seeds 1\.\.\d"):
             fuzz(replace(BILLION, scheduler=address), lambda _: cluster.close())
     assert "Waiting for a worker" in notes[0]
-    assert "take turns" in notes[-1]
+    assert "one task at a time" in notes[-1]
 
 
 def test_an_address_without_a_scheduler_is_told(lab, monkeypatch):
@@ -184,7 +184,7 @@ def test_an_address_without_a_scheduler_is_told(lab, monkeypatch):
     with socket.socket() as taken:
         taken.bind(("127.0.0.1", 0))
         result = lab(f"explore --scheduler tcp://127.0.0.1:{taken.getsockname()[1]}")
-    assert "no scheduler of Dask answers" in str(result.exception)
+    assert "cannot connect to a Dask scheduler" in str(result.exception)
 
 
 def test_a_wrong_call_is_told(lab, address, monkeypatch):

@@ -84,7 +84,7 @@ TITLES: Final = {
     f"run={CRASH}": "An acceptor is killed after it wrote its promise and before it gave it",
     f"run={LATE}": "A late proposer wanted pear and must push apple",
     "story=basic": "One proposer gets a value chosen in two phases",
-    "story=broken--stale-promises-shortest": "The shortest way",
+    "story=broken--stale-promises-shortest": "Shortest counterexample",
 }
 """What the page calls a run: the title in its log, where that has one."""
 

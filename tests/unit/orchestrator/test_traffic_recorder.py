@@ -130,5 +130,5 @@ def test_recorded_log_with_a_missing_event_has_unknown_verdict():
 
 def test_whatif_rejects_a_log_recorded_from_traffic():
     """It would explore Paxos Lab's core instead of the implementation under test."""
-    with pytest.raises(WhatIfError, match="seen on the wire"):
+    with pytest.raises(WhatIfError, match="recorded from network traffic"):
         find_moment(acceptor("a1").lines(), "end")

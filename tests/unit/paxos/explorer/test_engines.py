@@ -188,18 +188,18 @@ class TestStops:
 
     def test_an_engine_that_is_not_there_is_refused(self) -> None:
         """With the names of those that are."""
-        with pytest.raises(ModelError, match="no engine 'fast', only plain and arrays"):
+        with pytest.raises(ModelError, match="unknown engine 'fast'; use plain or arrays"):
             explore(self.MODEL, engine="fast")
 
     @pytest.mark.parametrize(
         ("bounds", "text"),
         [
-            ({"nodes": 0}, "nodes is 0, and may be 1 to 9"),
-            ({"nodes": 2, "proposing": 3}, "proposing is 3, and may be 1 to 2"),
-            ({"values": 5}, "values is 5, and may be 1 to 4"),
-            ({"ballots": 0}, "ballots is 0"),
-            ({"crashes": -1}, "crashes is -1"),
-            ({"disk_faults": 4}, "disk_faults is 4"),
+            ({"nodes": 0}, "nodes must be from 1 to 9, not 0"),
+            ({"nodes": 2, "proposing": 3}, "proposing must be from 1 to 2, not 3"),
+            ({"values": 5}, "values must be from 1 to 4, not 5"),
+            ({"ballots": 0}, "ballots must be .*, not 0"),
+            ({"crashes": -1}, "crashes must be .*, not -1"),
+            ({"disk_faults": 4}, "disk_faults must be .*, not 4"),
         ],
     )
     def test_a_bound_that_cannot_be_is_refused(self, bounds: dict[str, int], text: str) -> None:
@@ -351,7 +351,9 @@ class TestWidening:
         """An overflow that goes on in silence would be worse than none."""
         found = narrow(self.MODEL, 12).run((), 10**6, None)
         assert found.ended is Ended.TOO_LARGE
-        assert re.search(r"too large.*parts need .* bits, and 12 are there", found.why)
+        assert re.search(
+            r"too large.*needs .* bits for its nodes, and only 12 are available", found.why
+        )
         assert found.distinct > 1
         assert set(found.verdicts.values()) <= {"unknown", "seen"}
 

@@ -132,13 +132,13 @@ class TestTraces:
         """One a step, from the first Prepare to the breach."""
         found = explore_messages(3, 2, 2, VARIANTS["promise-omits-accepted"].roles)
         assert found.traces["R2"].steps == (
-            "ballot 0 begins: Prepare to all",
-            "ballot 1 begins: Prepare to all",
-            "n1 promises 0 and reports nothing",
-            "n2 promises 0 and reports nothing",
-            "ballot 0 asks to accept v1",
-            "n1 accepts v1 at 0",
-            "n1 promises 1 and reports nothing",
+            "a proposer sends Prepare(0)",
+            "a proposer sends Prepare(1)",
+            "n1 sends Promise(0), which reports nothing",
+            "n2 sends Promise(0), which reports nothing",
+            "a proposer sends Accept(0, v1)",
+            "n1 sends Accepted(0, v1)",
+            "n1 sends Promise(1), which reports nothing",
         )
 
     def test_the_shortest_way_to_a_choice_is_six_steps(self) -> None:

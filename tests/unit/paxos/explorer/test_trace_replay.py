@@ -221,7 +221,7 @@ class TestSteps:
             for state, step in found.reached.items()
             if step and found.tables.actions.items[step[2].action].verb == "copy"
         )
-        with pytest.raises(NotPlayable, match="no world can do this by hand: copy at n"):
+        with pytest.raises(NotPlayable, match="scenarios have no step for the move `copy` at n"):
             steps(copied, model, accused)
 
     def first_prepare(self) -> Move:

@@ -140,15 +140,15 @@ class TestChoices:
         at = first(log, event="prepare_sent")
         some = ask(log, at, limit=2_000)
         assert (some["verdict"], some["complete"], some["ballots_searched"]) == (SAFE, False, 1)
-        assert "; all was searched with 1 further ballot, and with 2 " in some["sentence"]
-        assert (
-            f"the limit was reached, for {some['states']:,} states were not all" in some["sentence"]
-        )
+        assert "; the search completed with 1 further ballot, but with 2 " in some["sentence"]
+        assert f"reached the state limit after {some['states']:,} states" in some["sentence"]
         none = ask(log, at, limit=1)
         assert (none["verdict"], none["complete"]) == (UNKNOWN, False)
         assert none["ballots_searched"] is None
-        assert "as far as was searched nothing can be" in none["sentence"]
-        assert "; even with no further ballot the limit was reached" in none["sentence"]
+        assert "in the states searched nothing can be" in none["sentence"]
+        assert (
+            "; even with no further ballot the search reached the state limit" in none["sentence"]
+        )
 
     @pytest.mark.parametrize("at", ["early", "chosen"])
     def test_what_was_not_searched_is_not_said_to_be_impossible(self, at: str) -> None:
@@ -157,8 +157,8 @@ class TestChoices:
         place = at if at == "chosen" else first(log, event="accept_received")
         cut = ask(log, place, limit=1)
         assert not cut["complete"]
-        assert "as far as was searched" in cut["sentence"]
-        assert "as far as was searched" not in ask(log, "end")["sentence"]
+        assert "in the states searched" in cut["sentence"]
+        assert "in the states searched" not in ask(log, "end")["sentence"]
 
     def test_a_wish_on_its_way_can_be_chosen_where_a_new_client_s_can(self) -> None:
         """No node has received it, or it may be asked again: it is as good as a new client's."""
@@ -520,7 +520,7 @@ class TestReconstruction:
         ]  # fmt: skip
         found = ask((changed, run), "chosen")
         assert found["verdict"] == UNKNOWN
-        assert "departs from the core" in found["sentence"]
+        assert "deviates from the protocol core" in found["sentence"]
 
     def test_who_is_down_paused_and_up(self) -> None:
         """And a node that reads its disk is as good as down."""
@@ -680,7 +680,7 @@ class TestMissingLines:
         lines = [line for line in world.lines if line["node"] != "n3"]
         alone = whatif(lines, "end")
         assert alone["verdict"] == UNKNOWN
-        assert "the log of n3 is missing, and n" in alone["sentence"]
+        assert "the log of n3 is missing, but event n" in alone["sentence"]
 
     def test_a_node_of_which_nothing_is_told_is_taken_for_new(self) -> None:
         """No line of it, no piece, and no line of another by which it ran."""
@@ -690,7 +690,7 @@ class TestMissingLines:
         table["pieces"]["n3"] = []
         found = ask((log, table), "end", ballots=1)
         assert found["verdict"] == SAFE
-        assert found["assumed"] == ["n3 is taken for new, for the log holds no line of it"]
+        assert found["assumed"] == ["n3 is a new node, because the log has no events from it"]
 
     def test_at_the_end_of_one_log_alone(self) -> None:
         """The others go on to the end that the table names, or quote what is not there."""
@@ -741,16 +741,16 @@ class TestQuestions:
     @pytest.mark.parametrize(
         ("at", "options", "sentence"),
         [
-            ("n9/1/1", {}, "there is no line 'n9/1/1' in the log"),
-            ("nonsense", {}, "give a line's name"),
-            (0, {}, "there is no line 0: the log has 116"),
-            ("117", {}, "there is no line 117"),
+            ("n9/1/1", {}, "there is no event 'n9/1/1' in the log"),
+            ("nonsense", {}, "give an event ID"),
+            (0, {}, "there is no event 0: the log has 116"),
+            ("117", {}, "there is no event 117"),
             ("end", {"instance": 7}, "there is no instance 7; the run has 1 (fruit)"),
             ("end", {"instance": "melon"}, "there is no instance melon"),
-            ("end", {"ballots": 9}, "ballots is 9, and may be 0 to 4"),
-            ("end", {"crashes": -1}, "crashes is -1"),
-            ("end", {"disk_faults": 5}, "disk_faults is 5"),
-            ("end", {"limit": 0}, "the limit is 0"),
+            ("end", {"ballots": 9}, "ballots must be from 0 to 4, not 9"),
+            ("end", {"crashes": -1}, "crashes must be from 0 to 3, not -1"),
+            ("end", {"disk_faults": 5}, "disk_faults must be from 0 to 2, not 5"),
+            ("end", {"limit": 0}, "limit must be at least 1, not 0"),
         ],
     )
     def test_a_bad_one_gets_a_sentence(
@@ -764,7 +764,7 @@ class TestQuestions:
     def test_of_several_instances_one_must_be_meant(self) -> None:
         """The line tells where it is of one."""
         log = story("competing")
-        with pytest.raises(WhatIfError, match="say which instance: the run has 1 "):
+        with pytest.raises(WhatIfError, match="specify an instance: the run has 1 "):
             ask(log, "end")
         assert ask(log, first(log, event="prepare_sent"), limit=1)["instance"] == 1
 
@@ -777,7 +777,7 @@ class TestQuestions:
         ("lines", "sentence"),
         [
             ([], "the log is empty"),
-            ([{"event": "nonsense"}], "that is no log"),
+            ([{"event": "nonsense"}], "the log is invalid"),
             (
                 [
                     {
@@ -785,7 +785,7 @@ class TestQuestions:
                         "event": "prepare_sent", "instance": 1, "to": "n2", "ballot": "1.n1",
                     }
                 ],
-                "no line says who the members are",
+                "no event lists the cluster's members",
             ),
         ],
     )  # fmt: skip

@@ -359,7 +359,7 @@ BAD: list[tuple[Any, str]] = [
     (recipe(seed="7"), "seed: this must be a whole number"),
     (recipe(nodes=10), "nodes: 10 is out of range (1 to 9)"),
     (recipe(nodes=0), "nodes: 0 is out of range (1 to 9)"),
-    (recipe(variant="nonsense"), "no variant is called 'nonsense'"),
+    (recipe(variant="nonsense"), "unknown variant 'nonsense'"),
     (recipe(scenario="nonsense"), "there is no scenario 'nonsense'"),
     (recipe(scenario="../../etc/passwd"), "there is no scenario '../../etc/passwd'"),
     (recipe(scenario="partition", nodes=3), "nodes: partition is written for 5 nodes, not 3"),

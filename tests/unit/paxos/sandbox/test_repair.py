@@ -229,7 +229,7 @@ class TestRefused:
 
     def test_there_is_no_such_variant(self) -> None:
         """The nearest names are told."""
-        with pytest.raises(SandboxError, match="no variant is called 'nonsense'; the nearest are"):
+        with pytest.raises(SandboxError, match="unknown variant 'nonsense'; the closest names"):
             tried("nonsense", REFUSES)
 
     def test_an_edit_leaves_the_variant_as_it_was(self, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -173,7 +173,7 @@ class TestCommands:
     def test_a_name_that_is_none_is_refused_before_anything_is_told(self) -> None:
         """Also where others before it are variants, which take a while."""
         result = CliRunner().invoke(app, ["variants", "one-promise", "nosuch"])
-        assert "no variant is called 'nosuch'" in str(result.exception)
+        assert "unknown variant 'nosuch'" in str(result.exception)
         assert result.output == ""
 
     def test_json_has_an_object_for_each(self) -> None:
@@ -187,9 +187,9 @@ class TestCommands:
         """Where no world can play the shortest schedule, it is told in words."""
         result = CliRunner().invoke(app, ["variant", "lowest-report"])
         assert result.exit_code == 0
-        assert "14  ballot 2 asks to accept v1." in result.output
+        assert "14  a proposer sends Accept(2, v1)." in result.output
         assert "Seed" in result.output
-        assert "R4, for" in result.output
+        assert "violates R4 (justified accept):" in result.output
 
     def test_the_story_of_one_that_waits_for_ever(self) -> None:
         """Nothing is unsafe, and nothing is chosen."""
