@@ -78,40 +78,40 @@ def run_explore(wish: Search) -> int:
         0 if all properties hold; 1 if a safety property is violated or a reachability property is
         never reached; 3 if the search ended early.
     """
-    _tell_subject(wish)
-    with _watched(quiet=wish.as_json) as progress:
+    _print_subject(wish)
+    with _with_progress(quiet=wish.as_json) as progress:
         found = _search(wish, progress)
-    return _tell(wish, found, _cost())
+    return _report(wish, found, _cost())
 
 
-def _search(wish: Search, watch: explorer.Watch) -> explorer.Explored:
+def _search(search: Search, watch: explorer.Watch) -> explorer.Explored:
     try:
         return explorer.explore(
-            wish.model,
-            wish.accused,
-            engine=wish.engine,
-            until=wish.until,
-            limit=wish.limit,
+            search.model,
+            search.accused,
+            engine=search.engine,
+            until=search.until,
+            limit=search.limit,
             watch=watch,
         )
     except (explorer.ModelError, explorer.NotReducible) as error:
         raise LabError(str(error)) from error
 
 
-def _tell_subject(wish: Search) -> None:
-    console = make_console(quiet=wish.as_json)
-    subject = f"the broken variant {wish.accused.name}" if wish.accused.name else "the protocol"
+def _print_subject(search: Search) -> None:
+    console = make_console(quiet=search.as_json)
+    subject = f"the broken variant {search.accused.name}" if search.accused.name else "the protocol"
     paragraph(
-        console, f"Checking every interleaving of {subject} with {wish.model.bounds}.", "bold"
+        console, f"Checking every interleaving of {subject} with {search.model.bounds}.", "bold"
     )
 
 
-def _tell(wish: Search, found: explorer.Explored, cost: dict[str, float]) -> int:
-    console = make_console(quiet=wish.as_json)
+def _report(search: Search, found: explorer.Explored, cost: dict[str, float]) -> int:
+    console = make_console(quiet=search.as_json)
     _show(console, found)
-    played = _play_counterexample(console, found, wish)
-    if wish.as_json:
-        click.echo(json.dumps(_as_json(found, wish) | cost | played))
+    played = _play_counterexample(console, found, search)
+    if search.as_json:
+        click.echo(json.dumps(_as_json(found, search) | cost | played))
     verdicts = set(found.verdicts.values())
     if verdicts & _BAD:
         return 1
@@ -120,17 +120,17 @@ def _tell(wish: Search, found: explorer.Explored, cost: dict[str, float]) -> int
 
 def run_messages(acceptors: int, values: int, ballots: int, *, as_json: bool) -> int:
     """Check the message-set model, and return the exit code."""
-    with _watched(quiet=as_json) as progress:
+    with _with_progress(quiet=as_json) as progress:
         found = messages.explore_messages(acceptors, values, ballots, watch=progress)
-    return _tell_messages(found, as_json=as_json)
+    return _report_messages(found, as_json=as_json)
 
 
-def _tell_messages(found: messages.Explored, *, as_json: bool) -> int:
+def _report_messages(found: messages.Explored, *, as_json: bool) -> int:
     console = make_console(quiet=as_json)
     if as_json:
         names = "acceptors", "values", "ballots", "distinct", "generated", "depth", "complete"
-        told = {name: getattr(found, name) for name in names}
-        click.echo(json.dumps({"model": MESSAGES, **told, "verdicts": found.verdicts}))
+        report = {name: getattr(found, name) for name in names}
+        click.echo(json.dumps({"model": MESSAGES, **report, "verdicts": found.verdicts}))
     paragraph(
         console,
         f"{found.distinct:,} distinct states, {found.generated:,} generated, "
@@ -170,7 +170,7 @@ class _Progress:
 
 
 @contextlib.contextmanager
-def _watched(*, quiet: bool) -> Iterator[_Progress]:
+def _with_progress(*, quiet: bool) -> Iterator[_Progress]:
     is_shown = sys.stderr.isatty() and not quiet
     with (
         Console(stderr=True).status("starting") if is_shown else contextlib.nullcontext() as status
@@ -229,7 +229,7 @@ def _how_it_ended(found: explorer.Explored) -> str:
             )
 
 
-def _as_json(found: explorer.Explored, wish: Search) -> dict[str, Any]:
+def _as_json(found: explorer.Explored, search: Search) -> dict[str, Any]:
     model, progress = found.model, found.progress
     return {
         "model": model.name,
@@ -242,7 +242,7 @@ def _as_json(found: explorer.Explored, wish: Search) -> dict[str, Any]:
         "recovered": model.recovered,
         "whole_steps": model.whole_steps,
         "reduced": model.reduced,
-        "variant": wish.accused.name or None,
+        "variant": search.accused.name or None,
         "ended": str(found.ended),
         "met_bounds": list(found.met_bounds),
         "distinct": progress.distinct,
@@ -259,7 +259,7 @@ def _as_json(found: explorer.Explored, wish: Search) -> dict[str, Any]:
 
 
 def _play_counterexample(
-    console: Console, found: explorer.Explored, wish: Search
+    console: Console, found: explorer.Explored, search: Search
 ) -> dict[str, Any]:
     """Replay the shortest counterexample in the simulator.
 
@@ -268,22 +268,22 @@ def _play_counterexample(
     first = found.first_broken
     if first is None:
         return {}
-    name = wish.until[0] if len(wish.until) == 1 and wish.until[0] in found.traces else first
+    name = search.until[0] if len(search.until) == 1 and search.until[0] in found.traces else first
     title = f"Shortest counterexample to {rule_label(name)}"
-    if wish.accused.name:
-        title += f" with {wish.accused.name}"
-    told: dict[str, Any] = {"first_broken": first, "played": name}
+    if search.accused.name:
+        title += f" with {search.accused.name}"
+    report: dict[str, Any] = {"first_broken": first, "played": name}
     try:
-        data = scenario(found.traces[name], found.model, wish.accused, title=title, breaks=first)
+        data = scenario(found.traces[name], found.model, search.accused, title=title, breaks=first)
         ending = "shortest" if name == first else name
-        story = parse(f"{wish.accused.name or 'counterexample'}-{ending}", data)
+        story = parse(f"{search.accused.name or 'counterexample'}-{ending}", data)
     except (NotPlayable, ScenarioError) as error:
         paragraph(console, f"The counterexample cannot be replayed ({error}). Its steps are:")
         moves = [told_move(move) for move in found.traces[name]]
         for number, move in enumerate(moves, start=1):
             paragraph(console, f"{number:3} {move}")
-        return told | {"not_played": str(error), "moves": moves}
-    session = Session(Places.from_environment(), 2, silent=wish.as_json, in_full=True, seed=1)
+        return report | {"not_played": str(error), "moves": moves}
+    session = Session(Places.from_environment(), 2, silent=search.as_json, in_full=True, seed=1)
     with interruptible(), contextlib.closing(session):
         session.play(story, "sim", found.model.nodes)
     result = session.results[-1]
@@ -298,7 +298,7 @@ def _play_counterexample(
         )
     console.print(f"Counterexample: {shlex.quote(Places.shown(path))}", soft_wrap=True)
     console.print(f"Log: {shlex.quote(Places.shown(result.folder))}", soft_wrap=True)
-    return told | {
+    return report | {
         "scenario": str(path),
         "folder": str(result.folder),
         "verdict": result.verdict.verdict,
@@ -319,12 +319,12 @@ class _Job:
     Attributes:
         run: searches in this process with progress, prints the result, and returns the exit code.
         task: searches in any process.
-        tell: prints the task's result and returns the exit code.
+        report: prints the task's result and returns the exit code.
     """
 
     run: Callable[[], int]
     task: Callable[[], Any]
-    tell: Callable[[Any], int]
+    report: Callable[[Any], int]
 
 
 def explore_asked(
@@ -340,7 +340,7 @@ def explore_asked(
         LabError: the options conflict, or name an unknown model or variant.
     """
     names: Sequence[str | None] = [model] if isinstance(model, str) else model or [None]
-    asked = [_asked(name, *others, **options) for name in names]
+    asked = [_job(name, *others, **options) for name in names]
     if len(asked) == 1 and scheduler is None:
         return asked[0].run()
     codes = []
@@ -349,7 +349,7 @@ def explore_asked(
         for name, one, found in zip(names, asked, results, strict=True):
             if len(names) > 1:
                 make_console(quiet=options["as_json"]).rule(str(name), align="left")
-            codes.append(one.tell(found))
+            codes.append(one.report(found))
     return 1 if 1 in codes else max(codes)
 
 
@@ -362,12 +362,12 @@ def _search_anywhere(
     return found, _cost(before_s)
 
 
-def _tell_searched(wish: Search, searched: tuple[explorer.Explored, dict[str, float]]) -> int:
-    _tell_subject(wish)
-    return _tell(wish, *searched)
+def _report_searched(search: Search, searched: tuple[explorer.Explored, dict[str, float]]) -> int:
+    _print_subject(search)
+    return _report(search, *searched)
 
 
-def _asked(
+def _job(
     model: str | None,
     acceptors: int | None,
     variant: str | None,
@@ -390,13 +390,13 @@ def _asked(
             "whole_steps": whole_steps or None,
             "reduce": reduced or None,
         }
-        _refuse_for_messages({**given, **others})
-        return _asked_messages(acceptors, given, as_json=as_json)
+        _reject_node_options({**given, **others})
+        return _messages_job(acceptors, given, as_json=as_json)
     if acceptors is not None:
         raise LabError("--acceptors applies only to the model `messages`; use --nodes instead")
     accused = accused_by(parts_of(variant))
     try:
-        chosen = _chosen(model, variant if not given else None)
+        chosen = _select_model(model, variant if not given else None)
         # A named model loses its name when an option changes it.
         name = "" if given or reduced or whole_steps else chosen.name
         chosen = replace(chosen, name=name, **given)  # type: ignore[arg-type]
@@ -415,11 +415,11 @@ def _asked(
         until=_UNTIL[until or "broken"],
         as_json=as_json,
     )
-    wish, task = search_for(accused=accused), partial(_search_anywhere, search_for, variant)
-    return _Job(partial(run_explore, wish), task, partial(_tell_searched, wish))
+    search, task = search_for(accused=accused), partial(_search_anywhere, search_for, variant)
+    return _Job(partial(run_explore, search), task, partial(_report_searched, search))
 
 
-def _chosen(model: str | None, variant: str | None) -> explorer.Model:
+def _select_model(model: str | None, variant: str | None) -> explorer.Model:
     """Return the named model, the smallest that exposes the variant, or the default."""
     if model is not None:
         if model not in explorer.MODELS:
@@ -438,7 +438,7 @@ def _chosen(model: str | None, variant: str | None) -> explorer.Model:
     return explorer.Model(**asdict(size), whole_steps=True)
 
 
-def _refuse_for_messages(given: dict[str, object]) -> None:
+def _reject_node_options(given: dict[str, object]) -> None:
     wrong = [
         f"--{name.replace('_', '-')}"
         for name, value in given.items()
@@ -451,7 +451,7 @@ def _refuse_for_messages(given: dict[str, object]) -> None:
         )
 
 
-def _asked_messages(acceptors: int | None, given: dict[str, int], *, as_json: bool) -> _Job:
+def _messages_job(acceptors: int | None, given: dict[str, int], *, as_json: bool) -> _Job:
     chosen = {"acceptors": 3 if acceptors is None else acceptors, "values": 2, "ballots": 2} | given
     most = {"acceptors": messages.MOST_ACCEPTORS, "values": len(explorer.VALUES), "ballots": 7}
     for name, value in chosen.items():
@@ -461,5 +461,5 @@ def _asked_messages(acceptors: int | None, given: dict[str, int], *, as_json: bo
     return _Job(
         partial(run_messages, *size, as_json=as_json),
         partial(messages.explore_messages, *size, watch=go_on),
-        partial(_tell_messages, as_json=as_json),
+        partial(_report_messages, as_json=as_json),
     )

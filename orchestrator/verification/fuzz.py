@@ -56,29 +56,29 @@ def run_fuzz(wish: FuzzOrder, places: Places, *, as_json: bool) -> int:
     """
     parts = parts_of(wish.variant)
     # With --json, progress goes to stderr and the report is suppressed.
-    console, spoken = make_console(stderr=as_json), make_console(quiet=as_json)
+    console, output = make_console(stderr=as_json), make_console(quiet=as_json)
     last = "" if wish.seconds is not None else f" to {wish.first + wish.count - 1}"
-    paragraph(spoken, f"Seeds {wish.first}{last}.")
-    with _shown(console, wish) as progress:
+    paragraph(output, f"Seeds {wish.first}{last}.")
+    with _progress_bar(console, wish) as progress:
         found = fuzz(wish, progress)
-    told = _as_json(found)
+    report = _as_json(found)
     saved: dict[str, Any] | None = None
     if found.seed is not None:
         outcome = run_seed(
             found.seed, parts, wish.node_counts or NODE_COUNTS, recovers=wish.recovers
         )
-        paragraph(spoken, f"Seed {found.seed} {_what(outcome)}.", "bold red")
+        paragraph(output, f"Seed {found.seed} {_describe_failure(outcome)}.", "bold red")
         saved = _save(console, places, outcome, parts)
     if as_json:
-        click.echo(indented({**told, "found": saved}))
+        click.echo(indented({**report, "found": saved}))
     else:
-        _tell_tally(console, found)
-        _tell_end(console, wish, found, saved)
+        _print_tally(console, found)
+        _print_conclusion(console, wish, found, saved)
     if found.seed is not None:
         return 1
     if found.interrupted:
         return EXIT_INTERRUPTED
-    return 3 if _shows_nothing(found) else 0
+    return 3 if _is_inconclusive(found) else 0
 
 
 # --- which seeds ------------------------------------------------------------------------
@@ -113,27 +113,27 @@ def seed_range(seeds: str | None, *, bounded: bool) -> tuple[int, int]:
 
 
 @contextmanager
-def _shown(console: Console, wish: FuzzOrder) -> Iterator[Callable[[FuzzResult], None]]:
+def _progress_bar(console: Console, order: FuzzOrder) -> Iterator[Callable[[FuzzResult], None]]:
     """Show a progress bar on a terminal."""
     if not console.is_terminal:
         yield lambda _found: None
         return
-    total = None if wish.seconds is not None else wish.count
+    total = None if order.seconds is not None else order.count
     columns = (
         TextColumn("seeds"),
         BarColumn(bar_width=20),
         MofNCompleteColumn(),
-        TextColumn("{task.fields[told]}"),
+        TextColumn("{task.fields[rates]}"),
     )
     with Progress(*columns, console=console, transient=True) as bar:
-        task = bar.add_task("seeds", total=total, told="")
+        task = bar.add_task("seeds", total=total, rates="")
 
         def update(found: FuzzResult) -> None:
             tally, seconds = found.tally, max(found.seconds, 0.001)
-            told = (
+            rates = (
                 f"{tally.seed_count / seconds:,.0f}/s, {tally.line_count / seconds:,.0f} events/s"
             )
-            bar.update(task, completed=tally.seed_count, told=told)
+            bar.update(task, completed=tally.seed_count, rates=rates)
 
         yield update
 
@@ -152,7 +152,7 @@ def _shrinking(console: Console) -> Iterator[Callable[[int, int], None]]:
 # --- what was found ---------------------------------------------------------------------
 
 
-def _what(outcome: Outcome) -> str:
+def _describe_failure(outcome: Outcome) -> str:
     if outcome.rule == LIVENESS:
         return (
             f"violates liveness: not every node learned a value within {LIVENESS_S} s of virtual "
@@ -201,7 +201,7 @@ def _step_text(step: dict[str, Any]) -> str:
     return f"{verb}: {json.dumps(data, ensure_ascii=False)}".replace('"', "")
 
 
-def _tell_tally(console: Console, found: FuzzResult) -> None:
+def _print_tally(console: Console, found: FuzzResult) -> None:
     tally, seconds = found.tally, max(found.seconds, 0.001)
     paragraph(
         console,
@@ -222,8 +222,8 @@ def _tell_tally(console: Console, found: FuzzResult) -> None:
         paragraph(console, f"Not seen in any seed: {unseen}. Run more seeds.", "yellow")
 
 
-def _tell_end(
-    console: Console, wish: FuzzOrder, found: FuzzResult, saved: dict[str, Any] | None
+def _print_conclusion(
+    console: Console, order: FuzzOrder, found: FuzzResult, saved: dict[str, Any] | None
 ) -> None:
     tally = found.tally
     if found.interrupted:
@@ -231,7 +231,7 @@ def _tell_end(
     if tally.unknown_count:
         paragraph(console, f"Not completely checked: {tally.unknown_count} seeds.", "yellow")
     if saved is None:
-        if _shows_nothing(found):
+        if _is_inconclusive(found):
             text = (
                 "Inconclusive: no violation was found, but no seed chose a value or some seeds "
                 "were not completely checked."
@@ -243,7 +243,7 @@ def _tell_end(
                 "proposed after the faults were healed, every running node learned a value in time."
             )
             paragraph(console, text, "bold green")
-        whole(console, f"Again: {command(_again(wish, tally.seed_count))}")
+        whole(console, f"Again: {command(_repeat_command(order, tally.seed_count))}")
         return
     console.print()
     paragraph(
@@ -265,16 +265,16 @@ def _tell_end(
     whole(console, f"Again: {again}")
 
 
-def _again(wish: FuzzOrder, seed_count: int) -> str:
-    options = [("seeds", f"{wish.first}..{wish.first + max(seed_count, 1) - 1}")]
-    options += [("nodes", str(nodes)) for nodes in wish.node_counts]
-    options += [] if wish.variant is None else [("variant", wish.variant)]
-    if wish.recovers:
+def _repeat_command(order: FuzzOrder, seed_count: int) -> str:
+    options = [("seeds", f"{order.first}..{order.first + max(seed_count, 1) - 1}")]
+    options += [("nodes", str(nodes)) for nodes in order.node_counts]
+    options += [] if order.variant is None else [("variant", order.variant)]
+    if order.recovers:
         return "paxos-lab fuzz --recover" + "".join(f" --{name} {word}" for name, word in options)
     return "make fuzz" + "".join(f" {name.upper()}={word}" for name, word in options)
 
 
-def _shows_nothing(found: FuzzResult) -> bool:
+def _is_inconclusive(found: FuzzResult) -> bool:
     return found.tally.unknown_count > 0 or not found.tally.seen[SOMETIMES[0]]
 
 

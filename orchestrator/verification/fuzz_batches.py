@@ -94,15 +94,15 @@ def fuzz(wish: FuzzOrder, progress: Callable[[FuzzResult], None]) -> FuzzResult:
     return found
 
 
-def _blocks(wish: FuzzOrder) -> Iterator[Callable[[], tuple[Tally, int | None]]]:
-    size = BLOCK if wish.scheduler is None else CLUSTER_BLOCK
-    end = wish.first + wish.count
-    for start in range(wish.first, end, size):
-        yield partial(_run_block, wish, range(start, min(start + size, end)))
+def _blocks(order: FuzzOrder) -> Iterator[Callable[[], tuple[Tally, int | None]]]:
+    size = BLOCK if order.scheduler is None else CLUSTER_BLOCK
+    end = order.first + order.count
+    for start in range(order.first, end, size):
+        yield partial(_run_block, order, range(start, min(start + size, end)))
 
 
-def _run_block(wish: FuzzOrder, seeds: range) -> tuple[Tally, int | None]:
-    tally, parts = Tally(), _parts_of(wish.variant)
-    node_counts = tuple(wish.node_counts) or NODE_COUNTS
-    outcome = find(filter(go_on, seeds), parts, node_counts, tally, recovers=wish.recovers)
+def _run_block(order: FuzzOrder, seeds: range) -> tuple[Tally, int | None]:
+    tally, parts = Tally(), _parts_of(order.variant)
+    node_counts = tuple(order.node_counts) or NODE_COUNTS
+    outcome = find(filter(go_on, seeds), parts, node_counts, tally, recovers=order.recovers)
     return tally, None if outcome is None else outcome.plan.seed

@@ -71,28 +71,28 @@ def bounds(size: Size) -> str:
 
 def smallest(variant: Variant) -> list[str]:
     """Return sentences about the smallest models that expose a variant, and those that do not."""
-    told = []
+    sentences = []
     if variant.exposed_by is None:
-        told.append(
+        sentences.append(
             "It is a liveness bug, so no finite counterexample exists."
             if variant.breaks == LIVENESS
             else "Node model: the shortest counterexample is too long for the model checker."
         )
     elif variant.breaks == LIVENESS:
-        told.append(f"Node model with {bounds(variant.exposed_by)}: no value is ever chosen.")
+        sentences.append(f"Node model with {bounds(variant.exposed_by)}: no value is ever chosen.")
     else:
-        told.append(
+        sentences.append(
             f"Node model with {bounds(variant.exposed_by)}: "
             f"a violation after {_count(variant.steps, 'step')}."
         )
     if variant.two_values_at is not None:
-        told.append(
+        sentences.append(
             f"Node model with {bounds(variant.two_values_at)}: two values are chosen or learned "
             f"after {_count(variant.two_values_steps, 'step')}."
         )
     found = variant.in_messages
     if found is not None:
-        told.append(
+        sentences.append(
             f"Message-set model with {_bounds_of_messages(found)}: "
             f"{rule_label(found.rule)} is violated after {_count(found.steps, 'step')}"
             + (
@@ -102,11 +102,11 @@ def smallest(variant: Variant) -> list[str]:
             )
         )
         if found.safe_ballots > 1:
-            told.append(
+            sentences.append(
                 f"With {found.safe_ballots} ballots no interleaving chooses two values, so a "
                 "bounded check of agreement would miss this bug."
             )
-    return told
+    return sentences
 
 
 def _bounds_of_messages(found: InMessages) -> str:

@@ -85,11 +85,11 @@ def run_variant(name: str) -> int:
         wish = Search(model, accused, "", variant_checks.LIMIT, ALWAYS, as_json=False)
         return 0 if run_explore(wish) == 1 else 1
     if variant.in_messages is not None:
-        _tell_messages(console, variant)
-    return _tell_seed(console, variant)
+        _print_message_trace(console, variant)
+    return _print_failing_seed(console, variant)
 
 
-def _tell_messages(console: Console, variant: Variant) -> None:
+def _print_message_trace(console: Console, variant: Variant) -> None:
     trace = variant_checks.in_messages(variant)
     if trace is None:
         paragraph(console, "The message-set model did not expose it.", "bold red")
@@ -101,21 +101,21 @@ def _tell_messages(console: Console, variant: Variant) -> None:
     console.print()
 
 
-def _tell_seed(console: Console, variant: Variant) -> int:
+def _print_failing_seed(console: Console, variant: Variant) -> int:
     outcome = variant_checks.fuzz(variant, variant.seeds)
     if outcome is None:
         paragraph(console, f"The fuzzer did not find it in {variant.seeds} seeds.", "bold red")
         return 1
-    told = f"Seed {outcome.plan.seed} of the fuzzer violates "
+    prefix = f"Seed {outcome.plan.seed} of the fuzzer violates "
     if outcome.verdict.violations:
         first = outcome.verdict.violations[0]
-        paragraph(console, f"{told}{rule_label(first.rule)}: {first.sentence}.", "bold")
+        paragraph(console, f"{prefix}{rule_label(first.rule)}: {first.sentence}.", "bold")
         for line in first.lines:
             paragraph(console, f"{line_id(line):<10} {narrate(line)}", indent="  ")
     else:
         paragraph(
             console,
-            f"{told}liveness: safety holds, but no value is learned even after all faults are "
+            f"{prefix}liveness: safety holds, but no value is learned even after all faults are "
             "healed and clients propose again.",
             "bold",
         )

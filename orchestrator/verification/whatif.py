@@ -66,14 +66,14 @@ def run_whatif(
             )
         except WhatIfError as error:
             raise LabError(str(error)) from error
-        played = _played(found)
+        played = _replay(found)
     if save is not None and found["scenario"] is not None:
         write_scenario(save, found["scenario"])
     if as_json:
         click.echo(indented(found | {"played": played}))
     else:
         line = next(line for line in lines if line_id(line) == found["at"])
-        _tell(make_console(), line, found, played)
+        _print_result(make_console(), line, found, played)
         if save is not None and found["scenario"] is None:
             reason = found["no_scenario"] or "no counterexample was found"
             click.echo(f"Nothing was saved: {reason}.")
@@ -112,7 +112,7 @@ def _read(given: str) -> tuple[list[Line], Mapping[str, Any] | None, dict[str, s
     return lines, None, torn
 
 
-def _played(found: Mapping[str, Any]) -> dict[str, Any] | None:
+def _replay(found: Mapping[str, Any]) -> dict[str, Any] | None:
     """Replay the counterexample in the simulator, and return the checker's finding."""
     if found["scenario"] is None:
         return None
@@ -129,7 +129,7 @@ def _played(found: Mapping[str, Any]) -> dict[str, Any] | None:
     }
 
 
-def _tell(
+def _print_result(
     console: Console, line: Line, found: Mapping[str, Any], played: Mapping[str, Any] | None
 ) -> None:
     paragraph(console, f"{found['at']}, instance {found['instance']}: {narrate(line)}")
@@ -161,7 +161,7 @@ def _tell(
         console.print(Text("Shortest counterexample:", "bold"))
         for number, move in enumerate(found["way"], start=1):
             paragraph(console, f"{number:3} {move}")
-    _tell_played(console, found, played)
+    _print_replay(console, found, played)
     for kind in ("abstracts", "assumed"):
         if found[kind]:
             console.print()
@@ -169,7 +169,7 @@ def _tell(
             paragraph(console, f"{what}: {'; '.join(found[kind])}.", "dim")
 
 
-def _tell_played(
+def _print_replay(
     console: Console, found: Mapping[str, Any], played: Mapping[str, Any] | None
 ) -> None:
     reason = found["not_playable"] or found["no_scenario"]

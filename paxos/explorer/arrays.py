@@ -374,13 +374,13 @@ class ArraySearch(Search):
     def __init__(self, tables: Tables) -> None:
         super().__init__(tables)
         self._arrays = ArrayTables(tables)
-        self._judged = Judged(tables, self._arrays)
+        self._checked = Judged(tables, self._arrays)
         first = np.array([self._arrays.layout.pack([0] * self.model.nodes, (0, 0, 0))], _U64)
         self._levels = [first]
         self._seen = Seen()
         self._seen.add(first)
         self._distinct = 1
-        self._judge(first)
+        self._check(first)
 
     @property
     def distinct(self) -> int:
@@ -423,13 +423,13 @@ class ArraySearch(Search):
             self._seen.add(new)
             self.use(self._arrays.most_used(new))
             for piece in chunks(new):
-                self._judge(piece)
+                self._check(piece)
                 yield
 
     # Violations and traces.
 
-    def _judge(self, words: Words) -> None:
-        for name, word in self._judged.first_of_each(words):
+    def _check(self, words: Words) -> None:
+        for name, word in self._checked.first_of_each(words):
             if name not in self.traces:
                 self.traces[name] = self.trace(word, len(self._levels) - 1)
 
@@ -480,7 +480,7 @@ class Judged:
         # Fact numbers are below this base, so a combination is encoded as its digits.
         self._base = 4
         self._met = np.zeros(0, np.int64)
-        self._told: set[str] = set()
+        self._reported: set[str] = set()
 
     def first_of_each(self, words: Words) -> Iterator[tuple[str, int]]:
         """Yield each newly violated or reached property, with one state that shows it."""
@@ -495,9 +495,9 @@ class Judged:
         fresh, firsts = np.unique(codes.take(new), return_index=True)
         self._met = np.sort(np.concatenate([self._met, fresh]))
         for code, first in zip(fresh.tolist(), firsts.tolist(), strict=True):
-            for name in self._judge(code):
-                if name not in self._told:
-                    self._told.add(name)
+            for name in self._check(code):
+                if name not in self._reported:
+                    self._reported.add(name)
                     yield name, int(words[new[first]])
 
     def _grow(self) -> None:
@@ -513,7 +513,7 @@ class Judged:
         # A larger base keeps the order.
         self._met = met
 
-    def _judge(self, code: int) -> tuple[str, ...]:
+    def _check(self, code: int) -> tuple[str, ...]:
         facts = []
         for _ in self._arrays.nodes:
             code, number = divmod(code, self._base)

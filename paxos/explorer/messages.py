@@ -50,7 +50,7 @@ _INSTANCE: Final = 1
 _PROPOSER: Final = 1
 _MEMORY_BITS: Final = 12
 _MESSAGE_SHIFT: Final = MOST_ACCEPTORS * _MEMORY_BITS
-_TELL_EVERY: Final = 50_000
+_REPORT_EVERY: Final = 50_000
 
 
 @dataclass(frozen=True, slots=True)
@@ -510,7 +510,7 @@ class _Search:
         parents, model = self._parents, self._model
         steps_of = model.steps
         for count, state in enumerate(level):
-            if count % _TELL_EVERY == 0 and not self._goes_on(len(level) - count):
+            if count % _REPORT_EVERY == 0 and not self._goes_on(len(level) - count):
                 return False
             for step in steps_of(state):
                 self._generated += step.ways
@@ -521,13 +521,13 @@ class _Search:
                 if after not in parents:
                     parents[after] = state
                     following.append(after)
-                    self._judge(state, after, step)
+                    self._check(state, after, step)
         return self._until is None or not self._until <= self._traces.keys()
 
     def _goes_on(self, frontier: int) -> bool:
         return self._watch(Progress(len(self._parents), self._generated, self._depth, frontier))
 
-    def _judge(self, state: int, after: int, step: _Edge) -> None:
+    def _check(self, state: int, after: int, step: _Edge) -> None:
         chosen, learned = self._model.chosen_and_learned(after)
         if not chosen and not learned:
             return

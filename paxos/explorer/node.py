@@ -381,8 +381,8 @@ def _step(
             known |= {report}
         counted = frozenset(proposer.promises)
         ghost = replace(ghost, unheeded=known - counted, unheard=counted - known)
-    told = [effect.learned for effect in effects if isinstance(effect, protocol.Answer)]
-    if told and (untrue := pairs_of(*told) - pairs_of(memory.learner.learned)):
+    answered = [effect.learned for effect in effects if isinstance(effect, protocol.Answer)]
+    if answered and (untrue := pairs_of(*answered) - pairs_of(memory.learner.learned)):
         ghost = replace(ghost, told_chosen=ghost.told_chosen | untrue)
     stepped = Local(memory, tuple(_kept(effects)), local.disk, ghost, local.refused)
     return _without_idle_ghost(stepped)

@@ -24,11 +24,11 @@ class PlainSearch(Search):
     def __init__(self, tables: Tables) -> None:
         super().__init__(tables)
         self._paid: dict[tuple[tuple[int, ...], int], tuple[int, ...] | None] = {}
-        self._judged: dict[tuple[int, ...], tuple[str, ...]] = {}
+        self._checked: dict[tuple[int, ...], tuple[str, ...]] = {}
         first = (0,) * self.model.nodes + (0, 0, 0)
         self.reached: dict[State, tuple[State, int, Row] | None] = {first: None}
         self._level = [first]
-        self._judge(first)
+        self._check(first)
         self._note(rules_of(tables.broken_at_start), first)
 
     @property
@@ -84,7 +84,7 @@ class PlainSearch(Search):
                 if after not in self.reached:
                     self.reached[after] = state, position, row
                     following.append(after)
-                    self._judge(after)
+                    self._check(after)
             if number % 1000 == 0:
                 yield
         self._level = following
@@ -99,15 +99,15 @@ class PlainSearch(Search):
             step = self.reached[state]
         return tuple(reversed(moves))
 
-    def _judge(self, state: State) -> None:
+    def _check(self, state: State) -> None:
         facts = tuple(
             table.facts[part]
             for table, part in zip(self.tables.nodes, state[: self.model.nodes], strict=True)
         )
-        found = self._judged.get(facts)
+        found = self._checked.get(facts)
         if found is None:
             known = [self.tables.facts.items[number] for number in facts]
-            found = self._judged[facts] = self.names_of(known)
+            found = self._checked[facts] = self.names_of(known)
         if found:
             self._note(found, state)
 

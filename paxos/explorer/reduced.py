@@ -118,11 +118,11 @@ class ReducedSearch(PlainSearch):
         table = self.tables.nodes[position]
         masks = self._done[position][part]
         if masks.seen < len(table.arriving):
-            local, told = self._local(table, part)
+            local, sent_accepted = self._local(table, part)
             for bit in range(masks.seen, len(table.arriving)):
                 envelope = table.arriving[bit]
-                if _is_done_with(local, envelope, told, crashes=self._crashes):
-                    self._test_delivery(envelope, local, told)
+                if _is_done_with(local, envelope, sent_accepted, crashes=self._crashes):
+                    self._test_delivery(envelope, local, sent_accepted)
                     masks.bits |= 1 << bit
             masks.seen = len(table.arriving)
         return masks.bits
@@ -146,7 +146,9 @@ class ReducedSearch(PlainSearch):
 
     # Run-time tests of the reduction.
 
-    def _test_delivery(self, envelope: Envelope, local: Local, told: frozenset[Pair]) -> None:
+    def _test_delivery(
+        self, envelope: Envelope, local: Local, sent_accepted: frozenset[Pair]
+    ) -> None:
         """Deliver a supposedly dead message to the real object, and check that it is harmless.
 
         The node must not change. It may repeat an Accepted that it has already sent, or reply to a
@@ -164,7 +166,7 @@ class ReducedSearch(PlainSearch):
                     about = isinstance(message, _Request) and message.ballot == ballot
                     harmless = harmless and about
                 case protocol.Accepted(_, ballot, value):
-                    harmless = harmless and (ballot, value) in told
+                    harmless = harmless and (ballot, value) in sent_accepted
                 case _:
                     harmless = False
         if not harmless:
@@ -191,12 +193,12 @@ class ReducedSearch(PlainSearch):
 
 
 def _is_done_with(
-    local: Local, envelope: Envelope, told: frozenset[Pair], *, crashes: bool
+    local: Local, envelope: Envelope, sent_accepted: frozenset[Pair], *, crashes: bool
 ) -> bool:
     """Return whether the recipient's state stays the same, whenever the message arrives.
 
     Args:
-        told: the pairs that it has sent in an Accepted.
+        sent_accepted: the pairs that it has sent in an Accepted.
         crashes: whether nodes can crash in this model.
     """
     source, message = envelope.source, envelope.message
@@ -207,7 +209,7 @@ def _is_done_with(
         case protocol.Accept(_, ballot, value):
             if promised == ballot:
                 accepted = local.disk.durable.accepted == protocol.Proposal(ballot, value)
-                return accepted and (ballot, value) in told
+                return accepted and (ballot, value) in sent_accepted
             return promised > ballot
         case protocol.Promise(_, ballot, accepted_pair):
             if _is_past(local, ballot):

@@ -370,7 +370,7 @@ def scenario(
         "settings": {"own_ballots": False},
         "steps": [*steps(trace, model, accused), *told_by_a_log(trace, accused)],
         "expectations": [],
-        "must_happen": [_last(turns(trace, model, accused))],
+        "must_happen": [_last_step_fact(turns(trace, model, accused))],
         "notice": "Every step is needed: no shorter counterexample exists within these bounds.",
     }
     return data
@@ -395,16 +395,16 @@ def told_at_a_start(node: NodeId, accused: Accused) -> Iterator[StepData]:
         yield {"start": node_name(node)}
 
 
-def _last(played: Sequence[Turn]) -> StepData:
+def _last_step_fact(played: Sequence[Turn]) -> StepData:
     """Return the ``must_happen`` entry which proves that the run reached its last step."""
-    lines = [_sight(turn) for turn in played]
+    lines = [_event_pattern(turn) for turn in played]
     line = lines[-1]
     if lines.count(line) > 1:
         line = {**line, "count": lines.count(line)}
     return {"fact": "the run reached its last step", "lines": [line]}
 
 
-def _sight(turn: Turn) -> StepData:
+def _event_pattern(turn: Turn) -> StepData:
     """Return a pattern for the log event that a turn produces."""
     line: StepData = {"node": node_name(turn.node)}
     envelope, verb = turn.action.envelope, turn.action.verb

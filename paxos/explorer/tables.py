@@ -249,7 +249,7 @@ class Tables:
         self.accused = accused
         self.actions: Interned[Action] = Interned()
         self.facts: Interned[Facts] = Interned()
-        self._told: dict[tuple[int, frozenset[Pair]], int] = {}
+        self._facts_with_sent: dict[tuple[int, frozenset[Pair]], int] = {}
         self.nodes = [NodeTable(member) for member in model.members]
         self.broken_at_start = 0
         for table, start in zip(self.nodes, starts or new_starts(model, accused), strict=False):
@@ -397,8 +397,8 @@ class Tables:
                 table.call_count += 1
                 if begun := nodes.start_ballot(local, value):
                     yield Action("start_ballot", value), Cost.BALLOT, begun
-            if told := nodes.give_up(local):
-                yield Action("give_up"), Cost.NOTHING, told
+            if timed_out := nodes.give_up(local):
+                yield Action("give_up"), Cost.NOTHING, timed_out
         yield from self._crashes(local)
         if not self.model.whole_steps:
             yield from self._disturbed(local)
@@ -512,9 +512,11 @@ class Tables:
             own = self.facts.number(Facts.of(table.locals.items[number]))
             table.own_facts[number] = own
         key = own, outbox.accepted
-        found = self._told.get(key)
+        found = self._facts_with_sent.get(key)
         if found is None:
-            found = self._told[key] = self.facts.number(self.facts.items[own].told(outbox))
+            found = self._facts_with_sent[key] = self.facts.number(
+                self.facts.items[own].told(outbox)
+            )
         return found
 
     def _by_addressee(self, table: NodeTable, sent: int) -> tuple[int, ...]:

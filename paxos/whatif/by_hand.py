@@ -19,7 +19,7 @@ from paxos.protocol import NumberScheme
 from paxos.whatif.moment import Moment
 from paxos.whatif.present import Now
 
-_WISH: Final = "wish-"
+_REQUEST_PREFIX: Final = "wish-"
 _ENDS: Final = frozenset({"kill", "power_loss", "stop"})
 _POINTS: Final = {words: point for point, words in (*WORDS.items(), *SIMULATED_WORDS.items())}
 """The failpoints, by the text that names them in a log."""
@@ -64,19 +64,19 @@ def scenario_of(moment: Moment, now: Now, way: list[StepData], breaks: str) -> d
         "nodes": len(moment.members),
         "instances": [name],
         "settings": settings,
-        "steps": [*_handed_over(moment), *way],
+        "steps": [*_replay_steps(moment), *way],
         "expectations": [],
         "must_happen": [{"fact": "the run started", "lines": {"event": "run_started"}}],
         "notice": f"The last step violates {rule_label(breaks)}.",
     }
 
 
-def _handed_over(moment: Moment) -> Iterator[StepData]:
+def _replay_steps(moment: Moment) -> Iterator[StepData]:
     delivered: set[Envelope] = set()
     started: set[str] = set()
     ready = [line["node"] for line in moment.before if line["event"] == "node_ready"]
-    struck = [line["node"] for line in moment.before if line["event"] == "failpoint_hit"]
-    wishes = 0
+    triggered = [line["node"] for line in moment.before if line["event"] == "failpoint_hit"]
+    request_count = 0
     for line in moment.before:
         event = line["event"]
         if event == "fault_applied":
@@ -89,17 +89,23 @@ def _handed_over(moment: Moment) -> Iterator[StepData]:
             started.add(line["node"])
         elif event == "failpoint_armed":
             # Skip a failpoint that has not triggered yet: the counterexample decides from here.
-            if line["node"] in struck:
+            if line["node"] in triggered:
                 yield from _failpoint(line, moment.instance)
         elif event == "failpoint_hit":
-            struck.remove(line["node"])
+            triggered.remove(line["node"])
             yield {"exits": line["node"]}
         elif line.get("instance") != moment.instance or "ignored" in line:
             continue
         elif event == "propose_received":
-            wishes += 1
+            request_count += 1
             value = _text(line["value"], line)
-            yield {"propose": {"name": f"{_WISH}{wishes}", "at": line["node"], "value": value}}
+            yield {
+                "propose": {
+                    "name": f"{_REQUEST_PREFIX}{request_count}",
+                    "at": line["node"],
+                    "value": value,
+                }
+            }
         elif event == "timeout_fired" and line["timer"] in _TIMERS:
             yield {"fire": {"node": line["node"], "timer": line["timer"]}}
         elif event.endswith("_received") and event not in _LEFT_OUT:

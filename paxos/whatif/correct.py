@@ -50,9 +50,11 @@ def search_choices(moment: Moment, now: Now, bounds: Bounds, watch: Watch | None
     known, any_other = bounds.choosable(values, now)
     # A search with no further ballot says too little, unless that is what was requested.
     is_known = found.complete or len(done) > 1
-    sentence = _told_choices(moment, known, any_other=any_other, two=two, complete=found.complete)
+    sentence = _describe_choices(
+        moment, known, any_other=any_other, two=two, complete=found.complete
+    )
     if not found.complete:
-        sentence += f"; {_told_limit(len(done), found, bounds)}"
+        sentence += f"; {_describe_limit(len(done), found, bounds)}"
     return {
         "verdict": WRONG if two else SAFE if is_known else UNKNOWN,
         "sentence": sentence,
@@ -70,7 +72,7 @@ def search_choices(moment: Moment, now: Now, bounds: Bounds, watch: Watch | None
     }
 
 
-def _told_limit(searched: int, found: Choices, bounds: Bounds) -> str:
+def _describe_limit(searched: int, found: Choices, bounds: Bounds) -> str:
     """Describe how far the search got; it completed with fewer than ``searched`` ballots."""
     why = "reached the state limit" if found.states > bounds.limit else "was stopped"
     after = f"{why} after {found.states:,} states"
@@ -80,7 +82,7 @@ def _told_limit(searched: int, found: Choices, bounds: Bounds) -> str:
     return f"the search completed with {whole}, but with {searched} it {after}"
 
 
-def _told_choices(
+def _describe_choices(
     moment: Moment, known: list[Any], *, any_other: bool, two: bool, complete: bool
 ) -> str:
     """Describe what can be chosen, and qualify any claim that an incomplete search cannot prove."""

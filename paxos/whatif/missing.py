@@ -15,7 +15,7 @@ from paxos.checker.order import Key, Order, key_of, named
 from paxos.checker.reader import collect
 from paxos.events import Line, line_id
 
-_LAST_WORDS: Final = frozenset({"run_finished", "log_closed"})
+_FINAL_EVENTS: Final = frozenset({"run_finished", "log_closed"})
 _ENDED: Final = frozenset({"node_exited", "disk_read"})
 _NEEDS_A_PROCESS: Final = frozenset({"kill", "power_loss", "stop", "restart", "start", "pause"})
 
@@ -50,12 +50,12 @@ def missing_lines(
     ahead: dict[str, Key] = {}
     for line in merged[place + 1 :]:
         ahead.setdefault(line["node"], key_of(line))
-    is_finished = any(line["event"] in _LAST_WORDS for line in merged)
+    is_finished = any(line["event"] in _FINAL_EVENTS for line in merged)
     found: list[str] = []
     for node in doubtful:
         own = gaps.nodes[node]
         if node not in latest:
-            found += _of_no_line(node, own, merged, log.manifest)
+            found += _gaps_of_silent_node(node, own, merged, log.manifest)
             continue
         for key, reason in own.gaps:
             # A gap just before the node's next event may be in the past, so it counts.
@@ -82,7 +82,7 @@ def _last_quoted(merged: Sequence[Line]) -> dict[str, tuple[Key, Line]]:
     return quoted
 
 
-def _of_no_line(
+def _gaps_of_silent_node(
     node: str, own: NodeLog, merged: Sequence[Line], manifest: Manifest
 ) -> Iterator[str]:
     """Report a node without events if there is evidence that it ran; otherwise it is new."""
@@ -91,12 +91,12 @@ def _of_no_line(
         yield own.gaps[0][1]
         return
     for line in merged:
-        if _tells_of(line, node):
+        if _shows_that_it_ran(line, node):
             yield f"the log of {node} is missing, but event {line_id(line)} shows that it ran"
             return
 
 
-def _tells_of(line: Line, node: str) -> bool:
+def _shows_that_it_ran(line: Line, node: str) -> bool:
     """Return whether an event from elsewhere shows that a node ran."""
     if line["event"] == "fault_applied":
         return line["fault"] in _NEEDS_A_PROCESS and node in line["targets"]

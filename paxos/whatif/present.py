@@ -95,7 +95,7 @@ class _Past:
     # Whether this incarnation has logged its recovered state, and whether it is serving.
     recovered: bool = True
     serves: bool = True
-    hurt: str = ""
+    damage: str = ""
     has_lines: bool = False
     votes: bool = True
 
@@ -162,7 +162,7 @@ class _Reconstruction:
             elif line["event"] == "disk_read" and line["of"] in self._pasts:
                 self._pasts[line["of"]].keep(self._read(line))
             if line["event"] in {"propose_received", "propose_invoked"}:
-                self._take_wish(line)
+                self._take_request(line)
         found = tuple(self._now(name, past) for name, past in self._pasts.items())
         memories = [node.memory for node in found if node.memory is not None]
         settings = memories[0].config.settings if memories else self._accused.settings
@@ -179,7 +179,7 @@ class _Reconstruction:
         if event == "node_started":
             past.heard.clear()
             past.recovered = past.serves = False
-            past.hurt = ""
+            past.damage = ""
             if past.votes and not line.get("votes", True):
                 self._replaced(past)
         elif event == "node_ready":
@@ -230,7 +230,7 @@ class _Reconstruction:
                 f"but the run has {', '.join(self._moment.members)}"
             )
 
-    def _take_wish(self, line: Line) -> None:
+    def _take_request(self, line: Line) -> None:
         if line["instance"] == self._number:
             value = body_of(line)["value"]
             self._values.setdefault(value)
@@ -246,7 +246,7 @@ class _Reconstruction:
                 past.keep(past.disk.durable)
             elif line["fault"] == "disk_fault":
                 fault = line["detail"].get("fault", "")
-                past.hurt = fault if fault in {"corrupt", "lose"} else past.hurt
+                past.damage = fault if fault in {"corrupt", "lose"} else past.damage
                 if fault == "recover":
                     self._replaced(past)
 
@@ -286,7 +286,7 @@ class _Reconstruction:
         """Replace the disk with a non-voting one; the old disk's acceptance still counts."""
         past.disk = replace(past.disk, durable=past.disk.cached)
         past.remember()
-        past.disk, past.hurt, past.votes = DiskState(), "", False
+        past.disk, past.damage, past.votes = DiskState(), "", False
 
     def _read(self, line: Line) -> protocol.Stored:
         """Return the instance's state from a ``disk_read`` event."""
@@ -314,9 +314,9 @@ class _Reconstruction:
             past.disk = replace(past.disk, older=past.disk.durable)
         past.disk = replace(past.disk, votes=past.votes)
         local = nodes.as_found(memory, awaited, past.disk, self._ghost(past, memory))
-        if past.hurt and status == "down":
-            hurt = nodes.corrupt if past.hurt == "corrupt" else nodes.lose_disk
-            local = hurt(local, self._accused)
+        if past.damage and status == "down":
+            damage = nodes.corrupt if past.damage == "corrupt" else nodes.lose_disk
+            local = damage(local, self._accused)
         told = tuple(past.told)
         start = Start(local, tuple(dict.fromkeys(told)), told)
         return NodeNow(name, status, start, memory, awaited, frozenset(past.received))

@@ -9,7 +9,7 @@ from paxos.explorer.schedule import NotPlayable, steps, told_at_a_start, told_by
 from paxos.whatif.bounds import ABSTRACTS, SAFE, UNKNOWN, WRONG, Bounds, Watch, counted
 from paxos.whatif.present import Now
 
-_WISH: Final = "from-here-"
+_REQUEST_PREFIX: Final = "from-here-"
 """Prefix for the names of client requests in a counterexample's steps."""
 
 
@@ -93,7 +93,7 @@ def _wrong(now: Now, model: Onward, searched: Explored, broken: str) -> dict[str
             now.accused,
             starts=starts,
             received=received,
-            wish=_WISH,
+            wish=_REQUEST_PREFIX,
             copies=True,
         )
         played += told_by_a_log(trace, now.accused)

@@ -17,7 +17,7 @@ from orchestrator.verification.parallel import serialization
 from orchestrator.verification.parallel.base import T
 
 CONNECT_S: Final = 10.0
-_LOOK_EVERY_S: Final = 1.0
+_POLL_INTERVAL_S: Final = 1.0
 _UNFIT: Final = (ImportError, serialization.OtherCode)
 
 
@@ -31,7 +31,7 @@ class DaskCluster:
     def __init__(self, address: str) -> None:
         self._address = address
         self._worker_count = 0
-        self._looked = -math.inf
+        self._polled_at = -math.inf
         self._note = ""
         # Silence Dask's long error logs, because this class reports each failure in one sentence.
         logging.getLogger("distributed.client").setLevel(logging.CRITICAL)
@@ -53,7 +53,7 @@ class DaskCluster:
 
     def ahead(self) -> int:
         """Return several tasks per worker, because one machine may be much slower than the rest."""
-        self._look()
+        self._poll_workers()
         return 8 * max(self._worker_count, 1)
 
     def submit(self, task: Callable[[], T]) -> Future[T]:
@@ -69,8 +69,8 @@ class DaskCluster:
     def wait(self, future: Future[T], deadline: float) -> bool:
         """Wait for a task until the deadline, also while there is no worker."""
         while not future.done() and (left_s := deadline - time.monotonic()) > 0:
-            self._look()
-            wait([future], min(left_s, _LOOK_EVERY_S))
+            self._poll_workers()
+            wait([future], min(left_s, _POLL_INTERVAL_S))
         if future.cancelled():
             raise self._gone()
         return future.done()
@@ -92,9 +92,9 @@ class DaskCluster:
         except (CancelledError, OSError) as error:
             raise self._gone() from error
 
-    def _look(self) -> None:
+    def _poll_workers(self) -> None:
         """Count the workers periodically, and print once what is delaying the work."""
-        if time.monotonic() < self._looked + _LOOK_EVERY_S:
+        if time.monotonic() < self._polled_at + _POLL_INTERVAL_S:
             return
         if self._client.status != "running":
             raise self._gone()
@@ -102,7 +102,7 @@ class DaskCluster:
             threads = self._client.nthreads()
         except OSError as error:
             raise self._gone() from error
-        self._worker_count, self._looked = len(threads), time.monotonic()
+        self._worker_count, self._polled_at = len(threads), time.monotonic()
         note = ""
         if not threads:
             note = f"Waiting for a worker: `dask worker {self._address} --nthreads 1`."

@@ -16,7 +16,7 @@ class AnswersWhenPromised(Proposer):
         pushed, effects = super()._push()
         if pushed.pushing is None:
             return pushed, effects
-        told: list[Effect] = [
+        answers: list[Effect] = [
             Answer(
                 self.config.instance, wish.request, Outcome.CHOSEN, wish.value, pushed.pushing, ""
             )
@@ -24,7 +24,7 @@ class AnswersWhenPromised(Proposer):
             if not wish.answered
         ]
         wishes = tuple(replace(wish, answered=True) for wish in pushed.wishes)
-        return replace(pushed, wishes=wishes), [*effects, *told]
+        return replace(pushed, wishes=wishes), [*effects, *answers]
 
 
 VARIANT = Variant(

@@ -19,16 +19,20 @@ class LearnsTooEarly(Learner):
             return super().on_accepted(source, message)
         # Peers require a quorum as evidence and ignore this Learn, so only this node and its
         # client get the wrong result.
-        return _learn_and_tell(self, proposal, acceptors)
+        return _learn_and_announce(self, proposal, acceptors)
 
 
-def _learn_and_tell(
+def _learn_and_announce(
     learner: Learner, proposal: Proposal, acceptors: tuple[NodeId, ...]
 ) -> tuple[Learner, list[Effect]]:
     record = LearnedRecord(learner.config.instance, proposal.ballot, proposal.value, acceptors)
     learned, effects = learner._learn(record)
-    told = replace(learned, unanswered=learner.config.peers)
-    return told, [*effects, *told._tell(learner.config.peers), told._resend_timer()]
+    announcing = replace(learned, unanswered=learner.config.peers)
+    return announcing, [
+        *effects,
+        *announcing._tell(learner.config.peers),
+        announcing._resend_timer(),
+    ]
 
 
 VARIANT = Variant(
