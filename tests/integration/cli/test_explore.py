@@ -1,4 +1,4 @@
-"""``paxos-lab explore`` as a user and as a script meet it."""
+"""Tests of the output and exit codes of ``paxos-lab explore``."""
 
 import json
 import os
@@ -82,8 +82,8 @@ def told(result: Result) -> dict[str, Any]:
 
 
 class TestEnds:
-    def test_0_when_all_holds(self, call: Call) -> None:
-        """And what must happen sometimes does."""
+    def test_exits_0_when_all_properties_hold(self, call: Call) -> None:
+        """The reachability properties are reached too."""
         result = call("explore", *QUICK)
         assert result.exit_code == 0, result.output
         assert "138 distinct states, 252 generated, depth 31" in result.output
@@ -92,23 +92,23 @@ class TestEnds:
             "a bound that was met is said"
         )
 
-    def test_1_when_something_is_broken(self, call: Call) -> None:
-        """With the story of the shortest way there, and where it is kept."""
+    def test_exits_1_on_violation(self, call: Call) -> None:
+        """The shortest counterexample is replayed."""
         result = call("explore", "--variant", "small-quorum")
         assert result.exit_code == 1, result.output
         assert re.search(r"R5 .*broken +after 7 steps", result.output)
         assert "Caught: R5 (justified learning) was violated first" in result.output
         assert "disagree" not in result.output
 
-    def test_1_when_what_must_happen_never_does(self, call: Call) -> None:
-        """A protocol that chooses nothing is no good, though it breaks no rule."""
+    def test_exits_1_when_no_value_is_ever_chosen(self, call: Call) -> None:
+        """A protocol that chooses nothing fails although it violates no rule."""
         result = call("explore", "--variant", "strict-accept")
         assert result.exit_code == 1
         assert re.search(r"chosen .*never", result.output)
         assert not re.search(r"R\d .*broken", result.output)
 
-    def test_3_when_it_was_cut_short(self, call: Call) -> None:
-        """Nothing is broken so far, and that is all that is known."""
+    def test_exits_3_at_state_limit(self, call: Call) -> None:
+        """The rules that are not violated so far are unknown."""
         result = call("explore", "tiny", "--limit", "100")
         assert result.exit_code == 3
         assert "unknown. Raise --limit to search further." in " ".join(result.output.split())
@@ -137,10 +137,10 @@ class TestEnds:
             (["tiny", "--reduce", "--engine", "arrays"], "only the plain engine"),
         ],
     )
-    def test_2_and_a_sentence_when_it_cannot_be(
+    def test_exits_2_with_message_for_invalid_options(
         self, call: Call, words: list[str], text: str
     ) -> None:
-        """What is wrong, and what is possible; no traceback."""
+        """The error says what is valid, without a traceback."""
         result = call("explore", *words)
         assert result.exit_code == 2
         assert result.errors.startswith("error: ")
@@ -148,12 +148,12 @@ class TestEnds:
         assert "Traceback" not in result.errors
 
     @pytest.mark.parametrize("words", [["--engine", "fast"], ["--nodes", "three"], ["tiny", "x"]])
-    def test_2_when_it_is_no_call(self, call: Call, words: list[str]) -> None:
-        """The words of the command line itself."""
+    def test_exits_2_for_malformed_arguments(self, call: Call, words: list[str]) -> None:
+        """The arguments cannot be parsed or name no model."""
         assert call("explore", *words).exit_code == 2
 
-    def test_a_model_that_does_not_fit_a_word_ends_with_what_is_known(self, call: Call) -> None:
-        """In the midst of the search, with the way out; nine nodes that may do everything."""
+    def test_oversized_model_exits_3_with_partial_result(self, call: Call) -> None:
+        """Nine nodes with maximal bounds overflow the 64-bit state during the search."""
         bounds = "--nodes 9 --proposing 9 --values 4 --ballots 7 --crashes 7 --disk-faults 3"
         result = call("explore", *bounds.split(), "--limit", "2000000")
         assert result.exit_code == 3
@@ -164,8 +164,8 @@ class TestEnds:
 
 
 class TestJson:
-    def test_it_ends_with_one_object(self, call: Call) -> None:
-        """Nothing else is printed, so that a script can read all of it."""
+    def test_json_prints_exactly_one_object(self, call: Call) -> None:
+        """Nothing else is printed, so a script can parse the output."""
         result = call("explore", *QUICK, "--json")
         (line,) = result.output.splitlines()
         found = json.loads(line)
@@ -177,20 +177,20 @@ class TestJson:
         assert found["seconds"] >= 0
 
     @pytest.mark.parametrize("engine", ["plain", "arrays"])
-    def test_both_engines_tell_the_same(self, call: Call, engine: str) -> None:
-        """But for what they took."""
+    def test_both_engines_report_the_same_counts(self, call: Call, engine: str) -> None:
+        """Only the time and memory may differ."""
         found = told(call("explore", *QUICK, "--json", "--engine", engine))
         assert (found["distinct"], found["generated"], found["depth"]) == (138, 252, 31)
 
-    def test_bounds_change_a_named_model(self, call: Call) -> None:
-        """Then it is that model no more, and the object says which bounds were in force."""
+    def test_bounds_override_a_named_model(self, call: Call) -> None:
+        """The model loses its name, and the object has the actual bounds."""
         assert told(call("explore", "tiny", "--json"))["model"] == "tiny"
         found = told(call("explore", "crash", "--nodes", "2", "--whole-steps", "--json"))
         assert found["model"] == ""
         assert (found["nodes"], found["crashes"], found["whole_steps"]) == (2, 1, True)
 
-    def test_a_counterexample_is_named(self, call: Call) -> None:
-        """The rule, the steps, the files, and what the log's checker said."""
+    def test_json_describes_the_counterexample(self, call: Call) -> None:
+        """It has the rule, the steps, the files and the checker's verdict."""
         result = call("explore", "--variant", "number-reused", "--json")
         assert result.exit_code == 1
         found = told(result)
@@ -201,8 +201,8 @@ class TestJson:
         assert Path(found["scenario"]).is_file()
         assert (Path(found["folder"]) / "run.json").is_file()
 
-    def test_the_messages_alone_have_an_object_of_their_own(self, call: Call) -> None:
-        """With the counts that others published."""
+    def test_message_set_model_has_its_own_json(self, call: Call) -> None:
+        """The counts equal the published ones."""
         found = told(call("explore", "messages", "--json"))
         assert (found["acceptors"], found["values"], found["ballots"]) == (3, 2, 2)
         assert (found["distinct"], found["generated"], found["depth"]) == (3_921, 23_563, 17)
@@ -210,8 +210,8 @@ class TestJson:
 
 
 class TestPlayedAgain:
-    def test_a_saved_schedule_is_caught_again(self, call: Call) -> None:
-        """The file is a scenario like any other: played anew, it ends in the same violation."""
+    def test_saved_counterexample_reproduces_the_violation(self, call: Call) -> None:
+        """The file is an ordinary scenario."""
         found = told(call("explore", "--variant", "promise-omits-accepted", "--json"))
         words = ["scenario", found["scenario"], "--world", "sim", "--seed", "1"]
         result = call(*words)
@@ -221,7 +221,7 @@ class TestPlayedAgain:
 
 class TestTerminal:
     @pytest.mark.parametrize("variant", [None, "half-quorum"])
-    def test_a_pipe_gets_plain_lines(self, variant: str | None) -> None:
+    def test_piped_output_is_plain_and_fits_80_columns(self, variant: str | None) -> None:
         """No escape codes, no progress, and 80 columns, however wide the terminal says it is."""
         words = QUICK if variant is None else ["--variant", variant]
         done = subprocess.run(
@@ -243,10 +243,10 @@ class TestTerminal:
         ]
         assert max(len(line) for line in lines) <= WIDTH
 
-    def test_an_interrupt_gives_what_is_known(
+    def test_interrupt_prints_partial_result(
         self, call: Call, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """Ctrl-C ends the search, not the command: counts and verdicts so far, and code 3."""
+        """Ctrl-C stops the search; the command prints the verdicts so far and exits 3."""
         looked = _Progress.__call__
 
         def interrupted(self: _Progress, counts: Progress) -> bool:

@@ -1,4 +1,4 @@
-"""Fuzzing over several processes, and from the command line."""
+"""Tests of parallel fuzzing and of the ``fuzz`` command."""
 
 import json
 from dataclasses import replace
@@ -22,8 +22,8 @@ def ignore(_: FuzzResult) -> None:
     """Nobody looks."""
 
 
-def test_any_number_of_processes_finds_the_same() -> None:
-    """Blocks come back in order: the lowest seed is told, whoever ran it."""
+def test_result_does_not_depend_on_process_count() -> None:
+    """Blocks return in order, so the lowest failing seed is reported."""
     alone = fuzz(wish(variant="ignore-accepted"), ignore)
     together = fuzz(wish(variant="ignore-accepted", jobs=2), ignore)
     assert alone.seed is not None
@@ -32,8 +32,8 @@ def test_any_number_of_processes_finds_the_same() -> None:
     assert together.tally.seen == alone.tally.seen
 
 
-def test_ctrl_c_gives_what_is_known_so_far() -> None:
-    """Blocks that came back are counted."""
+def test_ctrl_c_returns_partial_result() -> None:
+    """Completed blocks are counted."""
 
     def interrupt(found: FuzzResult) -> None:
         if found.tally.seed_count >= 20:
@@ -45,8 +45,8 @@ def test_ctrl_c_gives_what_is_known_so_far() -> None:
     assert found.tally.seen[SOMETIMES[0]] > 0
 
 
-def test_a_fuzz_ends_when_its_time_is_up() -> None:
-    """No block is begun after it."""
+def test_fuzzing_stops_at_time_limit() -> None:
+    """No block starts after the limit."""
     found = fuzz(wish(count=1_000_000, seconds=0.0), ignore)
     assert found.tally.seed_count <= 10
 
@@ -57,8 +57,8 @@ def runner(tmp_path: Path) -> CliRunner:
     return CliRunner(env={HOME_VARIABLE: str(tmp_path)})
 
 
-def test_a_quiet_fuzz_says_what_it_has_shown(runner: CliRunner) -> None:
-    """Exit 0; the seeds first, the command that does it again last; 80 columns."""
+def test_clean_run_exits_0_and_prints_repeat_command(runner: CliRunner) -> None:
+    """The seeds come first and the command last, within 80 columns."""
     result = runner.invoke(app, ["fuzz", "--seeds", "1..20", "--jobs", "1"])
     assert result.exit_code == 0, result.output
     lines = result.output.splitlines()
@@ -68,8 +68,8 @@ def test_a_quiet_fuzz_says_what_it_has_shown(runner: CliRunner) -> None:
     assert all(len(line) <= 80 for line in lines)
 
 
-def test_a_finding_is_told_kept_and_can_be_played_again(runner: CliRunner) -> None:
-    """Exit 1; the scenario that is named last breaks the same rule, by the same command."""
+def test_failure_is_reported_saved_and_reproducible(runner: CliRunner) -> None:
+    """The exit code is 1, and the printed command violates the same rule."""
     arguments = ["fuzz", "--seeds", "1..60", "--variant", "ignore-accepted", "--jobs", "1"]
     result = runner.invoke(app, arguments)
     assert result.exit_code == 1, result.output
@@ -81,8 +81,8 @@ def test_a_finding_is_told_kept_and_can_be_played_again(runner: CliRunner) -> No
     assert "Caught: R4 (justified accept) was violated first" in again.output
 
 
-def test_a_program_gets_one_object(runner: CliRunner) -> None:
-    """With what was found, where it is, and what was seen."""
+def test_json_prints_one_object(runner: CliRunner) -> None:
+    """It has the failure, its files, and the coverage."""
     arguments = ["fuzz", "--seeds", "1..60", "--variant", "sync-lies", "--jobs", "1", "--json"]
     result = runner.invoke(app, arguments)
     told = json.loads(result.stdout)
@@ -94,16 +94,16 @@ def test_a_program_gets_one_object(runner: CliRunner) -> None:
     assert set(told["seen"]) == set(SOMETIMES)
 
 
-def test_a_fuzz_in_which_nothing_was_shown_says_so(runner: CliRunner) -> None:
-    """Exit 3: no value was chosen in any seed, so nothing is known of safety."""
+def test_run_without_a_chosen_value_is_inconclusive(runner: CliRunner) -> None:
+    """The exit code is 3, because such a run says nothing about safety."""
     result = runner.invoke(app, ["fuzz", "--seeds", "1..1", "--time", "0", "--jobs", "1"])
     assert result.exit_code == 3, result.output
     assert "Inconclusive: no violation was found" in result.output
 
 
 @pytest.mark.parametrize("seeds", ["5..1", "apple", "1..", "0", "-3..4"])
-def test_a_range_that_is_none_is_refused(runner: CliRunner, seeds: str) -> None:
-    """With a sentence that says what it should be."""
+def test_invalid_seed_range_is_rejected(runner: CliRunner, seeds: str) -> None:
+    """The error names the option."""
     result = runner.invoke(app, ["fuzz", f"--seeds={seeds}"])
     assert result.exit_code != 0
     assert "--seeds" in str(result.exception)

@@ -1,4 +1,4 @@
-"""``paxos-lab whatif`` and ``check --why``: what is told, and how they end."""
+"""Tests of the output and exit codes of ``paxos-lab whatif`` and ``check --why``."""
 
 import json
 from pathlib import Path
@@ -46,8 +46,8 @@ def before_the_breach() -> str:
     )
 
 
-def test_a_chosen_value_is_safe(home: Path) -> None:
-    """Exit code 0; rows of 80 columns, without colour where nobody sees it."""
+def test_chosen_value_is_safe(home: Path) -> None:
+    """The exit code is 0, and piped output has 80 columns and no colour."""
     result = call(home, "whatif", "late-proposer", "--at", "chosen")
     assert result.exit_code == 0, result.output
     told = " ".join(result.output.split())
@@ -57,8 +57,8 @@ def test_a_chosen_value_is_safe(home: Path) -> None:
     assert max(map(len, result.output.splitlines())) <= 80
 
 
-def test_what_can_go_wrong_is_told_step_by_step(home: Path, tmp_path: Path) -> None:
-    """Exit code 1, with the way, and what the checker says when it is played."""
+def test_counterexample_is_printed_replayed_and_saved(home: Path, tmp_path: Path) -> None:
+    """The exit code is 1."""
     way = tmp_path / "way.yaml"
     result = call(
         home, "whatif", "broken--ignore-accepted", "--at", before_the_breach(), "--save", str(way)
@@ -89,8 +89,8 @@ def cut_within_a_line(home: Path, name: str = "events.jsonl") -> Path:
     return path
 
 
-def test_a_torn_end_is_told_as_what_was_assumed(home: Path) -> None:
-    """Nodes write ahead, so what was lost with it was still to come at this moment."""
+def test_truncated_log_is_reported_as_an_assumption(home: Path) -> None:
+    """Nodes log before they act, so the lost events had not happened yet."""
     path = cut_within_a_line(home)
     result = call(home, "whatif", str(path), "--at", "end", "--ballots", "0")
     assert result.exit_code == 0, result.output
@@ -100,14 +100,14 @@ def test_a_torn_end_is_told_as_what_was_assumed(home: Path) -> None:
     ) in told
 
 
-def test_a_torn_end_does_not_concern_an_earlier_moment(home: Path) -> None:
-    """What followed then is in the log."""
+def test_truncation_is_irrelevant_at_an_earlier_event(home: Path) -> None:
+    """The events that followed are in the log."""
     result = call(home, "whatif", str(cut_within_a_line(home)), "--at", "30", "--ballots", "0")
     assert "partial line" not in " ".join(result.output.split())
 
 
-def test_the_torn_end_of_one_node_concerns_it_until_its_last_line(home: Path) -> None:
-    """Its own file may end long before the others."""
+def test_truncated_node_log_matters_only_from_its_last_event(home: Path) -> None:
+    """One node's file may end long before the others."""
     files = story_files("late-proposer")["events.jsonl"].splitlines(keepends=True)[:60]
     own: dict[str, list[bytes]] = {}
     for raw in files:
@@ -124,7 +124,7 @@ def test_the_torn_end_of_one_node_concerns_it_until_its_last_line(home: Path) ->
         assert ("n3.jsonl ends in a partial line" in call(home, *asked).output) is concerns
 
 
-def test_what_has_gone_wrong_is_told_so(home: Path) -> None:
+def test_past_violation_is_reported_as_already_wrong(home: Path) -> None:
     """Exit code 1."""
     result = call(home, "whatif", "broken--ignore-accepted", "--at", "end")
     assert result.exit_code == 1
@@ -134,15 +134,15 @@ def test_what_has_gone_wrong_is_told_so(home: Path) -> None:
     )
 
 
-def test_too_few_states_make_it_unknown(home: Path) -> None:
+def test_state_limit_gives_unknown(home: Path) -> None:
     """Exit code 3."""
     result = call(home, "whatif", "late-proposer", "--at", "20", "--limit", "1")
     assert result.exit_code == 3
     assert "the search is incomplete" in " ".join(result.output.split())
 
 
-def test_a_program_gets_json(home: Path) -> None:
-    """One object, the played way in it."""
+def test_json_includes_the_replay_result(home: Path) -> None:
+    """The output is one object."""
     at = before_the_breach()
     result = call(home, "whatif", "broken--ignore-accepted", "--at", at, "--json")
     assert result.exit_code == 1
@@ -152,8 +152,8 @@ def test_a_program_gets_json(home: Path) -> None:
     assert parse("way", found["scenario"]).variant == "ignore-accepted"
 
 
-def test_a_file_of_lines_will_do(home: Path) -> None:
-    """A log says where it begins; one that does not must begin with the first line ever."""
+def test_log_file_without_run_json_is_accepted(home: Path) -> None:
+    """A log that does not say where it begins must start with the first event."""
     folder = home / "logs" / "late-proposer"
     path = folder / "events.jsonl"
     result = call(home, "whatif", str(path), "--at", "chosen")
@@ -180,7 +180,9 @@ def test_a_file_of_lines_will_do(home: Path) -> None:
         (["late-proposer"], "Missing option '--at'"),
     ],
 )
-def test_a_wrong_call_gets_a_sentence(home: Path, words: list[str], sentence: str) -> None:
+def test_invalid_argument_gives_an_error_message(
+    home: Path, words: list[str], sentence: str
+) -> None:
     """Exit code 2, and no traceback."""
     result = call(home, "whatif", *words)
     shown = result.output if result.exit_code == 2 else str(result.exception)
@@ -189,8 +191,8 @@ def test_a_wrong_call_gets_a_sentence(home: Path, words: list[str], sentence: st
     assert result.exception is None or type(result.exception).__name__ in {"LabError", "SystemExit"}
 
 
-def test_an_answer_without_a_way_is_told_though_one_was_to_be_saved(home: Path) -> None:
-    """It took its time, and nothing is wrong."""
+def test_save_without_counterexample_still_prints_the_answer(home: Path) -> None:
+    """No file is written, and the exit code is 0."""
     asked = ["whatif", "late-proposer", "--at", "chosen"]
     answer = call(home, *asked)
     saved = call(home, *asked, "--save", str(home / "way.yaml"))
@@ -200,15 +202,15 @@ def test_an_answer_without_a_way_is_told_though_one_was_to_be_saved(home: Path) 
     assert not (home / "way.yaml").exists()
 
 
-def test_a_broken_table_gets_a_sentence(home: Path) -> None:
-    """It is not taken for none."""
+def test_malformed_run_json_is_rejected(home: Path) -> None:
+    """It must not be treated as absent."""
     (home / "logs" / "late-proposer" / "run.json").write_text("[1", encoding="utf-8")
     result = call(home, "whatif", "late-proposer", "--at", "end")
     assert "is not a valid run description" in (str(result.exception) + result.output)
 
 
-def test_check_says_why(home: Path) -> None:
-    """Of one line, or of all; what is broken is marked."""
+def test_check_why_explains_events(home: Path) -> None:
+    """It explains one event or all, and marks violations."""
     folder = home / "logs" / "broken--ignore-accepted"
     raw = (folder / "events.jsonl").read_bytes().splitlines()
     accept = next(

@@ -1,7 +1,7 @@
-"""The explorer's shortest counterexamples, as scenarios that real nodes play.
+"""Tests that the recorded counterexamples match what the model checker finds.
 
-They are recorded with ``GOLDEN=record make test PYTEST_ARGS=tests/integration/cluster/test_counterexamples.py``,
-and only committed if one can say why a step changed.
+To record them again, run this file with ``GOLDEN=record``. Commit a changed step only if you can
+explain why it changed.
 """
 
 import os
@@ -53,8 +53,8 @@ RECORDING: Final = os.environ.get("GOLDEN") == "record"
 
 
 @pytest.mark.parametrize("name", (*QUICK, *SLOW) if RECORDING else QUICK)
-def test_a_recorded_counterexample_is_the_shortest_that_the_explorer_finds(name: str) -> None:
-    """Step by step: a changed one is a changed protocol, model or variant."""
+def test_recorded_counterexample_matches_model_checker(name: str) -> None:
+    """A changed step means that the protocol, the model or the variant changed."""
     variant = VARIANTS[name]
     assert variant.exposed_by is not None, "the explorer finds it at some size"
     model, accused = Model(**asdict(variant.exposed_by)), accused_of(name)
@@ -71,7 +71,7 @@ def test_a_recorded_counterexample_is_the_shortest_that_the_explorer_finds(name:
     assert (recorded.variant, recorded.breaks) == (name, variant.breaks)
 
 
-def test_every_recorded_counterexample_is_of_a_variant_that_can_be_recorded_anew() -> None:
-    """No file is left behind that nothing holds true."""
+def test_every_recorded_counterexample_is_covered() -> None:
+    """No file may exist that the test above does not regenerate."""
     files = {path.stem.removesuffix("-shortest") for path in BROKEN.glob("*-shortest.yaml")}
     assert files == {*QUICK, *SLOW}

@@ -1,4 +1,4 @@
-"""Seeds, variants and models on other processes, and on a Dask cluster on loopback."""
+"""Tests of running seeds, variants and models in local processes and on a loopback Dask cluster."""
 
 import itertools
 import json
@@ -84,8 +84,8 @@ def answers(result):
         ("explore --variant number-reused", 1, 1),
     ],
 )
-def test_a_cluster_answers_as_one_process_does(lab, client, address, words, code, count):
-    """The first finding, too; and it is the cluster that has worked."""
+def test_cluster_gives_same_result_as_one_process(lab, client, address, words, code, count):
+    """This includes the first failure, and the cluster must have done the work."""
     before = client.cluster.scheduler.n_tasks
     there, here = lab(f"{words} --json --scheduler {address}"), lab(f"{words} --json --jobs 1")
     assert answers(there) == answers(here)
@@ -93,8 +93,8 @@ def test_a_cluster_answers_as_one_process_does(lab, client, address, words, code
     assert client.cluster.scheduler.n_tasks > before
 
 
-def test_a_worker_that_is_killed_loses_no_seed(client, address, monkeypatch):
-    """Nor is one counted twice."""
+def test_killed_worker_loses_no_seed(client, address, monkeypatch):
+    """No seed is counted twice either."""
     monkeypatch.setattr("orchestrator.verification.fuzz_batches.CLUSTER_BLOCK", 1)
     wish, before = replace(BILLION, count=30), client.run(os.getpid)
 
@@ -109,8 +109,8 @@ def test_a_worker_that_is_killed_loses_no_seed(client, address, monkeypatch):
 
 
 @pytest.mark.parametrize("seconds", [None, 1.0])
-def test_an_interrupt_or_the_time_frees_the_workers(client, address, seconds):
-    """Of tasks that run, too: each worker's only thread takes another."""
+def test_interrupt_or_timeout_frees_the_workers(client, address, seconds):
+    """Running tasks are cancelled too, so each worker's only thread is free again."""
     tasks = itertools.chain([int], itertools.repeat(ENDLESS))
     results = parallel.results(tasks, scheduler=address, seconds=seconds)
     if seconds is None:
@@ -123,8 +123,8 @@ def test_an_interrupt_or_the_time_frees_the_workers(client, address, seconds):
         assert client.submit(abs, -1, workers=[worker], pure=False).result() == 1
 
 
-def test_local_processes_give_up_what_runs():
-    """Else this would never end."""
+def test_local_processes_cancel_running_tasks():
+    """Otherwise this test would never end."""
     with closing(parallel.results([os.getpid, ENDLESS, ENDLESS], jobs=2)) as results:
         assert next(results) != os.getpid()
 
@@ -137,7 +137,7 @@ def test_code_digest_covers_the_source_files(tmp_path, monkeypatch):
         serialization._code_digest()
 
 
-def test_other_code_is_refused_by_each_task_and_at_the_start(address, monkeypatch):
+def test_different_code_is_rejected_per_task_and_at_start(address, monkeypatch):
     """A worker may join after the start."""
     results = parallel.results(itertools.repeat(int, 100), scheduler=address)
     next(results)
@@ -148,8 +148,8 @@ def test_other_code_is_refused_by_each_task_and_at_the_start(address, monkeypatc
         list(parallel.results([int], scheduler=address))
 
 
-def test_a_worker_without_the_lab_is_named(client, address):
-    """Before any work is done."""
+def test_worker_without_paxos_lab_is_named(client, address):
+    """It is reported before any work is done."""
     worker, name = min(client.nthreads()), serialization.__name__
     client.run(lambda: sys.modules.update({name: None}), workers=[worker])
     try:
@@ -160,8 +160,8 @@ def test_a_worker_without_the_lab_is_named(client, address):
 
 
 @pytest.mark.usefixtures("client")
-def test_a_late_worker_is_waited_for_and_its_threads_take_turns(monkeypatch):
-    """Both are said; and when the scheduler goes, how far the fuzz has come."""
+def test_late_worker_is_awaited_and_runs_one_task_at_a_time(monkeypatch):
+    """Both are reported, and so is the fuzzer's progress when the scheduler goes."""
     notes = []
     monkeypatch.setattr("orchestrator.verification.fuzz_batches.CLUSTER_BLOCK", 2)
     with local_cluster(0, threads=2) as cluster:
@@ -178,8 +178,8 @@ def test_a_late_worker_is_waited_for_and_its_threads_take_turns(monkeypatch):
     assert "one task at a time" in notes[-1]
 
 
-def test_an_address_without_a_scheduler_is_told(lab, monkeypatch):
-    """The port is ours, and nobody listens on it."""
+def test_unreachable_scheduler_is_reported(lab, monkeypatch):
+    """The test owns the port, and does not listen on it."""
     monkeypatch.setattr(dask, "CONNECT_S", 0.2)
     with socket.socket() as taken:
         taken.bind(("127.0.0.1", 0))
@@ -187,8 +187,8 @@ def test_an_address_without_a_scheduler_is_told(lab, monkeypatch):
     assert "cannot connect to a Dask scheduler" in str(result.exception)
 
 
-def test_a_wrong_call_is_told(lab, address, monkeypatch):
-    """No address, two places for the work, and no Dask."""
+def test_invalid_scheduler_options_are_rejected(lab, address, monkeypatch):
+    """The cases are an empty address, --jobs with --scheduler, and missing Dask."""
     assert "is not an address" in lab("fuzz --scheduler ''").output
     assert (
         "cannot be combined with --scheduler"

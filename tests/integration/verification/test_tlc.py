@@ -1,7 +1,7 @@
-"""The explorer beside TLC: two programs, two languages, one number of states.
+"""Tests that the model checker and TLC find the same number of states.
 
-``docs/spec/PaxosNodes.tla`` tells the node model once more and shares nothing
-with the core. A state that either lacks, or holds twice, makes a difference.
+``docs/spec/PaxosNodes.tla`` specifies the node model independently of the core, so a missing or
+duplicated state in either one changes the count.
 """
 
 from pathlib import Path
@@ -46,8 +46,10 @@ def _needs_tlc() -> None:
 
 
 @pytest.mark.parametrize("bounds", CHECKED, ids=str)
-def test_tlc_and_the_explorer_visit_equally_many_states(bounds: tlc.Bounds, tmp_path: Path) -> None:
-    """As many, in as many levels; and agreement holds in all of them, says each."""
+def test_tlc_and_model_checker_visit_equally_many_states(
+    bounds: tlc.Bounds, tmp_path: Path
+) -> None:
+    """The depth is equal too, and agreement holds in both."""
     explored = explore(Model(*bounds))
     assert explored.complete
     assert explored.distinct == DISTINCT[bounds]
@@ -58,10 +60,10 @@ def test_tlc_and_the_explorer_visit_equally_many_states(bounds: tlc.Bounds, tmp_
 
 
 @pytest.mark.parametrize(("right", "wrong"), CHANGES[: None if THOROUGH else 1])
-def test_a_small_change_of_the_twin_is_another_number(
+def test_small_change_to_specification_changes_the_count(
     right: str, wrong: str, tmp_path: Path
 ) -> None:
-    """So an equal number says something."""
+    """This shows that equal counts are meaningful."""
     text = tlc.SPEC.read_text(encoding="utf-8")
     assert right in text
     bounds: tlc.Bounds = (1, 1, 1, 2, 2, 0)

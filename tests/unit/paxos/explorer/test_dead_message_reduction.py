@@ -1,4 +1,4 @@
-"""Dropping dead messages: the same verdicts on far fewer states, and tested while it runs."""
+"""Tests that dropping dead messages keeps the verdicts, and that the reduction checks itself."""
 
 from dataclasses import replace
 
@@ -20,7 +20,7 @@ TWO_NODES = Model(2, 2, 1, 2, whole_steps=True)
     [(ONE_BALLOT, 221), (WITH_A_CRASH, 2_134), (TWO_NODES, None)],
     ids=lambda value: value.bounds if isinstance(value, Model) else "",
 )
-def test_what_is_left_are_the_model_s_states_without_their_dead_messages(
+def test_reduced_states_equal_full_states_without_dead_messages(
     model: Model, count: int | None
 ) -> None:
     """No state is lost and none is added: the reduced set is the image of the whole one.
@@ -40,8 +40,8 @@ def test_what_is_left_are_the_model_s_states_without_their_dead_messages(
 
 
 @pytest.mark.parametrize("name", ["accept-below-promise", "promise-omits-accepted", "one-promise"])
-def test_a_broken_protocol_is_caught_as_early_or_not_reduced(name: str) -> None:
-    """The reduction hides no planted bug: the same rule breaks at the same depth, or it refuses."""
+def test_variant_is_caught_at_same_depth_or_reduction_refuses(name: str) -> None:
+    """The reduction must not hide a planted bug."""
     accused = accused_of(name)
     model = Model(3, 2, 2, 2, whole_steps=True)
     whole = explore(model, accused, until=ALWAYS)
@@ -54,7 +54,7 @@ def test_a_broken_protocol_is_caught_as_early_or_not_reduced(name: str) -> None:
     assert len(bare.traces[bare.first_broken]) == len(whole.traces[whole.first_broken])
 
 
-def test_a_message_that_is_wrongly_taken_for_dead_is_found_out(
+def test_live_message_classed_as_dead_raises_not_reducible(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """The study's trap: a mere hint hid a bug. Here each dropped message meets the real object."""
@@ -70,8 +70,8 @@ def test_a_message_that_is_wrongly_taken_for_dead_is_found_out(
         explore(replace(ONE_BALLOT, reduced=True))
 
 
-def test_an_acceptor_that_forgets_its_promise_is_not_reduced_in_silence() -> None:
-    """What counts as dead for the correct protocol is alive here: caught, or refused."""
+def test_forgotten_promise_is_caught_or_reduction_refuses() -> None:
+    """Messages that are dead for the correct protocol are live in this variant."""
     model = Model(3, 2, 1, 2, 1, whole_steps=True, reduced=True)
     try:
         found = explore(model, accused_of("promise-forgotten"), until=ALWAYS)

@@ -1,4 +1,4 @@
-"""Both engines visit the same states, and as many as ever."""
+"""Tests that both engines visit the same states, and that the state counts stay pinned."""
 
 import json
 import os
@@ -83,8 +83,8 @@ def told(found: Explored) -> dict[str, object]:
 
 class TestCounts:
     @pytest.mark.parametrize("model", PINNED, ids=str)
-    def test_a_model_has_as_many_states_as_ever(self, model: Model) -> None:
-        """And every property of the correct protocol holds, and is shown, in it."""
+    def test_state_count_matches_pinned_value(self, model: Model) -> None:
+        """All safety properties hold, and all reachability properties are reached."""
         found = explored(model)
         progress = found.progress
         assert (progress.distinct, progress.generated, progress.depth) == PINNED[model]
@@ -92,16 +92,18 @@ class TestCounts:
         assert set(found.verdicts.values()) == {"holds", "seen"}
 
     @pytest.mark.parametrize(("model", "variant"), BOTH, ids=str)
-    def test_the_engines_agree(self, model: Model, variant: str | None) -> None:
-        """In the counts, the verdicts, and the length of the way to each property."""
+    def test_engines_agree_on_counts_verdicts_and_trace_lengths(
+        self, model: Model, variant: str | None
+    ) -> None:
+        """The plain engine is the reference for the numpy engine."""
         plain = explore(model, accused_of(variant), engine="plain")
         assert plain.complete
         assert told(plain) == told(explored(model, variant))
 
     @pytest.mark.parametrize("name", ["accept-below-promise", "stale-promises", "half-quorum"])
     @pytest.mark.parametrize("whole_steps", [True, False])
-    def test_the_engines_stop_at_the_same_level(self, name: str, whole_steps: bool) -> None:
-        """A level is ended before a search stops, so that no order within it shows."""
+    def test_engines_stop_at_the_same_level(self, name: str, whole_steps: bool) -> None:
+        """A level is completed before the search stops, so the order within it is irrelevant."""
         size = VARIANTS[name].exposed_by
         assert size is not None
         model, accused = model_of(size, whole_steps=whole_steps), accused_of(name)
@@ -110,8 +112,8 @@ class TestCounts:
         assert plain.first_broken == VARIANTS[name].breaks
         assert told(plain) == told(explore(model, accused, engine="arrays", until=ALWAYS))
 
-    def test_what_is_delivered_is_what_the_network_holds(self) -> None:
-        """The tables' answer for whoever walks the states by a loop of their own."""
+    def test_available_returns_the_messages_in_the_network(self) -> None:
+        """Callers that run their own search loop rely on this."""
         search = visited(Model(2, 1, 1, 1))
         for state in search.reached:
             needed = {(at, row.need) for at, row, _ in search.rows(state) if row.need >= 0}
@@ -119,12 +121,12 @@ class TestCounts:
             assert all(held[at] >> bit & 1 for at, bit in needed)
             assert bool(needed) <= any(held.values())
 
-    def test_a_bound_that_was_met_is_named(self) -> None:
-        """Beyond it nothing is known, and the result must say which it was."""
+    def test_result_names_the_bounds_that_were_reached(self) -> None:
+        """Nothing beyond such a bound was checked."""
         assert explore(Model(1, 1, 1, 2, crashes=1)).met_bounds == ("ballots", "crashes")
         assert explore(Model(1, 1, 1, 2, crashes=7), limit=10).met_bounds == ()
 
-    def test_the_named_models_have_the_names_that_they_are_found_by(self) -> None:
+    def test_named_models_are_keyed_by_their_names(self) -> None:
         """The command line looks them up."""
         assert all(MODELS[name].name == name for name in MODELS)
 
@@ -137,8 +139,8 @@ class TestStops:
         """Each engine."""
         return str(request.param)
 
-    def test_at_its_limit(self, engine: str) -> None:
-        """What was not broken by then is unknown, and what was seen is seen."""
+    def test_search_stops_at_state_limit(self, engine: str) -> None:
+        """Unviolated rules are unknown, and properties already reached stay seen."""
         found = explore(self.MODEL, engine=engine, limit=15_000)
         assert found.ended is Ended.LIMIT
         assert not found.complete
@@ -146,12 +148,12 @@ class TestStops:
         assert {found.verdicts[name] for name in ALWAYS} == {"unknown"}
         assert found.verdicts["chosen"] == "seen"
 
-    def test_a_property_that_was_not_shown_yet_is_unknown(self, engine: str) -> None:
-        """``never`` is said only of all states."""
+    def test_unreached_property_is_unknown_after_early_stop(self, engine: str) -> None:
+        """Only a complete search reports ``never``."""
         found = explore(self.MODEL, engine=engine, limit=100)
         assert found.verdicts["chosen"] == "unknown"
 
-    def test_at_what_it_looks_for(self, engine: str) -> None:
+    def test_search_stops_at_level_of_until_property(self, engine: str) -> None:
         """The level that shows it is the last."""
         found = explore(self.MODEL, engine=engine, until=("chosen",))
         assert found.ended is Ended.FOUND
@@ -159,8 +161,8 @@ class TestStops:
         assert found.verdicts["learned"] == "unknown"
         assert len(found.traces["chosen"]) == found.progress.depth - 1
 
-    def test_when_its_watcher_says_so(self, engine: str) -> None:
-        """It tells how far it is, and gives what it has."""
+    def test_search_stops_when_watch_returns_false(self, engine: str) -> None:
+        """The callback receives the progress, and the partial result is returned."""
         seen: list[Progress] = []
 
         def watch(progress: Progress) -> bool:
@@ -174,20 +176,20 @@ class TestStops:
         assert [p.distinct for p in seen] == sorted(p.distinct for p in seen)
         assert found.verdicts["agreement"] == "unknown"
 
-    def test_a_watcher_that_is_content_changes_nothing(self, engine: str) -> None:
-        """To look is not to touch."""
+    def test_watch_returning_true_does_not_change_result(self, engine: str) -> None:
+        """Observing progress has no side effect."""
         watched = explore(Model(2, 1, 1, 1), engine=engine, watch=lambda _: True)
         assert told(watched) == told(explore(Model(2, 1, 1, 1), engine=engine))
 
-    def test_a_violation_before_the_limit_is_no_less_one(self, engine: str) -> None:
-        """``broken`` needs one schedule, not all of them."""
+    def test_violation_found_before_limit_is_reported(self, engine: str) -> None:
+        """One counterexample is enough for ``broken``."""
         found = explore(self.MODEL, accused_of("one-promise"), engine=engine, limit=500)
         assert found.ended is Ended.LIMIT
         assert found.verdicts["R4"] == "broken"
         assert found.verdicts["R1"] == "unknown"
 
-    def test_an_engine_that_is_not_there_is_refused(self) -> None:
-        """With the names of those that are."""
+    def test_unknown_engine_is_rejected(self) -> None:
+        """The error lists the valid engines."""
         with pytest.raises(ModelError, match="unknown engine 'fast'; use plain or arrays"):
             explore(self.MODEL, engine="fast")
 
@@ -202,14 +204,14 @@ class TestStops:
             ({"disk_faults": 4}, "disk_faults must be .*, not 4"),
         ],
     )
-    def test_a_bound_that_cannot_be_is_refused(self, bounds: dict[str, int], text: str) -> None:
-        """The text says which, and what is possible."""
+    def test_out_of_range_bound_is_rejected(self, bounds: dict[str, int], text: str) -> None:
+        """The error names the bound and its range."""
         with pytest.raises(ModelError, match=text):
             replace(Model(), **bounds)  # type: ignore[arg-type]
 
 
-def test_chance_has_no_part_in_it() -> None:
-    """Whatever hashes Python draws: the same counts, and the same schedules move by move."""
+def test_results_do_not_depend_on_hash_seed() -> None:
+    """The counts and the traces are identical."""
     # Ours are drawn anew for each process, unless somebody has set them.
     another = "77" if os.environ.get("PYTHONHASHSEED") != "77" else "1"
     output = subprocess.run(
@@ -243,7 +245,7 @@ def layouts(draw: st.DrawFn) -> tuple[Layout, tuple[int, ...], tuple[int, int, i
 
 class TestWords:
     @given(layouts())
-    def test_what_is_packed_is_unpacked(
+    def test_unpack_inverts_pack(
         self, packed: tuple[Layout, tuple[int, ...], tuple[int, int, int]]
     ) -> None:
         """Whatever the widths, nothing overlaps, and nothing is left over."""
@@ -253,7 +255,7 @@ class TestWords:
         assert word < 1 << sum(layout.widths) + sum(layout.counters)
 
     @given(layouts(), st.data())
-    def test_words_are_ordered_as_states(
+    def test_word_order_matches_state_order(
         self, packed: tuple[Layout, tuple[int, ...], tuple[int, int, int]], data: st.DataObject
     ) -> None:
         """So that states laid out anew stay sorted."""
@@ -263,14 +265,14 @@ class TestWords:
         assert (words[0] < words[1]) == (parts < other)
 
     @given(st.lists(st.integers(0, 2**64 - 1)) | st.lists(st.integers(0, 5)))
-    def test_unique_is_a_sorted_set(self, numbers: list[int]) -> None:
+    def test_unique_sorts_and_deduplicates(self, numbers: list[int]) -> None:
         """None, one and many; the largest word, too."""
         found = unique(np.array(numbers, np.uint64))
         assert found.tolist() == sorted(set(numbers))
 
     @given(st.lists(st.sets(st.integers(0, 40) | st.integers(2**64 - 9, 2**64 - 1)), max_size=12))
-    def test_what_was_seen_is_a_set(self, levels: list[set[int]]) -> None:
-        """However many levels are added, and whatever becomes of the runs."""
+    def test_seen_behaves_like_a_set(self, levels: list[set[int]]) -> None:
+        """This holds for any number of levels and merges."""
         seen, expected = Seen(), set[int]()
         for level in levels:
             words = np.array(sorted(level), np.uint64)
@@ -313,7 +315,7 @@ class TestWidening:
         ("model", "variant", "bits"),
         [(MODEL, None, 18), (Model(2, 1, 1, 1, crashes=1), "promise-forgotten", 14)],
     )
-    def test_nothing_is_lost_when_states_are_laid_out_anew(
+    def test_widening_loses_no_states(
         self,
         moved: list[list[int]],
         monkeypatch: pytest.MonkeyPatch,
@@ -330,7 +332,7 @@ class TestWidening:
         assert len(moved[-1]) > found.progress.depth // 2
         assert told(found) == told(explore(model, accused, engine="plain"))
 
-    def test_states_keep_their_order_and_their_parts(self) -> None:
+    def test_widening_keeps_order_and_parts(self) -> None:
         """Two layouts of one state unpack to the same."""
         found = narrow(self.MODEL, 18)
         arrays, words = found._arrays, found._levels[0]
@@ -347,8 +349,8 @@ class TestWidening:
         assert [arrays.layout.unpack(int(word)) for word in moved] == before
         assert moved.tolist() == sorted(moved.tolist())
 
-    def test_a_model_that_does_not_fit_a_word_ends_the_search_with_what_it_found(self) -> None:
-        """An overflow that goes on in silence would be worse than none."""
+    def test_oversized_model_ends_search_with_partial_result(self) -> None:
+        """A silent overflow would give wrong results."""
         found = narrow(self.MODEL, 12).run((), 10**6, None)
         assert found.ended is Ended.TOO_LARGE
         assert re.search(
@@ -358,7 +360,7 @@ class TestWidening:
         assert set(found.verdicts.values()) <= {"unknown", "seen"}
 
 
-def test_a_search_is_of_the_engine_that_was_asked_for() -> None:
-    """By default that with numpy, where numpy is there."""
+def test_search_uses_requested_engine() -> None:
+    """The default is numpy if it is installed."""
     kinds = {engine: type(search(Model(), engine=engine)).__name__ for engine in ("", "plain")}
     assert kinds == {"": "ArraySearch", "plain": "PlainSearch"}

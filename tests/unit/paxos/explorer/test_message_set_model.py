@@ -1,8 +1,7 @@
-"""The message-set model against the published counts, the specification's text, and the gallery.
+"""Tests of the message-set model against published counts, the specification and the variants.
 
-``specification`` below is ``Paxos.tla`` once more, action by action over sets
-of tuples, and shares nothing with the core: sizes that nobody published are
-compared with it.
+``specification`` below is an independent implementation of ``Paxos.tla`` over sets of tuples.
+It provides the expected counts for sizes that have no published figures.
 """
 
 from collections.abc import Iterator
@@ -84,7 +83,7 @@ class TestCounts:
         ],
         ids=["MCPaxos", "MCPaxosTiny", "MCPaxosSmall"],
     )
-    def test_they_are_those_of_the_tlaplus_examples(
+    def test_counts_match_tlaplus_examples(
         self, bounds: tuple[int, int, int], published: tuple[int, int, int]
     ) -> None:
         """The manifests of tlaplus/Examples: distinct, generated, depth."""
@@ -93,16 +92,14 @@ class TestCounts:
     @pytest.mark.parametrize(
         "bounds", [(1, 3, 2), (2, 2, 2), (3, 1, 2), (3, 3, 1), (4, 2, 1), (5, 1, 1), (1, 1, 4)]
     )
-    def test_they_are_those_of_the_specification_at_other_sizes(
-        self, bounds: tuple[int, int, int]
-    ) -> None:
+    def test_counts_match_specification_at_other_sizes(self, bounds: tuple[int, int, int]) -> None:
         """Any number of acceptors up to five, and any number of values and ballots."""
         assert counts(*bounds) == specification(*bounds)
 
 
 class TestBrokenVariants:
-    def test_half_a_quorum_of_four_lets_two_values_be_chosen(self) -> None:
-        """n/2 is a majority of three in whole numbers, and half of four."""
+    def test_half_quorum_of_four_chooses_two_values(self) -> None:
+        """Half of the acceptors, rounded up, is a majority of three but not of four."""
         roles = VARIANTS["half-quorum"].roles
         assert explore_messages(3, 2, 2, roles).first_broken is None
         found = explore_messages(4, 2, 2, roles, until=frozenset({AGREEMENT}))
@@ -110,15 +107,15 @@ class TestBrokenVariants:
         assert (found.first_broken.what, len(found.first_broken.steps)) == ("R4", 4)
         assert len(found.traces[AGREEMENT].steps) == 12
 
-    def test_a_disk_that_is_lost_is_a_promise_forgotten(self) -> None:
-        """All state lost, and votes again at once (PAR, FAST'18): 13 steps, R1 at the fifth."""
+    def test_voting_after_disk_loss_violates_r1(self) -> None:
+        """The node loses all state and votes again (PAR, FAST'18): R1 at step 5 of 13."""
         lost = Roles(recover=lambda stored: Stored(round=stored.round))
         found = explore_messages(3, 2, 2, lost, until=frozenset({AGREEMENT}))
         assert found.first_broken is not None
         assert (found.first_broken.what, len(found.first_broken.steps)) == ("R1", 5)
         assert len(found.traces[AGREEMENT].steps) == 13
 
-    def test_an_acceptor_that_accepts_only_above_its_promise_never_lets_a_value_be_chosen(
+    def test_strict_accept_never_chooses_a_value(
         self,
     ) -> None:
         """Every *always* holds, and the *sometimes* does not: strict accept is not live."""
@@ -128,8 +125,8 @@ class TestBrokenVariants:
 
 
 class TestTraces:
-    def test_a_trace_is_told_in_sentences(self) -> None:
-        """One a step, from the first Prepare to the breach."""
+    def test_trace_has_one_sentence_per_step(self) -> None:
+        """The trace runs from the first Prepare to the violation."""
         found = explore_messages(3, 2, 2, VARIANTS["promise-omits-accepted"].roles)
         assert found.traces["R2"].steps == (
             "a proposer sends Prepare(0)",
@@ -141,14 +138,14 @@ class TestTraces:
             "n1 sends Promise(1), which reports nothing",
         )
 
-    def test_the_shortest_way_to_a_choice_is_six_steps(self) -> None:
-        """A Prepare, two promises, an Accept, two acceptances."""
+    def test_shortest_trace_to_a_choice_has_six_steps(self) -> None:
+        """One Prepare, two Promises, one Accept and two Accepted."""
         assert len(explore_messages(3, 2, 2).traces[CHOSEN].steps) == 6
 
 
 class TestStopping:
-    def test_a_search_that_is_stopped_says_so(self) -> None:
-        """A bound that was hit is no verdict."""
+    def test_stopped_search_is_reported_as_incomplete(self) -> None:
+        """An incomplete search must not report that a rule holds."""
         told: list[Progress] = []
 
         def watch(progress: Progress) -> bool:
@@ -160,8 +157,8 @@ class TestStopping:
         assert found.distinct == told[-1].distinct
         assert found.verdicts[AGREEMENT] == found.verdicts[CHOSEN] == "not found"
 
-    def test_it_ends_when_all_that_was_asked_is_found(self) -> None:
-        """What is known by then is known."""
+    def test_search_ends_when_all_until_properties_are_found(self) -> None:
+        """The traces found by then are returned."""
         found = explore_messages(3, 2, 2, until=frozenset({CHOSEN}))
         assert not found.complete
         assert found.distinct < 3_921

@@ -1,10 +1,9 @@
-"""Random walks of real objects stay inside what was explored, and its traces lead where they say.
+"""Tests that random walks of real objects stay within the explored states.
 
-The explorer asks the core once for each (state, message) and then believes its
-tables. The cluster here believes nothing: it keeps each node's whole
-``Instance``, as a process would, and feeds it also what the model leaves out
-(``Started``, ``Learned``, timers that ask and tell again). What is left out of
-the model must make no difference to it.
+The model checker calls the core once per (state, message) and then trusts its tables. The
+cluster here keeps each node's complete ``Instance``, as a process would, and also feeds it the
+inputs that the model omits (``Started``, ``Learned``, retransmission timers). Those inputs must
+make no difference.
 """
 
 from collections.abc import Iterator
@@ -351,8 +350,8 @@ WALKED = [
 
 
 @pytest.mark.parametrize(("model", "variant"), WALKED, ids=str)
-def test_walks_of_real_objects_stay_inside(model: Model, variant: str | None) -> None:
-    """Whatever real nodes come to by actions of the model, the explorer has been there."""
+def test_random_walks_stay_within_explored_states(model: Model, variant: str | None) -> None:
+    """Every state that real nodes reach by the model's actions was visited."""
     accused = accused_of(variant)
     found = search(model, accused, "arrays")
     assert isinstance(found, ArraySearch)
@@ -406,8 +405,8 @@ def played(trace: Trace, model: Model, accused: Accused) -> Cluster:
     ],
     ids=str,
 )
-def test_the_shortest_way_to_a_state_leads_there(model: Model) -> None:
-    """Played on real objects, a trace ends in the very state that it was told of."""
+def test_replayed_trace_reaches_its_state(model: Model) -> None:
+    """The trace is replayed on real objects."""
     found: PlainSearch = visited(model)
     states = list(found.reached)
     for state in Random(1).sample(states, 150 if THOROUGH else 50) + states[-1:]:
@@ -417,8 +416,8 @@ def test_the_shortest_way_to_a_state_leads_there(model: Model) -> None:
         assert cluster.told() == (told, state[model.nodes :])
 
 
-def test_a_walk_that_leaves_the_model_is_told() -> None:
-    """The audit can fail: an acceptor that writes more than it should is outside."""
+def test_walk_outside_the_model_is_detected() -> None:
+    """The audit can fail: an acceptor that writes too much leaves the model."""
     model = Model(2, 1, 1, 1)
     found = search(model, engine="arrays")
     assert isinstance(found, ArraySearch)

@@ -1,4 +1,4 @@
-"""Each rule of the explorer has something to catch, and lets what is legal pass."""
+"""Tests that each rule of the model checker catches a planted bug and allows legal behaviour."""
 
 from collections.abc import Callable
 from dataclasses import replace
@@ -86,15 +86,15 @@ class Alters(Acceptor):
         return super().on_accept(source, replace(message, value=message.value.upper()))
 
 
-def test_promises_kept_from_the_ballot_before_are_not_heard_in_this_one() -> None:
-    """R4: what is left over when the next ballot begins was never promised to it."""
+def test_r4_rejects_promises_left_from_previous_ballot() -> None:
+    """Those Promises were not given for the new ballot."""
     accused = Accused(Roles(proposer=KeepsPromises))
     found = explore(Model(3, 1, 1, 2, whole_steps=True), accused, until=ALWAYS)
     assert found.first_broken == "R4"
 
 
-def test_a_chosen_value_that_no_client_can_have_wished_for_is_not_valid() -> None:
-    """Validity is judged by what is chosen, too: an acceptor may be who invents."""
+def test_chosen_value_that_no_client_proposed_violates_validity() -> None:
+    """Validity is also checked on chosen values, because an acceptor may invent one."""
     found = explore(Model(3, 1, 1, 1), Accused(Roles(acceptor=Alters)), until=("validity",))
     assert found.verdicts["validity"] == "broken"
 
@@ -264,8 +264,8 @@ def explored(accused: Accused, model: Model) -> Explored:
 
 class TestPlanted:
     @pytest.mark.parametrize("fault", PLANTED)
-    def test_a_planted_fault_is_caught_by_its_rule(self, fault: str) -> None:
-        """No other breaks before it; the correct protocol is not flagged there."""
+    def test_planted_fault_is_caught_by_its_rule(self, fault: str) -> None:
+        """No other rule is violated earlier, and the correct protocol passes."""
         accused, model, rule = PLANTED[fault]
         traces = explored(accused, model).traces
         shortest = min(len(trace) for name, trace in traces.items() if name in ALWAYS)
@@ -275,11 +275,11 @@ class TestPlanted:
         assert correct.first_broken is None
 
     def test_every_rule_has_a_planted_fault(self) -> None:
-        """All but agreement, which no fault breaks before it breaks a rule."""
+        """Agreement is the exception, because another rule is always violated first."""
         assert {rule for _, _, rule in PLANTED.values()} == {*ALWAYS} - {"agreement"}
 
-    def test_agreement_breaks_in_the_end(self) -> None:
-        """What all the rules are for: a number used twice lets two values be chosen."""
+    def test_reused_ballot_eventually_violates_agreement(self) -> None:
+        """Using a ballot twice lets two values be chosen."""
         model = Model(1, 1, 2, 2, crashes=1, whole_steps=True)
         found = explore(model, accused_of("number-reused"))
         assert found.complete
@@ -343,22 +343,22 @@ def reports(*told: str | None) -> tuple[Report, ...]:
 
 
 class TestReplies:
-    def test_r1_an_equal_ballot_may_be_answered_again(self) -> None:
-        """A lost reply may be asked for again; below it nothing may be sent."""
+    def test_r1_allows_repeated_reply_at_equal_ballot(self) -> None:
+        """A lost reply may be repeated, but nothing may be sent below its ballot."""
         local = sender(disk=disk("2.n2"))
         assert by_sending(local, promise("2.n2"), promise("2.n2")) == ()
         assert by_sending(local, promise("1.n1"), promise("2.n2")) == ("R1",)
 
-    def test_r1_an_acceptance_is_a_promise(self) -> None:
-        """Both of them bind, and both can break it."""
+    def test_r1_treats_accepted_as_a_promise(self) -> None:
+        """Promise and Accepted both bind the acceptor, and both can violate R1."""
         local = sender(disk=disk("2.n2", "2.n2 pear"))
         assert by_sending(local, accepted("2.n2 pear"), accepted("2.n2 pear")) == ()
         late = sender(disk=disk("2.n2", "1.n1 apple"))
         assert by_sending(late, accepted("1.n1 apple"), accepted("2.n2 pear")) == ("R1",)
         assert by_sending(late, accepted("1.n1 apple"), promise("2.n2")) == ("R1",)
 
-    def test_r2_a_promise_reports_the_highest_pair_or_none(self) -> None:
-        """Of what is durable, what was durable once, and what was told."""
+    def test_r2_promise_reports_highest_pair_or_none(self) -> None:
+        """This covers pairs that are durable, were durable, or were sent in an Accepted."""
         blank, holds = sender(disk=disk("3.n3")), sender(disk=disk("3.n3", "2.n2 pear"))
         assert by_sending(blank, promise("3.n3")) == ()
         assert by_sending(holds, promise("3.n3", "2.n2 pear")) == ()
@@ -370,8 +370,8 @@ class TestReplies:
         once = sender(disk=disk("3.n3"), ghost=Ghost(frozenset({(ballot("1.n1"), "apple")})))
         assert by_sending(once, promise("3.n3")) == ("R2",)
 
-    def test_r6_what_a_reply_states_is_durable(self) -> None:
-        """A promise, what it reports, and an acceptance."""
+    def test_r6_requires_replies_to_be_durable(self) -> None:
+        """This covers a promise, its reported proposal, and an acceptance."""
         ahead = sender(disk=disk("1.n1"), memory=disk("2.n2", "2.n2 pear"))
         assert by_sending(ahead, promise("2.n2")) == ("R6",)
         assert by_sending(ahead, accepted("2.n2 pear")) == ("R6",)
@@ -379,8 +379,8 @@ class TestReplies:
         told = sender(disk=disk("2.n2"), memory=disk("2.n2", "1.n1 pear"))
         assert by_sending(told, promise("2.n2", "1.n1 pear")) == ("R2", "R6")
 
-    def test_r6_a_start_recovers_what_was_durable(self) -> None:
-        """Newer is legal, for a kill keeps the page cache; older in either part is not."""
+    def test_r6_requires_start_to_recover_durable_state(self) -> None:
+        """Newer state is legal, because a kill keeps the page cache; older state is not."""
         before = sender(disk=disk("2.n2", "1.n1 apple"))
         assert broken_by_starting(before, disk("2.n2", "1.n1 apple")) == ()
         assert broken_by_starting(before, disk("3.n3", "3.n3 pear")) == ()
@@ -392,15 +392,15 @@ class TestReplies:
 
 
 class TestRequests:
-    def test_r3_a_ballot_is_begun_once_and_by_its_owner(self) -> None:
-        """To another acceptor it goes out, too; to the same once."""
+    def test_r3_ballot_is_started_once_by_its_owner(self) -> None:
+        """Each acceptor gets the Prepare once."""
         assert by_sending(sender(), prepare("1.n1")) == ()
         assert by_sending(sender(), prepare("2.n1"), prepare("1.n1")) == ()
         assert by_sending(sender(), prepare("1.n1"), prepare("1.n1")) == ("R3",)
         assert by_sending(sender(), prepare("1.n2")) == ("R3",)
 
-    def test_r3_a_ballot_carries_one_value(self) -> None:
-        """The same request again is no second use."""
+    def test_r3_ballot_carries_one_value(self) -> None:
+        """Repeating the same Accept is legal."""
         assert by_sending(sender(), accept("1.n1 apple"), accept("1.n1 apple")) == ()
         assert by_sending(sender(), accept("2.n1 apple"), accept("1.n1 apple")) == ("R4",)
         assert by_sending(sender(), accept("1.n1 pear"), accept("1.n1 apple")) == ("R3",)
@@ -408,7 +408,7 @@ class TestRequests:
         assert by_sending(quorum, accept("1.n2 apple")) == ("R3",)
 
     def test_r4_needs_a_quorum(self) -> None:
-        """Of distinct acceptors."""
+        """The Promises must come from distinct acceptors."""
         assert by_sending(sender(promises=reports(None, None, None)), accept("9.n1 apple")) == ()
         assert by_sending(sender(promises=reports(None, None)), accept("9.n1 apple")) == ("R4",)
         twice = (Report(1, None), Report(2, None), Report(2, proposal("1.n2 apple")))
@@ -422,15 +422,15 @@ class TestRequests:
         assert by_sending(two, accept("9.n1 apple"), members=four) == ("R4",)
         assert by_sending(three, accept("9.n1 apple"), members=four) == ()
 
-    def test_r4_the_highest_report_dictates_the_value(self) -> None:
-        """Any client's only when none was reported."""
+    def test_r4_highest_report_determines_the_value(self) -> None:
+        """A client's value is allowed only if nothing was reported."""
         heard = sender(promises=reports("1.n1 apple", "2.n2 pear", None), wishes=("fig",))
         assert by_sending(heard, accept("9.n1 pear")) == ()
         assert by_sending(heard, accept("9.n1 apple")) == ("R4",)
         assert by_sending(heard, accept("9.n1 fig")) == ("R4",)
 
-    def test_r4_some_quorum_is_enough(self) -> None:
-        """Of four that promised, three may justify what the fourth contradicts."""
+    def test_r4_any_one_quorum_is_enough(self) -> None:
+        """Three of four Promises may justify a value that the fourth contradicts."""
         heard = sender(promises=reports(None, None, None, "2.n2 pear"))
         assert by_sending(heard, accept("9.n1 apple")) == ()
         assert by_sending(heard, accept("9.n1 pear")) == ()
@@ -438,8 +438,8 @@ class TestRequests:
         assert by_sending(below, accept("9.n1 plum")) == ()
         assert by_sending(below, accept("9.n1 apple")) == ("R4",)
 
-    def test_r4_what_arrived_counts_and_not_what_the_proposer_believes(self) -> None:
-        """Promises that it does not count were heard; those that it made up were not."""
+    def test_r4_uses_received_promises_not_counted_ones(self) -> None:
+        """Ignored Promises count, and invented ones do not."""
         unheard = sender(
             promises=reports(None, None, None), ghost=Ghost(unheard=frozenset({Report(3, None)}))
         )
@@ -449,19 +449,19 @@ class TestRequests:
         )
         assert by_sending(unheeded, accept("9.n1 apple")) == ()
 
-    def test_a_first_accept_alone_is_justified(self) -> None:
-        """What comes after it at its ballot needs no promise any more."""
+    def test_r4_checks_only_first_accept_of_a_ballot(self) -> None:
+        """Later Accepts of that ballot need no Promises."""
         assert by_sending(sender(promises=()), accept("9.n1 fig"), accept("9.n1 fig")) == ()
 
-    def test_validity_is_of_wishes_and_of_reports(self) -> None:
-        """A value out of nowhere breaks it, and R4 as well."""
+    def test_validity_requires_proposed_or_reported_value(self) -> None:
+        """An invented value violates validity and R4."""
         heard = sender(promises=reports(None, None, None))
         assert by_sending(heard, accept("9.n1 quince")) == ("R4", "validity")
         assert by_sending(sender(), accept("9.n1 quince")) == ("R4", "validity")
         assert by_sending(sender(), accept("9.n1 apple")) == ("R4",)
 
-    def test_no_rule_is_about_refusals(self) -> None:
-        """A nack can hurt liveness alone."""
+    def test_nacks_violate_no_rule(self) -> None:
+        """A Nack can affect only liveness."""
         assert by_sending(sender(), nack("1.n1", "2.n2")) == ()
 
 
@@ -481,7 +481,7 @@ def facts(pairs: str = "", chosen: LearnedRecord | None = None, *, refused: bool
 class TestStates:
     APPLE = learned("1.n1 apple", 1, 2)
 
-    def test_chosen_is_a_quorum_at_one_ballot(self) -> None:
+    def test_chosen_needs_a_quorum_at_one_ballot(self) -> None:
         """Not across ballots, and not of two values."""
         one, two = facts("1.n1 apple"), facts("2.n2 apple")
         assert judge([one, one, facts()], VALUES) == ((), ("chosen",))
@@ -489,7 +489,7 @@ class TestStates:
         assert judge([one, one, facts(), facts()], VALUES) == ((), ())
         assert judge([facts("1.n1 apple, 2.n2 apple"), two, facts()], VALUES) == ((), ("chosen",))
 
-    def test_two_values_chosen_break_agreement(self) -> None:
+    def test_two_values_chosen_violate_agreement(self) -> None:
         """One value at two ballots does not."""
         both = facts("1.n1 apple, 2.n2 pear")
         assert judge([both, both, facts()], VALUES)[0] == ("agreement",)
@@ -497,15 +497,15 @@ class TestStates:
         assert judge([same, same, facts()], VALUES)[0] == ()
 
     def test_r5_learning_needs_a_choice(self) -> None:
-        """Of the very value that is learned."""
+        """The learned value itself must be chosen."""
         one = facts("1.n1 apple")
         assert judge([facts("1.n1 apple", self.APPLE), one, facts()], VALUES)[0] == ()
         assert judge([facts("1.n1 apple", self.APPLE), facts(), facts()], VALUES)[0] == ("R5",)
         wrong = facts("", learned("1.n1 pear", 1, 2))
         assert judge([one, one, wrong], VALUES)[0] == ("R5", "agreement")
 
-    def test_everyone_can_learn_and_two_can_duel(self) -> None:
-        """A refusal counts until something is chosen."""
+    def test_learned_and_duel_properties_are_reached(self) -> None:
+        """A Nack counts as a duel until a value is chosen."""
         knows = facts("1.n1 apple", self.APPLE)
         assert judge([knows, knows, knows], VALUES)[1] == ("chosen", "learned")
         assert judge([facts(refused=True), facts(), facts()], VALUES)[1] == ("duel",)
@@ -513,8 +513,8 @@ class TestStates:
 
 
 class TestSometimes:
-    def test_a_protocol_that_does_nothing_cannot_pass(self) -> None:
-        """It breaks no rule, and shows nothing."""
+    def test_idle_protocol_fails_reachability(self) -> None:
+        """It violates no rule, but reaches no property."""
         found = explore(Model(3, 2, 2, 2), Accused(Roles(proposer=DoesNothing)))
         assert found.complete
         assert found.distinct == 1
@@ -522,21 +522,21 @@ class TestSometimes:
         assert {found.verdicts[name] for name in ("chosen", "learned", "duel")} == {"never"}
 
     def test_strict_accept_never_chooses(self) -> None:
-        """Greater than, where it should be at least: safe, and useless at its first ballot."""
+        """Using > instead of ≥ is safe, but makes no progress in the first ballot."""
         found = explore(TINY, accused_of("strict-accept"))
         assert found.first_broken is None
         assert found.verdicts["chosen"] == found.verdicts["learned"] == "never"
 
-    def test_no_duel_without_refusals(self) -> None:
-        """The property is about what is said, so an acceptor that is silent takes it away."""
+    def test_duel_is_not_reached_without_nacks(self) -> None:
+        """The property depends on Nacks, so a silent acceptor never reaches it."""
         model = Model(2, 2, 1, 2, whole_steps=True)
         found = explore(model, Accused(Roles(acceptor=NeverRefuses)))
         assert found.verdicts["duel"] == "never"
         assert found.verdicts["chosen"] == "seen"
         assert explore(model).verdicts["duel"] == "seen"
 
-    def test_a_model_with_one_ballot_asks_for_no_duel(self) -> None:
-        """What cannot be is not asked for."""
+    def test_model_with_one_ballot_requires_no_duel(self) -> None:
+        """Two proposers cannot compete with one ballot."""
         assert "duel" not in explore(TINY).verdicts
 
 
@@ -551,7 +551,7 @@ class TestGhosts:
         ],
         ids=str,
     )
-    def test_the_correct_protocol_needs_hardly_any(self, model: Model) -> None:
+    def test_correct_protocol_needs_few_ghost_variables(self, model: Model) -> None:
         """It counts what it hears, and its disk keeps what was durable.
 
         One part is left: a pair that was durable, whose node died before it
@@ -569,8 +569,8 @@ class TestGhosts:
             assert on.durable.accepted is not None
             assert all(at <= on.durable.accepted.ballot for at, _ in pairs)
 
-    def test_without_a_crash_there_is_none(self) -> None:
-        """Then all that was durable has been told, or is on the disk."""
+    def test_ghost_is_empty_without_crashes(self) -> None:
+        """Everything that was durable has been sent or is still on the disk."""
         for table in visited(Model(2, 2, 1, 2, whole_steps=True)).tables.nodes:
             parts = {part.local for part in table.parts.items}
             assert {table.locals.items[number].ghost for number in parts} == {Ghost()}

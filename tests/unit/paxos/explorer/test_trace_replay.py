@@ -1,7 +1,7 @@
-"""Traces become scenarios that real objects play, move by move, to where the model says.
+"""Tests that traces become scenarios which bring real objects to the model's state.
 
-That the shortest ones break the rule that the gallery names is said in
-``test_gallery``; here it is those of single effects, and the correct protocol.
+``test_detection.py`` covers the variants' shortest counterexamples with whole steps. This file
+covers traces with one move per effect, and the correct protocol.
 """
 
 from dataclasses import replace
@@ -54,8 +54,8 @@ def played(trace: Trace, model: Model, variant: str | None, seed: int = 1) -> Si
 
 
 @pytest.mark.parametrize("name", GRANULAR)
-def test_a_trace_of_single_effects_is_played_as_well(name: str) -> None:
-    """Its effects are gathered at their inputs; the log convicts it, whatever the seed."""
+def test_single_effect_trace_replays_to_violation(name: str) -> None:
+    """Effects are grouped with their inputs, and the log shows the bug for any seed."""
     variant = VARIANTS[name]
     assert variant.exposed_by is not None
     model = model_of(variant.exposed_by, whole_steps=False)
@@ -127,8 +127,8 @@ def locals_of(found: PlainSearch, state: tuple[int, ...]) -> list[Local]:
     ],
     ids=str,
 )
-def test_the_simulator_comes_to_the_same_state(model: Model) -> None:
-    """By the shortest way to it; no rule is broken on it, and each step is needed."""
+def test_simulator_reaches_the_same_state(model: Model) -> None:
+    """The shortest trace violates no rule, and needs every step."""
     found = visited(model)
     at_rest = [
         state
@@ -152,8 +152,8 @@ class TestSteps:
     MODEL = Model(3, 1, 1, 1, crashes=1, whole_steps=True)
     BEGIN = Move(1, Action("start_ballot", value="apple"))
 
-    def test_a_message_that_arrives_twice_is_asked_for_again(self) -> None:
-        """Else the player would wait for another one like it."""
+    def test_repeated_delivery_is_marked_again(self) -> None:
+        """Otherwise the scenario would wait for a second such message."""
         first = self.first_prepare()
         trace = (self.BEGIN, first, first)
         assert [
@@ -163,8 +163,8 @@ class TestSteps:
             True,
         ]
 
-    def test_a_ballot_begun_again_fires_its_timers(self) -> None:
-        """Patience first, unless it is backing off already."""
+    def test_retried_ballot_fires_its_timers(self) -> None:
+        """The phase timeout fires first, unless the proposer is already backing off."""
         model = Model(3, 1, 1, 2, whole_steps=True)
         again = Move(1, Action("start_ballot"))
         timers = [step for step in steps((self.BEGIN, again), model, Accused()) if "fire" in step]
@@ -181,7 +181,7 @@ class TestSteps:
             ("kill", 2, {"point": "between_sends", "kind": "prepare"}),
         ],
     )
-    def test_a_crash_within_a_step_is_a_failpoint(
+    def test_crash_within_a_step_becomes_a_failpoint(
         self, verb: str, done: int, expected: dict[str, object]
     ) -> None:
         """Armed before the input, and waited for behind it."""
@@ -191,8 +191,8 @@ class TestSteps:
         assert begun["propose"]["value"] == "apple"
         assert gone == {"exits": "n1"}
 
-    def test_a_crash_behind_a_learned_value_strikes_at_the_next_message(self) -> None:
-        """Its record is not synced, so there is no sync to strike at."""
+    def test_crash_after_learned_record_triggers_at_next_message(self) -> None:
+        """The record is not synced, so there is no sync failpoint."""
         found = visited(self.MODEL)
         trace = next(
             found.trace(state)
@@ -203,16 +203,16 @@ class TestSteps:
         assert armed == {"failpoint": {"node": "n1", "point": "between_sends", "kind": "learn"}}
         assert played(trace, self.MODEL, None).failure is None
 
-    def test_effects_are_gathered_at_their_input(self) -> None:
-        """A crash between two of them cuts the input's step there."""
+    def test_effects_are_grouped_with_their_input(self) -> None:
+        """A crash between two effects interrupts the input's step there."""
         effect, kill = Move(1, Action("effect")), Move(1, Action("kill"))
         model = Model(3, 1, 1, 1, crashes=1)
         (turn,) = turns((self.BEGIN, effect, effect, kill), model, Accused())
         assert turn.action.after == ("kill", 2)
         assert [type(one) for one in turn.pending] == [Persist, Send, Send, Send]
 
-    def test_what_no_world_can_do_is_refused_in_words(self) -> None:
-        """A copy of a promise is taken at a start, and cannot be asked for by hand."""
+    def test_copy_move_raises_not_playable(self) -> None:
+        """A promise is copied during a start, and no scenario step can request that."""
         model = Model(2, 1, 1, 1, crashes=1, disk_faults=1, whole_steps=True)
         accused = accused_of("promises-copied")
         found = visited(model, "promises-copied")

@@ -1,4 +1,4 @@
-"""From a moment of a run on: what each node is there, what can be chosen, what can go wrong."""
+"""Tests of what-if analysis: state reconstruction, choosable values and counterexamples."""
 
 import json
 import subprocess
@@ -88,8 +88,8 @@ class TestChoices:
     """The correct protocol: which values can still be chosen."""
 
     @pytest.mark.parametrize("name", [path.stem for path in FIXTURES])
-    def test_of_a_recorded_run_before_the_choice_and_after_it(self, name: str) -> None:
-        """Real processes and containers: apple or any other at first, then apple alone."""
+    def test_recorded_run_allows_only_chosen_value_after_choice(self, name: str) -> None:
+        """On processes and containers, any value is possible at first, then only apple."""
         log = fixture(name)
         before = ask(log, first(log, event="prepare_sent"), ballots=1)
         assert before["verdict"] == SAFE
@@ -103,8 +103,8 @@ class TestChoices:
             assert after["properties"] == {"agreement": "holds", "chosen": "seen"}
 
     @pytest.mark.parametrize("name", ["competing", "tour"])
-    def test_of_a_simulated_run_with_rivals(self, name: str) -> None:
-        """Both values can be chosen until one is, though n5 asks with a higher number."""
+    def test_competing_values_are_both_possible_until_one_is_chosen(self, name: str) -> None:
+        """This holds although n5 uses a higher ballot."""
         log, options = story(name), {"instance": 1 if name == "competing" else "fruit"}
         before = ask(log, first(log, event="nack_sent"), **options)
         assert set(before["can_choose"]) == {"apple", "pear"}
@@ -114,7 +114,7 @@ class TestChoices:
         assert after["can_choose"] == [after["chosen"]]
         assert not after["any_other"]
 
-    def test_a_minority_s_acceptance_binds_nobody_yet(self) -> None:
+    def test_value_accepted_by_minority_may_be_lost(self) -> None:
         """One acceptance of five: apple may be chosen, or may be lost."""
         log = story("broken--ignore-accepted")
         lines = [line for line in log[0] if line["event"] == "accepted_sent"]
@@ -122,20 +122,20 @@ class TestChoices:
         assert found["can_choose"] == ["apple"]
         assert found["any_other"]
 
-    def test_a_majority_s_promise_leaves_no_room_below(self) -> None:
-        """With no further ballot n1's old Accepts are refused, and only pear is left."""
+    def test_majority_promise_rules_out_lower_ballots(self) -> None:
+        """With no further ballot, n1's old Accepts are rejected and only pear remains."""
         log = story("competing")
         at = first(log, event="accept_sent", node="n5")
         assert ask(log, at, instance=1, ballots=0)["can_choose"] == ["pear"]
 
-    def test_nobody_learned_is_told_apart_from_all_learned(self) -> None:
-        """Whoever has learned begins no ballot."""
+    def test_nodes_that_learned_start_no_ballot(self) -> None:
+        """Only nodes that have not learned may start one."""
         log = story("basic")
         assert ask(log, "end")["bounds"]["may_begin"] == []
         assert ask(log, 20, limit=1)["bounds"]["may_begin"] != []
 
-    def test_a_limit_is_said_to_be_one(self) -> None:
-        """What fewer ballots show is told; with none at all nothing is."""
+    def test_state_limit_is_reported(self) -> None:
+        """The result for fewer ballots is given; with none completed it is unknown."""
         log = story("late-proposer")
         at = first(log, event="prepare_sent")
         some = ask(log, at, limit=2_000)
@@ -151,8 +151,8 @@ class TestChoices:
         )
 
     @pytest.mark.parametrize("at", ["early", "chosen"])
-    def test_what_was_not_searched_is_not_said_to_be_impossible(self, at: str) -> None:
-        """What cannot be chosen is told as far as it is known, behind a choice as well."""
+    def test_incomplete_search_qualifies_its_claims(self, at: str) -> None:
+        """This also applies after a value is chosen."""
         log = story("late-proposer")
         place = at if at == "chosen" else first(log, event="accept_received")
         cut = ask(log, place, limit=1)
@@ -160,8 +160,8 @@ class TestChoices:
         assert "in the states searched" in cut["sentence"]
         assert "in the states searched" not in ask(log, "end")["sentence"]
 
-    def test_a_wish_on_its_way_can_be_chosen_where_a_new_client_s_can(self) -> None:
-        """No node has received it, or it may be asked again: it is as good as a new client's."""
+    def test_request_in_flight_is_choosable_if_new_value_is(self) -> None:
+        """An undelivered or retried request is equivalent to a new one."""
         log = self.wish_on_its_way(3)
         found = whatif(log, "end", ballots=1)
         assert found["any_other"]
@@ -169,8 +169,8 @@ class TestChoices:
         assert "'apple' or any other client's value" in found["sentence"]
         assert whatif(log, "end", ballots=0)["can_choose"] == []
 
-    def test_so_it_can_in_a_search_of_whole_nodes(self) -> None:
-        """Which begins ballots for new values only, too."""
+    def test_request_in_flight_is_choosable_in_node_model(self) -> None:
+        """That search also starts ballots only for new values."""
         found = whatif(self.wish_on_its_way(2), "end", ballots=1, disk_faults=1, limit=40_000)
         assert found["any_other"]
         assert "apple" in found["can_choose"]
@@ -187,8 +187,8 @@ class TestChoices:
         assert not any(line["event"] == "propose_received" for line in lines[: asked + 1])
         return lines[: asked + 1]
 
-    def test_whoever_watches_can_stop_it(self) -> None:
-        """Then it is not complete."""
+    def test_watch_can_stop_the_search(self) -> None:
+        """The result is then incomplete."""
         log = story("late-proposer")
         lines, run = log
         found = whatif(lines, 30, run=run, watch=lambda _states: False)
@@ -212,7 +212,7 @@ class TestAgainstWholeNodes:
             yield lines, place + 1
 
     @pytest.mark.parametrize("ballots", [0, 1])
-    def test_they_find_the_same_values(self, ballots: int) -> None:
+    def test_both_searches_find_the_same_values(self, ballots: int) -> None:
         """Without a further ballot exactly; with one the small search may allow more, never less."""
         count = 0
         # With a further ballot they are too many to be searched to the end, in CI too.
@@ -244,8 +244,8 @@ class TestAgainstWholeNodes:
                 assert seen == values, lines[at - 1]
         assert ballots or count >= 2
 
-    def test_a_search_from_new_nodes_is_the_search(self) -> None:
-        """The same states, level by level, as one that begins with nothing."""
+    def test_search_from_new_nodes_equals_ordinary_search(self) -> None:
+        """Both visit the same states, level by level."""
         model = Model(3, 1, 1, 1, 1, whole_steps=True)
         starts = [Start(nodes.newborn(model, Accused(), member)) for member in model.members]
         alone = PlainSearch(Tables(model, Accused())).run((), 10**6, None)
@@ -263,8 +263,8 @@ class TestVariants:
     """A broken protocol, shortly before it breaks a rule."""
 
     @pytest.mark.parametrize("name", BROKEN)
-    def test_it_is_found_and_the_way_convicts(self, name: str) -> None:
-        """Played on the simulator from the beginning, message by message, as the log was."""
+    def test_counterexample_is_found_and_confirmed_by_replay(self, name: str) -> None:
+        """The scenario is replayed in the simulator from the beginning."""
         violation, at = before_violation(name, 8)
         found = ask(story(name), at, instance=violation["instance"])
         assert found["verdict"] == WRONG, found["sentence"]
@@ -280,8 +280,8 @@ class TestVariants:
     @pytest.mark.parametrize(
         "name", ["ignore-accepted", "promise-omits-accepted", "small-quorum", "number-reused"]
     )
-    def test_the_way_gets_shorter_as_the_violation_comes_nearer(self, name: str) -> None:
-        """And it takes one step at the least."""
+    def test_counterexample_shortens_closer_to_the_violation(self, name: str) -> None:
+        """It always has at least one step."""
         ways = []
         for back in (12, 8, 4, 1):
             violation, at = before_violation(f"broken--{name}-shortest", back)
@@ -300,8 +300,8 @@ class TestVariants:
             and f"broken--{name}-shortest" in BROKEN
         ],
     )
-    def test_from_a_fresh_cluster_it_is_as_short_as_the_gallery_says(self, name: str) -> None:
-        """The search of whole nodes knows the shortest way of each variant."""
+    def test_counterexample_from_new_cluster_has_documented_length(self, name: str) -> None:
+        """The length equals the variant's ``steps``."""
         variant = VARIANTS[name]
         shortest = f"broken--{name}-shortest"
         lines, run = story(shortest)
@@ -310,8 +310,8 @@ class TestVariants:
         assert found["verdict"] == WRONG
         assert len(found["way"]) == variant.steps
 
-    def test_the_correct_protocol_at_the_same_place_is_safe(self) -> None:
-        """n5 has heard apple and wants pear: the broken one pushes pear, the correct one cannot."""
+    def test_correct_protocol_is_safe_at_the_same_event(self) -> None:
+        """n5 has seen apple and was asked for pear; only the variant proposes pear."""
         log = story("broken--ignore-accepted")
         _, at = before_violation("broken--ignore-accepted", 6)
         assert ask(log, at)["verdict"] == WRONG
@@ -319,16 +319,16 @@ class TestVariants:
         assert (correct["verdict"], correct["can_choose"]) == (SAFE, ["apple"])
         assert not correct["any_other"]
 
-    def test_behind_the_violation_it_has_gone_wrong(self) -> None:
-        """With the checker's own sentence."""
+    def test_event_after_violation_gives_already_wrong(self) -> None:
+        """The answer quotes the checker's sentence."""
         violation, at = before_violation("broken--small-quorum", 0)
         found = ask(story("broken--small-quorum"), at)
         assert found["verdict"] == ALREADY
         assert violation["sentence"] in found["sentence"]
         assert found["properties"]["R5"] == "broken"
 
-    def test_without_the_crash_that_it_takes_nothing_is_found(self) -> None:
-        """A bound is a bound, and is told."""
+    def test_bug_that_needs_a_crash_is_missed_without_one(self) -> None:
+        """The answer reports the bound."""
         name = "broken--promise-forgotten-shortest"
         _, at = before_violation(name, 8)
         assert ask(story(name), at)["bounds"]["crashes"] == 1
@@ -433,7 +433,7 @@ class TestReconstruction:
             ("broken--reply-before-write", 1),
         ],
     )
-    def test_going_on_from_any_place_leads_to_the_runs_own_states(
+    def test_reconstructed_nodes_reproduce_the_rest_of_the_run(
         self, name: str, instance: int
     ) -> None:
         """The run's remaining inputs, given to what was reconstructed."""
@@ -444,15 +444,15 @@ class TestReconstruction:
         assert compared > (70 if THOROUGH else 25)
 
     @pytest.mark.parametrize("name", [path.stem for path in FIXTURES])
-    def test_so_it_does_on_real_nodes(self, name: str) -> None:
+    def test_reconstruction_reproduces_runs_of_real_nodes(self, name: str) -> None:
         """Recorded on processes and containers."""
         log = fixture(name)
         number = next(iter(log[1]["instances"].values()))
         assert sum(audit(log, cut, number, Accused()) for cut in range(20, 180, 23)) > 100
 
     @pytest.mark.parametrize("name", ["crash-after-promise", "restart-all", "power-loss"])
-    def test_a_start_finds_the_disk_that_was_reconstructed(self, name: str) -> None:
-        """Killed, without power, in the midst of a step: what comes back was there."""
+    def test_restart_finds_the_reconstructed_disk(self, name: str) -> None:
+        """This covers kills, power losses and crashes during a step."""
         log = story(name)
         compared = 0
         for instance in log[1]["instances"].values():
@@ -461,8 +461,8 @@ class TestReconstruction:
                     compared += audit_disks(log, cut, instance, Accused())
         assert compared >= 3
 
-    def test_the_audit_notices_a_memory_that_is_not_the_nodes(self) -> None:
-        """The planted fault: an input is lost on the way, so the memory is an older one."""
+    def test_audit_detects_wrong_memory(self) -> None:
+        """The planted fault drops an input, so the memory is out of date."""
         lines, run = story("late-proposer")
         lost = first((lines, run), event="promise_received", node="n5")
         cut = next(i for i, line in enumerate(merge(lines), 1) if line_id(line) == lost)
@@ -476,8 +476,8 @@ class TestReconstruction:
             audit_from(moment.after, "n5", earlier)
         audit_from(moment.after, "n5", memory)
 
-    def test_the_audit_of_disks_notices_a_record_that_is_missing(self) -> None:
-        """The planted fault: what was synced is not in the log."""
+    def test_disk_audit_detects_missing_record(self) -> None:
+        """The planted fault removes a synced record from the log."""
         lines, run = story("restart-all")
         killed = first((lines, run), event="node_exited")
         cut = next(i for i, line in enumerate(merge(lines), 1) if line_id(line) == killed)
@@ -502,16 +502,16 @@ class TestReconstruction:
             )
         )
 
-    def test_a_missing_line_makes_the_answer_unknown(self) -> None:
-        """Nobody knows what a node remembers behind it."""
+    def test_missing_event_makes_answer_unknown(self) -> None:
+        """The node's memory after the gap cannot be known."""
         lines, run = story("late-proposer")
         gone = first((lines, run), event="prepare_received", node="n3")
         found = ask(([line for line in lines if line_id(line) != gone], run), "chosen")
         assert found["verdict"] == UNKNOWN
         assert f"event {gone} is missing" in found["sentence"]
 
-    def test_another_programs_states_are_not_relied_on(self) -> None:
-        """A log that departs from the core is told as one."""
+    def test_nonconforming_log_makes_answer_unknown(self) -> None:
+        """The answer says that the log deviates from the core."""
         lines, run = story("late-proposer")
         changed = [
             {**line, "quorum": 2} if line["event"] == "promise_received" and "have" in line
@@ -522,8 +522,8 @@ class TestReconstruction:
         assert found["verdict"] == UNKNOWN
         assert "deviates from the protocol core" in found["sentence"]
 
-    def test_who_is_down_paused_and_up(self) -> None:
-        """And a node that reads its disk is as good as down."""
+    def test_status_is_down_paused_or_up(self) -> None:
+        """A node that is still reading its disk counts as down."""
         log = story("crash-majority")
         status = [
             {node["node"]: node["status"] for node in ask(log, at, limit=1)["nodes"]}
@@ -535,8 +535,8 @@ class TestReconstruction:
         paused = first(log, event="fault_applied", fault="pause")
         assert "paused" in {node["status"] for node in ask(log, paused, limit=1)["nodes"]}
 
-    def test_a_disk_that_is_lost_keeps_its_node_down(self) -> None:
-        """It refuses to start, so it answers never again, and still counts as an acceptor."""
+    def test_lost_disk_keeps_node_down(self) -> None:
+        """The node refuses to start and never replies, but still counts as an acceptor."""
         log = story("disk-faults")
         lost = [
             line_id(line)
@@ -548,7 +548,7 @@ class TestReconstruction:
         assert "refused" in {node["status"] for node in found["nodes"]}
         assert found["verdict"] == SAFE
 
-    def test_a_power_loss_takes_what_was_not_synced(self) -> None:
+    def test_power_loss_discards_unsynced_data(self) -> None:
         """A kill does not."""
         for verb, kept in (("kill", True), ("power_loss", False)):
             world = World(5, 3)
@@ -561,8 +561,8 @@ class TestReconstruction:
             learned = found.nodes[1].start.local.disk.cached.learned
             assert (learned is not None) == kept, verb
 
-    def test_what_a_cut_step_left_is_assumed_or_told_later(self) -> None:
-        """Killed between two lines of a step: a later start tells, else it is said to be assumed."""
+    def test_interrupted_write_is_read_later_or_assumed(self) -> None:
+        """A later start reveals the disk; otherwise the answer states an assumption."""
         lines, run = story("crash-after-promise")
         lines = merge(lines)
         hit = next(i for i, line in enumerate(lines) if line["event"] == "failpoint_hit")
@@ -577,8 +577,8 @@ class TestReconstruction:
         alone = reconstruct(find_moment(torn, "end", None, 1), Accused())
         assert alone.doubts or alone.assumed
 
-    def test_messages_that_were_sent_may_still_arrive(self) -> None:
-        """All of them, once more each, and none that was not sent."""
+    def test_sent_messages_may_still_arrive(self) -> None:
+        """Every sent message is in the network, and no other."""
         log = story("basic")
         now = reconstruct(find_moment(log[0], "end", log[1], 1), Accused())
         sent = [
@@ -638,8 +638,8 @@ def without(log: Log, **fields: Any) -> Log:
 class TestMissingLines:
     """What the checker calls unknown for missing lines cannot be answered from."""
 
-    def test_of_an_acceptor_that_is_down(self) -> None:
-        """n1 and n3 have accepted apple; without n3's lines nobody knows that it is chosen."""
+    def test_gap_in_stopped_acceptor_gives_unknown(self) -> None:
+        """n1 and n3 accepted apple, so the choice is invisible without n3's events."""
         accepts = [
             {"deliver": {"kind": "accept", "from": "n1", "to": to, "ballot": "1.n1"}}
             for to in ("n1", "n3")
@@ -659,16 +659,16 @@ class TestMissingLines:
         assert (found["verdict"], found["can_choose"]) == (UNKNOWN, [])
         assert f"events {accepted[0]} to {accepted[-1]} of n3's incarnation 1" in found["sentence"]
 
-    def test_of_an_incarnation_that_is_over(self) -> None:
-        """What it sent may still arrive, so it counts."""
+    def test_gap_in_earlier_incarnation_gives_unknown(self) -> None:
+        """Its messages may still arrive."""
         log = by_hand({"kill": "n1"}, {"start": "n1"})
         assert ask(log, "end")["can_choose"] == ["apple"]
         found = ask(without(log, node={"n1"}, event={"accept_sent"}), "end")
         assert found["verdict"] == UNKNOWN
         assert "of n1's incarnation 1 are missing" in found["sentence"]
 
-    def test_of_a_whole_node_that_ran(self) -> None:
-        """The table has a piece of its log, or another's line is of a message from it."""
+    def test_missing_log_of_node_that_ran_gives_unknown(self) -> None:
+        """``run.json`` or another node's event shows that it ran."""
         log = without(by_hand(), node={"n3"})
         found = ask(log, "end")
         assert found["verdict"] == UNKNOWN
@@ -682,8 +682,8 @@ class TestMissingLines:
         assert alone["verdict"] == UNKNOWN
         assert "the log of n3 is missing, but event n" in alone["sentence"]
 
-    def test_a_node_of_which_nothing_is_told_is_taken_for_new(self) -> None:
-        """No line of it, no piece, and no line of another by which it ran."""
+    def test_node_without_any_trace_is_assumed_new(self) -> None:
+        """Neither ``run.json`` nor any event shows that it ran."""
         lines, table = by_hand()
         sent = next(i for i, line in enumerate(lines) if line["event"] == "prepare_sent")
         log = [line for line in lines[: sent + 1] if line["node"] != "n3"]
@@ -692,8 +692,8 @@ class TestMissingLines:
         assert found["verdict"] == SAFE
         assert found["assumed"] == ["n3 is a new node, because the log has no events from it"]
 
-    def test_at_the_end_of_one_log_alone(self) -> None:
-        """The others go on to the end that the table names, or quote what is not there."""
+    def test_single_truncated_log_gives_unknown(self) -> None:
+        """The other logs reach the recorded end, or cite a missing event."""
         lines, table = story("late-proposer")
         last = [line for line in merge(lines) if line["node"] == "n3"]
         kept = [line for line in lines if line not in last[-3:]]
@@ -705,8 +705,8 @@ class TestMissingLines:
         found = ask((kept, table | {"pieces": {}}), "end", instance=1)
         assert found["verdict"] == UNKNOWN
 
-    def test_what_is_missing_behind_the_moment_does_not_matter(self) -> None:
-        """Just before a node's next line it may be of the past, though."""
+    def test_gap_after_the_event_is_ignored(self) -> None:
+        """A gap just before a node's next event still counts."""
         lines, table = story("late-proposer")
         own = [line for line in merge(lines) if line["node"] == "n3"]
         torn = [line for line in lines if line is not own[-5]], table
@@ -717,8 +717,8 @@ class TestMissingLines:
         assert between.doubts == (f"event {line_id(own[-5])} is missing",)
 
     @pytest.mark.parametrize("name", ["crash-majority", "restart-all", "partition", "docker"])
-    def test_a_log_up_to_the_present_lacks_nothing(self, name: str) -> None:
-        """Whoever hands in its beginning only, with the table of the whole run, gets an answer."""
+    def test_log_prefix_has_no_gaps(self, name: str) -> None:
+        """A prefix of the log with the complete ``run.json`` gets an answer."""
         log = fixture("docker-late-proposer") if name == "docker" else story(name)
         lines = merge(log[0])
         members = set(log[1]["members"])
@@ -753,22 +753,22 @@ class TestQuestions:
             ("end", {"limit": 0}, "limit must be at least 1, not 0"),
         ],
     )
-    def test_a_bad_one_gets_a_sentence(
+    def test_invalid_argument_is_rejected(
         self, at: str | int, options: dict[str, Any], sentence: str
     ) -> None:
-        """Which says what would be right."""
+        """The error says what would be valid."""
         with pytest.raises(WhatIfError) as error:
             ask(story("basic"), at, **options)
         assert sentence in str(error.value)
 
-    def test_of_several_instances_one_must_be_meant(self) -> None:
-        """The line tells where it is of one."""
+    def test_instance_is_required_when_ambiguous(self) -> None:
+        """An event that belongs to an instance selects it."""
         log = story("competing")
         with pytest.raises(WhatIfError, match="specify an instance: the run has 1 "):
             ask(log, "end")
         assert ask(log, first(log, event="prepare_sent"), limit=1)["instance"] == 1
 
-    def test_nothing_chosen_has_no_moment(self) -> None:
+    def test_at_chosen_fails_when_nothing_is_chosen(self) -> None:
         """A log in which nothing is chosen."""
         with pytest.raises(WhatIfError, match="no value is chosen in this log"):
             ask(story("basic--strict-accept"), "chosen")
@@ -789,14 +789,14 @@ class TestQuestions:
             ),
         ],
     )  # fmt: skip
-    def test_no_log_gets_a_sentence(self, lines: list[Line], sentence: str) -> None:
-        """Whatever is dropped on the page."""
+    def test_invalid_log_is_rejected(self, lines: list[Line], sentence: str) -> None:
+        """The web UI accepts arbitrary files."""
         with pytest.raises(WhatIfError) as error:
             whatif(lines, "end")
         assert sentence in str(error.value)
 
-    def test_long_values_stand_as_in_the_log(self) -> None:
-        """By length and digest."""
+    def test_long_values_are_reported_as_logged(self) -> None:
+        """They appear as length and digest."""
         world = World(1, 3)
         world.run(50)
         world.propose(60, 1, "x" * 300)
@@ -806,21 +806,21 @@ class TestQuestions:
         assert value["bytes"] == 300
         assert value == found["chosen"]
 
-    def test_a_tab_may_ask_for_as_much_as_anybody(self) -> None:
-        """Its bounds are the question's own; only how many states is bounded there besides."""
+    def test_browser_allows_the_same_bounds(self) -> None:
+        """The browser only adds a maximum for the state limit."""
         for name, most in MOST.items():
             request = {"jsonl": "", name: most + 1}
             with pytest.raises(SandboxError, match=f"{name} is from 0 to {most}, not {most + 1}"):
                 whatif_in_a_tab(request)
 
-    def test_fresh_values_are_nobodys(self) -> None:
-        """One at least, and two where nobody has wished for anything."""
+    def test_fresh_values_are_unused(self) -> None:
+        """There is at least one, and two if nothing was proposed."""
         assert len(fresh_values(())) == 2
         assert len(fresh_values(("apple",))) == 1
         assert not set(fresh_values(("apple", "pear", "plum", "fig"))) & {"apple", "fig"}
 
-    def test_it_runs_in_a_tab(self) -> None:
-        """No numpy, and no variant but one that is handed in."""
+    def test_whatif_needs_neither_numpy_nor_variants(self) -> None:
+        """It must run in the browser."""
         program = (
             "import sys\nimport paxos.whatif\nimport paxos.checker.why\n"
             "bad = [name for name in ('numpy', 'paxos.variants') if name in sys.modules]\n"

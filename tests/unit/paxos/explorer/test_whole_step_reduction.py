@@ -1,15 +1,12 @@
-"""Whole steps leave nothing out: where every node is at rest, both models have the same states.
+"""Tests that whole steps preserve every state in which no node has pending effects.
 
-``whole_steps`` carries the effects of a step out together. That is sound when
-what lies between is of no consequence to anybody: no node sees another's
-pending effects, and a message that is sent earlier can arrive as late. So the
-states in which nobody has effects pending must be the same, state by state.
+``whole_steps`` carries out a step's effects together. This is sound because no node sees
+another's pending effects, and a message that is sent earlier can still arrive just as late.
 
-But for one thing: a ballot that is begun and dies with its node before its
-first effect has used up a ballot and done nothing. Whole steps leave that out,
-for the same nodes with more ballots to spare can do all that these can. (And a
-broken storage that goes on after a failed sync is cut short once a step, not
-twice: it is compared without crashes.)
+There is one exception. A ballot whose node crashes before its first effect uses up a ballot and
+does nothing. Whole steps omit that state, because the same nodes with an extra ballot can do at
+least as much. Also, a broken storage that continues after a failed sync is interrupted only once
+per step, so it is compared without crashes.
 """
 
 from collections.abc import Hashable
@@ -82,8 +79,8 @@ BROKEN = [
 @pytest.mark.parametrize(
     ("model", "variant"), [*((model, None) for model in MODELS), *BROKEN], ids=str
 )
-def test_states_at_rest_are_the_same(model: Model, variant: str | None) -> None:
-    """Neither has one that the other has not, and a rule that breaks in one breaks in both."""
+def test_states_without_pending_effects_are_the_same(model: Model, variant: str | None) -> None:
+    """Both models also violate the same rules."""
     single = visited(model, variant)
     whole = visited(replace(model, whole_steps=True), variant)
     expected, found = at_rest(single), at_rest(whole)

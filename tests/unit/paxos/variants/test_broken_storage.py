@@ -1,4 +1,4 @@
-"""Broken storages over real bytes, and the faults of a disk that show them."""
+"""Tests of the broken storages on real bytes, with the disk faults that expose them."""
 
 import pytest
 
@@ -57,8 +57,8 @@ def broken(request: pytest.FixtureRequest) -> Disk:
     return Disk(BROKEN[request.param])
 
 
-def test_without_a_fault_nobody_sees_a_difference(broken: Disk) -> None:
-    """That is why such bugs live long."""
+def test_broken_storage_behaves_correctly_without_faults(broken: Disk) -> None:
+    """This is why such bugs survive for a long time."""
     broken.used()
     broken.files.kill()
     _, recovered = broken.start()
@@ -67,8 +67,8 @@ def test_without_a_fault_nobody_sees_a_difference(broken: Disk) -> None:
 
 
 class TestCorrect:
-    def test_a_corrupt_record_is_refused(self) -> None:
-        """A promise may stand in it."""
+    def test_corrupt_record_is_refused(self) -> None:
+        """The record may hold a promise."""
         disk = Disk()
         disk.used()
         place = corrupt(disk.files)
@@ -76,15 +76,15 @@ class TestCorrect:
         with pytest.raises(Damaged, match="checksum"):
             disk.start()
 
-    def test_a_lost_disk_is_refused(self) -> None:
-        """The count of starts that is left beside it makes it no less empty."""
+    def test_lost_disk_is_refused(self) -> None:
+        """The remaining start counter does not count as state."""
         disk = Disk()
         disk.used()
         disk.files.lose(emptied(disk.files))
         with pytest.raises(NotFormatted):
             disk.start()
 
-    def test_a_failed_sync_is_final(self) -> None:
+    def test_failed_sync_is_final(self) -> None:
         """No second try."""
         disk = Disk()
         storage = disk.used()
@@ -96,15 +96,15 @@ class TestCorrect:
 
 
 class TestBroken:
-    def test_a_sync_that_lies_loses_everything_with_the_power(self) -> None:
-        """And nothing with a kill."""
+    def test_lying_sync_loses_everything_at_power_loss(self) -> None:
+        """A kill loses nothing."""
         disk = Disk(storages.LIES)
         disk.used()
         disk.files.power_loss()
         assert disk.start()[1].instances == {}
 
-    def test_a_sync_that_is_tried_again_loses_what_failed_first(self) -> None:
-        """The second one succeeds over nothing: the kernel calls the bytes clean."""
+    def test_retried_sync_loses_the_failed_write(self) -> None:
+        """The kernel has marked the pages clean, so the retry writes nothing."""
         disk = Disk(storages.RETRIES)
         storage = disk.used()
         disk.files.fail(Verb.SYNC)
@@ -113,15 +113,15 @@ class TestBroken:
         disk.files.power_loss()
         assert disk.start()[1].instances == {1: Stored(HIGH, PAIR)}
 
-    def test_a_corrupt_record_is_left_out_and_the_one_before_counts(self) -> None:
-        """A promise is gone, in silence."""
+    def test_skipped_corrupt_record_restores_older_state(self) -> None:
+        """A promise is silently lost."""
         disk = Disk(storages.LEAVES_OUT)
         disk.used()
         corrupt(disk.files)
         assert disk.start()[1].instances == {1: Stored(LOW, PAIR)}
 
-    def test_a_lost_disk_starts_as_if_new(self) -> None:
-        """But for the count of its starts, so that no line of a log has the name of another."""
+    def test_reformatted_disk_starts_as_new(self) -> None:
+        """The incarnation count is kept, so event IDs stay unique."""
         disk = Disk(storages.REFORMATS)
         disk.used()
         disk.files.lose(emptied(disk.files))
@@ -129,8 +129,8 @@ class TestBroken:
         assert recovered.instances == {}
         assert recovered.incarnation == 2
 
-    def test_a_lost_disk_takes_a_promise_of_a_peer(self) -> None:
-        """The highest that it hears of, durably; and it has accepted nothing."""
+    def test_lost_disk_copies_highest_peer_promise(self) -> None:
+        """The copy is durable, and has no accepted proposal."""
         disk = Disk(storages.COPIES)
         disk.used()
         disk.files.lose(emptied(disk.files))
@@ -141,8 +141,8 @@ class TestBroken:
         disk.files.power_loss()
         assert read_storage(disk.files).instances == {1: Stored(HIGH)}
 
-    def test_what_is_there_is_not_copied_over(self) -> None:
-        """Only a start that finds nothing asks its peers."""
+    def test_existing_state_is_not_overwritten_by_copy(self) -> None:
+        """Only a node that finds no state asks its peers."""
         disk = Disk(storages.COPIES)
         disk.used()
         disk.files.kill()
@@ -151,8 +151,8 @@ class TestBroken:
         assert disk.keeping.copy(storage, recovered, [{1: Stored(LOW)}]) is recovered
 
     @pytest.mark.parametrize("kept", [0, 100])
-    def test_a_power_loss_in_a_write_in_place_leaves_nothing(self, kept: int) -> None:
-        """Not even what was synced before; a first part of the file is as good as none."""
+    def test_power_loss_during_in_place_write_loses_everything(self, kept: int) -> None:
+        """Even synced data is lost, because a partial file is treated as empty."""
         disk = Disk(storages.IN_PLACE)
         storage = disk.used()
         storage.append([AcceptorRecord(1, Ballot(3, 1), PAIR)])
@@ -163,13 +163,13 @@ class TestBroken:
 
 
 class TestDamage:
-    def test_nothing_to_corrupt(self) -> None:
+    def test_corrupting_fails_without_a_record(self) -> None:
         """A node that never promised has no such record."""
         with pytest.raises(LookupError, match="no acceptor record"):
             corrupt(Disk().files)
 
-    def test_starts_are_counted_whatever_became_of_the_directory(self) -> None:
-        """Lost once, damaged, or lost twice."""
+    def test_starts_are_counted_despite_damage(self) -> None:
+        """The directory is lost once, damaged, or lost twice."""
         disk = Disk(storages.REFORMATS)
         disk.used()
         disk.start()

@@ -1,4 +1,4 @@
-"""Every broken variant before its judges: explorer, log checker, simulator; and what is told of it."""
+"""Tests that every broken variant is detected, and of the commands that describe variants."""
 
 import json
 from dataclasses import replace
@@ -53,8 +53,8 @@ def shortest(name: str) -> Explored:
 
 class TestExplorer:
     @pytest.mark.parametrize("name", EXPOSED)
-    def test_it_is_found_in_as_many_steps_as_the_gallery_says(self, name: str) -> None:
-        """The figures are pinned: another count is another variant, or another model."""
+    def test_counterexample_has_documented_length(self, name: str) -> None:
+        """The lengths are pinned, so a change means that the variant or model changed."""
         variant = VARIANTS[name]
         found = shortest(name)
         first = trials.first_found(found)
@@ -66,8 +66,8 @@ class TestExplorer:
             assert (first, len(found.traces[first])) == (variant.breaks, variant.steps)
 
     @pytest.mark.parametrize(("name", "bound"), REDUCIBLE)
-    def test_with_one_less_there_is_nothing_to_find(self, name: str, bound: str) -> None:
-        """The smallest size is the smallest: that is what a bound is."""
+    def test_smaller_model_finds_nothing(self, name: str, bound: str) -> None:
+        """``exposed_by`` is the smallest size that exposes the bug."""
         variant = VARIANTS[name]
         size = exposed_by(variant)
         smaller = replace(size, **{bound: getattr(size, bound) - 1})
@@ -79,14 +79,14 @@ class TestExplorer:
         "name", ["skips-phase-1", *(["one-promise", "number-reused"] if THOROUGH else [])]
     )
     def test_two_values_are_chosen(self, name: str) -> None:
-        """The figures of those with the fewest states; `explore --until agreement` has the others."""
+        """Only the smallest models run here; `explore --until agreement` checks the rest."""
         variant = VARIANTS[name]
         assert variant.two_values_at is not None
         found = trials.explore_size(name, variant.two_values_at, until=("agreement",))
         assert len(found.traces["agreement"]) == variant.two_values_steps
 
     @pytest.mark.parametrize("name", IN_MESSAGES)
-    def test_what_messages_alone_show(self, name: str) -> None:
+    def test_message_set_model_matches_documented_figures(self, name: str) -> None:
         """The figures that were found before there was any code; and what is still safe.
 
         Two values at three ballots take seconds, and are looked for in CI only.
@@ -117,13 +117,11 @@ class TestExplorer:
             assert AGREEMENT not in safe.traces
 
     @pytest.mark.parametrize("name", [name for name in EXPOSED if VARIANTS[name].steps])
-    def test_the_log_of_the_shortest_schedule_convicts_it(self, name: str) -> None:
-        """What the explorer found on its model, the checker finds in the log of real objects."""
+    def test_checker_confirms_shortest_counterexample(self, name: str) -> None:
+        """The log of real objects shows the violation that the model showed."""
         assert trials.replayed(name, shortest(name)) == VARIANTS[name].breaks
 
-    def test_the_correct_protocol_passes_where_variants_do_not(
-        self, monkeypatch: pytest.MonkeyPatch
-    ) -> None:
+    def test_correct_protocol_passes_the_same_checks(self, monkeypatch: pytest.MonkeyPatch) -> None:
         """It is the change, and not the size, nor the judges; ``test_fuzz`` has more seeds."""
         monkeypatch.setattr(trials, "CORRECT_SEEDS", 5)
         if not THOROUGH:
@@ -134,8 +132,8 @@ class TestExplorer:
 
 class TestSimulator:
     @pytest.mark.parametrize("name", VARIANTS)
-    def test_it_is_caught_within_its_seeds(self, name: str) -> None:
-        """And the rule that breaks first in the log is the one that the gallery names."""
+    def test_fuzzer_finds_variant_within_its_seeds(self, name: str) -> None:
+        """The first rule violated in the log is the variant's ``breaks``."""
         variant = VARIANTS[name]
         late = FOUND_LATE.get(name, 1)
         assert late <= variant.seeds
@@ -144,16 +142,16 @@ class TestSimulator:
         assert outcome.rule == variant.breaks, outcome.verdict.as_text()
 
     @pytest.mark.parametrize("seed", [7, 18, 20])
-    def test_a_promise_from_nowhere_is_one(self, seed: int) -> None:
-        """The node was never asked for anything in that instance: its log has no word of it."""
+    def test_recovered_promise_without_any_request_violates_r6(self, seed: int) -> None:
+        """The node's log has no earlier event for that instance."""
         outcome = find([seed], parts_of("promises-copied"))
         assert outcome is not None
         assert outcome.rule == "R6"
 
 
 class TestCommands:
-    def test_a_variant_that_is_caught_ends_well(self) -> None:
-        """The table says so, and the exit code."""
+    def test_caught_variant_exits_0(self) -> None:
+        """The table reports it as caught."""
         result = CliRunner().invoke(app, ["variants", "skips-phase-1", "strict-accept"])
         assert result.exit_code == 0
         assert "R4, 1 step " in result.output
@@ -162,36 +160,36 @@ class TestCommands:
         assert "2 of 2 caught" in result.output
         assert max(map(len, result.output.splitlines())) <= 80
 
-    def test_a_variant_that_survives_fails(self, monkeypatch: pytest.MonkeyPatch) -> None:
-        """A judge that no longer finds it is as bad as a bug that was repaired by mistake."""
+    def test_surviving_variant_exits_1(self, monkeypatch: pytest.MonkeyPatch) -> None:
+        """This detects a weakened check as well as an accidentally fixed variant."""
         harmless = replace(VARIANTS["skips-phase-1"], roles=ROLES)
         monkeypatch.setitem(VARIANTS, "skips-phase-1", harmless)
         result = CliRunner().invoke(app, ["variants", "skips-phase-1"])
         assert result.exit_code == 1
         assert "survived" in result.output
 
-    def test_a_name_that_is_none_is_refused_before_anything_is_told(self) -> None:
-        """Also where others before it are variants, which take a while."""
+    def test_unknown_name_is_rejected_before_any_output(self) -> None:
+        """Earlier valid names must not run first, because they take time."""
         result = CliRunner().invoke(app, ["variants", "one-promise", "nosuch"])
         assert "unknown variant 'nosuch'" in str(result.exception)
         assert result.output == ""
 
-    def test_json_has_an_object_for_each(self) -> None:
-        """For a program."""
+    def test_json_has_one_object_per_variant(self) -> None:
+        """The object has the name, the steps and the result."""
         result = CliRunner().invoke(app, ["variants", "one-promise", "--json"])
         assert result.exit_code == 0
         (variant,) = json.loads(result.output)
         assert (variant["variant"], variant["steps"], variant["caught"]) == ("one-promise", 3, True)
 
-    def test_the_story_of_one_by_messages_and_seed(self) -> None:
-        """Where no world can play the shortest schedule, it is told in words."""
+    def test_variant_without_node_model_shows_trace_and_seed(self) -> None:
+        """The message-set trace is printed, because it cannot be replayed."""
         result = CliRunner().invoke(app, ["variant", "lowest-report"])
         assert result.exit_code == 0
         assert "14  a proposer sends Accept(2, v1)." in result.output
         assert "Seed" in result.output
         assert "violates R4 (justified accept):" in result.output
 
-    def test_the_story_of_one_that_waits_for_ever(self) -> None:
+    def test_liveness_variant_reports_never_chosen(self) -> None:
         """Nothing is unsafe, and nothing is chosen."""
         result = CliRunner().invoke(app, ["variant", "strict-accept"])
         assert result.exit_code == 0
@@ -200,21 +198,21 @@ class TestCommands:
 
 
 class TestTold:
-    def test_the_document_is_true(self, root: Path) -> None:
-        """Write it anew with: paxos-lab variants --docs > docs/reference/variants.md."""
+    def test_generated_page_is_current(self, root: Path) -> None:
+        """Regenerate it with: paxos-lab variants --docs > docs/reference/variants.md."""
         assert (root / "docs/reference/variants.md").read_text(encoding="utf-8") == markdown()
 
     @pytest.mark.parametrize(
         "name", ["strict-accept", "lowest-report", "half-quorum", "no-backoff"]
     )
-    def test_one_line_is_one_line(self, name: str) -> None:
-        """The change of a comparison is shown as that."""
+    def test_one_line_change_gives_one_line_diff(self, name: str) -> None:
+        """A changed comparison is one removed and one added line."""
         changed = [row for row in diff(VARIANTS[name]) if row[0] in "+-"]
         assert [row[0] for row in changed] == ["-", "+"]
 
     @pytest.mark.parametrize("name", VARIANTS)
-    def test_a_diff_shows_the_change_and_no_prose(self, name: str) -> None:
-        """Neither docstrings nor comments, and something new or gone."""
+    def test_diff_has_changes_and_no_comments(self, name: str) -> None:
+        """Docstrings and comments are stripped."""
         rows = diff(VARIANTS[name])
         assert any(row[0] in "+-" for row in rows)
         assert not any('"""' in row or row[1:].lstrip().startswith("#") for row in rows)

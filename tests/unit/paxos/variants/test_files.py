@@ -1,4 +1,4 @@
-"""A variant is a file, and what it calls correct is the real protocol."""
+"""Tests that each variant has its own file, and that its diff and repair match the real code."""
 
 import importlib
 import inspect
@@ -13,8 +13,8 @@ from paxos.storage import KEEPING
 from paxos.variants import GROUPS, VARIANTS
 
 
-def test_every_file_is_in_the_gallery_under_its_name() -> None:
-    """One that is not listed would never be tried."""
+def test_every_file_is_registered_under_its_name() -> None:
+    """An unregistered variant would never be tested."""
     found = {
         (file.parent.name, file.stem.replace("_", "-")): importlib.import_module(
             f"paxos.variants.{file.parent.name}.{file.stem}"
@@ -25,8 +25,8 @@ def test_every_file_is_in_the_gallery_under_its_name() -> None:
 
 
 @pytest.mark.parametrize("name", VARIANTS)
-def test_what_is_shown_is_the_one_change_that_runs(name: str) -> None:
-    """Beside the very method that it overrides, or with a function that repairs it."""
+def test_shown_change_is_the_one_that_runs(name: str) -> None:
+    """It is shown beside the overridden method, or has a repair function."""
     variant = VARIANTS[name]
     (change,) = changes(variant)
     assert (variant.shown or (None, None)) == (change.correct, change.broken)
@@ -37,8 +37,8 @@ def test_what_is_shown_is_the_one_change_that_runs(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", [name for name in VARIANTS if VARIANTS[name].repairs])
-def test_a_repair_does_what_the_real_protocol_does(name: str) -> None:
-    """Both hand back what they are given without a look at it, or the one calls the other."""
+def test_repair_behaves_like_the_correct_protocol(name: str) -> None:
+    """Both return their argument unchanged, or the repair calls the real function."""
     variant, given = VARIANTS[name], object()
     for broken, repair in variant.repairs.items():
         assert inspect.signature(repair) == inspect.signature(broken)

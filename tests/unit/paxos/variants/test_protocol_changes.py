@@ -1,4 +1,4 @@
-"""The broken variants: each is one change, and some by hand can let two values be chosen."""
+"""Tests that each variant makes one change, and that scripted runs expose the changes."""
 
 from collections.abc import Callable
 from dataclasses import fields
@@ -18,8 +18,8 @@ def variant(request: pytest.FixtureRequest) -> Variant:
 
 
 class TestGallery:
-    def test_each_changes_one_thing(self, variant: Variant) -> None:
-        """One role, what happens at a start, the storage or one setting; all else is correct."""
+    def test_each_variant_changes_one_thing(self, variant: Variant) -> None:
+        """It changes one role, the recovery, the storage or one setting."""
         changed = [
             part.name
             for part in fields(Roles)
@@ -29,32 +29,32 @@ class TestGallery:
         changed += list(variant.settings)
         assert len(changed) == 1
 
-    def test_every_rule_has_a_variant_that_breaks_it_first(self) -> None:
-        """R1 to R7, and liveness: each has something real to catch."""
+    def test_every_rule_is_violated_first_by_some_variant(self) -> None:
+        """R1 to R7 and liveness each have a real bug to catch."""
         broken = {variant.breaks for variant in VARIANTS.values()}
         assert broken == {LIVENESS, *(f"R{n}" for n in range(1, 8))}
 
-    def test_every_insight_has_a_variant_that_takes_it_away(self) -> None:
-        """What the lab shows is shown by its absence, too."""
+    def test_every_insight_has_a_variant(self) -> None:
+        """Each principle is also demonstrated by violating it."""
         assert {variant.insight for variant in VARIANTS.values()} == set(Insight)
 
-    def test_a_storage_that_is_broken_says_how_a_model_of_it_is(self, variant: Variant) -> None:
-        """The explorer has no bytes: it takes the storage's faults."""
+    def test_broken_storage_declares_its_disk_faults(self, variant: Variant) -> None:
+        """The model checker has no bytes, so it relies on the declared faults."""
         assert (variant.keeping.faults != DiskFaults()) == (variant.keeping != KEEPING)
 
-    def test_each_says_what_was_changed_and_where_it_was_seen(self, variant: Variant) -> None:
-        """For those who list them."""
+    def test_each_variant_has_change_story_and_source(self, variant: Variant) -> None:
+        """Lists of variants display these."""
         assert variant.change.endswith(".")
         assert variant.story.endswith(".")
         assert variant.seen_in
         assert variant is VARIANTS[variant.name]
 
-    def test_they_are_loaded_by_name(self, variant: Variant) -> None:
+    def test_variants_load_by_name(self, variant: Variant) -> None:
         """The unsafe flag takes a name."""
         assert load(variant.name) is variant
 
-    def test_an_unknown_name_is_refused_with_the_nearest_ones(self) -> None:
-        """A typing error must not run the correct protocol as if it were broken."""
+    def test_unknown_name_is_rejected_with_suggestions(self) -> None:
+        """A typo must not run the correct protocol as if it were broken."""
         with pytest.raises(
             UnknownVariant, match=r"'accept-promise'.*accept-below-promise"
         ) as found:
@@ -171,8 +171,8 @@ SCHEDULES: dict[str, tuple[int, Callable[[Chaos], None]]] = {
 class TestRules:
     @pytest.mark.parametrize("count", [3, 5])
     @pytest.mark.parametrize("name", SCHEDULES)
-    def test_the_rule_that_it_breaks_first(self, name: str, count: int) -> None:
-        """The table of the gallery, found by the adversary and judged by messages and disks alone."""
+    def test_adversary_finds_the_documented_first_rule(self, name: str, count: int) -> None:
+        """The check uses only messages and disks."""
         variant = VARIANTS[name]
         broken = {
             first_broken(variant.roles, seeds=range(start, start + 60), count=count)
@@ -183,16 +183,16 @@ class TestRules:
 
 class TestAgreement:
     @pytest.mark.parametrize("name", SCHEDULES)
-    def test_two_values_are_chosen(self, name: str) -> None:
-        """What a rule prevents: a short story that ends in disagreement."""
+    def test_scripted_interleaving_chooses_two_values(self, name: str) -> None:
+        """A short run ends in disagreement."""
         count, schedule = SCHEDULES[name]
         chaos = Chaos(1, count, VARIANTS[name].roles, rules=False)
         with pytest.raises(Broken, match=r"Agreement: .*v[12].*v[12]"):
             schedule(chaos)
 
     @pytest.mark.parametrize("name", SCHEDULES)
-    def test_the_correct_protocol_survives_the_same_schedule(self, name: str) -> None:
-        """It is the change, and not the schedule, that lets two values be chosen."""
+    def test_correct_protocol_survives_the_same_interleaving(self, name: str) -> None:
+        """So the change, and not the interleaving, causes the disagreement."""
         count, schedule = SCHEDULES[name]
         chaos = Chaos(1, count, settings=Settings(), checked=True)
         schedule(chaos)
