@@ -168,16 +168,16 @@ def _broken_by_first_accept(local: Local, value: str, members: int) -> list[str]
     by_node: dict[protocol.NodeId, list[protocol.Proposal | None]] = {}
     for report in reports:
         by_node.setdefault(report.node, []).append(report.accepted)
-    wished = value in {wish.value for wish in local.memory.proposer.wishes}
+    requested = value in {wish.value for wish in local.memory.proposer.wishes}
     pairs = pairs_of(*(report.accepted for report in reports))
     reported_at = [ballot for ballot, reported in pairs if reported == value]
-    broken = [] if wished or reported_at else ["validity"]
+    broken = [] if requested or reported_at else ["validity"]
     # Some quorum of the Promises received must justify the value. For each ballot at which the
     # value was reported, count the acceptors that reported nothing higher.
     lowest = [min(map(_number, answers)) for answers in by_node.values()]
     dictated = any(sum(one <= ballot for one in lowest) >= quorum for ballot in reported_at)
     free = sum(None in answers for answers in by_node.values()) >= quorum
-    return broken if dictated or (free and wished) else ["R4", *broken]
+    return broken if dictated or (free and requested) else ["R4", *broken]
 
 
 def _number(proposal: protocol.Proposal | None) -> protocol.Ballot:

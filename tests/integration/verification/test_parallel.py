@@ -30,7 +30,7 @@ BILLION = FuzzOrder(1, 10**9, (3,), None, None, 1)
 
 
 def local_cluster(workers, threads=1):
-    """Worker processes; one that dies is started anew."""
+    """Worker processes, which are restarted if they die."""
     return distributed.LocalCluster(
         n_workers=workers,
         threads_per_worker=threads,

@@ -66,7 +66,7 @@ def test_live_message_classed_as_dead_raises_not_reducible(
         return right(local, envelope, told, crashes=crashes)  # type: ignore[arg-type]
 
     monkeypatch.setattr(reduced, "_is_done_with", wrong)
-    with pytest.raises(NotReducible, match="does something"):
+    with pytest.raises(NotReducible, match="was dropped as dead but has an effect"):
         explore(replace(ONE_BALLOT, reduced=True))
 
 

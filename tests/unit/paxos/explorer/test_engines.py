@@ -212,7 +212,7 @@ class TestStops:
 
 def test_results_do_not_depend_on_hash_seed() -> None:
     """The counts and the traces are identical."""
-    # Ours are drawn anew for each process, unless somebody has set them.
+    # Hash seeds are random in each process unless PYTHONHASHSEED is set.
     another = "77" if os.environ.get("PYTHONHASHSEED") != "77" else "1"
     output = subprocess.run(
         [
@@ -258,7 +258,7 @@ class TestWords:
     def test_word_order_matches_state_order(
         self, packed: tuple[Layout, tuple[int, ...], tuple[int, int, int]], data: st.DataObject
     ) -> None:
-        """So that states laid out anew stay sorted."""
+        """Re-encoded states therefore stay sorted."""
         layout, parts, used = packed
         other = tuple(data.draw(st.integers(0, (1 << width) - 1)) for width in layout.widths)
         words = layout.pack(parts, used), layout.pack(other, used)
@@ -300,7 +300,7 @@ class TestWidening:
 
     @pytest.fixture
     def moved(self, monkeypatch: pytest.MonkeyPatch) -> list[list[int]]:
-        """How long the arrays were, each time that a search laid its states out anew."""
+        """Record the array lengths each time a search re-encodes its states."""
         found: list[list[int]] = []
         widen = ArrayTables.widen
 

@@ -151,7 +151,7 @@ class PushesTwoValues(Proposer):
 
 
 class PushesNobodysValue(Proposer):
-    """It asks for a value that no client wished for."""
+    """It sends an Accept for a value that no client proposed."""
 
     __slots__ = ()
 

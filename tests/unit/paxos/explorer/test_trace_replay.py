@@ -76,7 +76,7 @@ def told(memory: Instance | None, disk: Stored) -> object:
     """A node as both the model and the simulator have it.
 
     Without the evidence for what was learned: a learner that died and learned
-    anew may have sent the same Learn with other evidence, and a scenario's
+    again may have sent the same Learn with other evidence, and a scenario's
     ``deliver`` cannot tell the two apart.
     """
     known, disk = disk.learned, replace(disk, learned=None)

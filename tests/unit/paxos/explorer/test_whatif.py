@@ -810,7 +810,9 @@ class TestQuestions:
         """The browser only adds a maximum for the state limit."""
         for name, most in MOST.items():
             request = {"jsonl": "", name: most + 1}
-            with pytest.raises(SandboxError, match=f"{name} is from 0 to {most}, not {most + 1}"):
+            with pytest.raises(
+                SandboxError, match=f"{name} must be from 0 to {most}, not {most + 1}"
+            ):
                 whatif_in_a_tab(request)
 
     def test_fresh_values_are_unused(self) -> None:
