@@ -392,16 +392,16 @@ class World:
             for b in other
         ]
         everyone = sorted(node for side in sides for node in side)
-        shown = f"no message crosses {shape}"
-        self._fault("fault_applied", "partition", everyone, {"sides": names}, shown)
+        evidence = f"no message crosses {shape}"
+        self._fault("fault_applied", "partition", everyone, {"sides": names}, evidence)
         self.network.cut("partition", {*ways, *self.network.cuts.get("partition", ())})
 
     def _cut(self, name: str, ways: tuple[Way, ...]) -> None:
         pairs = [[node_name(a), node_name(b)] for a, b in ways]
         shape = ", ".join(f"{a} to {b}" for a, b in pairs)
         ends = sorted({node for way in ways for node in way})
-        shown = f"no message passes from {shape}"
-        self._fault("fault_applied", "cut one way", ends, {"ways": pairs}, shown)
+        evidence = f"no message passes from {shape}"
+        self._fault("fault_applied", "cut one way", ends, {"ways": pairs}, evidence)
         self.network.cut(name, ways)
 
     def _heal(self) -> None:

@@ -113,7 +113,7 @@ def test_equal_seeds_give_equal_bytes_whatever_the_clock_and_the_hash_seed(home:
         f"for name in {names}:\n"
         "    print(hashlib.sha256(log_of(played(name, 5))).hexdigest())\n"
     )
-    # Ours are drawn anew for each process, unless somebody has set them.
+    # Python picks a random hash seed for each process, unless PYTHONHASHSEED is set.
     another = "4711" if os.environ.get("PYTHONHASHSEED") != "4711" else "0"
     told = subprocess.run(
         [sys.executable, "-c", program],
