@@ -379,7 +379,7 @@ BAD: list[tuple[Any, str]] = [
     (recipe((6, {"measure": {}})), "cannot use measure, because that step waits"),
     (recipe((6, {"deliver": {"kind": "accept"}})), "only a scenario with `manual: true`"),
     (recipe((6, {"isolate": "n1"}), manual=True), "isolate cannot be used with"),
-    (recipe((6, {"drop_message": "n1/1/2"}), manual=True), "there is no drop_message"),
+    (recipe((6, {"drop_message": "n1/1/2"}), manual=True), "drop_message is not available"),
     (
         recipe((6, {"delay_message": {"message": "n1/1/2", "delay_ms": 0}})),
         "0 is out of range (1 to",
