@@ -63,7 +63,7 @@ The others differ in what the nodes do, which local processes show, too; CI play
 
 WAITS: Final = """\
 version: 1
-title: A scenario that hurts the cluster and waits for what never comes
+title: A scenario that injects faults and waits for an event that never comes
 predict: what is left when it is interrupted?
 nodes: 5
 steps:

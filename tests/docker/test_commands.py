@@ -38,7 +38,7 @@ def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Lab]:
 
 @pytest.fixture
 def up(lab: Lab) -> Lab:
-    """The cluster is up and sound; brought up anew only where a test has left it otherwise."""
+    """Return a healthy cluster. It is restarted only if a test has left it unhealthy."""
     try:
         with (
             contextlib.closing(DockerCluster(Places(lab.home), 3)) as cluster,
@@ -71,7 +71,7 @@ def test_up_returns_when_all_is_ready_and_says_what_to_try(lab: Lab) -> None:
     assert "make scenario-" in said
     again = lab.done("up", *SIZE)
     assert "3 links are ready" in again
-    # Nothing was made anew for it.
+    # No container was recreated.
     assert [node["incarnation"] for node in lab.json("status")["nodes"]] == [1, 1, 1]
 
 

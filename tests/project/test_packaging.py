@@ -198,7 +198,7 @@ class TestVirtualEnvironment:
         """An interrupted set-up leaves no stamp, so the next one repairs it."""
         code, _, said = self.set_up(tree, PIP_EXIT="1")
         assert code == 1
-        assert "reaches a package index" in said
+        assert "can reach a package index" in said
         code, asked, _ = self.set_up(tree)
         assert code == 0
         assert "--require-hashes" in asked

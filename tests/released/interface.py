@@ -176,7 +176,7 @@ def _exit_codes() -> Found:
     for name, code in vars(ending).items():
         if name.startswith("EXIT_"):
             yield f"python -m node: {name.removeprefix('EXIT_')}", code
-    for code in re.findall(r"^(?:Exit codes:)? +(\d) \w", app.help or "", re.MULTILINE):
+    for code in re.findall(r"^(?:Exit codes:)? +(\d) \w", app.epilog or "", re.MULTILINE):
         yield f"paxos-lab: {code}", ""
 
 

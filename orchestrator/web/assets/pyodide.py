@@ -110,7 +110,7 @@ def _digest(path: Path, _size: int, _mtime_ns: int) -> str:
 
 @click.command("pyodide")
 def pyodide_command() -> None:
-    """Fetch and verify Pyodide for the web UI's sandbox (needs npm)."""
+    """Download Pyodide for the web sandbox (needs npm)."""
     main()
 
 

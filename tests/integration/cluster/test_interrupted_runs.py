@@ -80,7 +80,7 @@ def interrupt(monkeypatch: pytest.MonkeyPatch, at: int, question: int) -> None:
         ("crash-after-promise", 8, 3),
         # A failpoint is armed that may strike while everything is undone.
         ("power-loss", 7, 0),
-        # A node is down, and its disk was to be hurt next.
+        # A node is down, and the next step would have been a disk fault.
         ("disk-faults", 7, 0),
     ],
 )

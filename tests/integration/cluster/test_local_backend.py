@@ -426,7 +426,7 @@ def begin_waiting(home: Path) -> "subprocess.Popen[str]":
 
 def nodes_of(lab: int) -> list[int]:
     """The processes that were started by a lab, alive or paused: children of its one child."""
-    return [node for tether in _children(lab) for node in _children(tether)]
+    return [node for server in _children(lab) for node in _children(server)]
 
 
 def _children(process: int) -> list[int]:

@@ -158,12 +158,12 @@ def test_an_incarnation_is_found_wherever_a_log_is_cut_into_chunks():
     ("name", "out", "voteless", "lack"),
     [
         ("basic", ["n3"], ["n4"], None),
-        ("basic", ["n1"], [], "n1, which stays out"),
+        ("basic", ["n1"], [], "n1, which is unavailable"),
         ("basic", ["n5"], ["n2"], "the vote of n2, whose disk was replaced"),
         # No step commands n3: it is the third of those that are left.
         ("crash-minority", [], ["n3"], "the vote of n3, whose disk was replaced"),
         ("crash-minority", [], ["n5"], None),
-        ("partition", ["n2"], [], "n2, which stays out"),
+        ("partition", ["n2"], [], "n2, which is unavailable"),
     ],
 )
 def test_preflight_names_the_nodes_that_a_scenario_needs(name, out, voteless, lack):

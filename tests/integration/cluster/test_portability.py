@@ -231,14 +231,15 @@ class TestPlaces:
             finally:
                 os.seteuid(0)
         assert re.search(
-            f"logs cannot be written: Permission denied. {HOME_VARIABLE}=FOLDER", str(refused.value)
+            f"logs cannot be written: Permission denied. Set {HOME_VARIABLE}=FOLDER",
+            str(refused.value),
         )
 
     def test_unwritable_directory_is_reported_with_a_workaround(self, tmp_path: Path) -> None:
         """An example is a read-only checkout."""
         error = OSError(errno.EROFS, os.strerror(errno.EROFS))
         told = locks.refusal(tmp_path, tmp_path / "state", error)
-        assert re.search(f"Read-only file system. {HOME_VARIABLE}=FOLDER to store", told)
+        assert re.search(f"Read-only file system. Set {HOME_VARIABLE}=FOLDER to store", told)
 
     def test_run_is_saved_where_open_directories_cannot_be_renamed(
         self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
