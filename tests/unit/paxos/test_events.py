@@ -1,4 +1,4 @@
-"""The log's format: the catalogue, its canonical bytes, and what is refused."""
+"""The log format: the catalogue, canonical encoding and validation."""
 
 import hashlib
 import json
@@ -56,8 +56,8 @@ class TestCatalogue:
             assert kind.removesuffix("?") in CATALOGUE["types"]
 
     @pytest.mark.parametrize("event", EVENTS)
-    def test_its_sentences_speak_of_its_own_fields(self, event: str) -> None:
-        """Every hole and every condition names a field, and the last sentence has no condition."""
+    def test_templates_use_only_the_events_fields(self, event: str) -> None:
+        """The last template has no condition."""
         entry = CATALOGUE["events"][event]
         known = {name.removesuffix("?") for name in entry["fields"]} | set(HEADER)
         for choice in entry["say"]:
@@ -71,15 +71,15 @@ class TestCatalogue:
         assert all("when" in choice for choice in entry["say"][:-1])
 
     @pytest.mark.parametrize("event", EVENTS)
-    def test_no_sentence_hides_another(self, event: str) -> None:
+    def test_no_template_shadows_a_later_one(self, event: str) -> None:
         """The first condition that fits wins: a later one must not ask for the same and more."""
         conditions = [choice.get("when", {}) for choice in CATALOGUE["events"][event]["say"]]
         for earlier, later in combinations(conditions, 2):
             assert not earlier.items() <= later.items(), f"{later} is never reached"
 
     @pytest.mark.parametrize("event", EVENTS)
-    def test_what_is_bundled_is_named_in_every_sentence(self, event: str) -> None:
-        """Five lines become one sentence only if it says whom they were for."""
+    def test_every_template_names_the_bundled_field(self, event: str) -> None:
+        """Otherwise a grouped sentence would not list the nodes."""
         field = CATALOGUE["events"][event].get("bundle")
         if field is not None:
             assert field in CATALOGUE["events"][event]["fields"]
@@ -97,13 +97,13 @@ class TestCatalogue:
 
 class TestEncoding:
     @given(lines)
-    def test_a_line_that_is_written_can_be_read(self, line: dict[str, Any]) -> None:
+    def test_event_survives_a_round_trip(self, line: dict[str, Any]) -> None:
         """Whatever the catalogue allows survives the round trip."""
         assert problems(line) == []
         assert decode(encode(line)) == line
 
     @given(lines, st.randoms(use_true_random=False))
-    def test_equal_lines_are_equal_bytes(self, line: dict[str, Any], chance: Any) -> None:
+    def test_equal_events_have_equal_bytes(self, line: dict[str, Any], chance: Any) -> None:
         """The order in which a driver fills in the fields does not show."""
         names = list(line)
         chance.shuffle(names)
@@ -128,7 +128,7 @@ class TestEncoding:
             ).encode()
         )
 
-    def test_the_example_of_the_document(self) -> None:
+    def test_documented_example_is_encoded_exactly(self) -> None:
         """As ``docs/reference/log-format.md`` shows it."""
         assert encode({**PREPARE}) == (
             b'{"v":1,"node":"n1","incarnation":2,"seq":41,"at_ns":5,"event":"prepare_sent",'
@@ -150,9 +150,7 @@ class TestEncoding:
             ({**PREPARE, "at_ns": math.nan}, "prepare_sent cannot be written"),
         ],
     )
-    def test_what_is_not_of_the_catalogue_is_not_written(
-        self, line: dict[str, Any], text: str
-    ) -> None:
+    def test_unknown_event_or_field_is_not_encoded(self, line: dict[str, Any], text: str) -> None:
         """A driver that forgets to document a field finds out at once."""
         with pytest.raises(LogFormatError, match=text):
             encode(line)
@@ -185,8 +183,8 @@ BAD = [
 
 class TestReading:
     @pytest.mark.parametrize(("line", "text"), BAD)
-    def test_a_bad_line_is_refused_with_what_is_wrong(self, line: Any, text: str) -> None:
-        """A log of somebody else's making gets sentences, not a traceback."""
+    def test_invalid_event_is_rejected_with_a_reason(self, line: Any, text: str) -> None:
+        """A log from another program gets an error message, not a traceback."""
         with pytest.raises(LogFormatError, match=text):
             decode(json.dumps(line))
 
@@ -209,20 +207,20 @@ class TestReading:
         assert (problems(line) == []) is sound
 
     @pytest.mark.parametrize("data", [b"", b"{", b"\xff", b"[" * 100_000, b"9" * 5000, "nul"])
-    def test_what_is_no_json_is_refused(self, data: bytes | str) -> None:
+    def test_invalid_json_is_rejected(self, data: bytes | str) -> None:
         """Whatever bytes a file holds."""
         with pytest.raises(LogFormatError):
             decode(data)
 
     @pytest.mark.parametrize("spelt", [r"\ud800", r"\uDFFF", r"x\udc00\ud83c"])
-    def test_half_a_character_is_refused(self, spelt: str) -> None:
-        """JSON can spell one, and nobody could print or write what was read."""
+    def test_lone_surrogate_is_rejected(self, spelt: str) -> None:
+        """JSON can encode one, but it cannot be printed or written back."""
         text = json.dumps({**PREPARE, "event": "step_started", "say": "@"}).replace("@", spelt)
         for data in (text, text.encode()):
             with pytest.raises(LogFormatError, match="lone surrogate"):
                 decode(data)
 
-    def test_a_character_in_two_halves_is_a_text(self) -> None:
+    def test_surrogate_pair_is_accepted(self) -> None:
         """That is how JSON spells what lies beyond the first 65,536 characters."""
         line = {**PREPARE, "event": "learn_sent", "value": "\N{CHERRIES}", "acceptors": ["n1"]}
         assert "\\ud83c" in json.dumps(line)
@@ -238,8 +236,8 @@ class TestReading:
             max_leaves=8,
         )
     )
-    def test_nothing_that_json_can_say_raises_anything_else(self, thing: object) -> None:
-        """``problems`` finds words for everything."""
+    def test_validation_never_raises_on_any_json(self, thing: object) -> None:
+        """``problems`` returns a list for any input."""
         assert problems(thing)
 
     @given(lines, st.data())
@@ -277,8 +275,8 @@ class TestReading:
 
 
 class TestNames:
-    def test_a_line_has_a_name(self) -> None:
-        """As other lines quote it in ``cause``."""
+    def test_event_id_is_node_incarnation_and_seq(self) -> None:
+        """Other events use it in ``cause``."""
         assert line_id(PREPARE) == "n1/2/41"
 
     @given(ballots, ballots)
@@ -297,7 +295,7 @@ class TestNames:
         assert node_key("orchestrator") == 0
 
     @pytest.mark.parametrize("name", ["", "n", "x1", "n01", "g0", "1", "n1 "])
-    def test_what_is_no_name_is_refused(self, name: str) -> None:
+    def test_invalid_node_name_is_rejected(self, name: str) -> None:
         """And a ballot of such a node, too."""
         with pytest.raises(LogFormatError, match="invalid node name"):
             node_key(name)
@@ -307,12 +305,12 @@ class TestNames:
 
 class TestValues:
     @pytest.mark.parametrize("value", ["", "apple", "x" * LONG_VALUE_BYTES, "ö" * 128])
-    def test_a_short_value_stands_as_it_is(self, value: str) -> None:
+    def test_short_value_is_logged_unchanged(self, value: str) -> None:
         """Up to 256 bytes of UTF-8."""
         assert logged_value(value) == value
 
     @pytest.mark.parametrize("value", ["x" * (LONG_VALUE_BYTES + 1), "ö" * 128 + "x"])
-    def test_a_long_value_stands_as_length_and_digest(self, value: str) -> None:
+    def test_long_value_is_logged_as_length_and_digest(self, value: str) -> None:
         """Bytes are counted, not characters; equal values stay equal, others differ."""
         data = value.encode()
         digest = hashlib.sha256(data).hexdigest()
@@ -328,7 +326,7 @@ class TestValues:
             {"bytes": "300", "sha256": "ab" * 32},
         ],
     )
-    def test_nothing_else_is_a_value(self, value: Any) -> None:
+    def test_malformed_digest_is_rejected(self, value: Any) -> None:
         """A digest is 64 hex digits and comes with its length."""
         line = {**PREPARE, "event": "accept_sent", "value": value}
         assert problems(line)

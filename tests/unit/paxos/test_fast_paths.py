@@ -1,4 +1,4 @@
-"""Each short cut gives what the long way gives."""
+"""Each optimised code path gives the same result as the straightforward one."""
 
 import dataclasses
 import gc
@@ -23,16 +23,16 @@ WRITERS = st.sampled_from(["n1", "n2", "n10", "orchestrator"])
 
 
 @pytest.mark.parametrize("old", [NEW, NEW.acceptor, NEW.proposer, NEW.learner])
-def test_replace_is_that_of_the_library(old):
-    """For every field, and for one that there is not."""
+def test_replace_matches_dataclasses_replace(old):
+    """This holds for every field and for an unknown one."""
     for field in dataclasses.fields(old):
         assert replace(old, **{field.name: 7}) == dataclasses.replace(old, **{field.name: 7}) != old
     with pytest.raises(TypeError, match="colour"):
         replace(old, colour=7)
 
 
-def test_replace_runs_the_constructors_that_do_something():
-    """A check of ours, and whatever a subclass with fields of its own does."""
+def test_replace_runs_non_trivial_constructors():
+    """That is, ``__post_init__`` checks and subclasses with their own fields."""
 
     @dataclasses.dataclass(frozen=True)
     class Own(protocol.Acceptor):
@@ -71,8 +71,8 @@ def test_a_simulated_log_needs_no_merging():
     assert order._by_time(writers) == order._Merge(writers).run()
 
 
-def test_dead_worlds_are_collected_soon():
-    """And the collector is left as it was found."""
+def test_unused_simulations_are_collected_soon():
+    """The garbage collector's settings are restored."""
     before = gc.get_threshold()
     with rare_collections() as run_done:
         world = weakref.ref(World(1))
@@ -110,13 +110,13 @@ def test_a_closed_world_gives_no_verdict():
     ("numbers", "holes"),
     [([1, 2, 3], []), ([2, 3], [(1, 1)]), ([1, 1, 3], [(2, 2)]), ([1, 2, 2], []), ([], [])],
 )
-def test_a_doubled_line_does_not_hide_a_missing_one(numbers, holes):
-    """Though there are as many numbers then as in an unbroken span."""
+def test_duplicate_event_does_not_hide_a_missing_one(numbers, holes):
+    """The number of events is then the same as without a gap."""
     assert list(Span(array("Q", numbers)).holes(1)) == holes
 
 
-def test_longer_segments_are_fewer_and_read_alike():
-    """Only the first has the least length."""
+def test_larger_segments_are_fewer_and_recover_the_same_state():
+    """Only the first segment has the minimum length."""
     files = VirtualFiles()
     KEEPING.format(files, "c", 1, (1,))
     storage, _ = KEEPING.open(files, "c", 1, (1,))
@@ -127,7 +127,7 @@ def test_longer_segments_are_fewer_and_read_alike():
     assert len(read_storage(files).instances) == 800
 
 
-def test_old_garbage_goes_also_where_runs_come_in_short_blocks(monkeypatch):
+def test_old_garbage_is_collected_between_short_batches_of_runs(monkeypatch):
     """As in a sweep, whose memory would else grow with every seed."""
     for limit in ("_RUNS_A_COLLECTION", "_MOST_RUNS_A_COLLECTION"):
         monkeypatch.setattr(f"paxos.simulator.fuzz.{limit}", 6)

@@ -1,4 +1,4 @@
-"""What faults decide, and that scenarios and the wire know the same ones."""
+"""Filter decisions and failpoints, and their agreement with scenarios and the gRPC API."""
 
 from node.rpc.message_filter import wire_rule
 from node.wire import control_pb2 as wire
@@ -23,36 +23,36 @@ def decided(*rules: Rule) -> tuple[list[str], int, int | None]:
 
 
 def test_delays_and_copies_add_up() -> None:
-    """Copies are told first, wherever their rules stand."""
+    """Duplication is logged first, whatever the order of the rules."""
     events = ["message_duplicated"] * 2 + ["message_delayed"] * 2
     assert decided(SLOW, TWICE, SLOW, TWICE) == (events, 3, 10)
 
 
-def test_nothing_else_befalls_a_lost_message() -> None:
-    """Whatever earlier rules wanted."""
+def test_dropping_overrides_other_rules() -> None:
+    """This includes rules that matched earlier."""
     assert decided(SLOW, TWICE, Rule("wall", Action.CUT)) == (["message_dropped"], 0, None)
 
 
-def test_a_held_message_is_repeated_but_not_delayed() -> None:
-    """It goes on at the moment of its release."""
+def test_held_message_is_duplicated_but_not_delayed() -> None:
+    """It is delivered as soon as it is released."""
     assert decided(SLOW, TWICE, Rule("wait", Action.HOLD)) == (["message_duplicated"], 2, None)
 
 
-def test_only_a_real_node_tells_a_least_delay_of_nothing() -> None:
-    """Each world keeps the bytes of its logs."""
+def test_only_a_real_node_logs_a_zero_minimum_delay() -> None:
+    """The logs of both must stay byte for byte as released."""
     rule = Rule("slow", Action.DELAY, delay_most_ms=5)
     assert rule.fields()["delay_ms"] == 0
     assert "delay_ms" not in rule.fields(simulated=True)
 
 
-def test_a_scenario_names_the_cores_timers_schemes_and_kinds() -> None:
+def test_scenario_lists_match_the_protocol() -> None:
     """``paxos.scenario`` may not import these lists."""
-    assert set(model.TIMERS) == set(Timer) - {Timer.PASS}, "no hand carries a wish passed on"
+    assert set(model.TIMERS) == set(Timer) - {Timer.PASS}, "manual delivery has no forwarding"
     assert set(contents.SCHEMES) == set(NumberScheme)
     assert set(model.MESSAGE_KINDS) == gate.KINDS
 
 
-def test_the_wire_has_the_same_failpoints_and_actions() -> None:
+def test_grpc_api_has_the_same_failpoints_and_actions() -> None:
     """They are matched by name; number 0 is protobuf's "none"."""
     points = wire.ArmFailpointRequest.DESCRIPTOR.fields_by_name["failpoint"].enum_type.values
     assert {one.name for one in points if one.number} == set(Failpoint.__members__)

@@ -1,4 +1,4 @@
-"""The table of messages, and all who must agree with it."""
+"""The table of message kinds, and its copies in the catalogue, the web UI and the codecs."""
 
 import pytest
 
@@ -58,13 +58,13 @@ def test_a_reply_answers_its_own_request_only() -> None:
     assert pairs == {(prepare, promise), (prepare, nack), (accept, nack), (status, learn)}
 
 
-def test_the_page_has_the_catalogues_messages() -> None:
+def test_web_ui_has_the_catalogues_messages() -> None:
     """In the same order, by which stored columns number them."""
     assert ask_node("messages.mjs", None) == [*map(list, CATALOGUE["messages"].items())]
 
 
 @pytest.mark.parametrize("type_", kinds.FIELD_TYPES.values())
-def test_every_type_of_field_can_be_logged_and_handed(type_: str) -> None:
+def test_every_field_type_can_be_logged_and_delivered_manually(type_: str) -> None:
     """Also one that no message has yet."""
     sample = SAMPLES[type_]
     assert inputs._FROM_LOG[type_](recorder._TO_LOG[type_](sample)) == sample
@@ -72,14 +72,14 @@ def test_every_type_of_field_can_be_logged_and_handed(type_: str) -> None:
 
 
 @pytest.mark.parametrize("kind", kinds.KINDS)
-def test_every_field_travels_by_hand(kind: str) -> None:
+def test_every_field_survives_manual_delivery(kind: str) -> None:
     """Else ``HandedMessage`` of ``control.proto`` lacks it."""
     assert manual_codec.message_in(manual_codec.message_out(filled(kind))) == filled(kind)
 
 
 @pytest.mark.parametrize("kind", kinds.ANSWERED_BY)
-def test_every_field_travels_over_grpc(kind: str) -> None:
-    """The codec checks each field in its own way, so it is written by hand, and may forget one."""
+def test_every_field_survives_grpc(kind: str) -> None:
+    """The codec handles each field separately, so it could miss one."""
     asker, peer, line = Codec(2, (1, 2, 3)), Codec(1, (1, 2, 3)), LineName("n2", 1, 1)
     request = filled(kind)
     sent = asker.request(request, line)

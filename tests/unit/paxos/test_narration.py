@@ -1,4 +1,4 @@
-"""The sentences of the log: complete, true to the line, and nobody else's words."""
+"""The sentences that describe events: wording, quoting of untrusted values, and grouping."""
 
 import re
 from typing import Any
@@ -250,13 +250,13 @@ SENTENCES: list[tuple[Line, str]] = [
 
 class TestSentences:
     @pytest.mark.parametrize(("told", "sentence"), SENTENCES)
-    def test_a_line_in_words(self, told: Line, sentence: str) -> None:
-        """What a teacher would say of it, in plain words."""
+    def test_event_has_the_expected_sentence(self, told: Line, sentence: str) -> None:
+        """The sentences use the paper's message names."""
         assert narrate(told) == sentence
 
     @pytest.mark.parametrize("event", EVENTS)
     def test_every_event_reads_as_a_sentence(self, event: str) -> None:
-        """No hole is left, nothing of Python shows, and it is one printable line."""
+        """It is one printable line, with no placeholder or Python syntax left."""
         sentences: set[str] = set()
 
         @given(lines_of(event))
@@ -330,7 +330,7 @@ _QUOTATION = re.compile(r"(?<!\w)'(?:[^'\\]|\\.)*'")
 
 
 def _unquoted(sentence: str) -> str:
-    """A sentence without the strangers' words in it."""
+    """Return the sentence with its quoted values emptied."""
     return _QUOTATION.sub("''", sentence)
 
 
@@ -345,22 +345,22 @@ class TestValues:
         assert _unquoted(sentence) == "A client asks n1 to propose ''."
 
     @given(st.text())
-    def test_a_value_can_be_told_from_its_quotation(self, value: str) -> None:
+    def test_quoted_value_is_unambiguous(self, value: str) -> None:
         """The quotation ends where the value ends, and a printable value can be read back."""
         quoted = show("value", value)
         assert _QUOTATION.fullmatch(quoted)
         if value.isprintable():
             assert re.sub(r"\\(.)", r"\1", quoted[1:-1]) == value
 
-    def test_it_cannot_pass_for_a_sentence_of_ours(self) -> None:
-        """A client that names its value like one of our lines is seen through."""
+    def test_value_cannot_imitate_a_sentence(self) -> None:
+        """The value stays inside its quotation marks."""
         told = sent(
             "accept", "n2", ballot="2.n1", value="x' at 9.n9. n2 learns: 'pear' is chosen. '"
         )
         assert _unquoted(narrate(told)) == "n1 sends Accept(2.n1, '') to n2."
 
-    def test_holes_in_a_value_are_not_filled(self) -> None:
-        """A value is no template."""
+    def test_placeholders_in_a_value_are_not_expanded(self) -> None:
+        """A value is not a template."""
         told = sent("accept", "n2", ballot="2.n1", value="{node} {to}")
         assert narrate(told) == "n1 sends Accept(2.n1, '{node} {to}') to n2."
 
@@ -388,14 +388,14 @@ class TestValues:
             ("quorum", 3, "3"),
         ],
     )
-    def test_how_a_field_stands_in_a_sentence(self, path: str, field: Any, shown: str) -> None:
-        """Values are quoted, lists are spoken, and no text may move the cursor."""
+    def test_field_is_formatted_by_its_type(self, path: str, field: Any, shown: str) -> None:
+        """Values are quoted, lists are joined, and control characters are replaced."""
         assert show(path, field) == shown
 
 
 class TestBundles:
-    def test_a_fan_out_becomes_one_sentence(self) -> None:
-        """Five Prepares are one thought; each keeps its line."""
+    def test_broadcast_becomes_one_sentence(self) -> None:
+        """The bundle keeps all its events."""
         fan_out = [
             sent("prepare", to, ballot="1.n1") | {"seq": seq, "at_ns": seq}
             for seq, to in enumerate(("n1", "n2", "n3"), start=1)
@@ -413,7 +413,7 @@ class TestBundles:
             sent("accept", "n2", ballot="1.n1", value="x"),
         ],
     )
-    def test_what_differs_otherwise_is_another_sentence(self, other: Line) -> None:
+    def test_events_that_differ_in_other_fields_are_not_grouped(self, other: Line) -> None:
         """Another ballot, instance, node or message."""
         first = sent("prepare", "n1", ballot="1.n1")
         assert [bundle.text for bundle in bundled([first, other])] == [
@@ -421,14 +421,14 @@ class TestBundles:
             narrate(other),
         ]
 
-    def test_only_neighbours_are_joined(self) -> None:
-        """A bundle must not tell things out of their order."""
+    def test_only_consecutive_events_are_grouped(self) -> None:
+        """Grouping must not change the order of events."""
         one, two = sent("prepare", "n1", ballot="1.n1"), sent("prepare", "n3", ballot="1.n1")
         between = sent("promise", "n1", ballot="1.n1", accepted=None)
         assert len(list(bundled([one, between, two]))) == 3
 
-    def test_the_message_that_a_line_is_about_does_not_separate(self) -> None:
-        """A gate that drops a whole fan-out says so once."""
+    def test_message_ids_do_not_prevent_grouping(self) -> None:
+        """A filter that drops a whole broadcast gives one sentence."""
         dropped = [
             line(
                 "message_dropped",

@@ -1,4 +1,4 @@
-"""A node that lost its disk and was recovered: core, simulator, checker, fuzz and explorer."""
+"""The non-voting node in the protocol, simulator, checker, fuzzer and model checker."""
 
 import json
 from dataclasses import replace
@@ -65,7 +65,7 @@ def broken(lines, table=None):
 
 
 @given(st.data())
-def test_whatever_comes_it_writes_and_sends_only_what_a_learner_does(data):
+def test_non_voting_node_acts_only_as_a_learner(data):
     """No change of settings gives the vote back."""
     node = Instance.new(1, 1, (1, 2, 3), Settings(), ROLES.of_node(votes=False))
     for request in range(1, 13):
@@ -76,8 +76,8 @@ def test_whatever_comes_it_writes_and_sends_only_what_a_learner_does(data):
 
 
 class TestSimulator:
-    def test_a_wish_goes_to_the_next_voter_when_one_is_silent(self):
-        """And never to another node without a vote."""
+    def test_request_goes_to_the_next_voter_after_a_timeout(self):
+        """It never goes to another non-voting node."""
         world, faults = recovered(7)
         faults.kill(["n2"])
         recover(faults, "n2")
@@ -85,8 +85,8 @@ class TestSimulator:
         assert outcome_at_n3(world) == "chosen"
         assert [line["to"] for line in lines_of(world, "n3", "wish_passed")] == ["n1", "n4"]
 
-    def test_a_held_wish_is_lost_when_its_voter_has_lost_its_vote(self):
-        """So none goes round in a circle."""
+    def test_held_request_is_dropped_if_its_target_became_non_voting(self):
+        """So a request is never forwarded in a loop."""
         world, faults = recovered(5)
         faults.rule(GateRule("hold", "wait", sources=("n3",), to=("n1",)))
         assert outcome_at_n3(world) == "chosen"
@@ -99,14 +99,14 @@ class TestSimulator:
     @pytest.mark.parametrize(
         ("down", "outcome"), [([], "chosen"), (["n2"], "unknown"), (["n1", "n2"], "failed")]
     )
-    def test_only_a_wish_that_never_left_fails(self, down, outcome):
+    def test_only_a_request_that_was_never_forwarded_fails(self, down, outcome):
         """Two voters of three decide; one does not, though two nodes run."""
         world, faults = recovered()
         faults.kill(down)
         assert outcome_at_n3(world) == outcome
         assert not broken(world.lines)
 
-    def test_a_sound_disk_and_a_vote_that_a_quorum_needs_are_not_replaced(self):
+    def test_recovery_is_refused_for_a_healthy_disk_or_a_needed_vote(self):
         """As on real disks."""
         _, faults = recovered()
         faults.kill(["n2"])
@@ -118,8 +118,8 @@ class TestSimulator:
 
 class TestChecker:
     @pytest.mark.parametrize("point", ["before_sync", "after_sync"])
-    def test_what_it_accepted_stays_chosen_though_it_forgot_and_skipped_starts(self, point):
-        """Also where only the runner has seen it on the old disk."""
+    def test_value_accepted_before_the_disk_loss_stays_chosen(self, point):
+        """This holds even if only the orchestrator saw it on the old disk."""
         world, faults = started()
         faults.rule(GateRule("drop", "deaf", to=("n2",), percent=100))
         faults.failpoint(Failpoint(node="n3", point=point, kind="accept", instance="fruit"))
@@ -163,7 +163,7 @@ class TestChecker:
     @pytest.mark.parametrize(
         ("roles", "rules"), [(ROLES, set()), (Roles(abstainer=Acceptor), {"R1"})]
     )
-    def test_a_run_that_begins_later_says_it_in_its_table(self, roles, rules):
+    def test_later_run_records_the_non_voting_node_in_run_json(self, roles, rules):
         """Rules, replay and whatif read it there."""
         world, _ = recovered(roles=roles)
         first, nodes = len(world.lines), world.nodes.values()
@@ -183,14 +183,14 @@ class TestChecker:
         assert bool(judge_lines(lines, table).conformance["departures"]) == bool(rules)
         assert whatif(lines, 2, run=table, ballots=0)["bounds"]["may_begin"] == ["n1", "n2"]
 
-    def test_failed_for_a_wish_that_was_passed_on_breaks_r7(self):
-        """It cannot know that."""
+    def test_failed_reply_for_a_forwarded_request_violates_r7(self):
+        """The node cannot know that the request failed."""
         world, faults = recovered(roles=changing(Answer, outcome=Outcome.FAILED))
         faults.pause(["n1", "n2"])
         outcome_at_n3(world)
         assert broken(world.lines) == {"R7"}
 
-    def test_a_wish_that_is_changed_on_its_way_breaks_validity(self):
+    def test_request_changed_while_forwarding_violates_validity(self):
         """To the voter it looks like a client's."""
         world, _ = recovered(roles=changing(Pass, value="forged"))
         outcome_at_n3(world)
@@ -213,19 +213,19 @@ class TestChecker:
 
 
 class TestFuzz:
-    def test_nothing_is_found_and_all_is_seen(self):
+    def test_fuzzer_covers_recovery_and_finds_no_violation(self):
         """From the command line."""
         result = CliRunner().invoke(app, "fuzz --recover --seeds 1..30 --jobs 1 --json")
         assert result.exit_code == 0, result.output
         seen = json.loads(result.stdout)["seen"]
         assert all(seen[fact] for fact in SOMETIMES_RECOVERED[len(SOMETIMES) :])
 
-    def test_a_failpoint_that_strikes_while_all_is_put_right_leaves_nobody_down(self):
+    def test_failpoint_during_the_final_heal_leaves_no_node_down(self):
         """Else a node that is dead would be blamed for not learning."""
         assert run_seed(3259, recovers=True).rule is None
 
-    def test_its_runs_are_the_cores(self):
-        """The replay departs nowhere."""
+    def test_fuzzed_runs_conform_to_the_protocol(self):
+        """The replay finds no difference."""
         for seed in range(1, 11):
             assert not conform(run_seed(seed, recovers=True).lines).departures
 
@@ -259,7 +259,7 @@ class TestExplorer:
         assert (played.failure, broken(played.lines)) == (None, {rule})
 
     @pytest.mark.parametrize("bounds", [{"recovered": 2}, {"crashes": 0}, {"reduced": True}])
-    def test_bounds_that_cannot_be_are_refused(self, bounds):
+    def test_impossible_bounds_are_rejected(self, bounds):
         """Too few voters, no occasion, or a reduction that does not hold."""
         with pytest.raises(ModelError):
             replace(SMALL, **bounds)

@@ -1,4 +1,4 @@
-"""Chance: the published generator, without a bias, the same on every Python."""
+"""The random number generator: SplitMix64, unbiased and the same on every Python version."""
 
 from collections import Counter
 from copy import copy
@@ -23,14 +23,14 @@ from paxos.chance import Chance
         ),
     ],
 )
-def test_it_is_splitmix64(seed: int, words: list[int]) -> None:
+def test_generator_matches_reference_splitmix64(seed: int, words: list[int]) -> None:
     """The first words of the reference implementation, so that a seed means the same everywhere."""
     chance = Chance(seed)
     assert [chance.word() for _ in words] == words
 
 
 @given(st.integers(0, 2**64 - 1))
-def test_words_that_are_mixed_at_once_are_those_mixed_one_by_one(seed: int) -> None:
+def test_batched_words_equal_sequential_words(seed: int) -> None:
     """No lane spills into its neighbour, and no word is lost between two draws."""
     chance = Chance(seed)
     for step in range(1, 100):
@@ -61,7 +61,7 @@ def test_every_integer_is_as_likely_as_the_others() -> None:
     assert all(850 <= count <= 1150 for count in thrown.values())
 
 
-def test_words_of_the_incomplete_stretch_are_thrown_away() -> None:
+def test_biased_words_are_rejected() -> None:
     """For a range of three quarters of all words, a quarter would favour small results."""
     count = 3 << 62
     chance, reference = Chance(3), Chance(3)
@@ -70,14 +70,14 @@ def test_words_of_the_incomplete_stretch_are_thrown_away() -> None:
     assert [chance.between(0, count - 1) for _ in kept] == kept
 
 
-def test_an_empty_range_is_our_bug() -> None:
-    """An assertion with words ends the process."""
+def test_empty_range_fails_an_assertion() -> None:
+    """The assertion has a message."""
     with pytest.raises(AssertionError, match="no integer lies between 2 and 1"):
         Chance(1).between(2, 1)
 
 
 @pytest.mark.parametrize("percent", [0, 1, 50, 99, 100])
-def test_percent_is_what_it_says(percent: int) -> None:
+def test_percent_has_the_given_probability(percent: int) -> None:
     """0 is never and 100 always; the rest within three points in 5,000 cases."""
     chance = Chance(9)
     share = sum(chance.percent(percent) for _ in range(5_000)) / 50

@@ -1,4 +1,4 @@
-"""The acceptor, sentence by sentence of "Paxos Made Simple" §2.2 and §2.5."""
+"""The acceptor, tested against each statement of "Paxos Made Simple" §2.2 and §2.5."""
 
 from dataclasses import replace
 
@@ -42,7 +42,7 @@ def record(promised: str, pair: str | None = None) -> AcceptorRecord:
 
 
 class TestPhase1:
-    def test_it_promises_a_number_above_all_that_it_answered(self) -> None:
+    def test_prepare_above_the_promise_gets_a_promise(self) -> None:
         """§2.2, 1(b): "with number n greater than that of any prepare request ... it responds"."""
         node = Node(2, disk=stored("1.n1")).hears(3, prepare("1.n3"))
         node.assert_sends(promise("1.n3"), 3)
@@ -58,29 +58,29 @@ class TestPhase1:
         node = Node(2, disk=stored("1.n1")).hears(3, prepare("2.n3"))
         node.assert_sends(promise("2.n3"), 3)
 
-    def test_a_promise_keeps_what_was_accepted(self) -> None:
-        """A promise forgets nothing: the pair stays on disk beside it."""
+    def test_promise_keeps_the_accepted_proposal(self) -> None:
+        """The accepted proposal stays in the record on disk."""
         node = Node(2, disk=stored("1.n1", "1.n1 apple")).hears(3, prepare("2.n3"))
         node.assert_persists(record("2.n3", "1.n1 apple"))
 
-    def test_a_lower_number_is_refused(self) -> None:
+    def test_prepare_below_the_promise_is_rejected(self) -> None:
         """§2.2: "There is then no reason for the acceptor to respond to the new prepare request"."""
         node = Node(2, disk=stored("3.n5", "1.n1 apple")).hears(1, prepare("2.n1"))
         node.assert_sends(nack("2.n1", "3.n5"), 1)
         node.assert_persists()
 
-    def test_a_refusal_says_how_high_to_go(self) -> None:
+    def test_nack_reports_the_promised_ballot(self) -> None:
         """§2.2: "then it should probably inform the proposer"."""
         node = Node(2, disk=stored("3.n5")).hears(1, prepare("3.n1"))
         node.assert_sends(nack("3.n1", "3.n5"), 1)
 
-    def test_an_equal_number_is_answered_again_without_a_write(self) -> None:
-        """A lost promise may be asked for again; nothing changes, so nothing is written."""
+    def test_repeated_prepare_gets_a_promise_without_a_write(self) -> None:
+        """The first Promise may have been lost."""
         node = Node(2).hears(3, prepare("1.n3")).hears(3, prepare("1.n3"))
         node.assert_sends(promise("1.n3"), 3)
         node.assert_persists()
 
-    def test_a_number_it_has_accepted_at_is_answered_with_that_pair(self) -> None:
+    def test_prepare_for_the_accepted_ballot_reports_that_proposal(self) -> None:
         """§2.2 would "ignore a prepare request for a proposal it has already accepted".
 
         Ours answers, truthfully (R2): its proposer is past phase 1 and ignores it.
@@ -88,7 +88,7 @@ class TestPhase1:
         node = Node(2).hears(3, accept("1.n3 pear")).hears(3, prepare("1.n3"))
         node.assert_sends(promise("1.n3", "1.n3 pear"), 3)
 
-    def test_it_can_always_promise(self) -> None:
+    def test_acceptor_can_promise_after_accepting(self) -> None:
         """§2.2: "It can always respond to a prepare request", also after it has accepted."""
         node = Node(2).hears(1, accept("1.n1 apple")).hears(3, prepare("9.n3"))
         node.assert_sends(promise("9.n3", "1.n1 apple"), 3)
@@ -101,7 +101,7 @@ class TestPhase2:
         node.assert_sends(accepted("1.n1 apple"), 1)
         node.assert_persists(record("1.n1", "1.n1 apple"))
 
-    def test_it_accepts_at_the_number_it_promised(self) -> None:
+    def test_accept_at_the_promised_ballot_succeeds(self) -> None:
         """§2.2, P1a: "iff it has not responded to a prepare request having a number greater than n".
 
         Equal is not greater: an acceptor that asked for more would never choose anything.
@@ -109,12 +109,12 @@ class TestPhase2:
         node = Node(2).hears(1, prepare("1.n1")).hears(1, accept("1.n1 apple"))
         node.assert_sends(accepted("1.n1 apple"), 1)
 
-    def test_it_accepts_above_the_number_it_promised(self) -> None:
+    def test_accept_above_the_promised_ballot_succeeds(self) -> None:
         """§2.2, P1a: it need not have promised the proposal that it accepts."""
         node = Node(2, disk=stored("1.n1")).hears(3, accept("2.n3 pear"))
         node.assert_sends(accepted("2.n3 pear"), 3)
 
-    def test_it_accepts_nothing_below_its_promise(self) -> None:
+    def test_accept_below_the_promised_ballot_is_rejected(self) -> None:
         """§2.2, 2(b): "unless it has already responded to a prepare request ... greater than n"."""
         node = Node(2, disk=stored("2.n3")).hears(1, accept("1.n1 apple"))
         node.assert_sends(nack("1.n1", "2.n3"), 1)
@@ -126,7 +126,7 @@ class TestPhase2:
         node.assert_sends(accepted("2.n3 pear"), 3)
         assert node.disk.accepted == proposal("2.n3 pear")
 
-    def test_accepting_is_promising(self) -> None:
+    def test_accepting_raises_the_promise(self) -> None:
         """An Accept in between two ballots must not overwrite the newer proposal (ScyllaDB #6139)."""
         node = Node(2).hears(3, accept("3.n3 pear")).hears(1, accept("2.n1 apple"))
         node.assert_sends(nack("2.n1", "3.n3"), 1)
@@ -138,8 +138,8 @@ class TestPhase2:
         node.assert_sends(accepted("1.n1 apple"), 1)
         node.assert_persists()
 
-    def test_it_has_no_defence_that_the_paper_has_not(self) -> None:
-        """A second value at one ballot is accepted: to see to that is the proposer's part (R3)."""
+    def test_second_value_at_the_same_ballot_is_accepted(self) -> None:
+        """One value per ballot is the proposer's duty (R3), as in the paper."""
         node = Node(2).hears(1, accept("1.n1 apple")).hears(1, accept("1.n1 pear"))
         node.assert_sends(accepted("1.n1 pear"), 1)
 
@@ -164,7 +164,7 @@ class TestStableStorage:
         node.hears(1, accept("1.n1 apple")).assert_sends(nack("1.n1", "2.n3"), 1)
         node.hears(1, prepare("3.n1")).assert_sends(promise("3.n1", "1.n1 apple"), 1)
 
-    def test_it_remembers_two_things_and_no_more(self) -> None:
+    def test_acceptor_stores_only_promised_and_accepted(self) -> None:
         """§2.2: "only the highest-numbered proposal ... and the number of the highest-numbered prepare"."""
         many = Node(2)
         for at in ("1.n1", "2.n3", "4.n1"):
@@ -172,7 +172,7 @@ class TestStableStorage:
         few = Node(2).hears(1, accept("4.n1 apple"))
         assert many.disk == few.disk
 
-    def test_another_instance_is_another_memory(self) -> None:
+    def test_instances_have_separate_state(self) -> None:
         """All state is per instance (§3): every reply and record names its own."""
         acceptor = Acceptor(7)
         promised, effects = acceptor.on_prepare(1, Prepare(7, ballot("1.n1")))
@@ -217,10 +217,10 @@ class TestLaws:
             assert after.accepted.ballot >= acceptor.accepted.ballot
 
     @given(acceptors(), requests())
-    def test_every_request_is_answered_once_and_to_its_sender(
+    def test_every_request_gets_one_reply_to_its_sender(
         self, acceptor: Acceptor, request: Prepare | Accept
     ) -> None:
-        """A yes at the request's ballot or a refusal that quotes it; the reply comes last."""
+        """The reply names the request's ballot and is the last effect."""
         _, effects = answer(acceptor, request)
         *writes, reply = effects
         assert isinstance(reply, Send)
@@ -231,17 +231,17 @@ class TestLaws:
         assert isinstance(reply.message, Nack) == (request.ballot < acceptor.promised)
 
     @given(acceptors(), requests())
-    def test_it_writes_exactly_when_it_changes(
+    def test_acceptor_writes_exactly_when_its_state_changes(
         self, acceptor: Acceptor, request: Prepare | Accept
     ) -> None:
-        """A write per change, with the whole of the new memory, and synced."""
+        """Each write holds the complete new state and is synced."""
         after, effects = answer(acceptor, request)
         writes = [effect for effect in effects if isinstance(effect, Persist)]
         memory = Persist(AcceptorRecord(INSTANCE, after.promised, after.accepted), sync=True)
         assert writes == ([] if after == acceptor else [memory])
 
     @given(acceptors(), requests())
-    def test_asking_again_changes_nothing_and_gets_the_same_answer(
+    def test_duplicate_request_gets_the_same_reply_without_a_write(
         self, acceptor: Acceptor, request: Prepare | Accept
     ) -> None:
         """A network may duplicate: the second time nothing is written."""
@@ -251,10 +251,10 @@ class TestLaws:
         assert second == first[-1:]
 
     @given(acceptors(), st.lists(requests(), max_size=6))
-    def test_no_promise_is_ever_broken(
+    def test_promise_is_never_violated(
         self, acceptor: Acceptor, asked: list[Prepare | Accept]
     ) -> None:
-        """R1: once it has said yes at b, it never says yes below b."""
+        """R1: after a Promise or Accepted at b, there is none below b."""
         highest = Ballot.ZERO
         for request in asked:
             acceptor, effects = answer(acceptor, request)

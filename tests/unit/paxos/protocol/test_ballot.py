@@ -19,8 +19,8 @@ ROUNDS, INTERLEAVED, RANGES = NumberScheme
 
 
 class TestOrder:
-    def test_the_round_comes_before_the_node(self) -> None:
-        """A higher round wins, whoever holds it; among equal rounds the higher node does."""
+    def test_ballots_compare_by_round_then_node(self) -> None:
+        """The higher round wins; for equal rounds, the higher node wins."""
         in_order = ["0.n0", "0.n1", "1.n1", "1.n2", "1.n10", "1.g1", "2.n1", "10.n1"]
         assert sorted(map(ballot, reversed(in_order))) == list(map(ballot, in_order))
 
@@ -45,8 +45,8 @@ class TestOrder:
         assert [node_name(guest) for guest in GUESTS] == [f"g{n}" for n in range(1, 10)]
 
     @pytest.mark.parametrize(("round_", "node"), [(-1, 1), (1, -1)])
-    def test_a_negative_part_is_our_bug(self, round_: int, node: int) -> None:
-        """The wire refuses it; if it gets here an assertion with words ends the process."""
+    def test_negative_round_or_node_fails_an_assertion(self, round_: int, node: int) -> None:
+        """The codec rejects such a ballot, so reaching this point is a bug."""
         with pytest.raises(AssertionError, match=r"round counts from 0|not negative"):
             Ballot(round_, node)
 
@@ -122,7 +122,7 @@ EXHAUSTED = [
 
 class TestSchemes:
     @pytest.mark.parametrize(("scheme", "node", "members", "last", "highest", "expected"), NEXT)
-    def test_the_next_round(
+    def test_next_round_follows_the_scheme(
         self,
         scheme: NumberScheme,
         node: int,
@@ -135,10 +135,10 @@ class TestSchemes:
         assert next_round(scheme, node, members, last, ballot(highest)) == expected
 
     @pytest.mark.parametrize(("scheme", "node", "last", "highest", "text"), EXHAUSTED)
-    def test_no_number_left_is_a_clear_error(
+    def test_exhausted_range_raises_a_clear_error(
         self, scheme: NumberScheme, node: int, last: int, highest: str, text: str
     ) -> None:
-        """It names the block and what blocks it; it is never a number of the next block."""
+        """The message names the block and the blocking ballot."""
         with pytest.raises(RangeExhausted) as error:
             next_round(scheme, node, 5, last, ballot(highest))
         assert str(error.value) == text
@@ -149,7 +149,7 @@ class TestSchemes:
         st.integers(-1, 5200),
         ballots,
     )
-    def test_the_next_ballot_is_above_all_used_and_met(
+    def test_next_ballot_is_above_all_used_and_seen(
         self, scheme: NumberScheme, node: int, last: int, highest: Ballot
     ) -> None:
         """§2.5: it "begins phase 1 with a higher proposal number than any it has already used"."""
@@ -173,8 +173,10 @@ class TestSchemes:
         assert round_ - 5 <= max(last, highest.round)
 
     @given(st.integers(1, 5), st.integers(-1, 5200), ballots)
-    def test_a_range_is_never_left(self, node: int, last: int, highest: Ballot) -> None:
-        """A number from another's block would collide with it; the block or nothing."""
+    def test_round_never_leaves_the_proposers_range(
+        self, node: int, last: int, highest: Ballot
+    ) -> None:
+        """A round from another block would collide with that block's owner."""
         try:
             round_ = next_round(RANGES, node, 5, last, highest)
         except RangeExhausted:

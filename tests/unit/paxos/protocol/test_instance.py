@@ -1,4 +1,4 @@
-"""One node's three roles together, whole clusters of them, and the laws of every step."""
+"""``Instance``: the three roles together, invariants of every step, and whole clusters."""
 
 from collections import Counter
 
@@ -64,14 +64,14 @@ class TestOneNode:
         node.assert_learned("1.n1 apple", 1)
         node.assert_answers((1, Outcome.CHOSEN, "apple"))
 
-    def test_a_node_speaks_to_itself_as_to_any_other(self) -> None:
-        """Its own acceptor gets a Prepare like the others, and is no sooner promised."""
+    def test_node_sends_to_itself_like_to_a_peer(self) -> None:
+        """Its own acceptor promises only when the Prepare is delivered."""
         node = Node(2).wishes("apple")
         node.assert_sends(prepare("1.n2"), 1, 2, 3)
         assert node.state.acceptor.promised == Ballot.ZERO
 
-    def test_the_disk_says_where_a_recovered_node_stands(self) -> None:
-        """Four things outlive a crash, and nothing else does."""
+    def test_recovery_restores_only_the_stored_state(self) -> None:
+        """Only promised, accepted, round and learned survive a crash."""
         disk = stored("3.n3", "2.n2 apple", 4, learned("2.n2 apple", 1, 2))
         node = Node(1, disk=disk).state
         assert node.acceptor.promised == disk.promised
@@ -80,7 +80,7 @@ class TestOneNode:
         assert node.proposer.phase is Phase.IDLE
         assert node.learner.learned == disk.learned
 
-    def test_an_unheard_of_instance_is_a_blank_disk(self) -> None:
+    def test_new_instance_equals_recovery_from_an_empty_disk(self) -> None:
         """``new`` is ``recovered`` from nothing."""
         arguments = (INSTANCE, 1, (1, 2, 3), Settings())
         assert Instance.new(*arguments) == Instance.recovered(*arguments, Stored())
@@ -101,10 +101,10 @@ class TestOneNode:
             (1, 1, (1, 1), "distinct and in order"),
         ],
     )
-    def test_an_impossible_configuration_is_our_bug(
+    def test_invalid_configuration_fails_an_assertion(
         self, number: int, node: int, members: tuple[int, ...], text: str
     ) -> None:
-        """An assertion with words ends the process."""
+        """The assertion has a message."""
         with pytest.raises(AssertionError, match=text):
             Config(number, node, members)
 
@@ -112,10 +112,10 @@ class TestOneNode:
 class TestLaws:
     @given(instances(), st.data())
     @settings(max_examples=400 if THOROUGH else 150)
-    def test_every_law_holds_of_every_step(
+    def test_invariants_hold_for_every_step(
         self, reached: tuple[Instance, int], data: st.DataObject
     ) -> None:
-        """Over (state, input) pairs: any message from anyone, any timer, any wish, any start.
+        """Over (state, input) pairs: any message, timer, client request or start.
 
         ``check_step`` lists the laws: nothing raises; promised and accepted
         never decrease; a Persist precedes each Send that relies on it; what is
@@ -127,14 +127,14 @@ class TestLaws:
         after, effects = node.step(given_)
         check_step(node, given_, effects, after)
 
-    def test_a_plain_value_is_told_from_one_without_order(self) -> None:
-        """The law about sets and floats can fail."""
+    def test_invariant_check_detects_sets_and_floats(self) -> None:
+        """This shows that the check can fail."""
         assert is_plain((1, "a", None, Timer.ASK, Ballot(1, 1), (True,)))
         for value in ({1}, frozenset({1}), {"a": 1}, [1], 1.5, (1, {2})):
             assert not is_plain(value)
 
-    def test_a_broken_order_of_effects_is_told_from_a_sound_one(self) -> None:
-        """The law about Persist and Send can fail."""
+    def test_invariant_check_detects_send_before_persist(self) -> None:
+        """This shows that the check can fail."""
         before = Node(2).state
         given_ = Received(1, prepare("1.n1"))
         after, effects = before.step(given_)
@@ -144,8 +144,8 @@ class TestLaws:
         with pytest.raises(AssertionError, match="runs ahead of the disk"):
             check_step(before, given_, (send, persist, *rest), after)
 
-    def test_a_fall_through_is_told_from_a_reasoned_ignore(self) -> None:
-        """The law about reasons can fail."""
+    def test_invariant_check_detects_an_ignore_without_a_reason(self) -> None:
+        """This shows that the check can fail."""
         node = Node(1).state
         with pytest.raises(AssertionError, match="falls through"):
             check_step(node, Received(2, Learned(INSTANCE)), (), node)
@@ -239,7 +239,7 @@ class OneInstance(RuleBasedStateMachine):
 
     @rule()
     def client(self) -> None:
-        """A wish for a value that nobody else wants."""
+        """A client request with a unique value."""
         self.requests += 1
         value = f"wish {self.requests}"
         self.open[self.requests] = value
@@ -327,8 +327,8 @@ class TestCluster:
         assert seen.keys() >= SOMETIMES
 
     @pytest.mark.parametrize("count", [1, 2, 3, 4, 5])
-    def test_every_law_holds_in_every_cluster(self, count: int) -> None:
-        """The laws of a step, over states that only whole clusters reach."""
+    def test_invariants_hold_in_states_reached_by_clusters(self, count: int) -> None:
+        """Some states occur only in a complete cluster."""
         for seed in range(15 if THOROUGH else 5):
             chaos = Chaos(10_000 + seed, count, checked=True)
             chaos.run(100)
@@ -359,7 +359,9 @@ class TestProgress:
         assert chaos.seen["a client was told chosen"] == 1
 
     @pytest.mark.parametrize(("count", "up"), [(3, (1,)), (5, (4, 5)), (4, (1, 2)), (2, (1,))])
-    def test_a_minority_does_not_and_loses_nothing(self, count: int, up: tuple[int, ...]) -> None:
+    def test_minority_cannot_decide_until_the_others_return(
+        self, count: int, up: tuple[int, ...]
+    ) -> None:
         """It cannot decide, says so, and when the others come back everyone learns one value."""
         chaos = Chaos(1, count)
         chaos.propose(up[-1])
@@ -399,7 +401,7 @@ class TestProgress:
             seen.update(chaos.seen.keys())
         assert seen["a value was chosen"] > 5
 
-    def test_two_rivals_that_back_off_both_get_their_answer(self) -> None:
+    def test_competing_proposers_with_back_off_both_finish(self) -> None:
         """§2.4: two proposers could go on for ever; with jitter one of them gets through."""
         for seed in range(20):
             chaos = Chaos(seed, 3)
@@ -409,7 +411,7 @@ class TestProgress:
             assert len(chaos.known()) == 1
             assert chaos.seen["a client was told chosen"] == 2
 
-    def test_a_duel_can_go_on_for_as_long_as_the_network_likes(self) -> None:
+    def test_proposers_can_livelock_under_an_adversarial_network(self) -> None:
         """§2.4: "increasing numbers, none of which are ever chosen": so back-off, not safety, ends it."""
         chaos = Chaos(1, 3)
         chaos.propose(1)

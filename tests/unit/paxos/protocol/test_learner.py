@@ -1,4 +1,4 @@
-"""The learner, sentence by sentence of "Paxos Made Simple" §2.3."""
+"""The learner, tested against each statement of "Paxos Made Simple" §2.3."""
 
 import pytest
 
@@ -39,7 +39,7 @@ def told(*peers: int, count: int = 3) -> Node:
 
 
 class TestCounting:
-    def test_a_majority_at_one_ballot_is_a_choice(self) -> None:
+    def test_majority_at_one_ballot_is_learned(self) -> None:
         """§2.3: it "must find out that a proposal has been accepted by a majority of acceptors"."""
         node = Node(1, 5).hears_all(accepted("1.n1 apple"), 4, 2)
         assert node.state.learner.learned is None
@@ -74,13 +74,13 @@ class TestCounting:
         node.hears(5, accepted("1.n1 apple")).assert_learned("1.n1 apple", 2, 3, 5)
 
     @pytest.mark.parametrize("stranger", [4, 101])
-    def test_only_acceptors_count(self, stranger: int) -> None:
-        """A guest has no acceptor, and a stranger none of this cluster."""
+    def test_only_members_count_towards_a_majority(self, stranger: int) -> None:
+        """Guests and unknown nodes are not acceptors of this cluster."""
         node = Node(1).hears(2, accepted("1.n1 apple")).hears(stranger, accepted("1.n1 apple"))
         node.assert_ignores("no acceptor of this cluster")
 
-    def test_what_is_learned_is_recorded_without_a_sync(self) -> None:
-        """Losing it costs only asking again: that node asks its peers."""
+    def test_learned_value_is_written_without_a_sync(self) -> None:
+        """If it is lost, the node asks its peers again."""
         node = Node(1).hears_all(accepted("1.n1 apple"), 1, 2)
         node.assert_persists(learned("1.n1 apple", 1, 2))
         assert node.disk.learned == learned("1.n1 apple", 1, 2)
@@ -98,27 +98,27 @@ class TestCounting:
 
 
 class TestTelling:
-    def test_the_distinguished_learner_tells_the_others(self) -> None:
+    def test_distinguished_learner_sends_learn_to_its_peers(self) -> None:
         """§2.3: it "in turn informs the other learners when a value has been chosen"."""
         node = Node(1, 5).hears_all(accepted("1.n1 apple"), 3, 1, 5)
         node.assert_sends(learn("1.n1 apple", 1, 3, 5), 2, 3, 4, 5)
 
-    def test_it_tells_again_who_has_not_answered(self) -> None:
+    def test_unacknowledged_learn_is_resent(self) -> None:
         """To each again, every ``learn_interval_ms``, while its link is up."""
         node = told(2, count=5)
         node.assert_waits(Timer.RESEND, 500, 500)
         node.fires(Timer.RESEND, 0, (2, 3, 5)).assert_sends(learn("1.n1 apple", 1, 2, 3), 3, 5)
         node.assert_waits(Timer.RESEND, 500, 500)
 
-    def test_it_rests_when_nobody_can_be_reached(self) -> None:
-        """Nothing is sent into a void; the link's return wakes it."""
+    def test_resending_pauses_while_no_peer_is_reachable(self) -> None:
+        """It resumes when a link comes back."""
         node = told(2).fires(Timer.RESEND, 0, (2,))
         node.assert_ignores("nobody who can be reached")
         assert not node.timers.running
         node.sees(3).assert_sends(learn("1.n1 apple", 1, 2), 3)
         node.assert_waits(Timer.RESEND, 500, 500)
 
-    def test_the_last_confirmation_ends_the_telling(self) -> None:
+    def test_last_acknowledgement_stops_resending(self) -> None:
         """All have learned: the timer is cancelled and nothing is left to be done."""
         assert not told(2).state.settled
         node = told(2).hears(3, CONFIRMED)
@@ -126,14 +126,14 @@ class TestTelling:
         assert node.state.settled
         node.sees(3).assert_ignores("need not be told")
 
-    def test_a_confirmation_counts_once(self) -> None:
-        """Nor one by somebody who was not told."""
+    def test_duplicate_acknowledgement_is_ignored(self) -> None:
+        """So is one from a node that was not sent a Learn."""
         told(2).hears(2, CONFIRMED).assert_ignores("nothing was asked")
         Node(1).hears(2, CONFIRMED).assert_ignores("nothing was asked")
 
 
 class TestBeingTold:
-    def test_a_quorum_is_evidence_enough(self) -> None:
+    def test_learn_that_lists_a_quorum_is_accepted(self) -> None:
         """Four fields: instance, ballot, value, and the acceptors; they are recorded and confirmed."""
         node = Node(2, 5).hears(1, learn("1.n1 apple", 1, 3, 5))
         node.assert_persists(learned("1.n1 apple", 1, 3, 5))
@@ -149,38 +149,40 @@ class TestBeingTold:
             ((1, 2, 101), "no distinct acceptors"),
         ],
     )
-    def test_less_is_not(self, acceptors: tuple[int, ...], reason: str) -> None:
-        """The named must be distinct acceptors of this cluster and a quorum."""
+    def test_learn_without_a_quorum_is_ignored(
+        self, acceptors: tuple[int, ...], reason: str
+    ) -> None:
+        """It must list a quorum of distinct acceptors of this cluster."""
         node = Node(2, 5).hears(1, learn("1.n1 apple", *acceptors))
         node.assert_ignores(reason)
         node.assert_sends_nothing()
         assert node.state.learner.learned is None
 
-    def test_evidence_in_any_order_is_recorded_in_one(self) -> None:
+    def test_acceptors_of_a_learn_are_stored_sorted(self) -> None:
         """No unsorted set reaches a record."""
         node = Node(2).hears(1, learn("1.n1 apple", 3, 1))
         node.assert_persists(learned("1.n1 apple", 1, 3))
 
-    def test_it_confirms_each_time_it_is_told(self) -> None:
+    def test_every_learn_is_acknowledged(self) -> None:
         """The first confirmation may have been lost."""
         node = Node(2).hears(1, learn("1.n1 apple", 1, 2)).hears(1, learn("1.n1 apple", 1, 2))
         node.assert_ignores("learned already")
         node.assert_sends(CONFIRMED, 1)
         node.assert_persists()
 
-    def test_another_value_is_ignored_in_plain_words(self) -> None:
+    def test_learn_of_a_different_value_is_ignored_with_a_reason(self) -> None:
         """Only a broken protocol can send it: what is learned stays, and the log says what came."""
         node = Node(2).hears(1, learn("1.n1 apple", 1, 2)).hears(3, learn("2.n3 pear", 2, 3))
         node.assert_ignores("it has learned another value")
         node.assert_learned("1.n1 apple", 1, 2)
 
-    def test_who_is_told_need_not_tell_the_others(self) -> None:
+    def test_received_learn_is_not_forwarded(self) -> None:
         """The distinguished learner does; the others ask if they miss it."""
         node = Node(2).hears(1, learn("1.n1 apple", 1, 2))
         assert node.state.settled
 
-    def test_a_chosen_value_sets_the_proposer_at_rest(self) -> None:
-        """Its clients are told, and its timers end."""
+    def test_learning_stops_the_proposer(self) -> None:
+        """Its clients get their replies, and its timers are cancelled."""
         node = Node(2).wishes("pear").hears(1, learn("1.n1 apple", 1, 3))
         node.assert_phase(Phase.DONE, "1.n2")
         assert not node.timers.running
@@ -188,47 +190,47 @@ class TestBeingTold:
 
 
 class TestAsking:
-    def test_who_knows_answers(self) -> None:
+    def test_status_gets_a_learn_if_the_value_is_known(self) -> None:
         """§2.3: "a value could be chosen with no learner ever finding out": so learners ask."""
         told().hears(3, QUESTION).assert_sends(learn("1.n1 apple", 1, 2), 3)
 
-    def test_who_does_not_know_says_nothing(self) -> None:
+    def test_status_gets_no_reply_if_the_value_is_unknown(self) -> None:
         """There is no message for it."""
         node = Node(1).hears(3, QUESTION)
         node.assert_ignores("it has not learned")
         node.assert_sends_nothing()
 
-    def test_an_answer_is_not_confirmed(self) -> None:
-        """Nobody waits for it: its sender keeps no list."""
+    def test_learn_that_answers_a_status_is_not_acknowledged(self) -> None:
+        """Its sender does not wait for an acknowledgement."""
         node = Node(3).hears(1, learn("1.n1 apple", 1, 2), answer=True)
         node.assert_learned("1.n1 apple", 1, 2)
         node.assert_sends_nothing()
         node.hears(2, learn("1.n1 apple", 1, 2), answer=True).assert_ignores("learned already")
 
     @pytest.mark.parametrize("involved", [prepare("1.n1"), accept("1.n1 apple")])
-    def test_an_acceptor_that_was_involved_asks(self, involved: Prepare | Accept) -> None:
-        """About an instance in which it has promised or accepted it will want to know."""
+    def test_promising_or_accepting_schedules_status(self, involved: Prepare | Accept) -> None:
+        """The node wants to learn the outcome of every instance that it took part in."""
         node = Node(2).hears(1, involved)
         node.assert_waits(Timer.ASK, 500, 500)
 
-    def test_who_was_asked_to_propose_asks_too(self) -> None:
+    def test_client_request_schedules_status(self) -> None:
         """Its client may be gone when the value is chosen."""
         Node(1).wishes("apple").assert_waits(Timer.ASK, 500, 500)
 
     @pytest.mark.parametrize("disk", [stored("1.n1"), stored(round=1), stored("1.n1", "1.n1 x")])
-    def test_after_a_start_it_asks_again(self, disk: Stored) -> None:
+    def test_restart_schedules_status_again(self, disk: Stored) -> None:
         """What was promised, accepted or begun before the crash still matters."""
         node = Node(2, disk=disk).restarts()
         node.assert_waits(Timer.ASK, 500, 500)
 
     @pytest.mark.parametrize("disk", [stored(), stored("1.n1", learned=learned("1.n1 x", 1, 2))])
-    def test_after_a_start_with_nothing_to_find_out_it_rests(self, disk: Stored) -> None:
-        """Not involved, or it knows."""
+    def test_restart_schedules_nothing_if_there_is_nothing_to_learn(self, disk: Stored) -> None:
+        """The node took no part in the instance, or has already learned the value."""
         node = Node(2, disk=disk).restarts()
         node.assert_ignores("nothing to find out")
         assert not node.timers.running
 
-    def test_it_asks_everyone_it_can_reach(self) -> None:
+    def test_status_goes_to_every_reachable_peer(self) -> None:
         """And nobody else."""
         node = Node(2, 5).hears(1, prepare("1.n1")).fires(Timer.ASK, 0, (1, 3, 5))
         node.assert_sends(QUESTION, 1, 3, 5)
@@ -242,21 +244,21 @@ class TestAsking:
             node.fires(Timer.ASK)
         assert waits == [500, 1000, 2000, 4000, 8000, 16000, 32000, 60000, 60000]
 
-    def test_being_involved_again_does_not_put_the_question_off(self) -> None:
-        """A lively rival must not keep it from asking."""
+    def test_further_requests_do_not_postpone_status(self) -> None:
+        """A busy proposer must not keep the node from asking."""
         node = Node(2).hears(1, prepare("1.n1")).hears(3, prepare("1.n3"))
         assert not any(isinstance(effect, SetTimer) for effect in node.effects)
 
-    def test_who_has_learned_stops_asking(self) -> None:
-        """Both plans end: the question and the ballot of its own."""
+    def test_learning_cancels_the_status_and_own_ballot_timers(self) -> None:
+        """Neither is needed any more."""
         node = Node(2).hears(1, accept("1.n1 apple")).hears(1, learn("1.n1 apple", 1, 2))
         assert not node.timers.running
         node.fires(Timer.ASK, 0, (1, 3)).assert_ignores("learned already")
         node.fires(Timer.OWN_BALLOT).assert_ignores("learned already")
 
     @pytest.mark.parametrize("timer", [Timer.ASK, Timer.OWN_BALLOT, Timer.RESEND])
-    def test_a_timer_of_an_earlier_incarnation_starts_nothing(self, timer: Timer) -> None:
-        """Handed back after a restart (by hand, say), it must not begin a loop of its own."""
+    def test_timer_from_an_earlier_incarnation_is_ignored(self, timer: Timer) -> None:
+        """Manual delivery can fire it after a restart; it must not start a second loop."""
         node = Node(2).fires(timer, 0, (1, 3))
         node.assert_ignores("planned|waits to be told")
         assert not node.timers.running
@@ -267,7 +269,7 @@ class TestOwnBallot:
         """n2 has accepted, and n1, whose proposal it was, is dead."""
         return Node(2, settings=settings).hears(1, accept("1.n1 apple"))
 
-    def test_who_cannot_find_out_has_a_proposal_issued(self) -> None:
+    def test_node_that_cannot_learn_starts_a_ballot(self) -> None:
         """§2.3: "it can have a proposer issue a proposal, using the algorithm described above"."""
         node = self.involved()
         node.assert_waits(Timer.OWN_BALLOT, 3_000, 6_000)
@@ -276,31 +278,31 @@ class TestOwnBallot:
         node.assert_sends(accept("1.n2 apple"), 1, 2, 3)
         node.hears_all(accepted("1.n2 apple"), 2, 3).assert_learned("1.n2 apple", 2, 3)
 
-    def test_a_promise_alone_is_no_reason(self) -> None:
-        """Who holds no accepted pair has nothing to push: its peers will find out."""
+    def test_promise_alone_starts_no_own_ballot(self) -> None:
+        """A node that has accepted nothing has no value to propose."""
         node = Node(2).hears(1, prepare("1.n1"))
         assert (Timer.OWN_BALLOT, 0) not in node.timers.running
         assert (Timer.OWN_BALLOT, 0) in node.hears(1, accept("1.n1 apple")).timers.running
 
-    def test_a_busy_proposer_will_find_out_without_it(self) -> None:
-        """Nothing is begun twice; the timer stays, in case."""
+    def test_own_ballot_is_skipped_while_the_proposer_is_busy(self) -> None:
+        """The timer is set again, in case the running ballot fails."""
         node = self.involved().wishes("pear").fires(Timer.OWN_BALLOT)
         node.assert_ignores("its proposer is at work")
         node.assert_sends_nothing()
         node.assert_waits(Timer.OWN_BALLOT, 3_000, 6_000)
 
-    def test_one_that_fails_is_tried_again_later(self) -> None:
+    def test_failed_own_ballot_is_retried_after_the_timer(self) -> None:
         """Without a quorum it gives up at once and waits for its timer, jittered: no duel."""
         node = self.involved().fires(Timer.OWN_BALLOT).loses_patience()
         node.assert_phase(Phase.IDLE, "1.n2")
         node.fires(Timer.OWN_BALLOT).assert_sends(prepare("2.n2"), 1, 2, 3)
 
-    def test_switched_off_it_is_never_planned(self) -> None:
+    def test_own_ballot_is_not_scheduled_when_disabled(self) -> None:
         """In manual mode nobody begins a ballot that nobody asked for."""
         node = self.involved(settings=Settings(own_ballots=False))
         assert (Timer.OWN_BALLOT, 0) not in node.timers.running
 
-    def test_switched_off_later_it_is_dropped(self) -> None:
+    def test_scheduled_own_ballot_is_dropped_when_disabled(self) -> None:
         """The plan ends when its timer comes; switched on again, the next message makes a new one."""
         node = self.involved()
         node.state = node.state.with_settings(Settings(own_ballots=False))
@@ -311,8 +313,8 @@ class TestOwnBallot:
         node.assert_waits(Timer.OWN_BALLOT, 3_000, 6_000)
 
 
-def test_tallies_stand_in_the_order_of_their_ballots() -> None:
-    """What comes in in any order is printed in one."""
+def test_tallies_are_sorted_by_ballot() -> None:
+    """The state does not depend on the order of arrival."""
     node = Node(1, 5)
     for pushed in ("2.n3 pear", "1.n1 fig", "1.n1 apple"):
         node.hears(4, accepted(pushed))
@@ -321,8 +323,8 @@ def test_tallies_stand_in_the_order_of_their_ballots() -> None:
     ] == [("1.n1", "apple"), ("1.n1", "fig"), ("2.n3", "pear")]
 
 
-def test_a_learner_that_has_not_learned_tells_nothing() -> None:
-    """Telling what one does not know would be our bug: an assertion ends it."""
+def test_sending_learn_before_learning_fails_an_assertion() -> None:
+    """Only a bug in the protocol could cause this."""
     node = Node(1)
     with pytest.raises(AssertionError, match="only a learned value"):
         node.state.learner._tell((2,))

@@ -11,7 +11,7 @@ from paxos.protocol import majority, tolerated
     ("acceptors", "quorum", "failures"),
     [(1, 1, 0), (2, 2, 0), (3, 2, 1), (4, 3, 1), (5, 3, 2), (6, 4, 2), (7, 4, 3), (9, 5, 4)],
 )
-def test_a_majority_and_the_failures_that_leave_one(
+def test_majority_and_tolerated_failures_by_cluster_size(
     acceptors: int, quorum: int, failures: int
 ) -> None:
     """N ≥ 2F + 1: one acceptor more than needed for F buys nothing."""
@@ -34,7 +34,7 @@ def test_one_acceptor_less_is_not_enough(acceptors: int) -> None:
     assert not all(one & other for one in quorums for other in quorums)
 
 
-def test_no_acceptors_have_no_majority() -> None:
-    """A cluster without acceptors is our bug."""
+def test_empty_cluster_fails_an_assertion() -> None:
+    """A cluster without acceptors would be a bug."""
     with pytest.raises(AssertionError, match="at least one acceptor"):
         majority(0)

@@ -1,4 +1,4 @@
-"""What a step looks like in the log: every input and every effect, in every state."""
+"""The recorder: the events that it produces for every input and effect."""
 
 from collections import Counter
 from typing import Any
@@ -83,7 +83,7 @@ def finished(line: Line, node: int = 1) -> Line:
 class TestEveryStep:
     @given(instances(), st.data(), st.sampled_from((None, "n2/1/17", "orchestrator/1/3")))
     @settings(max_examples=250)
-    def test_its_lines_are_of_the_schema(
+    def test_events_match_the_schema(
         self, reached: tuple[Instance, int], data: st.DataObject, cause: str | None
     ) -> None:
         """Whatever the state and the input: the input's line, and one entry per effect."""
@@ -102,7 +102,7 @@ class TestEveryStep:
             assert (line is None) == isinstance(effect, Ignore)
 
     @given(instances(), st.data())
-    def test_what_changed_is_shown_and_nothing_else(
+    def test_before_and_after_hold_only_the_changed_roles(
         self, reached: tuple[Instance, int], data: st.DataObject
     ) -> None:
         """``before`` and ``after`` hold the roles that changed, as they were and as they are."""
@@ -125,7 +125,7 @@ class TestEveryStep:
             assert node.learner.tallies == after.learner.tallies
 
     @given(st.integers(0, 10**6), disks())
-    def test_a_recovered_instance_is_of_the_schema(self, number: int, disk: Stored) -> None:
+    def test_recovered_instance_matches_the_schema(self, number: int, disk: Stored) -> None:
         """Also as an item of ``disk_read``."""
         line = recovered_line(number + 1, disk)
         assert problems(finished(line)) == []
@@ -181,8 +181,8 @@ def _walk(chance: Chance, seen: Counter[str]) -> None:
 
 
 class TestInputs:
-    def test_a_message(self) -> None:
-        """Who sent it, what it says, what caused it, and what it changed."""
+    def test_received_message_logs_source_fields_cause_and_change(self) -> None:
+        """All of them are in one event."""
         line = heard(Node(2), 1, prepare("1.n1"), "n1/1/5")
         assert line == {
             "event": "prepare_received",
@@ -214,7 +214,7 @@ class TestInputs:
         have = [heard(node, source, accepted("1.n1 apple"))["have"] for source in (3, 1, 2)]
         assert have == [["n3"], ["n1", "n3"], ["n1", "n3"]]
 
-    def test_a_refusal_shows_who_refused_and_when_it_is_hopeless(self) -> None:
+    def test_nack_logs_the_rejecting_acceptors_and_hopeless(self) -> None:
         """Two of three: no quorum is left."""
         node = Node(1).wishes("apple")
         first = heard(node, 3, nack("1.n1", "4.n3"))
@@ -222,7 +222,7 @@ class TestInputs:
         second = heard(node, 2, nack("1.n1", "4.n3"))
         assert (second["refused_by"], second["hopeless"]) == (["n2", "n3"], True)
 
-    def test_a_stuck_ballot_shows_what_it_lacks(self) -> None:
+    def test_phase_timeout_logs_the_missing_replies(self) -> None:
         """In either phase: who has answered, who has not, and what was needed."""
         node = Node(1).wishes("apple").hears(2, promise("1.n1"))
         patience = TimeoutFired(INSTANCE, Timer.PATIENCE, 1, (2, 3))
@@ -241,8 +241,8 @@ class TestInputs:
         assert line["ignored"] == "this ballot is over"
         assert "ballot" not in line
 
-    def test_a_wish(self) -> None:
-        """What the client wants, and how long it waits."""
+    def test_client_request_logs_value_and_timeout(self) -> None:
+        """The event is ``propose_received``."""
         line = recorded(
             Node(1), ProposeRequested(INSTANCE, 3, "apple", 700), "orchestrator/1/4"
         ).given
@@ -255,14 +255,14 @@ class TestInputs:
         assert marked["answer"] is True
         assert "answer" not in heard(Node(3), 1, learn("1.n1 apple", 1, 2))
 
-    def test_evidence_that_is_refused_is_a_line_all_the_same(self) -> None:
-        """Named twice, out of order: the learner ignores it, and the log can be read."""
+    def test_invalid_learn_still_gives_a_valid_event(self) -> None:
+        """Its acceptors are duplicated and unsorted; the learner ignores it."""
         for acceptors, shown in (((2, 2), ["n2"]), ((3, 1), ["n1", "n3"])):
             line = heard(Node(2), 1, learn("1.n1 apple", *acceptors))
             assert line["acceptors"] == shown
             assert problems(finished(line)) == []
 
-    def test_a_link_and_a_start(self) -> None:
+    def test_link_up_and_started_are_logged(self) -> None:
         """The two inputs that are no message and no timer."""
         link = recorded(Node(1), LinkUp(INSTANCE, 2)).given
         assert (link["event"], link["peer"], link["instance"]) == ("link_up", "n2", 1)
@@ -272,14 +272,14 @@ class TestInputs:
             "there is nothing to find out",
         )
 
-    def test_a_plan_alone_is_no_change(self) -> None:
-        """Timers have lines of their own; a question planned shows no learner."""
+    def test_scheduling_a_timer_is_not_a_state_change(self) -> None:
+        """Timers have their own events."""
         line = heard(Node(2), 1, prepare("1.n1"))
         assert set(line["after"]) == {"acceptor"}
 
 
 class TestEffects:
-    def test_effects_stand_in_the_order_in_which_they_happen(self) -> None:
+    def test_effects_are_logged_in_order(self) -> None:
         """Persist, then the reply, then timers."""
         node = Node(2)
         step = recorded(node, Received(1, accept("1.n1 apple")))
@@ -303,7 +303,7 @@ class TestEffects:
         lines = recorded(Node(2), ProposeRequested(INSTANCE, 1, "apple", 5)).effects
         assert {"event": "state_persisted", "instance": 1, "record": "round", "round": 1} in lines
 
-    def test_an_unsynced_record_is_what_was_learned(self) -> None:
+    def test_learned_record_is_logged_as_value_learned(self) -> None:
         """With its evidence; its line is written before the record."""
         node = Node(1).hears(2, accepted("1.n1 apple"))
         line, *_ = recorded(node, Received(1, accepted("1.n1 apple"))).effects
@@ -315,15 +315,15 @@ class TestEffects:
             "acceptors": ["n1", "n2"],
         }
 
-    def test_a_forced_value_says_who_forced_it(self) -> None:
-        """Wanted pear, must push apple, because n2 reported it at 1.n2."""
+    def test_accept_logs_the_promise_that_determined_its_value(self) -> None:
+        """n2 reported apple at 1.n2, so apple replaces the client's pear."""
         node = Node(1, disk=stored(round=1)).wishes("pear").hears(1, promise("2.n1"))
         line, *_ = sends(node, Received(2, promise("2.n1", "1.n2 apple")))
         assert (line["value"], line["wanted"]) == ("apple", "pear")
         assert (line["reported_by"], line["reported_ballot"]) == ("n2", "1.n2")
 
-    def test_a_free_choice_says_nothing_of_the_kind(self) -> None:
-        """Nor does a report of the very value that was wanted speak of a wish that yielded."""
+    def test_accept_of_the_clients_value_logs_no_displaced_value(self) -> None:
+        """This also holds if a Promise reported that same value."""
         line, *_ = sends(
             Node(1).wishes("pear").hears(1, promise("1.n1")), Received(2, promise("1.n1"))
         )
@@ -336,7 +336,7 @@ class TestEffects:
     @pytest.mark.parametrize(
         ("request_", "kind"), [(prepare("1.n1"), "prepare"), (accept("1.n1 x"), "accept")]
     )
-    def test_a_refusal_names_what_it_refuses(self, request_: Message, kind: str) -> None:
+    def test_nack_logs_the_kind_of_request(self, request_: Message, kind: str) -> None:
         """A Nack looks the same for both; its line does not."""
         (line,) = sends(Node(2, disk=stored("2.n3")), Received(1, request_))
         assert (line["request"], line["promised"]) == (kind, "2.n3")
@@ -361,7 +361,7 @@ class TestEffects:
         assert (answer["value"], answer["ballot"], answer["yours"]) == (None, None, False)
         assert answer["reason"].endswith("2 of 3 are needed")
 
-    def test_timers_leave_what_chance_makes_of_them_to_the_driver(self) -> None:
+    def test_timer_delay_is_left_to_the_driver(self) -> None:
         """``after_ms`` is the driver's."""
         step = recorded(Node(1), ProposeRequested(INSTANCE, 4, "apple", 700))
         assert step.effects[0] == {
@@ -404,7 +404,7 @@ class TestEffects:
         assert len(bytes_) == 1
 
 
-def test_a_message_has_a_name_for_the_gate() -> None:
+def test_message_kind_is_the_lower_case_class_name() -> None:
     """Lower case, as in ``prepare_sent``."""
     known = Learn(INSTANCE, prepare("1.n1").ballot, "x", (1, 2))
     names = [

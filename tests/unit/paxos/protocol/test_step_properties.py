@@ -1,11 +1,9 @@
-"""Laws of one step over all states that are well formed, not only those that a run comes to.
+"""Property tests of one protocol step over all well-formed states, reachable or not.
 
-``paxos_cases.check_step`` has the laws of every step, and ``test_instance``
-holds them of states that inputs lead to. Here the states are put together
-field by field, so that no handler can lean on what another one always leaves
-behind; and here are the laws that the explorer relies on: a message that comes
-twice does nothing the second time, each is one role's affair, and nobody looks
-into a value.
+``test_instance`` checks the invariants of ``check_step`` on reachable states. Here states are
+built field by field, so that no handler can rely on what another one leaves behind. The tests
+also cover what the model checker assumes: duplicate messages have no effect, each message
+concerns one role, and values are opaque.
 """
 
 from dataclasses import fields, is_dataclass, replace
@@ -56,7 +54,7 @@ from tests.support.core.protocol_cases import (
 
 T = TypeVar("T")
 NEXT_REQUEST = 9
-"""The number of a new wish; those that wait have lower ones."""
+"""The number of a new client request; pending requests have lower numbers."""
 
 
 @st.composite
@@ -151,16 +149,16 @@ def states(draw: st.DrawFn) -> Instance:
 
 class TestAllStates:
     @given(states(), st.data())
-    def test_every_law_of_a_step_holds(self, state: Instance, data: st.DataObject) -> None:
-        """Nothing raises, nothing falls, and nothing is said before it is durable."""
+    def test_invariants_hold_for_every_well_formed_state(
+        self, state: Instance, data: st.DataObject
+    ) -> None:
+        """Nothing raises, no ballot decreases, and no reply precedes its sync."""
         one = data.draw(inputs(state, NEXT_REQUEST))
         after, effects = state.step(one)
         check_step(state, one, effects, after)
 
     @given(states(), received)
-    def test_a_message_that_comes_twice_does_nothing_the_second_time(
-        self, state: Instance, one: Received
-    ) -> None:
+    def test_duplicate_message_has_no_further_effect(self, state: Instance, one: Received) -> None:
         """So a network may duplicate, and the explorer's network may be a set.
 
         Neither state nor disk changes, no timer does, and what is said was
@@ -173,14 +171,10 @@ class TestAllStates:
         assert {e for e in second if isinstance(e, Send)} <= set(first)
 
     @given(states(), messages, st.data())
-    def test_a_message_from_whomever_is_one_roles_affair(
+    def test_each_message_is_handled_by_one_role(
         self, state: Instance, message: object, data: st.DataObject
     ) -> None:
-        """Requests are the acceptor's, replies to them the proposer's; the rest is learning.
-
-        Two facts cross over, which ``Instance`` names: who promised wants to
-        find out, and who learned rests.
-        """
+        """The only exceptions are the two connections that ``Instance`` documents."""
         source = data.draw(st.sampled_from((*state.config.members, 6, 101)))
         after, _ = state.step(Received(source, message))  # type: ignore[arg-type]
         match message:
@@ -197,10 +191,10 @@ class TestAllStates:
                     assert after.proposer == state.proposer
 
     @given(states(), st.data())
-    def test_what_is_sent_goes_to_members_or_to_who_asked(
+    def test_messages_go_only_to_members_or_the_sender(
         self, state: Instance, data: st.DataObject
     ) -> None:
-        """And a reply goes to its asker alone."""
+        """A reply goes only to the sender of the request."""
         one = data.draw(inputs(state, NEXT_REQUEST))
         asker = {one.source} if isinstance(one, Received) else set()
         for effect in state.step(one)[1]:
@@ -210,7 +204,7 @@ class TestAllStates:
                     assert {effect.to} == asker
 
     @given(states(), st.data())
-    def test_only_those_are_answered_who_wait(self, state: Instance, data: st.DataObject) -> None:
+    def test_only_waiting_clients_get_an_answer(self, state: Instance, data: st.DataObject) -> None:
         """Each at most once in a step, and with the value that it wanted."""
         one = data.draw(inputs(state, NEXT_REQUEST))
         waiting = {wish.request: wish.value for wish in state.proposer.wishes if not wish.answered}
@@ -222,7 +216,7 @@ class TestAllStates:
             assert waiting[answer.request] == answer.wanted
 
     @given(states(), st.data())
-    def test_nobody_looks_into_a_value(self, state: Instance, data: st.DataObject) -> None:
+    def test_values_are_opaque(self, state: Instance, data: st.DataObject) -> None:
         """Other values in the same order make the same step: so two or three stand for all.
 
         That is why a long value may stand in a log as its digest, and why a
@@ -234,8 +228,8 @@ class TestAllStates:
         assert renamed == rename(after)
         assert told == rename(effects)
 
-    def test_renaming_renames(self) -> None:
-        """The law about values can fail."""
+    def test_value_renaming_helper_changes_values(self) -> None:
+        """Otherwise the previous test could never fail."""
         pair = Proposal(Ballot(1, 1), "apple")
         renamed = rename((Report(2, pair), Wish(1, "fig"), pair.ballot))
         assert renamed == (
@@ -266,7 +260,7 @@ def rename(thing: T) -> T:
     return replace(thing, **changes)
 
 
-def test_effects_are_what_a_driver_knows() -> None:
+def test_strategies_produce_every_kind_of_effect() -> None:
     """No strategy above is empty: among a few steps every kind of effect comes up."""
     seen: set[type[Effect | Persist]] = set()
 

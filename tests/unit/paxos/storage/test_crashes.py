@@ -1,8 +1,7 @@
-"""What survives a crash at every point: kill, power loss, failed write, failed sync.
+"""Storage under a kill, power loss, failed write or failed sync at every point.
 
-The law, for all of it: read in order, the records on the disk are a first
-part of those that were handed over, with every synced one in it. A kill leaves
-all whose append had returned. A start makes durable what it read.
+The invariant: the records on disk are a prefix of those appended, and include every synced
+one. A kill keeps every record whose append returned. A start makes what it read durable.
 """
 
 import json
@@ -150,10 +149,10 @@ def life(node: Node) -> None:
 class TestEveryPoint:
     @pytest.mark.parametrize("keep", KEEPS.values(), ids=KEEPS)
     @pytest.mark.parametrize("part", [0, 70, 5_000])
-    def test_power_lost_at_any_verb_takes_only_what_was_not_synced(
+    def test_power_loss_at_any_operation_loses_only_unsynced_records(
         self, keep: Keep, part: int
     ) -> None:
-        """Whatever chance keeps of the unsynced, and however much of a write was done."""
+        """This holds however much of the unsynced data survives."""
         for node in killed_at_every_verb(part):
             node.files.power_loss(keep)
             node.start()
@@ -161,7 +160,7 @@ class TestEveryPoint:
             node.start()
 
     @pytest.mark.parametrize("part", [0, 70, 5_000])
-    def test_a_kill_at_any_verb_takes_nothing_that_was_appended(self, part: int) -> None:
+    def test_kill_at_any_operation_loses_no_appended_record(self, part: int) -> None:
         """The page cache outlives the process; and the next start syncs it."""
         for node in killed_at_every_verb(part):
             node.files.kill()
@@ -171,8 +170,8 @@ class TestEveryPoint:
             node.start()
 
     @pytest.mark.parametrize("keep", KEEPS.values(), ids=KEEPS)
-    def test_a_start_that_is_cut_off_can_be_repeated(self, keep: Keep) -> None:
-        """At every verb of a start that cuts a torn record, by a power loss."""
+    def test_interrupted_start_can_be_repeated(self, keep: Keep) -> None:
+        """Power is lost at each operation of a start that truncates a torn record."""
         crashes = 0
         for verb in range(1, 100):
             node = formatted()
@@ -196,8 +195,8 @@ class TestEveryPoint:
 
     @pytest.mark.parametrize("keep", KEEPS.values(), ids=KEEPS)
     @pytest.mark.parametrize("part", [0, 70, 5_000])
-    def test_a_format_that_is_cut_off_left_all_or_nothing(self, keep: Keep, part: int) -> None:
-        """The directory can be started, or formatted: never neither, never by halves."""
+    def test_formatting_is_atomic(self, keep: Keep, part: int) -> None:
+        """After an interruption the directory can be either started or formatted."""
         for verb in range(1, 6):
             node = Node()
             node.files.kill_at(verb, part)
@@ -271,7 +270,7 @@ class TestFailure:
         node.files.power_loss()
         node.start()
 
-    def test_what_a_failed_sync_left_in_the_cache_is_made_durable_by_a_start(self) -> None:
+    def test_start_makes_data_durable_after_a_failed_sync(self) -> None:
         """The kernel calls the bytes clean, so a sync alone would do nothing for them."""
         node = formatted()
         node.append(10)
@@ -284,8 +283,8 @@ class TestFailure:
         node.files.power_loss()
         node.start()
 
-    def test_the_same_holds_for_a_failed_sync_of_a_seal(self) -> None:
-        """The sealed segment is written anew too, before the next one gets a record."""
+    def test_start_makes_a_seal_durable_after_a_failed_sync(self) -> None:
+        """The sealed segment is rewritten before the next one gets a record."""
         node = formatted()
         node.append(9_000)
         # The first sync is that of the new segment.
@@ -299,8 +298,8 @@ class TestFailure:
         node.start()
         assert len(node.handed_over) == 1
 
-    def test_an_interrupted_write_is_final_too(self) -> None:
-        """Whoever catches what ended a write cannot go on as if it had been done."""
+    def test_interrupted_write_is_final(self) -> None:
+        """A caller that catches the exception cannot continue to use the storage."""
         node = formatted()
         node.files.kill_at(node.files.verb_count + 1, part=5)
         with pytest.raises(Killed):
@@ -310,7 +309,7 @@ class TestFailure:
         with pytest.raises(StorageFailed):
             node.storage.sync()
 
-    def test_blocks_out_of_order_are_recovered_as_a_first_part_or_refused(self) -> None:
+    def test_out_of_order_blocks_give_a_prefix_or_an_error(self) -> None:
         """A disk may write later blocks first: that looks like damage, and is never guessed at."""
         node = formatted()
         node.append(10)
@@ -336,8 +335,8 @@ class TestFailure:
                 assert sorted(kept, reverse=True) != list(kept)
         assert refused > len(blocks)
 
-    def test_a_longer_leftover_does_not_show_through(self) -> None:
-        """What an interrupted format or start left is written over to its end."""
+    def test_longer_temporary_file_is_fully_overwritten(self) -> None:
+        """An interrupted format or start may leave one behind."""
         leftover = b"rubbish\n" * 10_000
         files = VirtualFiles({"segment.new": leftover})
         format_directory(files, "lab", 1, (1, 2, 3))
@@ -477,7 +476,7 @@ class TestVirtualFiles:
         files.power_loss()
         assert files.read("a") == b""
 
-    def test_a_failed_write_has_done_a_part(self) -> None:
+    def test_failed_write_leaves_a_prefix(self) -> None:
         """Which a later sync makes durable."""
         files = VirtualFiles({"a": b""})
         files.fail(Verb.WRITE, part=2)

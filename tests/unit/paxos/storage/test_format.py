@@ -1,4 +1,4 @@
-"""What a state directory looks like, what is read from it, and what is refused."""
+"""The format of a state directory: what is written, recovered and rejected."""
 
 import json
 import re
@@ -130,14 +130,14 @@ class TestFormat:
 
     @settings(deadline=None)
     @given(record=RECORDS, number=st.integers(1, 10**9))
-    def test_a_line_reads_as_what_was_written(self, record: Record, number: int) -> None:
-        """Every record has one spelling, on one line, without padding in it."""
+    def test_record_survives_a_round_trip(self, record: Record, number: int) -> None:
+        """Every record has one encoding, on one line, without padding."""
         data = encode_line(number, record)
         assert decode_line(data[:-1], number) == record
         assert b"\t" not in data
         assert data.index(b"\n") == len(data) - 1
 
-    def test_the_short_cut_reads_nothing_otherwise_than_the_strict_way(self) -> None:
+    def test_fast_decoder_agrees_with_the_strict_one(self) -> None:
         """Whichever byte of a record is changed, taken out or put in."""
         for record in (
             RoundRecord(17, 1),
@@ -154,7 +154,7 @@ class TestFormat:
                     assert read == _decode_strictly(changed)
 
     def test_only_an_empty_directory_is_formatted(self) -> None:
-        """Neither a state nor a stranger's file is ever written over."""
+        """Existing state and unrelated files are never overwritten."""
         files = formatted()
         before = contents(files)
         with pytest.raises(NotEmpty, match=r"^state/n5: segment-000001.jsonl is there, .* start"):
@@ -164,14 +164,14 @@ class TestFormat:
             format_directory(VirtualFiles({"notes.txt": b""}), "lab", 5, MEMBERS)
 
     @pytest.mark.parametrize("members", [(1, 2, 3), (5, 5), ()])
-    def test_a_directory_is_a_members(self, members: tuple[int, ...]) -> None:
-        """Only a node of a list of distinct members has a state."""
+    def test_only_a_member_can_be_formatted(self, members: tuple[int, ...]) -> None:
+        """The members must also be distinct."""
         with pytest.raises(ValueError, match="sorted list of nodes with its own"):
             format_directory(VirtualFiles(), "lab", 5, members)
 
 
 class TestRecovery:
-    def test_a_start_counts_and_is_durable(self) -> None:
+    def test_each_start_persists_the_next_incarnation(self) -> None:
         """Each start has the next incarnation, on disk before it is known."""
         files = formatted()
         assert read_storage(files).incarnation == 0
@@ -207,8 +207,8 @@ class TestRecovery:
         assert list(recovered.instances) == [2, 9]
         assert read_storage(files) == recovered
 
-    def test_the_last_record_counts_whatever_it_says(self) -> None:
-        """Storage doesn't judge: a broken acceptor's lowered promise stays for the checker."""
+    def test_last_record_is_recovered_even_if_it_lowers_the_promise(self) -> None:
+        """Storage must not hide a broken acceptor from the checker."""
         files = disk_with(
             AcceptorRecord(1, Ballot(5, 5), None), AcceptorRecord(1, Ballot.ZERO, APPLE)
         )
@@ -259,8 +259,8 @@ class TestRecovery:
 
     @settings(max_examples=12, deadline=None)
     @given(record=RECORDS)
-    def test_a_record_cut_at_any_byte_takes_nothing_with_it(self, record: Record) -> None:
-        """What a torn write leaves is cut off, said, and all before it is recovered."""
+    def test_record_torn_at_any_byte_loses_no_earlier_record(self, record: Record) -> None:
+        """The torn record is truncated and reported."""
         files = disk_with(AcceptorRecord(1, Ballot(2, 2), APPLE))
         before = read_storage(files)
         last = encode_line(4, record)
@@ -287,8 +287,8 @@ class TestRecovery:
         assert contents(files) == before
 
     @pytest.mark.parametrize("value", ["\ud800", "a\udfffb"])
-    def test_half_a_character_is_refused_before_it_is_written(self, value: str) -> None:
-        """A lone surrogate is no text; the records around it are not lost with it."""
+    def test_lone_surrogate_is_rejected_before_the_write(self, value: str) -> None:
+        """The records around it are not affected."""
         files = formatted()
         storage, _ = opened(files)
         before = files.verb_count
@@ -307,7 +307,7 @@ class TestRecovery:
             LearnedRecord(1, Ballot(1, 1), "", (0,)),
         ],
     )
-    def test_what_could_not_be_read_back_is_not_written(self, record: Record) -> None:
+    def test_unreadable_record_is_never_written(self, record: Record) -> None:
         """A record that the next start would refuse never gets to the disk."""
         files = formatted()
         storage, _ = opened(files)
@@ -327,7 +327,7 @@ class TestForeign:
             ("lab", 5, (1, 2, 5), "of members 'n1, n2, n3, n4, n5', .* says 'n1, n2, n5'"),
         ],
     )
-    def test_anothers_state_is_refused(
+    def test_foreign_directory_is_rejected(
         self, cluster: str, node_id: int, members: tuple[int, ...], text: str
     ) -> None:
         """A cluster of five that is started as seven could choose twice."""
@@ -337,14 +337,12 @@ class TestForeign:
             open_storage(files, cluster, node_id, members)
         assert contents(files) == before
 
-    def test_the_order_of_members_is_no_difference(self) -> None:
+    def test_order_of_members_does_not_matter(self) -> None:
         """Members are a set."""
         assert open_storage(formatted(), "lab", 5, (5, 1, 4, 2, 3))[1].members == MEMBERS
 
     @pytest.mark.parametrize("found", [{}, {"segment.new": b"x"}, {"notes.txt": b""}])
-    def test_an_empty_or_strange_directory_is_never_made_a_state(
-        self, found: dict[str, bytes]
-    ) -> None:
+    def test_start_never_formats_a_directory(self, found: dict[str, bytes]) -> None:
         """A node whose disk was lost must not come back as if it were new."""
         assert "lost: leave the node down" in refusal(VirtualFiles(found), NotFormatted)
 
@@ -358,7 +356,7 @@ class TestForeign:
         with pytest.raises(NotFormatted, match="no such directory"):
             opened(Gone())
 
-    def test_a_file_of_another_name_is_no_hindrance(self) -> None:
+    def test_unrelated_file_is_ignored(self) -> None:
         """A note in the directory is left alone."""
         files = VirtualFiles(contents(disk_with(RoundRecord(1, 1))) | {"README": b"mine"})
         assert opened(files)[1].instances == {1: Stored(round=1)}
@@ -513,16 +511,18 @@ class TestDamage:
         assert f"{name} is missing" in refusal(VirtualFiles(found), Damaged)
 
     @pytest.mark.parametrize(("tamper", "text"), MIXED_UP.values(), ids=MIXED_UP)
-    def test_segments_that_do_not_follow_each_other_are_refused(
+    def test_out_of_sequence_segments_are_rejected(
         self, tamper: Callable[[dict[str, bytes]], Any], text: str
     ) -> None:
-        """Copies, renamed files and blank ones are no crash's doing."""
+        """A crash cannot produce copied, renamed or extra blank segments."""
         disk = three_segments()
         tamper(disk)
         assert text in refusal(VirtualFiles(disk), Damaged)
 
     @pytest.mark.parametrize(("lines", "text"), NO_CRASH.values(), ids=NO_CRASH)
-    def test_what_no_crash_leaves_is_refused(self, lines: list[bytes], text: str) -> None:
+    def test_damage_that_a_crash_cannot_cause_is_rejected(
+        self, lines: list[bytes], text: str
+    ) -> None:
         """Only a proper beginning of the next record is a torn write."""
         found = refusal(with_lines(disk_with(RoundRecord(1, 1)), *lines), Damaged)
         assert re.search(text, found)
@@ -530,15 +530,15 @@ class TestDamage:
         assert "Leave this node down" in found
 
     @pytest.mark.parametrize(("record", "text"), NO_RECORD)
-    def test_a_record_with_a_right_checksum_must_make_sense_too(
+    def test_invalid_record_with_a_correct_checksum_is_rejected(
         self, record: object, text: str
     ) -> None:
-        """Such a record was not written by this program: it is not guessed at."""
+        """This program cannot have written it."""
         files = with_lines(disk_with(RoundRecord(1, 1)), line(4, record))
         assert text in refusal(files, Damaged)
 
-    def test_another_version_or_kind_is_refused_as_such(self) -> None:
-        """A newer program's state is no damage; and not ours to read."""
+    def test_unknown_version_or_kind_is_unsupported(self) -> None:
+        """A newer program's state is not reported as damage."""
         found = with_lines(disk_with(RoundRecord(1, 1)), line(4, {"kind": "snapshot"}))
         assert "record 4 at offset" in refusal(found, Unsupported)
         assert "no record of kind 'snapshot'" in refusal(found, Unsupported)

@@ -1,4 +1,4 @@
-"""Any blocks of what was not synced may reach the disk: that is cut. A hole below a mark is not."""
+"""Torn writes: unsynced blocks are truncated in any combination; a hole below a mark is damage."""
 
 import random
 from collections import Counter
@@ -149,8 +149,8 @@ def test_every_hole_below_a_mark_is_refused(size, length):
     assert refused > 5
 
 
-def test_no_changed_bit_and_no_single_tab_is_taken_for_a_crash():
-    """Not in the last batch either, though no mark stands behind it."""
+def test_changed_bit_or_single_tab_is_damage():
+    """This holds even in the last batch, which no mark covers."""
     data = written([[30], [30, 30]])[0].read(FIRST)
     for at in range(data.index(b"\t") - 1):
         for byte in [ord("\t"), *(data[at] ^ 1 << bit for bit in range(8))]:
