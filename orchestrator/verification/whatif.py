@@ -102,7 +102,7 @@ def _read(given: str) -> tuple[list[Line], Mapping[str, Any] | None, dict[str, s
                 content = json.loads(table.read_bytes())
             except RecursionError as error:
                 raise LabError(
-                    f"{table} is not a valid run description: nested too deeply"
+                    f"{table} is not a valid run description: it is nested too deeply"
                 ) from error
             except ValueError as error:
                 raise LabError(f"{table} is not a valid run description: {error}") from error

@@ -297,7 +297,7 @@ class TestTables:
         (tmp_path / "run.json").write_text('{"members":' + "[" * 100_000 + "]" * 100_000 + "}")
         with pytest.raises(LogFormatError, match=r"run\.json is not .*: it is nested too deeply"):
             check_path(tmp_path)
-        with pytest.raises(LabError, match=r"run\.json is no .*: it is nested too deeply"):
+        with pytest.raises(LabError, match=r"run\.json is not .*: it is nested too deeply"):
             run_whatif(str(tmp_path), "end", {}, as_json=True)
 
     def test_instances_that_are_no_numbers_get_a_sentence(self, tmp_path: Path) -> None:
