@@ -1,25 +1,28 @@
-"""The judge: a log in, a verdict with its evidence out.
+"""The log checker: it checks the safety rules of Paxos against a log and returns a verdict.
 
-It shares no code with the roles that it judges: it reads lines
-(:mod:`paxos.events`) and knows nothing of who wrote them. The way through it:
+It shares no code with the roles that it checks. It reads log events (:mod:`paxos.events`)
+and does not depend on which program wrote them. In the code an event is a ``Line``, a
+*writer* is a node or the orchestrator, and a *table* is the content of ``run.json``.
 
-``table``    what the run says of itself, in ``run.json`` or in its own lines;
-``manifest`` which lines a log must hold by that, to be whole;
-``reader``   files and lines to a ``log``: ``sources`` unwraps files, ``parsing`` checks
-             a line, the ``collector`` sorts lines to their writers;
-``strangers``  which of the logs that lie together are of another run, also by ``quotes``;
-``order``    happened-before, and one sequence for the lines of many writers;
-``gaps``     where lines are missing;
-``history``  what each acceptor promised and accepted, and what was chosen;
-``rules``    what breaks a rule: a function each;
-``facts``    what a rule hands out of what it judges by, if it is asked why;
-``judged``   every rule applied, for the verdict and for who asks why;
-``verdict``  ``ok``, ``violated`` or ``unknown``, for people and programs;
-``why``      why this was refused, pushed, learned: the facts in sentences;
-``stuck``    what a proposal without an answer is waiting for.
+The modules, in the order in which data flows through them:
 
-``docs/explanation/checker.md`` says for each rule what counts as evidence and what makes
-it unknown.
+``table``      the run description, from ``run.json`` or from the log itself;
+``manifest``   which events a complete log must contain;
+``reader``     reads files into a ``log``: ``sources`` decodes files, ``parsing`` validates
+               events, and ``collector`` groups them by writer;
+``strangers``  detects files from another run, with the help of ``quotes``;
+``order``      the happened-before relation, and one merged sequence of all events;
+``gaps``       finds missing events;
+``history``    what each acceptor promised and accepted, and which values were chosen;
+``rules``      one function for each rule;
+``facts``      the evidence that rules report when explanations are requested;
+``sight``      the rules that cannot be checked in a log recorded from network traffic;
+``judged``     applies all rules, for both verdicts and explanations;
+``verdict``    ``ok``, ``violated`` or ``unknown``, as text and as JSON;
+``why``        turns the evidence into explanations;
+``stuck``      explains what an unanswered proposal is waiting for.
+
+``docs/explanation/checker.md`` lists each rule's evidence and what makes a verdict unknown.
 """
 
 from paxos.checker.gaps import Doubt

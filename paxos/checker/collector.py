@@ -1,4 +1,4 @@
-"""Lines, as they come, to a log: sorted to their writers, and cut to what the manifest names."""
+"""Collection of events into a ``Log``: grouped by writer and limited to the manifest."""
 
 from array import array
 from collections import defaultdict
@@ -16,7 +16,8 @@ from paxos.checker.strangers import Clues
 from paxos.checker.table import CLOSED, STARTED, Piece, Run
 from paxos.events import Line, LogFormatError, line_id
 
-# So many lines of each file are compared with the merged log, and ever fewer of the later ones.
+# The first lines of each file, up to this count, are compared with the merged log. Later
+# lines are sampled at growing intervals.
 _SAMPLED_COUNT: Final = 256
 _NOBODY: Final[Mapping[str, str]] = {}
 _NUMBERS: Final = itemgetter("incarnation", "seq")
@@ -24,10 +25,10 @@ _INTERNED: Final = ("node", "event", "ballot", "source", "to")
 
 
 class Collector:
-    """Keeps the lines of the ``used`` events, counts all, and leaves out those of ``strangers``.
+    """Builder of a ``Log``. It keeps the ``used`` events, counts all, and skips ``strangers``.
 
     Attributes:
-        clues: what it has noticed of where the lines come from.
+        clues: evidence of which run each writer's events come from.
     """
 
     def __init__(
@@ -39,16 +40,16 @@ class Collector:
         self._used = used
         self._kept: defaultdict[str, list[Line]] = defaultdict(list)
         instances = self._manifest.instances
-        # Lines of no instance are used too.
+        # Events without an instance are used too.
         self._judged = None if instances is None else {None, *instances}
         self._other_instances: set[int] = set()
         self.clues: Final = Clues()
 
     def take_file(self, path: Path) -> None:
-        """Take every line of a file.
+        """Add every event of a file.
 
         Raises:
-            LogFormatError: the text says which line is none, and why.
+            LogFormatError: a line is not a valid event. The message says which, and why.
         """
         self.take(self._lines_in(path))
 
@@ -64,7 +65,7 @@ class Collector:
             try:
                 line = parse_line(raw, self._used)
             except ValueError as error:
-                # Half a line and nothing before it is another kind of file.
+                # An unfinished first line means that the file is not a log at all.
                 if number > 1 and not raw.endswith(b"\n"):
                     self._take_torn(path, owner[1] if owner else "")
                     continue
@@ -87,7 +88,7 @@ class Collector:
         self._log.torn[owner] = f"the last line of {path.name} is truncated"
 
     def take(self, lines: Iterable[Line]) -> None:
-        """Take lines that are of this format."""
+        """Add events that are already validated."""
         log, first, used, judged = self._log, self._first, self._used, self._judged
         for line in lines:
             node, event = line["node"], line["event"]
@@ -118,7 +119,7 @@ class Collector:
                 self._look_for_instance(line)
 
     def _leave_out(self, line: Line) -> None:
-        """A line from before the run; one of its own instances is not from before."""
+        """Skip an event from before the run, and note if it is in one of the run's instances."""
         if "identity" in line:
             self.clues.earlier[line["node"]] = str(line["identity"])
         instance = line.get("instance")
@@ -128,7 +129,7 @@ class Collector:
                 self._log.early.setdefault(line["node"], line_id(line))
 
     def _look_for_instance(self, line: Line) -> None:
-        """A client's wish, or its answer, in an instance that the runner does not name."""
+        """Note the first client request or reply in an instance that ``log_closed`` omits."""
         started = self._manifest.started
         if started is None or self._manifest.closed is None:
             return
@@ -138,10 +139,10 @@ class Collector:
             self._log.unnamed = line
 
     def finish(self, files: tuple[Path, ...]) -> Log:
-        """The log of all that was taken."""
+        """Return the log of all events that were added."""
         log = self._log
         log.files = files
-        # One may be there twice.
+        # An event may have been read twice.
         log.other_line_count = sum(len(set(keys)) for keys in self.clues.others.values())
         log.other_instance_count = len(self._other_instances)
         began: list[Line] = []
@@ -166,11 +167,11 @@ class Collector:
         return log
 
     def _trim(self, node: str, final: Piece) -> None:
-        """Take away what a later run left in the same file.
+        """Remove the events that a later run appended to the same file.
 
-        What stands unbroken behind the end that the runner named is kept: other
-        nodes may have been seen for longer, and quote it. Of a start that
-        followed an incarnation's end, what it recovered is kept.
+        Consecutive events after the recorded end are kept, because other nodes may have been
+        observed for longer and refer to them. If the last incarnation exited, the state that
+        the next one recovered is kept.
         """
         log = self._log
         spans = log.spans[node]
@@ -194,7 +195,7 @@ class Collector:
                 del spans[incarnation]
 
     def _distinct(self, node: str, lines: list[Line]) -> list[Line]:
-        """In order and without repeats; two different lines of one name are a clash."""
+        """Sort events and drop duplicates. Record a clash if different events share an ID."""
         keys = list(map(_NUMBERS, lines))
         if all(map(lt, keys, keys[1:])):
             return lines

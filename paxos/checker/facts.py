@@ -1,9 +1,9 @@
-"""What a rule found on the way to its verdict, for whoever asks why.
+"""The evidence that rules report for explanations.
 
-A rule hands a :class:`Fact` out for each thing that it judged and found in
-order, if it was given somebody to tell. It makes them of what it judges by:
-there is no second logic. What is *not* in order is a violation, which says
-for itself why. :mod:`paxos.checker.why` turns both into sentences.
+If a rule is given a callback, it reports a :class:`Fact` for each check that passed. A fact
+holds the data that the rule itself used, so explanations have no logic of their own. A check
+that failed is a violation, which carries its own sentence. :mod:`paxos.checker.why` formats
+both.
 """
 
 from collections.abc import Callable, Mapping, Sequence
@@ -15,11 +15,11 @@ from paxos.events import Line
 
 @dataclass(frozen=True, slots=True)
 class Refused:
-    """R1, at a ``nack_sent``: what the acceptor is bound by.
+    """R1, at a ``nack_sent``: the promise that binds the acceptor.
 
     Attributes:
-        reply: its reply at the highest ballot, if it has sent one.
-        disk: what its disk held, as far as the log has told.
+        reply: its reply with the highest ballot, if it has sent one.
+        disk: its last known state on disk.
     """
 
     reply: Line | None
@@ -28,17 +28,17 @@ class Refused:
 
 @dataclass(frozen=True, slots=True)
 class Reported:
-    """R2, at a ``promise_sent``: the line by which the reported pair was accepted."""
+    """R2, at a ``promise_sent``: the event that shows the reported value was accepted."""
 
     accepted: Line | None
 
 
 @dataclass(frozen=True, slots=True)
 class Begun:
-    """R3, at the first ``prepare_sent`` of a ballot.
+    """R3, at the first ``prepare_sent`` of a ballot: the node's previous ballot.
 
     Attributes:
-        before: the first use of the highest ballot that the node used before, if any.
+        before: the first use of the highest ballot that the node used earlier, if any.
     """
 
     before: Line | None
@@ -46,21 +46,21 @@ class Begun:
 
 @dataclass(frozen=True, slots=True)
 class Outbid:
-    """R3, at a ``nack_received``: where the higher ballot was begun, if the log shows it."""
+    """R3, at a ``nack_received``: the event that started the higher ballot, if the log has it."""
 
     begun: Line | None
 
 
 @dataclass(frozen=True, slots=True)
 class Justified:
-    """R4, at the first ``accept_sent`` of a ballot: what its proposer may push.
+    """R4, at the first ``accept_sent`` of a ballot: the values that the proposer may propose.
 
     Attributes:
-        promises: by acceptor, the Promise of this ballot that counts, as received
-            (as sent, where the proposer keeps no log).
-        allowed: the pairs that some quorum's reports dictate, highest first, each
-            with the acceptors that make up that quorum.
-        free: the acceptors that reported nothing, where they are a quorum.
+        promises: by acceptor, the Promises of this ballot that count, as received (or as
+            sent, if the proposer keeps no log).
+        allowed: the pairs that some quorum's Promises require, highest first, each with
+            the acceptors of that quorum.
+        free: the acceptors that reported no value, if they form a quorum.
     """
 
     node: str
@@ -74,8 +74,8 @@ class Learnt:
     """R5, at a ``value_learned`` or ``state_recovered``: the quorum's acceptances.
 
     Attributes:
-        known: what was learned, with its ``ballot``, ``value`` and ``acceptors``.
-        acceptances: by acceptor; those that the log does not show are left out.
+        known: the learned ``ballot``, ``value`` and ``acceptors``.
+        acceptances: by acceptor. Acceptances that the log does not show are omitted.
     """
 
     known: Line
@@ -84,14 +84,14 @@ class Learnt:
 
 @dataclass(frozen=True, slots=True)
 class OnDisk:
-    """R6 (a), at a reply: the record that held what it states."""
+    """R6 (a), at a reply: the disk record that made the reply's content durable."""
 
     record: Line | None
 
 
 @dataclass(frozen=True, slots=True)
 class Recovered:
-    """R6 (b), at what a start or the runner read from a disk: the last record before."""
+    """R6 (b), at a state that was read from a disk: the last record before it."""
 
     back: Durable
     record: Durable | None
@@ -99,14 +99,14 @@ class Recovered:
 
 @dataclass(frozen=True, slots=True)
 class OneChosen:
-    """Agreement, at the moment of a choice."""
+    """Agreement, at the event that completed a quorum: the chosen value."""
 
     chosen: Chosen
 
 
 @dataclass(frozen=True, slots=True)
 class Wished:
-    """Validity, at the first line that knows of a chosen value: the client's wish."""
+    """Validity, at the first acceptance of a chosen value: the client request for it."""
 
     wish: Line
     value: str | Line
@@ -114,11 +114,11 @@ class Wished:
 
 @dataclass(frozen=True, slots=True)
 class Answered:
-    """R7, at a ``propose_answered``: what makes it true.
+    """R7, at a ``propose_answered``: the evidence that the reply is true.
 
     Attributes:
-        acceptances: for ``chosen``, the acceptances before it, by acceptor.
-        wish: for ``failed``, the client's.
+        acceptances: for ``chosen``, the earlier acceptances, by acceptor.
+        wish: for ``failed``, the client request.
     """
 
     acceptances: Mapping[str, Line]
@@ -142,10 +142,10 @@ Found = (
 
 @dataclass(frozen=True, slots=True)
 class Fact:
-    """Something that a rule found in order.
+    """A check that passed, with its evidence.
 
     Attributes:
-        rule: its short name.
+        rule: the rule's short name.
     """
 
     rule: str
@@ -155,4 +155,4 @@ class Fact:
 
 
 Tell = Callable[[Fact], None]
-"""Takes the facts, in whatever order the rules come upon them."""
+"""A callback that receives facts, in the order in which the rules find them."""

@@ -1,6 +1,6 @@
-"""Where lines are missing: a log held against its manifest, and against what it quotes.
+"""Detection of missing events, by comparing a log with its manifest and its own references.
 
-A rule may take the absence of a line for a fact only where lines cannot be missing.
+A rule may conclude that something did not happen only where no event can be missing.
 """
 
 from collections.abc import Sequence
@@ -15,7 +15,7 @@ from paxos.events import Line, line_id
 from paxos.events.rules import RULEBOOK
 from paxos.events.witnessed import witnessed
 
-# Every node plays every role, so a line that is missing may matter to any rule.
+# Every node plays every role, so a missing event may affect any rule.
 ALL_RULES: Final = tuple(RULEBOOK)
 _OPEN_END_RULES: Final = tuple(name for name, rule in RULEBOOK.items() if rule.needs_last_batch)
 _QUORUM_RULES: Final = tuple(name for name, rule in RULEBOOK.items() if rule.needs_members)
@@ -26,7 +26,7 @@ _OWN_ENDS: Final = frozenset({"failpoint_hit", "power_lost"})
 
 @dataclass(frozen=True, slots=True)
 class Doubt:
-    """Why some rules cannot be judged to the end."""
+    """A reason why some rules cannot be fully checked."""
 
     rules: tuple[str, ...]
     reason: str
@@ -36,15 +36,16 @@ class Doubt:
 
 @dataclass(slots=True)
 class NodeLog:
-    """One node's lines, and what may be missing.
+    """One node's events, and the gaps in them.
 
     Attributes:
-        lines: its used lines, in order.
-        gaps: (where, why) for each place at which lines are missing, in order.
-        open_end: why it is not known how its last incarnation's last batch ended.
-        ends_at: its last line.
-        last_named: the last line that the runner saw; later ones are hearsay
-            that other logs need not match.
+        lines: the events that rules use, in order.
+        gaps: (position, reason) for each place where events are missing, in order.
+        open_end: set, with the reason, if it is unknown whether the node's last batch of
+            writes reached its disk.
+        ends_at: the position of its last event.
+        last_named: the last event that the orchestrator saw. Other logs need not be
+            consistent with later events.
     """
 
     lines: list[Line] = field(default_factory=list)
@@ -55,25 +56,24 @@ class NodeLog:
 
     @property
     def is_whole(self) -> bool:
-        """Whether no line is missing anywhere."""
+        """Whether no event is missing."""
         return not self.gaps
 
     def is_whole_until(self, key: Key) -> bool:
-        """Whether no line is missing before this one."""
+        """Return whether no event is missing before this position."""
         return not self.gaps or key < self.gaps[0][0]
 
 
 class Gaps:
-    """Who takes part in a log, and whose lines are how whole.
+    """The nodes of a log, and the gaps in each node's events.
 
     Attributes:
-        members: the acceptors; empty when no line and no table names them.
-        nodes: every writer but the runner; a member without lines is there too.
-        witnessed: the nodes whose lines the lab wrote from the wire, and what each was.
-        silent: (node, where, why) for each start between two others of which there is
-            no line, and which nobody quotes.
-            A node may end before its first line, and has done nothing then: it is a
-            gap only with ``silence_hides``.
+        members: the acceptors; empty if neither an event nor ``run.json`` lists them.
+        nodes: every writer except the orchestrator, including members without events.
+        witnessed: the role of each node whose events were recorded from network traffic.
+        silent: (node, position, reason) for each incarnation between two others that has
+            no event and that no event refers to. A node that exits before its first event
+            has done nothing, so this counts as a gap only with ``silence_hides``.
     """
 
     def __init__(self, log: Log, order: Order, *, silence_hides: bool = False) -> None:
@@ -90,7 +90,7 @@ class Gaps:
 
     @cached_property
     def voteless(self) -> dict[str, Line | None]:
-        """The recovered nodes, each with its first start without a vote; ``None`` if before the log."""
+        """The non-voting nodes, each with its first non-voting start (``None``: before the log)."""
         found: dict[str, Line | None] = {}
         if (run := self._log.run) is not None:
             found = dict.fromkeys(filter(run.begins_without_vote, self.nodes))
@@ -100,7 +100,7 @@ class Gaps:
         return found
 
     def was_seen_by_runner(self, line: Line) -> bool:
-        """Whether a line stands within the end of its node's log that the runner named, if any."""
+        """Return whether an event is within the recorded end of its node's log, if there is one."""
         own = self.nodes.get(line["node"])
         return own is None or own.last_named is None or key_of(line) <= own.last_named
 
@@ -159,7 +159,7 @@ class Gaps:
                 self._doubt(_OPEN_END_RULES, own.open_end, node)
 
     def _measure(self, node: str, own: NodeLog) -> None:
-        """Compare the lines that are there with those that must be."""
+        """Compare a node's events with those that the manifest requires."""
         manifest = self._manifest
         spans = self._log.spans.get(node, {})
         if spans:
@@ -175,15 +175,16 @@ class Gaps:
             return
         final = pieces[max(pieces)]
         own.last_named = manifest.last_named(node, final)
-        # A closing line names an end of a killed node, too.
+        # ``log_closed`` also lists a last event for a node that was killed.
         if own.last_named is None or manifest.is_in_log:
             self._look_at_end(node, own, final.incarnation)
 
     def _look_for_denied_lines(self) -> None:
-        """A log that says itself how whole it is must not look whole for having been cut.
+        """Find events that contradict ``run_started`` or ``log_closed``.
 
-        Its lines may have been changed or cut by whoever handed it on. So what they
-        say must agree, and no line may point at something that they deny.
+        A log without ``run.json`` describes its own extent, and may have been edited or
+        truncated since. To keep such a log from looking complete, no event may belong to, or
+        refer to, a part that this description excludes.
         """
         started, closed = self._manifest.started, self._manifest.closed
         if self._log.unnamed is not None:
@@ -205,7 +206,7 @@ class Gaps:
                 self.nodes[node].gaps.append((START, reason))
 
     def _measure_runner(self, started: str) -> None:
-        """The runner's lines between the two by which a log says how whole it is."""
+        """Find missing orchestrator events between ``run_started`` and ``log_closed``."""
         _, key = named(started)
         incarnation = incarnation_of(key)
         span = self._log.spans.get(ORCHESTRATOR, {}).get(incarnation)
@@ -217,7 +218,7 @@ class Gaps:
             self._doubt(ALL_RULES, f"{which} missing")
 
     def _measure_starts(self, node: str, own: NodeLog, found: list[int]) -> None:
-        """From where a log must begin, each incarnation follows the one before it."""
+        """Check that a node's incarnations are consecutive from the start of its log."""
         expected = self._manifest.first_piece(node).incarnation
         if not found:
             own.gaps.append((START, f"the log of {node} is missing"))
@@ -227,7 +228,7 @@ class Gaps:
                 if incarnation - 1 > expected:
                     lost = f"its incarnations {expected} to {incarnation - 1}"
                 reason = f"the log of {node} has no event of {lost}"
-                # A recovery counts on from a number that is safe, not from the last one.
+                # Recovery continues from a safe incarnation number, so it may skip some.
                 since = self.voteless.get(node)
                 may_skip = incarnation != found[0] or (
                     since is not None and since["incarnation"] == incarnation
@@ -241,7 +242,7 @@ class Gaps:
 
     @cached_property
     def _quoted(self) -> dict[str, set[int]]:
-        """The incarnations of each node of which some line quotes a line."""
+        """For each node, the incarnations that some event refers to."""
         found: dict[str, set[int]] = {}
         for _, (node, key) in self._order.causes:
             found.setdefault(node, set()).add(incarnation_of(key))
@@ -278,7 +279,7 @@ class Gaps:
             )
 
     def _look_at_end(self, node: str, own: NodeLog, incarnation: int) -> None:
-        """Whether it is known how a last incarnation, which nobody named an end of, ended."""
+        """Record whether the final disk state of a node's last incarnation is unknown."""
         last = own.lines[-1] if own.lines else None
         runner = self._log.lines.get(ORCHESTRATOR, [])
         if (last is not None and last["event"] == "node_stopped") or any(
@@ -293,10 +294,10 @@ class Gaps:
         if torn is not None:
             own.gaps.append((own.ends_at + 1, f"{torn}, so the events after {end} are unknown"))
             return
-        # Its lines were written by the lab, which outlived it, and knows no disk anyway.
+        # The traffic recorder wrote these events. It outlived the node and never sees disks.
         if node in self.witnessed and own.last_named is not None:
             return
-        # Without a table it may run on: then what it has logged is all there is.
+        # Without ``run.json`` the node may still be running, and then its log is complete so far.
         if (
             self._manifest.is_final
             or (last is not None and last["event"] in _OWN_ENDS)
@@ -312,14 +313,14 @@ class Gaps:
             )
 
     def _torn(self, node: str) -> str | None:
-        # A file of several nodes may lack lines of each.
+        # A truncated merged file may lack events of every node.
         return self._log.torn.get(node) or self._log.torn.get("")
 
     def _find_lines_only_quoted(self) -> None:
-        """Lines that others quote, and that this log would hold if it went on.
+        """Find references to events that lie after the end of their node's log.
 
-        The ends that a log names itself go together: no line within them quotes one
-        behind them. What stands behind them is hearsay, and may.
+        The ends in ``log_closed`` form a consistent cut: no event within them refers to an
+        event after them. Events after those ends may refer to anything.
         """
         ends = {
             (node, incarnation): key_at(incarnation, span.last)
@@ -339,8 +340,8 @@ class Gaps:
         for node, quotes in seen.items():
             own = self.nodes[node]
             for incarnation, line in quotes.items():
-                # Beyond the end that the runner named lies what the run did not see.
-                # Ends that run.json names need not go together: older runs' do not.
+                # The run did not see events after the recorded end. The ends in run.json
+                # need not form a consistent cut, and in older runs they do not.
                 if (
                     not self._manifest.is_in_log
                     and own.last_named is not None
@@ -352,7 +353,7 @@ class Gaps:
 
 
 def quote_behind_end(line: Line, node: str, end: Key) -> str:
-    """The sentence for a line whose cause would stand behind the end of a node's log."""
+    """Describe an event whose cause lies after the end of a node's log."""
     return (
         f"{line_id(line)} refers to {line['cause']}, but the log of {node} "
         f"has no event after {name_at(node, end)}"
@@ -360,7 +361,7 @@ def quote_behind_end(line: Line, node: str, end: Key) -> str:
 
 
 def doubts_of_other_runs(log: Log, doubts: Sequence[Doubt]) -> list[Doubt]:
-    """That logs do not belong together, where something is in doubt for it."""
+    """Report logs that come from different runs, where that affects the verdict."""
     found = []
     if len(log.runs) > 1 and (doubts or log.is_mixed):
         names = " and ".join(f"{name!r:.80}" for name in log.runs[:2])
@@ -379,7 +380,7 @@ def doubts_of_other_runs(log: Log, doubts: Sequence[Doubt]) -> list[Doubt]:
 
 
 def _is_end_of(line: Line, node: str) -> bool:
-    """Whether the runner says that a node's process is gone."""
+    """Return whether an orchestrator event says that a node's process has exited."""
     if line["event"] == "fault_applied":
         return line["fault"] in _ENDS and node in line["targets"]
     return line["event"] == "node_exited" and bool(line["of"] == node)

@@ -1,7 +1,6 @@
-"""What happened in each instance, derived from the lines: the rules' only input.
+"""The history of each instance, derived from the events. It is the rules' only input.
 
-*Chosen* is computed here, from what acceptors did (their replies and their
-disks), never from what a learner says.
+*Chosen* is computed here from the acceptors' replies and disks, never from a learner's claim.
 """
 
 from bisect import bisect_left
@@ -23,7 +22,7 @@ from paxos.events.witnessed import PLAYED
 BallotKey = tuple[int, int]
 ValueKey = str | tuple[int, str]
 Pair = tuple[BallotKey, ValueKey]
-"""A ballot and a value, in a form that can be compared."""
+"""A ballot and a value in comparable form."""
 
 _ACCEPTOR: Final = frozenset(
     {"prepare_received", "accept_received", "promise_sent", "accepted_sent", "nack_sent"}
@@ -35,24 +34,24 @@ _OF_THE_DISK: Final = frozenset(
 _LEARNT: Final = frozenset({"value_learned", "propose_answered", "propose_completed"})
 _WISHES: Final = frozenset({"propose_received", "propose_invoked"})
 _SURELY_SHORT: Final = LONG_VALUE_BYTES // 4
-"""So many characters are no long value, whichever they are."""
+"""A string of at most this many characters is never a long value in UTF-8."""
 _FIRST_GUEST: Final = 101
 _HEARSAY: Final = frozenset({"accepted_received", "learn_received"})
 
 
 @lru_cache(maxsize=1 << 16)
 def order_of(ballot: str) -> BallotKey:
-    """A ballot in the form by which ballots are ordered."""
+    """Return a ballot's sort key."""
     return ballot_key(ballot)
 
 
 def is_guest(ballot: BallotKey) -> bool:
-    """Whether a ballot is a guest's."""
+    """Return whether a ballot belongs to a guest proposer."""
     return ballot[1] >= _FIRST_GUEST
 
 
 def value_key(value: str | Line) -> ValueKey:
-    """A value in the form by which values are compared: long ones by their digest."""
+    """Return a value's comparison key. Long values are compared by length and digest."""
     if isinstance(value, str):
         if len(value) <= _SURELY_SHORT:
             return value
@@ -64,36 +63,35 @@ def value_key(value: str | Line) -> ValueKey:
 
 
 def pair_of(proposal: Line) -> Pair:
-    """The pair that a line, or a field of one, with ``ballot`` and ``value`` is about."""
+    """Return the pair of an event, or of a field, that has ``ballot`` and ``value``."""
     return order_of(proposal["ballot"]), value_key(proposal["value"])
 
 
 def ballot_name(ballot: BallotKey) -> str:
-    """A ballot as lines spell it."""
+    """Format a ballot key as the log writes it, for example ``1.n1``."""
     round_, node = ballot
     return f"{round_}.g{node - 100}" if node > 100 else f"{round_}.n{node}"
 
 
 def shown_value(value: ValueKey) -> str | Line:
-    """A value as lines spell it."""
+    """Convert a value key back to the form in the log."""
     return value if isinstance(value, str) else {"bytes": value[0], "sha256": value[1]}
 
 
 def quoted(value: str | Line) -> str:
-    """A value as it stands in a sentence."""
+    """Format a value for use in a sentence."""
     return show("value", value)
 
 
 @final
 @dataclass(frozen=True, slots=True)
 class Durable:
-    """What a line proves to be on an acceptor's disk.
+    """The acceptor state that an event proves to be on disk.
 
     Attributes:
-        line: a ``state_persisted`` or ``state_recovered``; a ``node_ready``
-            that closes the list of what was recovered; the runner's
-            ``disk_read``.
-        promised, accepted: the acceptor's state; the pair is ``None`` for none.
+        line: a ``state_persisted`` or ``state_recovered``, the ``node_ready`` that ends
+            the list of recovered instances, or the orchestrator's ``disk_read``.
+        promised, accepted: the acceptor's state. ``accepted`` is ``None`` if there is none.
     """
 
     line: Line
@@ -102,18 +100,18 @@ class Durable:
 
     @property
     def is_recovery(self) -> bool:
-        """Whether this is what came back, and not what was put there."""
+        """Whether this state was read from the disk, rather than written to it."""
         return bool(self.line["event"] != "state_persisted")
 
 
 @dataclass(frozen=True, slots=True)
 class Chosen:
-    """A quorum of distinct acceptors has accepted one pair.
+    """A value that a quorum of distinct acceptors has accepted at one ballot.
 
     Attributes:
-        ballot, value: the pair, as in the log.
-        acceptances: the first line by which each acceptor of the quorum had
-            accepted it, in merged order; the last is the moment of choice.
+        ballot, value: as written in the log.
+        acceptances: for each acceptor of the quorum, the first event that shows its
+            acceptance, in merged order. The last one is the moment of choice.
     """
 
     ballot: str
@@ -122,21 +120,22 @@ class Chosen:
 
     @property
     def moment(self) -> Line:
-        """The line with which the quorum was complete."""
+        """The event that completed the quorum."""
         return list(self.acceptances.values())[-1]
 
 
 @dataclass
 class InstanceHistory:
-    """One instance: what each role of each node did, in its order.
+    """The events of one instance, by role and node, in each node's order.
 
     Attributes:
-        acceptors: requests received, replies sent, and what was on disk.
-        proposers: requests sent, promises and refusals received.
-        learned: lines that state a value as learned, or tell it to a client.
-        passed: the lines by which nodes without a vote passed them on.
+        acceptors: requests received, replies sent, and states on disk.
+        proposers: requests sent, and Promises and Nacks received.
+        learned: events that state a value as learned, or that answer a client.
+        wishes: the client requests.
+        passed: events by which non-voting nodes forwarded client requests.
         accept_requests: every ``accept_received``, with the acceptor that received it.
-        hearsay_without_cause: whether some learner heard from a stranger.
+        hearsay_without_cause: whether a learner received a message that names no cause.
     """
 
     number: int
@@ -153,7 +152,7 @@ class InstanceHistory:
 
     @cached_property
     def client_values(self) -> set[ValueKey]:
-        """What clients wished for; a guest is its own client. Asked once all is filled."""
+        """The values that clients proposed; a guest is its own client. Read only when filled."""
         values = {value_key(line["value"]) for line in self.wishes}
         for _, line in self.accept_requests:
             if is_guest(order_of(line["ballot"])):
@@ -162,17 +161,17 @@ class InstanceHistory:
 
     @cached_property
     def asked_to_accept(self) -> set[str]:
-        """The acceptors that received a request to accept."""
+        """The acceptors that received an Accept."""
         return {node for node, _ in self.accept_requests}
 
 
 class History:
-    """A run as the rules see it.
+    """The view of a run that the rules work on.
 
     Attributes:
-        members, voteless, nodes, doubts, silent, witnessed: as :class:`Gaps` finds them.
-        quorum: how many members it takes, or 0 when they are not known.
-        instances: those that are judged, by number.
+        members, voteless, nodes, doubts, silent, witnessed: see :class:`Gaps`.
+        quorum: the size of a majority, or 0 if the members are unknown.
+        instances: the checked instances, by number.
     """
 
     def __init__(self, log: Log, *, silence_hides: bool = False) -> None:
@@ -195,12 +194,12 @@ class History:
 
     @property
     def told(self) -> Bookends | None:
-        """What the log says of itself, where no file says it."""
+        """The log's own description of its extent, if there is no ``run.json``."""
         return None if self.run is None else self.run.told
 
     @cached_property
     def held_to_the_paper(self) -> frozenset[str]:
-        """The nodes whose acceptors are not the lab's: strangers' programs, and their classes."""
+        """The nodes that run another implementation: an external program, or custom classes."""
         is_own = (self.run is not None and self.run.variant == OWN_CLASSES) or any(
             line.get("variant") == OWN_CLASSES
             for line in self.order.of_events("node_started", "run_started")
@@ -209,16 +208,16 @@ class History:
 
     @cached_property
     def all_whole(self) -> bool:
-        """Whether no member's log lacks a line: only then does absence prove anything."""
+        """Whether every member's log is complete. Only then does an absence prove anything."""
         return bool(self.members) and all(self.nodes[node].is_whole for node in self.members)
 
     def is_whole_until(self, line: Line) -> bool:
-        """Whether nothing of its writer's log is missing before a line."""
+        """Return whether the writer's log is complete up to this event."""
         own = self.nodes[line["node"]]
         return not own.gaps or own.is_whole_until(key_of(line))
 
     def votes_at(self, node: str, step: Line | Durable) -> bool:
-        """Whether a node still has its vote at one of its steps. No later start gives it back."""
+        """Return whether a node is still a voter at this step. No restart restores a lost vote."""
         if node not in self.voteless:
             return True
         since, line = self.voteless[node], step.line if type(step) is Durable else step
@@ -227,7 +226,7 @@ class History:
 
     @cached_property
     def is_fresh(self) -> bool:
-        """Whether no node had heard of the run's instances when its piece of the log began."""
+        """Whether no node knew of the run's instances when its part of the log began."""
         return any(
             line["event"] == "run_started" and line.get("fresh", False)
             for line in self.log.lines.get(ORCHESTRATOR, ())
@@ -235,7 +234,7 @@ class History:
 
     @cached_property
     def tells_requests(self) -> bool:
-        """Whether its nodes log what they are asked: another program's may not."""
+        """Whether the nodes log the requests they receive. Another implementation may not."""
         return any(
             type(step) is not Durable and step["event"].endswith("_received")
             for instance in self.instances.values()
@@ -245,7 +244,7 @@ class History:
 
     @cached_property
     def asks_inside(self) -> set[tuple[str, str]]:
-        """Each stranger's node with each event by which it asked others, and never itself."""
+        """The (node, event) pairs where a recorded node sent a request to others, never itself."""
         ways = {
             (line["node"], line["event"], line["to"])
             for node, role in self.witnessed.items()
@@ -256,10 +255,10 @@ class History:
         return {(node, event) for node, event, _ in ways if (node, event, node) not in ways}
 
     def had_nothing_before(self, node: str, line: Line) -> bool:
-        """Whether all that a node's disk holds at a line came about in this log, or is listed in it.
+        """Return whether this log accounts for everything on a node's disk at an event.
 
-        So it is on fresh instances, and behind the first start of a log that begins
-        with one: what the node brought along it said there.
+        That is true for fresh instances. It is also true after the first start in a log that
+        begins with a start, because the node listed its earlier state there.
         """
         if self.is_fresh:
             return True
@@ -269,14 +268,14 @@ class History:
         return line["event"] in {"state_persisted", "disk_read"} or line["incarnation"] > min(spans)
 
     def was_seen_by_runner(self, line: Line) -> bool:
-        """Whether a line stands within the end of its node's log that the runner named, if any."""
+        """Return whether an event is within the recorded end of its node's log, if there is one."""
         return self._gaps.was_seen_by_runner(line)
 
     def lost_before(self, line: Line) -> str | None:
-        """A node of whose lines this one follows from some that its log no longer holds.
+        """Return a node whose log ends before an event that this event depends on, if any.
 
-        Where a run goes on while its ends are named, one node is seen for longer than
-        another. What it then has heard of, and by which way, cannot be seen.
+        If a cluster keeps running while the ends of the logs are recorded, one node is observed
+        for longer than another. The log then cannot show what it heard, or by which route.
         """
         for node, own in self.nodes.items():
             if self.order.reach(line, node) > own.ends_at > START:
@@ -284,29 +283,30 @@ class History:
         return None
 
     def may_hide_before(self, node: str, line: Line) -> bool:
-        """Whether a node may have done something before a line, behind the end that was named.
+        """Return whether a node may have acted before an event, but after its recorded end.
 
-        Not if it had heard of that line by then: for messages without causes, as guests' are.
+        It cannot have if it knew of that event by its end. This is needed for messages
+        without a cause, such as those of guests.
         """
         own = self.nodes[node]
         known = self.order.reach_from(node, own.ends_at, line["node"])
         return own.last_named is not None and known < key_of(line)
 
     def find(self, name: str) -> Line | None:
-        """A used line by its name."""
+        """Return the used event with this ID, or ``None``."""
         node, key = named(name)
         lines = self.log.lines.get(node, [])
         at = bisect_left(lines, key, key=key_of)
         return lines[at] if at < len(lines) and key_of(lines[at]) == key else None
 
     def causes_of(self, received: Iterable[Line]) -> Iterator[Line]:
-        """The lines that sent what was received, as far as they are there."""
+        """Yield the send event of each received message, where the log has it."""
         for line in received:
             sent = self.find(line["cause"]) if "cause" in line else None
             if sent is not None:
                 yield sent
 
-    # --- what happened in each instance -------------------------------------------------
+    # --- building the history of each instance ------------------------------------------
 
     def _instance(self, number: int) -> InstanceHistory:
         found = self.instances.get(number)
@@ -315,7 +315,7 @@ class History:
         return found
 
     def _fill(self) -> None:
-        # The reader leaves out the lines of instances that are not to be judged.
+        # The reader has already dropped the events of instances that are not checked.
         for number in self.run.instances.values() if self.run is not None else ():
             self._instance(number)
         for node, own in self.nodes.items():
@@ -326,7 +326,7 @@ class History:
             elif "instance" in line:
                 self._take(line)
         for instance in self.instances.values():
-            # Merged order: what a sentence calls the first is the first.
+            # Use merged order, so that "first" in a message means first in the merged log.
             instance.learned.sort(key=self.order.place)
             instance.wishes.sort(key=self.order.place)
         self.instances = dict(sorted(self.instances.items()))
@@ -343,7 +343,7 @@ class History:
             elif event == "node_started":
                 recovered.clear()
             elif event == "node_ready":
-                # Only a list without a missing line says what is not in it.
+                # Only a list without gaps proves that an instance was not on the disk.
                 absent = met - recovered if own.is_whole_until(key_of(line)) else set()
                 for number in sorted(absent):
                     self._take_durable(node, number, Durable(line, "0.n0", None))
@@ -384,16 +384,16 @@ class History:
 
     def _take_durable(self, node: str, number: int, durable: Durable) -> None:
         instance = self._instance(number)
-        # A line that says it only by its silence is of no instance.
+        # An event that implies a state only by omitting the instance is not counted.
         instance.line_count += "instance" in durable.line
         instance.acceptors.setdefault(node, []).append(durable)
 
     def _take_disk_read(self, line: Line) -> None:
-        """What was found on the disk of a node that is down, put where it belongs.
+        """Add the state read from a stopped node's disk to that node's steps.
 
-        A node that came back has told the same itself; reading is not syncing,
-        so what was only seen in between binds nobody. As an acceptor, one that
-        came back without a vote has stayed down.
+        The read is ignored if the node restarted, because the node then logs its own state,
+        and data that was only read in between need not have been synced. A node that returned
+        as non-voting counts as still down, since it is no longer an acceptor.
         """
         node = line["of"]
         if node not in self.nodes:

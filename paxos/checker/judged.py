@@ -1,4 +1,4 @@
-"""Every rule applied to a log, for the verdict and for who asks why alike."""
+"""Application of all rules to a log, shared by verdicts and explanations."""
 
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -13,11 +13,11 @@ from paxos.checker.sight import why_not_applied
 
 @dataclass(frozen=True, slots=True)
 class Judged:
-    """What the rules found.
+    """The results of all rules.
 
     Attributes:
-        findings: of each rule, in the order of ``RULES``.
-        facts: what they judged by, if somebody asks.
+        findings: the result of each rule, in the order of ``RULES``.
+        facts: the evidence for the checks that passed, if explanations were requested.
     """
 
     history: History
@@ -26,18 +26,19 @@ class Judged:
 
     @property
     def violations(self) -> list[Violation]:
-        """The breaches that all rules found, in the order of the rules."""
+        """The violations of all rules, in rule order."""
         return [violation for found in self.findings for violation in found.violations]
 
 
 def apply_rules(log: Log, *, tells: bool = False) -> Judged:
     """Apply every rule to a log.
 
-    A start of which no line is there did nothing, so it casts no doubt. But its
-    lines may have been lost: a breach stands only if it stands without them, too.
+    An incarnation without any event is assumed to have done nothing, so it does not make
+    the verdict unknown. Its events may have been lost, however, so a violation is reported
+    only if it remains when that incarnation is treated as a gap.
 
     Args:
-        tells: whether somebody asks why.
+        tells: whether to collect evidence for explanations.
     """
     judged = _apply(History(log), tells=tells)
     if judged.history.silent and judged.violations:

@@ -1,9 +1,8 @@
-"""A log as it was read.
+"""The in-memory form of a log.
 
-A :class:`Log` is what the rules are given: each writer's lines in its own
-order, and what is known of how whole they are. Only lines that a rule can use
-are kept, without the states (``before`` and ``after``) that a node claims:
-the rules judge what nodes did. :meth:`Log.full` brings whole lines back.
+A :class:`Log` holds each writer's events in order, and what is known about their completeness.
+It keeps only the events that rules use. It drops the states that a node reports (``before``
+and ``after``), because the rules check actions. :meth:`Log.full` reloads full events.
 """
 
 import json
@@ -25,12 +24,12 @@ ORCHESTRATOR: Final = "orchestrator"
 
 @dataclass(slots=True)
 class Span:
-    """Which lines of one incarnation are there: the numbers of all, used or not."""
+    """The sequence numbers of all events of one incarnation that were read, used or not."""
 
     numbers: "array[int]" = field(default_factory=lambda: array("Q"))
 
     def holes(self, first: int) -> Iterator[tuple[int, int]]:
-        """The stretches that are missing from ``first`` on, up to the last that is there."""
+        """Yield the missing ranges between ``first`` and the last event that is present."""
         if self.is_unbroken and self.numbers[0] <= first:
             return
         expected = first
@@ -42,46 +41,45 @@ class Span:
 
     @property
     def is_unbroken(self) -> bool:
-        """Whether there are some, and each is one more than that before it."""
+        """Whether the numbers are consecutive and there is at least one."""
         numbers = self.numbers.tolist()
         return bool(numbers) and numbers == [*range(numbers[0], numbers[0] + len(numbers))]
 
     @property
     def last(self) -> int:
-        """The last line that is there."""
+        """The last sequence number that is present."""
         return self.numbers[-1]
 
     def has_any(self, first: int, last: int | None) -> bool:
-        """Whether a line is there from ``first`` to ``last``, or to the end."""
+        """Return whether an event is present from ``first`` to ``last`` (``None``: the end)."""
         at = bisect_left(self.numbers, first)
         return at < len(self.numbers) and (last is None or self.numbers[at] <= last)
 
 
 @dataclass(slots=True)
 class Log:
-    """The lines of a run, by writer, and how whole they are.
+    """The events of a run by writer, with information about their completeness.
 
     Attributes:
-        lines: the used lines of each writer, in its order, inside its piece.
-        spans: for each writer, by incarnation, which of all its lines are there.
-        torn: a sentence for each writer whose file ends in half a line;
-            the key ``""`` stands for a file of several writers.
-        clashes: (where, a sentence) for each pair of different lines of one name.
-        strays: a sentence for each file named for a node that holds another's lines.
-        early: where the log itself says how it begins: for each node the first line
-            that stands before that, and yet is of an instance that is judged.
-        unnamed: where the log itself says how it ends: the runner's first line that is
-            of an instance that is not judged.
-        strangers: a sentence for each writer whose log is of another run than the
-            others'; its lines are left out.
-        misfits: a sentence for each whose log may be, if lines of it are missing.
-        other_table: a sentence if it is ``run.json`` that is of another run.
-        runs: the names of all that began in this log.
-        line_count: how many lines were read, used or not.
-        other_line_count, other_instance_count: how many lines, of how many instances,
-            are of none that is judged.
-        outside_count: how many of judged instances are from before or after the run.
-        run: the runner's table, if there is one.
+        lines: each writer's used events within the run, in its order.
+        spans: the sequence numbers that are present, by writer and incarnation.
+        torn: a message for each writer whose file ends in a truncated line. The key ``""``
+            means a file of several writers.
+        clashes: (node, position, message) for each two different events with the same ID.
+        strays: a message for each node whose file contains another node's events.
+        early: for each node, the first event of a checked instance that precedes the
+            beginning given in ``run_started``.
+        unnamed: the orchestrator's first event in an instance that ``log_closed`` omits.
+        strangers: a message for each writer whose log is from another run. Its events are
+            left out.
+        misfits: a message for each writer whose log is either incomplete or from another run.
+        other_table: a message if ``run.json`` is from another run.
+        runs: the names of all runs that start in this log.
+        line_count: the number of events read, used or not.
+        other_line_count, other_instance_count: the number of events in unchecked instances,
+            and the number of those instances.
+        outside_count: the number of events of checked instances from before or after the run.
+        run: the run description, if there is one.
     """
 
     lines: dict[str, list[Line]] = field(default_factory=dict)
@@ -104,16 +102,16 @@ class Log:
 
     @property
     def manifest(self) -> Manifest:
-        """Which lines it must hold to be whole."""
+        """The events that this log must contain to be complete."""
         return Manifest.of(self.run)
 
     @property
     def is_mixed(self) -> bool:
-        """Whether it holds several runs whose lines have the same names."""
+        """Whether the log contains several runs that use the same event IDs."""
         return len(self.runs) > 1 and bool(self.clashes)
 
     def without(self, events: Collection[str]) -> "Log":
-        """The same log as if it had not been read with these events ``also``."""
+        """Return the log as if it had been read without these types of event in ``also``."""
         kept = {
             node: [line for line in lines if line["event"] not in events]
             for node, lines in self.lines.items()
@@ -127,7 +125,7 @@ class Log:
         return replace(self, lines=lines, clashes=clashes)
 
     def full(self, names: Iterable[str]) -> dict[str, Line]:
-        """Whole lines by name, from the files again, if they came from files."""
+        """Reload full events by ID from the log's files, if it was read from files."""
         wanted = set(names)
         found: dict[str, Line] = {}
         for path in self.files if wanted else ():
@@ -136,7 +134,7 @@ class Log:
                     line = json.loads(raw)
                     name = line_id(line)
                 except (ValueError, KeyError, TypeError, RecursionError):
-                    continue  # the torn last line, which load() has reported
+                    continue  # the truncated last line, which load() has reported
                 if name in wanted:
                     found.setdefault(name, line)
         return found

@@ -1,9 +1,8 @@
-"""The manifest: which lines a log must hold to be whole.
+"""The manifest: the events that a complete log must contain.
 
-A run says so in ``run.json``, or in its lines ``run_started`` and ``log_closed``
-(:mod:`paxos.checker.table`), or not at all. Each is read into one :class:`Manifest`:
-the collector keeps the lines that it names, and :mod:`paxos.checker.gaps` finds
-those that are not there.
+A run describes them in ``run.json``, in its ``run_started`` and ``log_closed`` events
+(:mod:`paxos.checker.table`), or not at all. Each form becomes a :class:`Manifest`. The
+collector keeps the events that it lists, and :mod:`paxos.checker.gaps` finds the missing ones.
 """
 
 from collections.abc import Collection, Mapping
@@ -22,18 +21,18 @@ _NOT_CLOSED: Final = (
 
 @dataclass(frozen=True, slots=True)
 class Manifest:
-    """Which lines are a run's. Where nothing is said: all, from the first line ever.
+    """The events that belong to a run. The default is all, from each node's first event ever.
 
     Attributes:
-        instances: those that are judged; ``None`` for all.
-        begins: the piece with which each node's log begins.
-        pieces: each node's lines by incarnation, as they were named at the end; none
-            of a node that was down all the time.
-        is_final: it was written beside the log when the run was over. Then no node runs
-            on, and what follows in a file is a later run's.
-        started, closed: the lines that say all this, if the log speaks for itself.
-            Then it is as good as whoever handed it on, and the other lines must bear it out.
-        flaws: why no log is whole by it, whatever lines are there.
+        instances: the instances to check; ``None`` for all.
+        begins: the first piece of each node's log.
+        pieces: each node's events by incarnation, as recorded at the end of the run. Empty
+            for a node that was down throughout.
+        is_final: whether the manifest comes from ``run.json``, written after the run. Then
+            no node is still running, and later events in a file belong to a later run.
+        started, closed: the IDs of ``run_started`` and ``log_closed``, if the manifest
+            comes from them. They may have been edited, so the other events must agree.
+        flaws: reasons why no log can be complete under this manifest.
     """
 
     instances: frozenset[int] | None = None
@@ -46,7 +45,7 @@ class Manifest:
 
     @classmethod
     def of(cls, run: Run | None) -> "Manifest":
-        """The manifest of a run, in whichever form it spoke."""
+        """Build the manifest from either form of run description, or from none."""
         if run is None:
             return _UNSAID
         begins = {node: pieces[0] for node, pieces in run.pieces.items() if pieces}
@@ -60,22 +59,22 @@ class Manifest:
 
     @property
     def is_in_log(self) -> bool:
-        """Whether the log speaks for itself."""
+        """Whether the manifest comes from the log's own events."""
         return self.started is not None
 
     def first_lines(self) -> dict[str, Key]:
-        """For the nodes that it names: what stands before this is from before the run."""
+        """Return each listed node's first position in the run. Earlier events precede the run."""
         down = {node: _NEVER for node, pieces in self.pieces.items() if not pieces}
         return down | {node: piece.begin for node, piece in self.begins.items()}
 
     def first_piece(self, node: str) -> Piece:
-        """With which piece a node's log must begin."""
+        """Return the piece with which a node's log must begin."""
         return self.begins.get(node, _FIRST_EVER)
 
     def due(self, node: str, found: Collection[int]) -> dict[int, Piece]:
-        """The lines that must be there, by incarnation, of a node of which some were found."""
+        """Return a node's required pieces by incarnation, given the incarnations found."""
         first = self.first_piece(node)
-        # Incarnations that the runner never met are in the file only.
+        # Incarnations that the orchestrator never saw are known only from the file.
         pieces = {
             number: first if number == first.incarnation else Piece(number, 1, None)
             for number in sorted(found)
@@ -83,10 +82,10 @@ class Manifest:
         return pieces | {piece.incarnation: piece for piece in self.pieces.get(node, ())}
 
     def last_named(self, node: str, last: Piece) -> Key | None:
-        """Up to where the runner saw a node, if it says so, by the last piece that is due."""
+        """Return how far the orchestrator saw a node, if known. ``last`` is its last due piece."""
         named = self.pieces.get(node)
         if self.is_final and named and last.incarnation > named[-1].incarnation:
-            # A start behind the run's end shows how the last incarnation ended.
+            # A restart after the end of the run shows how the last incarnation ended.
             return key_at(named[-1].incarnation + 1, 0)
         return None if last.last is None else key_at(last.incarnation, last.last)
 

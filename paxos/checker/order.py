@@ -1,16 +1,15 @@
-"""Happened-before: one order for the lines of many writers, without a common clock.
+"""The happened-before relation, which orders the events of all writers without a common clock.
 
-Two lines are ordered when one node wrote both, or when one is the ``cause`` of
-the other, or through a chain of such steps (Lamport, "Time, Clocks, and the
-Ordering of Events", 1978). :func:`merge` lays all lines out in one sequence
-that respects this; :class:`Order` answers whether one line happened before
-another. Wall time only chooses among sequences that are equally right.
+Two events are ordered if one node wrote both, if one is the ``cause`` of the other, or through
+a chain of such steps (Lamport, "Time, Clocks, and the Ordering of Events", 1978). :func:`merge`
+returns one sequence that respects this order, and :class:`Order` answers whether one event
+happened before another. Wall time only breaks ties between equally valid sequences.
 
-No message ties the runner's lines to what the nodes do. So each names, in
-``behind``, the last line of every node that the lab had read by then: it stands
-behind those, and before all that the lab read later.
+No message links the orchestrator's events to those of the nodes. Each orchestrator event
+therefore lists, in ``behind``, the last event that had been read from every node. It is placed
+after those events and before all that were read later.
 
-``web/log/order.js`` is its twin; a test holds them equal.
+``web/log/order.js`` is the JavaScript port; a test checks that both agree.
 """
 
 import heapq
@@ -26,46 +25,46 @@ from paxos.events import Line, line_id, node_key
 from paxos.events.lines import KINDS
 
 Key = int
-"""Where a line stands among its writer's: incarnation, then ``seq``, in one integer."""
+"""An event's position in its writer's log: incarnation and ``seq`` packed into one integer."""
 
 _SEQ_BITS: Final = 40
 _LAB: Final = "orchestrator"
 _TIME: Final = itemgetter("at_ns")
 
 START: Final[Key] = 0
-"""Before every line."""
+"""A key that precedes every event."""
 
 
 def key_at(incarnation: int, seq: int) -> Key:
-    """The key of the line with these numbers."""
+    """Return the key for an incarnation and a sequence number."""
     return incarnation << _SEQ_BITS | seq
 
 
 def key_of(line: Line) -> Key:
-    """Where a line stands among its writer's."""
+    """Return an event's position in its writer's log."""
     key: Key = line["incarnation"] << _SEQ_BITS | line["seq"]
     return key
 
 
 def incarnation_of(key: Key) -> int:
-    """The incarnation that a key is of."""
+    """Return the incarnation of a key."""
     return key >> _SEQ_BITS
 
 
 @lru_cache(maxsize=4096)
 def named(name: str) -> tuple[str, Key]:
-    """The writer and the key behind the name of a line: ``n1/2/417``."""
+    """Split an event ID such as ``n1/2/417`` into its writer and key."""
     node, incarnation, seq = name.split("/")
     return node, key_at(int(incarnation), int(seq))
 
 
 def name_at(node: str, key: Key) -> str:
-    """The name of a line: the reverse of :func:`named`."""
+    """Format an event ID. This is the inverse of :func:`named`."""
     return f"{node}/{key >> _SEQ_BITS}/{key & (1 << _SEQ_BITS) - 1}"
 
 
 def by_writer(lines: Iterable[Line]) -> dict[str, list[Line]]:
-    """Each writer's lines, in its own order, whatever order they came in."""
+    """Group events by writer, and sort each group into the writer's order."""
     writers: dict[str, list[Line]] = {}
     for line in lines:
         writers.setdefault(line["node"], []).append(line)
@@ -75,17 +74,14 @@ def by_writer(lines: Iterable[Line]) -> dict[str, list[Line]]:
 
 
 def merge(lines: Iterable[Line]) -> list[Line]:
-    """All lines in one sequence: each writer's order kept, causes before what they caused.
+    """Merge events into one sequence that keeps each writer's order and puts causes first.
 
-    A line of the runner that tells what the lab had read by then stands before
-    what it read later, unless that has to come first. Among other lines of which
-    neither has to, the one with the smaller ``at_ns`` does, then the writer of
-    the smaller number: equal lines give equal sequences, whatever order they
-    came in.
+    An orchestrator event with ``behind`` precedes the events that were read later, unless
+    causality requires otherwise. Remaining ties go to the smaller ``at_ns``, then to the writer
+    with the smaller number, so the result does not depend on the order of the input.
 
-    A cause that is not there holds nothing up, but the lines that its writer
-    wrote before it still come first. Causes that run in a circle, which no
-    real log holds, are cut at the earliest line.
+    A missing cause blocks nothing, but the earlier events of its writer still come first. A
+    cycle of causes, which no real log contains, is broken at its earliest event.
     """
     return _merged(by_writer(lines))
 
@@ -95,9 +91,10 @@ def _merged(writers: dict[str, list[Line]]) -> list[Line]:
 
 
 def _by_time(writers: dict[str, list[Line]]) -> list[Line] | None:
-    """The lines sorted by their time, if that is their merged order, as on one clock.
+    """Return the events sorted by time if that is their merged order, else ``None``.
 
-    It is when no line has to wait for another, which is cheaper to see than to merge.
+    It is if no event precedes one that it depends on, as happens with a single clock. Checking
+    that is cheaper than merging.
     """
     if any("behind" in line for line in writers.get(_LAB, ())):
         return None
@@ -126,9 +123,9 @@ def _by_time(writers: dict[str, list[Line]]) -> list[Line] | None:
 
 
 def _dependencies(line: Line) -> list[tuple[str, Key]]:
-    """What a line names that must stand before it: up to this key of this other writer."""
+    """Return the (writer, key) pairs that an event names and that must precede it."""
     found = [] if (cause := line.get("cause")) is None else [named(cause)]
-    # A gate's line names the message that it holds: of another node, if a reply.
+    # A message filter's event names the held message. A reply was sent by another node.
     if (message := line.get("message")) is not None:
         found.append(named(message))
     if line["event"] == "disk_read":
@@ -139,25 +136,25 @@ def _dependencies(line: Line) -> list[tuple[str, Key]]:
 
 
 def _read_by(line: Line) -> Iterator[tuple[str, Key]]:
-    """Up to where the lab had read the nodes' logs when it wrote a line."""
+    """Yield how far the orchestrator had read each node's log when it wrote an event."""
     behind = line.get("behind")
     for name in behind if isinstance(behind, list) else ():
-        # A stranger's log may hold anything here.
+        # A log from another program may contain anything here.
         if KINDS["line"](name):
             node, key = named(name)
             if line["event"] == "node_exited" and node == line["of"]:
-                # Its last lines may come later than the news of its end.
+                # A node's last events may arrive after the notice of its exit.
                 key = key_at(incarnation_of(key) + 1, 0)
             yield node, key
 
 
 class _Known:
-    """What must stand before a line, though the line does not name it.
+    """The dependencies that events do not name themselves.
 
     Attributes:
-        asked: by operation of a client, the name of the line that began it.
-        answers: by that name, the line with which its node answered.
-        released: by the name of a message that was held, the line that let it go on.
+        asked: by client operation, the ID of the event that started it.
+        answers: by that ID, the event with which the node replied.
+        released: by the ID of a held message, the event that released it.
     """
 
     def __init__(self, writers: dict[str, list[Line]]) -> None:
@@ -182,18 +179,18 @@ class _Known:
 
 
 class _Merge:
-    """Kahn's algorithm over the writers' queues, with a heap of those that can go on."""
+    """Kahn's algorithm over the writers' queues, with a heap of the writers that are ready."""
 
     def __init__(self, writers: dict[str, list[Line]]) -> None:
         self._queues = writers
         self._next = dict.fromkeys(writers, 0)
         self._rank = {node: node_key(node) for node in writers}
         self._ready: list[tuple[int, int, int, str]] = []
-        # By the writer waited for: (up to this key, who waits, with which of its lines).
+        # By awaited writer: (awaited key, waiting writer, index of the waiting event).
         self._waiting: dict[str, list[tuple[Key, str, int]]] = {node: [] for node in writers}
         self._merged: list[Line] = []
         self._known: _Known | None = None
-        # Per line of a writer: how many of the runner's stand before it, as far as they tell.
+        # For each event of a writer: how many orchestrator events are known to precede it.
         self._rounds: dict[str, list[int]] = {}
         if any("behind" in line for line in writers.get(_LAB, ())):
             self._known = _Known(writers)
@@ -218,19 +215,19 @@ class _Merge:
         return rounds
 
     def _needs(self, line: Line) -> list[tuple[str, Key]]:
-        """What must stand before a line."""
+        """Return the (writer, key) pairs that must precede an event."""
         found = _dependencies(line)
         if self._known is None:
             return found
         more = self._known.released.get(line.get("cause", ""))
-        # A client that was told something had its answer from the node; one that was
-        # told nothing may have had none.
+        # A client with a definite outcome received the node's reply. A client with an
+        # unknown outcome may not have.
         if line["event"] == "propose_completed" and line["outcome"] != "unknown":
             more = self._known.answers.get(self._known.asked.get(line["operation"], ""))
         return found if more is None else [*found, more]
 
     def _urgency(self, node: str) -> tuple[int, int, int, str]:
-        """By what the next lines of writers compete."""
+        """Return the heap priority of a writer's next event."""
         at = self._next[node]
         number = self._rounds[node][at] if self._rounds else 0
         return number, self._queues[node][at]["at_ns"], self._rank[node], node
@@ -251,7 +248,7 @@ class _Merge:
         return self._merged
 
     def _offer(self, node: str) -> None:
-        """Let a writer's next line compete, or wait for what must stand before it."""
+        """Put a writer's next event on the heap, or make it wait for a dependency."""
         at = self._next[node]
         queue = self._queues[node]
         if at == len(queue):
@@ -264,7 +261,7 @@ class _Merge:
         heapq.heappush(self._ready, self._urgency(node))
 
     def _is_pending(self, node: str, key: Key) -> bool:
-        """Whether a writer still has lines up to this key to come."""
+        """Return whether a writer still has unmerged events up to this key."""
         at = self._next[node]
         queue = self._queues[node]
         return at < len(queue) and key_of(queue[at]) <= key
@@ -275,7 +272,7 @@ class _Merge:
             key, waiter, at = entry
             if self._is_pending(node, key):
                 self._waiting[node].append(entry)
-            # One that was let go to cut a circle has moved on meanwhile.
+            # A writer that was released to break a cycle has already moved on.
             elif self._next[waiter] == at:
                 self._offer(waiter)
 
@@ -285,13 +282,13 @@ class _Merge:
 
 
 class Order:
-    """Who can have known of what: vector clocks over merged lines.
+    """Vector clocks over the merged events, for happened-before queries.
 
-    A clock changes only where a message is received, so it is kept only there.
+    A clock changes only when a message is received, so it is stored only at those events.
 
     Attributes:
-        lines: all lines, merged.
-        causes: those of them that name a cause, each with its writer and key.
+        lines: all events, in merged order.
+        causes: the events that name a cause, each with the cause's writer and key.
     """
 
     def __init__(self, writers: dict[str, list[Line]]) -> None:
@@ -301,10 +298,10 @@ class Order:
         for line in self.lines:
             self._by_event[line["event"]].append(line)
         self._place = dict(zip(map(id, self.lines), count()))
-        # A sender of whom there is no line has a place in the clocks, too.
+        # A sender without any event also gets an entry in the clocks.
         everyone = dict.fromkeys([*writers, *[sender for _, (sender, _) in self.causes]])
         self._index = dict(zip(everyone, count()))
-        # Per writer: the keys at which its clock changed; the clock before the first, and from each.
+        # Per writer: the keys at which its clock changed, and its initial and later clocks.
         self._changes: dict[str, tuple[list[Key], list[list[Key]]]] = {
             node: ([], [[START] * len(everyone)]) for node in everyone
         }
@@ -328,23 +325,23 @@ class Order:
             clocks.append(known)
 
     def of_event(self, event: str) -> list[Line]:
-        """The lines of one event, merged."""
+        """Return the events of one type, in merged order."""
         return self._by_event.get(event, [])
 
     def of_events(self, *events: str) -> list[Line]:
-        """The lines of several, merged."""
+        """Return the events of several types, in merged order."""
         return sorted(chain(*map(self.of_event, events)), key=self.place)
 
     def place(self, line: Line) -> int:
-        """Where a line stands in the merged sequence."""
+        """Return an event's index in the merged sequence."""
         return self._place[id(line)]
 
     def reach(self, line: Line, node: str) -> Key:
-        """The last line of ``node`` that happened before ``line`` or is it, as far as causes tell."""
+        """Return the key of the last event of ``node`` that is ``line`` or happened before it."""
         return self.reach_from(line["node"], key_of(line), node)
 
     def reach_from(self, writer: str, key: Key, node: str) -> Key:
-        """The last line of ``node`` that a writer had heard of by one of its own lines."""
+        """Return the key of the last event of ``node`` that ``writer`` knew of at ``key``."""
         if writer == node:
             return key
         try:
@@ -354,5 +351,5 @@ class Order:
             return START
 
     def before(self, earlier: Line, later: Line) -> bool:
-        """Whether one line happened before another, or is it."""
+        """Return whether one event happened before another, or is the same event."""
         return self.reach_from(later["node"], key_of(later), earlier["node"]) >= key_of(earlier)

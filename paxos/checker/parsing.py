@@ -1,4 +1,4 @@
-"""One line from its bytes, checked as far as the rules rely on it."""
+"""Parsing of one event, validated as far as the rules rely on it."""
 
 import json
 from collections.abc import Collection
@@ -12,24 +12,23 @@ from paxos.events.lines import KINDS
 _NAMES: Final = ("cause", "message", "ballot", "promised", "reported_ballot")
 _PAIRS: Final = ("accepted", "learned")
 _NO_PAIR: Final = {"ballot": ""}
-# Numbers and names of more characters than these are no log's: rounds, seqs and
-# incarnations have at most 18 digits.
+# No valid ID or ballot is longer: rounds, seqs and incarnations have at most 18 digits.
 _NAME_CHARACTERS: Final = 48
-# Of the usual names a look-up is enough; others are checked in full.
+# The usual node names need only a look-up; other names are validated in full.
 _WRITERS: Final = frozenset({ORCHESTRATOR, *(f"n{number}" for number in range(1, 100))})
 _decoder: Final = json.JSONDecoder()
 
 
 def parse_line(raw: bytes, used: Collection[str]) -> events.Line:
-    """Read a line; of one that is not used only the header is checked.
+    """Parse an event. If its type is not in ``used``, validate only its header.
 
     Raises:
-        LogFormatError: it is no line of this format.
+        LogFormatError: the line is not a valid event.
     """
     try:
         line = _decoder.decode(raw.decode("utf-8"))
     except (ValueError, RecursionError):
-        return events.decode(raw)  # which says what is wrong
+        return events.decode(raw)  # raises an error that says what is wrong
     if events.has_half_character(raw, line):
         return events.decode(raw)
     if isinstance(line, dict) and isinstance(line.get("event"), str):
@@ -43,10 +42,10 @@ def parse_line(raw: bytes, used: Collection[str]) -> events.Line:
 
 
 def checked_line(line: Any) -> events.Line:
-    """The same line, if it is one.
+    """Validate an event and return it.
 
     Raises:
-        LogFormatError: it is no line of this format.
+        LogFormatError: it is not a valid event.
     """
     found = events.problems(line) or _more_problems(line)
     if found:
@@ -56,7 +55,7 @@ def checked_line(line: Any) -> events.Line:
 
 
 def _has_header(line: events.Line) -> bool:
-    """Whether the header is as it must be; for the many lines that are only counted."""
+    """Return whether the header is valid. This suffices for events that are only counted."""
     counts = (line.get("incarnation"), line.get("seq"))
     return (
         line.get("v") == events.SCHEMA_VERSION
@@ -68,7 +67,7 @@ def _has_header(line: events.Line) -> bool:
 
 
 def _more_problems(line: events.Line) -> list[str]:
-    """What the catalogue leaves open: sizes, and the items of a ``disk_read``."""
+    """Validate what the catalogue leaves open: sizes, and the items of a ``disk_read``."""
     if max(line["incarnation"], line["seq"]) >= TOO_LARGE:
         return ["incarnation or seq is too large"]
     for name in _NAMES:
@@ -81,7 +80,7 @@ def _more_problems(line: events.Line) -> list[str]:
 
 
 def _disk_problems(line: events.Line) -> list[str]:
-    """Each item of a ``disk_read`` must be a ``state_recovered`` without its header."""
+    """Validate each item of a ``disk_read`` as a ``state_recovered`` without a header."""
     header = {name: line[name] for name in events.HEADER}
     for item in line["instances"]:
         if not isinstance(item, dict):

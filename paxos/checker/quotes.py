@@ -1,10 +1,9 @@
-"""Whether logs fit each other by what they quote.
+"""Detection of logs from another run, by comparing received messages with their send events.
 
-A line that receives a message quotes the one that sent it, and in one run both
-say the same. A file of another run among them has lines of the same names that
-say something else, so quotes do not fit: most of its own, or none in the order
-of a clock that all had in common. A node that lies about one message is no
-such file, and stays for the rules to judge.
+A receive event refers to (*quotes*) its send event, and within one run both describe the same
+message. A file from another run reuses the event IDs for different events, so most of its
+references do not match, or messages arrive before they were sent on a shared clock. A single
+mismatch does not mark a file as foreign; it is left for the rules to check.
 """
 
 from collections.abc import Callable, Collection, Mapping, Sequence
@@ -19,25 +18,25 @@ _SENT: Final[Mapping[str, tuple[str, tuple[str, ...]]]] = {
     "propose_received": ("propose_invoked", ("value",)),
     **{f"{kind}_received": (f"{kind}_sent", tuple(has)) for kind, has in FIELDS.items() if has},
 }
-"""For each message as received: how it was sent, and what both lines must say alike."""
+"""For each receive event: its send event, and the fields that must be equal in both."""
 
-# Worlds in which all lines are of one clock, with by how much it may be set back meanwhile.
-# The lab's own clock and that of the containers may be two.
+# Worlds in which all events share one clock, and how far that clock may be set back in a run.
+# Containers may have a different clock from the orchestrator.
 _SET_BACK_NS: Final = {"sim": 0, "local": 1_000_000_000}
 _LEAST_WRONG_COUNT: Final = 2
 
 
 @dataclass(slots=True)
 class _Quotes:
-    """What one node quotes of another.
+    """Counts of one node's references to another node's events.
 
     Attributes:
-        sound: how many lines are as they are quoted.
-        wrong: how many are there and say something else.
-        early: how many messages arrived before they were sent.
-        lost: how many are not there.
-        shown: the first quote that is wrong or early, and why.
-        missed: the first that is lost.
+        sound: references that match their send event.
+        wrong: references to an event that describes something else.
+        early: messages that arrived before they were sent.
+        lost: references to a missing event.
+        shown: a description of the first wrong or early reference.
+        missed: a description of the first reference to a missing event.
     """
 
     sound: int = 0
@@ -54,19 +53,19 @@ def compare_quotes(
     world: str,
     odd_ends: Collection[str] = (),
 ) -> tuple[dict[str, str], dict[str, str]]:
-    """The writers whose logs are of another run than the others'.
+    """Find the writers whose logs are from a different run than the others.
 
     Args:
-        lines: of each writer, those that a rule can use, in its order.
-        is_there: whether a line of this writer and key was read, used or not.
-        world: where the run was played, as far as that is known.
-        odd_ends: those that end elsewhere than the runner says. Of them one wrong quote is
-            enough.
+        lines: each writer's used events, in its order.
+        is_there: returns whether the event with this writer and key was read, used or not.
+        world: the world of the run, if known.
+        odd_ends: writers whose logs do not end where the orchestrator recorded. For these,
+            one wrong reference is enough.
 
     Returns:
-        For each of them a quote that shows it. Then the same for those that fit no
-        other log because what they quote, or others of them, is not there: these may
-        also have been cut.
+        Two mappings from writer to a description of the evidence. The first has the writers
+        from another run. The second has those that match no other log only because the
+        referenced events are missing, so their logs may just be truncated.
     """
     set_back = _SET_BACK_NS.get(world)
     quotes = _compare(lines, is_there, set_back)
@@ -92,7 +91,7 @@ def compare_quotes(
 
 
 def _sums(quotes: Mapping[tuple[str, str], _Quotes], gone: Collection[str]) -> dict[str, _Quotes]:
-    """What each has to do with all others, be it that it quotes them or that they quote it."""
+    """Sum each node's counts over the references that it makes and that others make to it."""
     sums: dict[str, _Quotes] = {}
     for pair, its in quotes.items():
         if any(node in gone for node in pair):
@@ -118,7 +117,7 @@ def _compare(
     is_there: Callable[[str, Key], bool],
     set_back: int | None,
 ) -> dict[tuple[str, str], _Quotes]:
-    """Hold each message as received against the line that sent it."""
+    """Compare each received message with the event that sent it."""
     sent = {node: {key_of(line): line for line in own} for node, own in lines.items()}
     quotes: dict[tuple[str, str], _Quotes] = {}
     for node, own in lines.items():
@@ -135,7 +134,7 @@ def _compare(
                 its = quotes[sender, node] = _Quotes()
             said = sent[sender].get(key)
             if said is None:
-                # What is not there proves nothing: a log may have been cut.
+                # A missing event proves nothing, because the log may be truncated.
                 wrong, early = is_there(sender, key), False
             else:
                 wrong = not _is_same(said, line, node, kind)
@@ -169,7 +168,7 @@ def _is_same(said: Line, line: Line, node: str, kind: tuple[str, tuple[str, ...]
 
 
 def _logged(field: Any) -> Any:
-    """A value, or a pair with one, as nodes log it: the runner may spell a long one out."""
+    """Normalise a value or pair to its logged form. The orchestrator may log long values whole."""
     if isinstance(field, str):
         return logged_value(field)
     if isinstance(field, dict) and "value" in field:

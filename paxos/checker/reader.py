@@ -1,4 +1,4 @@
-"""Reading logs: a run's folder, or any files of lines, whoever wrote them."""
+"""Reading of run directories and log files, from any implementation."""
 
 import codecs
 import json
@@ -15,7 +15,7 @@ from paxos.checker.strangers import find_strangers
 from paxos.checker.table import CLOSED, STARTED, TABLE, Run, run_told
 from paxos.events import Line, LogFormatError, decode
 
-# Client operations in a form of their own; they are lines of the orchestrator too.
+# Client operations in a separate format. The orchestrator's log has them too.
 HISTORY: Final = "history.jsonl"
 
 _BOOKENDS: Final = frozenset({STARTED, CLOSED})
@@ -54,37 +54,37 @@ USED: Final = frozenset(
         "expectation_checked",
     }
 )
-"""The events that some rule, or the question how whole a log is, depends on."""
+"""The types of event that a rule or the completeness check depends on."""
 
 
 def load(*paths: str | Path, also: Collection[str] = ()) -> Log:
-    """Read a run's folder, or one or more files of lines, merged or of one node each.
+    """Read a run directory, or one or more log files (merged, or one for each node).
 
-    Of a folder, every node's own file is read; ``events.jsonl`` only where
-    there is none. ``run.json`` is taken from beside the lines. A log that shows
-    to be of another run than the others is left out, as if it were not there.
+    In a directory, each node's own file is read; ``events.jsonl`` is used only if there are
+    none. ``run.json`` is read from the same directory as the files. A log that turns out to be
+    from another run is treated as missing.
 
     Args:
-        also: events of which lines are kept beside those that a rule can use.
+        also: types of event to keep in addition to those that rules use.
 
     Raises:
-        LogFormatError: a path is not there or holds no log; the text says
-            which file and line, and what is wrong with it.
+        LogFormatError: a path does not exist or is not a log. The message names the file,
+            the line and the problem.
     """
     files = log_files(*paths)
     run = load_run(files)
     strangers: dict[str, str] = {}
     while True:
         log, found = _read(files, run, also, strangers)
-        # Each time fewer are left.
+        # The loop ends, because each round leaves fewer writers.
         if found.keys() <= strangers.keys():
             return log
         if ORCHESTRATOR in found and run is not None:
             if run.is_told:
-                # What it says of itself is said of another run.
+                # The description in the log belongs to the other run.
                 run = None
             elif (told := _run_told_in(files)) is not None:
-                # If the nodes' logs fit the runner's, it is the table that does not.
+                # If the nodes' logs match the orchestrator's, then run.json is the foreign file.
                 alone, odd = _read(files, told, also, strangers)
                 if not odd:
                     alone.other_table = found[ORCHESTRATOR]
@@ -95,7 +95,7 @@ def load(*paths: str | Path, also: Collection[str] = ()) -> Log:
 def _read(
     files: Sequence[Path], run: Run | None, also: Collection[str], strangers: Mapping[str, str]
 ) -> tuple[Log, dict[str, str]]:
-    """The log in some files, and who in it is of another run, by what is known of the run."""
+    """Read files, and return the log and the writers that are from another run."""
     collector = Collector(run, USED.union(also), strangers)
     for file in files:
         collector.take_file(file)
@@ -110,16 +110,16 @@ def collect(
     trusted: bool = False,
     also: Collection[str] = (),
 ) -> Log:
-    """The log of lines that are in memory, in any order; none of them is changed.
+    """Build a log from events in memory, in any order. The events are not modified.
 
     Args:
-        lines: of all nodes and the runner.
-        run: the runner's table, if there is one; else what the log says of itself.
-        trusted: they are known to be of this format, and are not looked at.
+        lines: the events of all nodes and the orchestrator.
+        run: the run description. By default it is taken from the log's own events.
+        trusted: skip validation of the events.
         also: as for :func:`load`.
 
     Raises:
-        LogFormatError: one of them is no line of this format.
+        LogFormatError: an event is malformed.
     """
     known = list(lines)
     telling = [line for line in known if line["event"] in _BOOKENDS] if trusted else known
@@ -137,10 +137,10 @@ def _checked(lines: Iterable[Line]) -> Iterator[Line]:
 
 
 def decoded(given: Iterable[Line | str | bytes] | bytes) -> Iterator[Line]:
-    """Lines as objects, whether they are given so, as texts, or all in one text.
+    """Return events as objects, given objects, one string for each event, or a single text.
 
     Raises:
-        LogFormatError: a text is no line of this format.
+        LogFormatError: a string is not a valid event.
     """
     if isinstance(given, list) and set(map(type, given)) == {dict}:
         return iter(given)
@@ -164,10 +164,10 @@ def _decoded(given: Iterable[Line | str | bytes] | bytes) -> Iterator[Line]:
 
 
 def whole_lines(files: Iterable[Path]) -> Iterator[Line]:
-    """Every line of some files as it stands there, states included; a torn last one is left out.
+    """Yield every event of the files in full, including states. Skip a truncated last line.
 
     Raises:
-        LogFormatError: the text says which file and line, and what is wrong with it.
+        LogFormatError: a line is malformed. The message names the file, line and problem.
     """
     for path in files:
         for number, raw in raw_lines(path):
@@ -180,7 +180,7 @@ def whole_lines(files: Iterable[Path]) -> Iterator[Line]:
 
 
 def torn_ends(files: Iterable[Path]) -> dict[str, str]:
-    """The files whose last line is torn: by the node whose own file it is, else by ``""``."""
+    """Return the files with a truncated last line, by node (``""`` for a merged file)."""
     found: dict[str, str] = {}
     for path in files:
         number, raw = 0, b"\n"
@@ -196,10 +196,10 @@ def torn_ends(files: Iterable[Path]) -> dict[str, str]:
 
 
 def log_files(*paths: str | Path) -> list[Path]:
-    """The files that :func:`load` reads for these paths.
+    """Return the files that :func:`load` reads for these paths.
 
     Raises:
-        LogFormatError: a path is not there or holds no log.
+        LogFormatError: a path does not exist or contains no log.
     """
     return [file for path in paths for file in _log_files(Path(path))]
 
@@ -211,7 +211,7 @@ def _log_files(path: Path) -> list[Path]:
         packed = sorted(path.glob(f"*.jsonl{GZ}"))
         files = plain + [file for file in packed if plain_name(file) not in names]
         own = [file for file in files if plain_name(file) not in {MERGED, HISTORY}]
-        # The runner's lines alone are no log of nodes.
+        # The orchestrator's file alone does not count as node logs.
         if any(plain_name(file) != f"{ORCHESTRATOR}.jsonl" for file in own):
             return own
         chosen = [file for file in files if plain_name(file) == MERGED] or own
@@ -226,12 +226,12 @@ def _log_files(path: Path) -> list[Path]:
 
 
 def load_run(files: Sequence[Path]) -> Run | None:
-    """The runner's table beside some files, if there is one.
+    """Read the ``run.json`` next to the log files.
 
-    Without one, what the log itself says (:func:`run_told`).
+    If there is none, use the description in the log itself (:func:`run_told`).
 
     Raises:
-        LogFormatError: it is none, or there are several.
+        LogFormatError: ``run.json`` is malformed, or there are several.
     """
     tables = {file.parent / TABLE for file in files}
     found = sorted(table for table in tables if table.is_file())
@@ -260,8 +260,8 @@ def _why_no_json(error: Exception) -> str:
 
 
 def _lines_with(files: Iterable[Path], words: Collection[bytes]) -> Iterator[Line]:
-    """The lines that may hold one of some words; what is no line is for the reader to find."""
-    # JSON may spell any character so; most lines hold neither.
+    """Yield the events that may contain one of the words. Malformed lines are reported later."""
+    # JSON may escape any character in this way. Most lines contain neither a word nor an escape.
     parts = (*words, b"\\u00")
     for file in files:
         for _, raw in raw_lines(file):

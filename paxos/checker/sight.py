@@ -1,7 +1,8 @@
-"""What a log that was written from the wire cannot show.
+"""The limits of a log that was recorded from network traffic.
 
-Such a rule is *not judged*: it is never said to be kept. Most are applied all the same,
-with every doubt counted for the accused, because a breach that is seen is one.
+A rule that such a log cannot confirm gets the result ``not judged``, never ``ok``. Most such
+rules are still applied, because a visible violation is real. Every uncertainty is resolved in
+favour of the implementation under test.
 """
 
 from typing import Final
@@ -15,7 +16,7 @@ _WITHOUT_OWN_REPLY: Final = ("R1", "R3")
 
 
 def why_not_applied(history: History, rule: str) -> str | None:
-    """Why a rule would only judge what the lab made up; ``None`` if it is to be applied."""
+    """Return why a rule would check only inferred events, or ``None`` if it can be applied."""
     if history.witnessed and rule == "R6":
         return "network traffic does not show disk writes"
     if ACCEPTOR in history.witnessed.values() and rule not in _OF_ACCEPTORS:
@@ -24,7 +25,7 @@ def why_not_applied(history: History, rule: str) -> str | None:
 
 
 def why_not_judged(history: History, rule: str, judged_count: int) -> str | None:
-    """Why a rule that nothing broke is not known to be kept; ``None`` if it is."""
+    """Return why a rule without violations is still unconfirmed, or ``None`` if it held."""
     if not history.witnessed:
         return None
     if reason := why_not_applied(history, rule):

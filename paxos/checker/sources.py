@@ -1,8 +1,8 @@
-"""The lines of a file, in whatever form people hand a log on.
+"""Reading of raw lines from log files, in the forms in which people share them.
 
-Beside plain lines of JSON these are read: gzip (by its content, whatever the
-name), UTF-16 as PowerShell writes it, a byte order mark, blank lines, and the
-prefix of ``docker compose logs``. A file of another kind is named as what it is.
+Besides plain JSON lines, it accepts gzip (detected by content, not by name), UTF-16 as
+PowerShell writes it, a byte order mark, blank lines, and the prefix of ``docker compose logs``.
+For any other kind of file, the error says what the file is.
 """
 
 import contextlib
@@ -21,12 +21,12 @@ from paxos.events import LogFormatError
 MERGED: Final = "events.jsonl"
 GZ: Final = ".gz"
 NODE_FILE: Final = re.compile(r"(n[1-9][0-9]*|g[1-9]|orchestrator)\.jsonl(?:\.gz)?")
-"""The name of a file that is one writer's own."""
+"""The name of a file that holds one writer's events."""
 
 LINE_LIMIT_BYTES: Final = 1 << 26
-"""No line of a log is as long; it would have to be held as a whole."""
+"""The longest line that is read, because a line must fit in memory."""
 UNPACKED_LIMIT_BYTES: Final = 1 << 33
-"""What a packed log may unpack to: some thirty million lines."""
+"""The largest uncompressed size of a compressed log: about thirty million events."""
 
 _GZIP: Final = b"\x1f\x8b"
 _WIDE: Final = {
@@ -38,11 +38,11 @@ _WIDE: Final = {
 _COLOUR: Final = re.compile(rb"\x1b\[[0-9;]*m")
 _MARK: Final = b"\xef\xbb\xbf"
 _CONTAINER: Final = rb"[\w.-]+ *\| ?"
-# What `docker compose logs` puts before a line: who wrote it, and when if it is asked to.
+# The prefix that `docker compose logs` adds: the container and, optionally, a timestamp.
 _PREFIX: Final = re.compile(
     rb"\s*(?:" + _CONTAINER + rb")?(?:\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:?\d\d) )?\s*"
 )
-# A container's complaints, and what compose itself says, are no lines of the log.
+# A container's other output and the messages of compose itself are not events.
 _SAID_BESIDE: Final = re.compile(_CONTAINER + rb"|[\w.-]+ exited with code |Attaching to ")
 
 _UNPACK: Final = "unpack it, then check the directory or the .jsonl files in it"
@@ -57,18 +57,18 @@ _TAR_MARK_AT: Final = 257
 
 
 def plain_name(file: Path) -> str:
-    """What a file is called when it is not packed."""
+    """Return a file's name without ``.gz``."""
     return file.name.removesuffix(GZ)
 
 
 def raw_lines(path: Path) -> Iterator[tuple[int, bytes]]:
-    """The lines of a file with their numbers, each as UTF-8 that begins with its JSON.
+    """Yield a file's numbered lines, each as UTF-8 that starts with its JSON.
 
-    Blank ones, and what stands between the lines of containers, are left out.
+    Blank lines and other output of containers are skipped.
 
     Raises:
-        LogFormatError: it is another kind of file, and the text says which; or a
-            line is too long to be one.
+        LogFormatError: the file is not a log (the message says what it is), or a line is
+            too long.
     """
     try:
         with contextlib.ExitStack() as opened:
@@ -117,18 +117,18 @@ def _lines_of(path: Path, opened: contextlib.ExitStack) -> Iterator[tuple[int, b
 
 
 def _reader_of(file: BinaryIO, begin: bytes, opened: contextlib.ExitStack) -> Callable[[], bytes]:
-    """What returns the next line, as long as it may be and a little more."""
+    """Return a function that reads the next line, up to just over the length limit."""
     encoding = _WIDE.get(begin[:2])
     if encoding is None:
         return partial(file.readline, LINE_LIMIT_BYTES + 1)
-    # Half a character at a torn end is no reason to read nothing.
+    # A partial character at a truncated end must not make the file unreadable.
     text = io.TextIOWrapper(file, encoding, errors="replace", newline="\n")
     opened.enter_context(text)
     return lambda: text.readline(LINE_LIMIT_BYTES + 1).encode()
 
 
 def _unwrapped(raw: bytes) -> bytes:
-    """A line without what others put before it; nothing if it is none of the log's."""
+    """Strip any prefix from a line. Return ``b""`` if the line is not part of the log."""
     at = raw.find(b"{")
     before = _COLOUR.sub(b"", raw[: at if at >= 0 else len(raw)]).replace(_MARK, b"")
     if not before.strip():
@@ -139,10 +139,10 @@ def _unwrapped(raw: bytes) -> bytes:
 
 
 def _look_for_other_form(path: Path, begin: bytes, line: bytes) -> None:
-    """Complain of a file whose first line shows that it is no log.
+    """Reject a file whose first line shows that it is not a log.
 
     Raises:
-        LogFormatError: what it is, and what to do.
+        LogFormatError: the message says what the file is and what to do.
     """
     text = line.removeprefix(_MARK).strip()
     if text != b"{" and text.startswith(b"{"):
@@ -163,12 +163,12 @@ def _is_other_object(text: bytes) -> bool:
     try:
         found = json.loads(text)
     except (ValueError, RecursionError):
-        return False  # which the reader says better
+        return False  # the reader reports a better error
     return isinstance(found, dict) and "event" not in found
 
 
 def _other_text(text: bytes) -> str:
-    """What a file is by its first line that is not blank, and what to do."""
+    """Describe a file by its first non-blank line, and say what to do."""
     if text.startswith(b"["):
         return "it is a JSON array, but a log has one event per line; convert it with `jq -c '.[]'`"
     if text == b"{":

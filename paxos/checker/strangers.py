@@ -1,7 +1,8 @@
-"""Which of the logs that lie together are of another run.
+"""Detection of log files that come from another run.
 
-The surest witness is asked first: the run that each log names, the merged log beside
-them, the runner's table, and last what they quote (:mod:`paxos.checker.quotes`).
+The most reliable evidence is used first: the run identity in each log, then the merged log in
+the same directory, then ``run.json``, and last the references between the logs
+(:mod:`paxos.checker.quotes`).
 """
 
 import json
@@ -21,15 +22,15 @@ from paxos.events import Line, line_id
 
 @dataclass(slots=True)
 class Clues:
-    """What reading shows of where each writer's lines come from.
+    """Evidence, gathered while reading, of which run each writer's events come from.
 
     Attributes:
-        homes: the first file that holds lines of it.
-        identities: the run of which its log says that it is.
-        earlier: what the last of its lines from before this run says of that.
-        others: its lines of instances that are not judged.
-        samples: some lines of each file.
-        closing: the runner's ``log_closed``.
+        homes: by writer, the first file that contains its events.
+        identities: by writer, the run identity in its log.
+        earlier: by writer, the last run identity among its events from before this run.
+        others: by writer, its events in instances that are not checked.
+        samples: sample lines of each file.
+        closing: the orchestrator's ``log_closed``.
     """
 
     homes: dict[str, Path] = field(default_factory=dict)
@@ -41,9 +42,9 @@ class Clues:
 
 
 def find_strangers(log: Log, clues: Clues) -> dict[str, str]:
-    """The writers whose logs are of another run than the rest, each with a sentence.
+    """Return the writers whose logs are from another run, each with a message.
 
-    Those that only may be are noted in the log's ``misfits``.
+    Uncertain cases are recorded in the log's ``misfits``.
     """
     return _Comparison(log, clues).strangers()
 
@@ -52,7 +53,7 @@ class _Comparison:
     def __init__(self, log: Log, clues: Clues) -> None:
         self._log = log
         self._clues = clues
-        # Who has no line of this run is of the one that it names last.
+        # A writer without events in this run belongs to the run that it named last.
         self._identities = clues.earlier | clues.identities
         self._odd_ends: dict[str, str] = {}
 
@@ -61,13 +62,13 @@ class _Comparison:
         if found := self._compare_identities():
             return found
         if self._identities.keys() >= log.lines.keys():
-            # Each says of itself that it is of this run.
+            # Every writer names this run's identity.
             return self._compare_with_table()
         merged = None if log.strangers else self._compare_with_merged()
         if merged:
             return merged
         found = self._compare_with_table()
-        # Lines of one file came together, and what the merged log confirms did, too.
+        # Events from a single file belong together, as do files that the merged log confirms.
         if found or merged is not None or len(set(self._clues.homes.values())) < 2:
             return found
         if found := self._compare_with_pieces():
@@ -84,7 +85,7 @@ class _Comparison:
         }
 
     def _compare_identities(self) -> dict[str, str]:
-        """The writers whose logs say that they are of another run than most others."""
+        """Return the writers whose run identity differs from the most common one."""
         counts = Counter(self._identities.values())
         if len(counts) < 2:
             return {}
@@ -98,10 +99,10 @@ class _Comparison:
         }
 
     def _compare_with_merged(self) -> dict[str, str] | None:
-        """Where a run's folder has its log twice, both must say the same.
+        """Compare the nodes' files with the merged log in the same directory.
 
         Returns:
-            A sentence for each node whose file does not; ``None`` where that cannot be told.
+            A message for each node whose file differs, or ``None`` if this is inconclusive.
         """
         own = {
             path: rows
@@ -123,7 +124,7 @@ class _Comparison:
         }
 
     def _compare_with_table(self) -> dict[str, str]:
-        """The runner's own lines must be of the run that its table describes."""
+        """Check that the orchestrator's events belong to the run that ``run.json`` describes."""
         run, lines = self._log.run, self._log.lines.get(ORCHESTRATOR, ())
         started = next((line for line in lines if line["event"] == STARTED), None)
         if run is None or run.is_told or started is None:
@@ -135,14 +136,14 @@ class _Comparison:
         return {ORCHESTRATOR: f"{name} is from a different run than {TABLE}: {reason}"}
 
     def _compare_with_pieces(self) -> dict[str, str]:
-        """Each node's log must be of the lines that the runner says to be the run's."""
+        """Check that each node's log contains the events that the orchestrator recorded."""
         log = self._log
         if log.run is None:
             return {}
         closed = {} if self._clues.closing is None else ends_told(self._clues.closing)
         pieces = {**log.run.pieces, **closed}
         known = [node for node, its in pieces.items() if its and node in self._clues.homes]
-        # In virtual time nothing follows what was named.
+        # In the simulator, no event follows the recorded ends.
         is_exact = log.run.world == VIRTUAL and bool(closed)
         found, short, odd = {}, {}, self._odd_ends
         for node in known:
@@ -162,7 +163,7 @@ class _Comparison:
         odd |= short
         is_read = ORCHESTRATOR in self._clues.homes and ORCHESTRATOR not in log.strangers
         if is_read and len(found | odd) * 2 > len(known) > 1:
-            # Where a run goes on, whoever cut the logs may have left the runner's whole.
+            # In a live run, the nodes' logs may have been truncated and the orchestrator's not.
             if not found and not is_exact and not log.early:
                 odd[ORCHESTRATOR] = "it lists different last events"
                 return {}
@@ -175,7 +176,7 @@ class _Comparison:
         }
 
     def _keys_beyond(self, node: str, ends: Mapping[int, int | None]) -> set[Key]:
-        """The lines behind a node's ends, but for those that others caused in their instances."""
+        """Return a node's events after its recorded ends, except those of other instances."""
         keys = {
             key_at(incarnation, seq)
             for incarnation, span in self._log.spans.get(node, {}).items()
@@ -186,13 +187,13 @@ class _Comparison:
         return keys.difference(self._clues.others.get(node, ()))
 
     def _name_log(self, node: str) -> str:
-        """How a writer's log is called: by its file, if that is its own."""
+        """Name a writer's log in a message: by its file name, if it has a file of its own."""
         home = self._clues.homes[node]
         is_own = sum(path == home for path in self._clues.homes.values()) == 1
         return home.name if is_own else f"{node}'s part of {home.name}"
 
     def _is_there(self, node: str, key: Key) -> bool:
-        """Whether a line was read, used or not."""
+        """Return whether an event was read, used or not."""
         span = self._log.spans.get(node, {}).get(incarnation_of(key))
         seq = key - key_at(incarnation_of(key), 0)
         return span is not None and span.has_any(seq, seq)
@@ -203,7 +204,7 @@ def _has_line_of(span: Span | None, piece: Piece) -> bool:
 
 
 def _world_of(log: Log) -> str:
-    """Where the run was played, by its table or by its first line."""
+    """Return the run's world, from its description or its ``run_started`` event."""
     if log.run is not None:
         return log.run.world
     worlds = [line["world"] for line in log.lines.get(ORCHESTRATOR, ()) if line["event"] == STARTED]
@@ -213,22 +214,22 @@ def _world_of(log: Log) -> str:
 def _differ_from_merged(
     samples: Mapping[Path, Collection[bytes]], merged: Path
 ) -> dict[Path, str] | None:
-    """The files of single nodes that say something else than the merged log beside them.
+    """Find the node files that differ from the merged log.
 
     Args:
-        samples: some lines of each file, as they stand there.
+        samples: raw sample lines of each file.
 
     Returns:
-        For each such file a line that shows it; nothing if all say the same. ``None``
-        where that cannot be told: lines are not there, or it is the merged log that
-        is of another run, which shows by most files.
+        For each differing file, the ID of an event that differs; empty if all agree. ``None``
+        if this is inconclusive: events are missing, or most files differ, which means that
+        the merged log itself is from another run.
     """
     left = {raw for rows in samples.values() for raw in rows}
     for _, raw in raw_lines(merged):
         left.discard(raw)
     if not left:
         return {}
-    # They may be spelled in another way, or not be there.
+    # The remaining lines may be formatted differently, or be missing.
     names = _by_name(left)
     others = _by_name((raw for _, raw in raw_lines(merged)), lambda name: name in names)
     found: dict[Path, str] = {}
@@ -237,7 +238,7 @@ def _differ_from_merged(
         own = _by_name(rows)
         known = [name for name in own if name not in names or name in others]
         odd = [name for name in known if name in names and names[name] != others[name]]
-        # Somebody may have gone on with a file.
+        # A file may have been appended to after the merged log was written.
         are_known = are_known and len(known) * 2 >= len(own)
         if odd and len(odd) * 2 > len(known):
             found[path] = odd[0]
@@ -255,7 +256,7 @@ def _by_name(
             line = json.loads(raw)
             name = line_id(line)
         except (ValueError, KeyError, TypeError, RecursionError):
-            continue  # a torn last line
+            continue  # a truncated last line
         if is_wanted(name):
             found.setdefault(name, line)
     return found

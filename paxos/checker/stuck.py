@@ -1,9 +1,8 @@
-"""Why a proposal is stuck: which quorum is missing, who is lacking, and what keeps them.
+"""Explanations of stuck proposals: which replies are missing for a quorum, and why.
 
-A proposal counts as stuck where its proposer's patience ran out, and where the
-log ends before its client was answered. What is told is what the lines say up
-to that moment: what each acceptor was asked, what it answered, where the
-message is, and who is down, paused or cut off.
+A proposal is stuck when its phase timeout expires, or when the log ends before its client gets
+a reply. The explanation uses the events up to that moment: what each acceptor received and
+replied, where each message is, and which nodes are down, paused or cut off.
 """
 
 from bisect import bisect_right
@@ -15,7 +14,7 @@ from paxos.checker.history import History, order_of
 from paxos.events import Line, cluster, line_id, node_key, show
 
 AT_THE_END: Final = "where the log ends,"
-"""Begins what is told at a wish and is so much later: none of it was so when the client asked."""
+"""The prefix of an explanation that is attached to a request but describes the log's end."""
 _AT_THE_GATE: Final = frozenset({"message_held", "message_dropped", "message_released"})
 _REQUESTS: Final = {"preparing": "prepare_sent", "accepting": "accept_sent"}
 _REPLIES: Final = {"preparing": "promise", "accepting": "accepted"}
@@ -42,11 +41,11 @@ _MESSAGES: Final = frozenset(
 
 @dataclass(frozen=True, slots=True)
 class Stuck:
-    """A proposal that is stuck.
+    """A stuck proposal.
 
     Attributes:
-        line: where: the timer that ran out, or the wish that is still open.
-        place: up to which place of the merged lines it is told.
+        line: the timeout that expired, or the client request that is still open.
+        place: the index in the merged log up to which events were considered.
     """
 
     line: Line
@@ -57,19 +56,19 @@ class Stuck:
 
 
 Key = tuple[int, str, str, str]
-"""Instance, event, the node that wrote the line, the ballot."""
+"""Instance, type of event, writer and ballot."""
 
 
 @dataclass(slots=True)
 class _Trail:
-    """All lines by which one can follow a request and its answer.
+    """The events needed to trace a request and its reply.
 
     Attributes:
-        messages: by event, writer and ballot, in merged order.
-        received: by the name of a message: the line that received it.
-        gated: by the name of a message: what gates did with it, in order.
-        worlds: the states of the world, and from which places on they hold.
-        used: by instance and node: the requests that it sent, in order.
+        messages: message events by :data:`Key`, in merged order.
+        received: by message ID, the event that received it.
+        gated: by message ID, the actions of message filters on it, in order.
+        worlds, since: the states of the cluster, and the index from which each holds.
+        used: by instance and node, the requests that the node sent, in order.
     """
 
     messages: dict[Key, list[Line]] = field(default_factory=dict)
@@ -81,7 +80,7 @@ class _Trail:
 
 
 def find_stuck(history: History) -> Iterator[Stuck]:
-    """Every proposal that is stuck, in the order of the lines that they are told at."""
+    """Yield every stuck proposal: first the timeouts, then the open client requests."""
     if not history.quorum:
         return
     ran_out = [line for line in history.order.lines if _ran_out(line)]
@@ -102,7 +101,7 @@ def _ran_out(line: Line) -> bool:
 
 
 def _still_open(history: History, wishes: Iterable[Line]) -> Iterator[Line]:
-    """Wishes that reached a node and were never answered there."""
+    """Yield the client requests that a node received and never answered."""
     answered = {
         (line["node"], line["incarnation"], line["instance"], line["request"])
         for instance in history.instances.values()
@@ -117,7 +116,7 @@ def _still_open(history: History, wishes: Iterable[Line]) -> Iterator[Line]:
 
 
 class _Judge:
-    """Tells of each stuck proposal what it lacks."""
+    """Builder of the explanation for each stuck proposal."""
 
     def __init__(self, history: History, ran_out: list[Line], still_open: list[Line]) -> None:
         self._history = history
@@ -161,7 +160,7 @@ class _Judge:
         return trail
 
     def _unanswered(self, wish: Line) -> Stuck:
-        """A wish that is still open where the log ends."""
+        """Explain a client request that is still open at the end of the log."""
         node, instance = wish["node"], wish["instance"]
         value = show("value", wish["value"])
         world = self._trail.worlds[-1]
@@ -189,7 +188,7 @@ class _Judge:
         return Stuck(wish, instance, self._end, sentence, found.events)
 
     def _passed_on(self, wish: Line) -> Stuck:
-        """An open wish at a node without a vote."""
+        """Explain an open client request at a non-voting node."""
         passed = tuple(
             line
             for line in self._history.instances[wish["instance"]].passed
@@ -235,7 +234,7 @@ class _Judge:
     def _clause(
         self, place: int, instance: int, node: str, member: str, ballot: str, phase: str
     ) -> tuple[str, list[Line]]:
-        """What keeps one acceptor's answer away, with the lines that show it."""
+        """Return why one acceptor's reply is missing, and the events that show it."""
         for nack in self._up_to(place, instance, "nack_sent", member, ballot):
             if nack["to"] == node and order_of(nack["promised"]) >= order_of(ballot):
                 return f"{member} rejected it, having promised {nack['promised']}", [nack]
@@ -264,7 +263,7 @@ class _Judge:
         return self._travel(place, asked[0], what)
 
     def _travel(self, place: int, message: Line, what: str) -> tuple[str, list[Line]]:
-        """Where a message is that has not arrived."""
+        """Explain why a message has not arrived."""
         name, source, to = line_id(message), message["node"], message["to"]
         gated = [line for line in self._trail.gated.get(name, ()) if self._place(line) <= place]
         if gated and gated[-1]["event"] == "message_dropped":
@@ -289,5 +288,5 @@ class _Judge:
         )
 
     def _world(self, place: int) -> cluster.State:
-        """How the world is at a place."""
+        """Return the state of the cluster at an index of the merged log."""
         return self._trail.worlds[bisect_right(self._trail.since, place) - 1]

@@ -1,11 +1,11 @@
-"""What a run says of itself: the runner's table, in a file or in lines of the log.
+"""The run description (the *table*), from ``run.json`` or from the log's own events.
 
-``run.json`` is written when a run has ended. A log that is handed on alone says
-the same in two of its lines: ``run_started``, which cannot know where the logs
-of the nodes end, and ``log_closed``, which can. What both say must agree. Where
-the logs end ``log_closed`` alone says, so that is as good as whoever handed it on.
+``run.json`` is written when a run ends. A log that is shared on its own has the same
+information in two events: ``run_started`` says where the nodes' logs begin, and ``log_closed``
+also says where they end. The two must agree. Only ``log_closed`` records the ends, so they are
+only as trustworthy as the source of the log.
 
-Here these forms are read; what follows from them is in :mod:`paxos.checker.manifest`.
+This module parses both forms; :mod:`paxos.checker.manifest` interprets them.
 """
 
 from collections.abc import Iterable, Iterator, Mapping
@@ -22,12 +22,12 @@ CLOSED: Final = "log_closed"
 VIRTUAL: Final = "sim"
 
 TOO_LARGE: Final = 1 << 40
-"""Numbers of incarnations and lines from this one on are no log's."""
+"""The smallest incarnation or sequence number that is rejected as too large."""
 
 
 @dataclass(frozen=True, slots=True)
 class Piece:
-    """A stretch of one incarnation's lines; ``last`` is ``None`` if it ended meanwhile."""
+    """A range of one incarnation's events. ``last`` is ``None`` if it exited during the run."""
 
     incarnation: int
     first: int
@@ -35,19 +35,19 @@ class Piece:
 
     @property
     def begin(self) -> Key:
-        """Where its first line stands."""
+        """The position of the first event."""
         return key_at(self.incarnation, self.first)
 
 
 @dataclass(frozen=True, slots=True)
 class Bookends:
-    """The two lines that open and close a log, and what they say beside the table.
+    """The ``run_started`` and ``log_closed`` events, and their data beyond :class:`Run`.
 
     Attributes:
-        started: the line that says where the logs begin.
-        closed: the line that says where they end; ``None`` where none does.
-        pieces: by the latter, the lines of each node by incarnation, all with their last.
-        complaints: a sentence for each thing in which the two disagree.
+        started: the ID of the event that says where the logs begin.
+        closed: the ID of the event that says where they end, or ``None``.
+        pieces: each node's pieces according to ``log_closed``, all with a last event.
+        complaints: a message for each disagreement between the two events.
     """
 
     started: str
@@ -56,21 +56,21 @@ class Bookends:
     complaints: tuple[str, ...]
 
 
-Told = Bookends  # its released name
+Told = Bookends  # the name in earlier releases
 
 
 @dataclass(frozen=True, slots=True)
 class Run:
-    """The runner's table, ``run.json``.
+    """The description of a run, as in ``run.json``.
 
     Attributes:
-        run, scenario, title, world: what was played, and where.
-        instances: the run's instances, by the scenario's names.
-        pieces: the stretches of each node's log that belong to the run.
-        settings: with which settings each node began it; rules use only ``votes``.
-        variant: the broken variant that ran, or the name of somebody's own classes.
-        told: where lines of the log say all this, and no file: what else they say.
-            Then each node has one piece, where its log begins, without an end.
+        run, scenario, title, world: what was run, and where.
+        instances: the run's instance numbers, by their names in the scenario.
+        pieces: the ranges of each node's log that belong to the run.
+        settings: each node's settings at the start. The rules use only ``votes``.
+        variant: the broken variant that ran, or the marker for custom role classes.
+        told: set if the description comes from the log's events instead of a file. Then
+            each node has one piece, which gives the beginning of its log and has no end.
     """
 
     run: str
@@ -86,22 +86,22 @@ class Run:
 
     @property
     def is_told(self) -> bool:
-        """Whether lines of the log say all this, and no file."""
+        """Whether the description comes from the log's events instead of a file."""
         return self.told is not None
 
     def begins_without_vote(self, node: str) -> bool:
-        """Whether a node had been recovered before its log begins."""
+        """Return whether a node was already non-voting when its log began."""
         return self.settings.get(node, {}).get("votes") is False
 
     def differs_from(self, started: Line, closed: Line | None) -> str | None:
-        """What shows that the runner's lines are of another run than this table, if anything.
+        """Return evidence that the orchestrator's events are from another run, or ``None``.
 
         Args:
-            started: its ``run_started``.
+            started: the orchestrator's ``run_started``.
             closed: its ``log_closed``, if there is one.
         """
         where = line_id(started)
-        # Lines of virtual time hold no date, as the name of the run's folder does.
+        # Simulated events name the run without the date that its directory name has.
         if self.world != started["world"] or (self.world != VIRTUAL and self.run != started["run"]):
             return f"{where} starts {started['run']!r:.80}, but {TABLE} describes {self.run!r:.80}"
         if self.scenario != started["scenario"]:
@@ -122,10 +122,10 @@ class Run:
 
     @classmethod
     def parse(cls, table: object, where: str = TABLE) -> "Run":
-        """Read a table.
+        """Parse a run description.
 
         Raises:
-            LogFormatError: something is missing or of the wrong kind.
+            LogFormatError: a field is missing or has the wrong type.
         """
         try:
             return cls._parse(table)
@@ -156,20 +156,20 @@ class Run:
 
 
 def run_told(lines: Iterable[Any]) -> Run | None:
-    """The table of the run as the log's own lines say it.
+    """Build the run description from a log's own events.
 
     Args:
-        lines: whatever may be lines of a log; ``run_started`` and ``log_closed`` are looked at.
+        lines: possibly unvalidated events. Only ``run_started`` and ``log_closed`` are used.
 
     Returns:
-        ``None`` where no line says where the nodes' logs begin, as in older
-        logs, or where several runs began.
+        ``None`` if no event says where the nodes' logs begin, as in older logs, or if
+        several runs start in the log.
 
     Raises:
-        LogFormatError: a line says it wrongly.
+        LogFormatError: one of the two events is malformed.
     """
     found: dict[str, list[Line]] = {STARTED: [], CLOSED: []}
-    events = tuple(found)  # What stands for an event may have no hash.
+    events = tuple(found)  # A malformed ``event`` field may be unhashable.
     for line in lines:
         if isinstance(line, dict) and line.get("event") in events:
             known = found[line["event"]]
@@ -199,13 +199,13 @@ def _run_of(started: Line, closings: list[Line]) -> Run:
     except (AttributeError, KeyError, TypeError, ValueError) as error:
         raise LogFormatError(f"{closed} does not say where the nodes' logs end: {error}") from error
     complaints = tuple(_complaints(run, where, closed, instances, ended))
-    # A run may begin further instances, which the first line cannot know.
+    # A run may add instances that ``run_started`` could not list.
     known = {**run.instances, **instances}
     return replace(run, instances=known, told=Bookends(where, closed, ended, complaints))
 
 
 def ends_told(closed: Line) -> dict[str, tuple[Piece, ...]]:
-    """The lines of each node by the line that closes a log, as far as it says so rightly."""
+    """Return each node's pieces according to ``log_closed``, skipping malformed entries."""
     found = {}
     for node, listed in closed["pieces"].items() if isinstance(closed["pieces"], dict) else ():
         try:
@@ -222,7 +222,7 @@ def _complaints(
     instances: Mapping[str, int],
     ended: Mapping[str, tuple[Piece, ...]],
 ) -> Iterator[str]:
-    """In what the first line and the closing one disagree."""
+    """Yield each disagreement between ``run_started`` and ``log_closed``."""
     if not run.instances.items() <= instances.items():
         yield f"{where} and {closed} name different instances"
     if not set(ended) == set(run.members) == set(run.pieces):
@@ -245,7 +245,7 @@ def _instances(listed: Any) -> dict[str, int]:
 
 
 def _pieces(node: str, listed: Any) -> tuple[Piece, ...]:
-    """The pieces of a node's log, as a table has them, in order."""
+    """Parse the pieces of a node's log, and sort them by incarnation."""
     found = []
     for piece in listed:
         numbers = [piece["incarnation"], piece["first"]]
@@ -258,7 +258,7 @@ def _pieces(node: str, listed: Any) -> tuple[Piece, ...]:
 
 
 def _with_ends(node: str, listed: Any) -> tuple[Piece, ...]:
-    """At least one piece, and each with its last line."""
+    """Parse pieces, requiring at least one, and a last event in each."""
     pieces = _pieces(node, listed)
     if not pieces or any(piece.last is None for piece in pieces):
         raise ValueError(f"{node}'s log has no end")
@@ -266,7 +266,7 @@ def _with_ends(node: str, listed: Any) -> tuple[Piece, ...]:
 
 
 def _begin(node: str, name: str) -> dict[str, int | None]:
-    """A piece, as a table has it, that begins with the line of this name."""
+    """Return the JSON form of a piece that begins with this event ID."""
     node_key(node)
     writer, incarnation, first = name.split("/")
     numbers = int(incarnation), int(first)

@@ -1,9 +1,9 @@
-"""The verdict: what the rules say about a log, for people and for programs.
+"""The verdict on a log, as text and as JSON.
 
-``ok`` means that no rule was broken *and* that nothing is missing that could
-hide a breach; ``violated`` comes with the lines that prove it; ``unknown``
-with what is missing. Beside the rules stand the *sometimes* facts: what the
-log shows to have happened, because rules hold in any log in which nothing did.
+``ok`` means that no rule was violated *and* that no missing event could hide a violation.
+``violated`` comes with the events that prove it, and ``unknown`` with what is missing.
+The verdict also reports coverage (:data:`SOMETIMES`), because every rule holds trivially
+in a log in which nothing happened.
 """
 
 import json
@@ -32,7 +32,7 @@ DEPARTED: Final = "departed"
 
 SCHEMA_VERSION: Final = 1
 _WIDTH: Final = 80
-# A reader who needs more finds all of them in verdict.json, or asks for JSON.
+# The text shows this many items of a list; the JSON has all of them.
 _SHOWN: Final = 5
 # A longer list of rules is shown without titles, to keep the summary short.
 _MAX_LABELLED_RULES: Final = 3
@@ -40,13 +40,14 @@ _MAX_LABELLED_RULES: Final = 3
 
 @dataclass(frozen=True, slots=True)
 class RuleVerdict:
-    """What became of one rule.
+    """The result of one rule.
 
     Attributes:
-        verdict: ``ok``, ``violated`` or ``unknown``; in a log from the wire also ``not judged``.
-        title: the rule in a few words.
-        judged: how many replies, ballots, learned values ... it looked at.
-        reason: why it is not judged.
+        verdict: ``ok``, ``violated`` or ``unknown``; also ``not judged`` in a log that was
+            recorded from network traffic.
+        title: the rule's title.
+        judged: how many replies, ballots, learned values and so on were checked.
+        reason: why the rule was not checked.
     """
 
     verdict: str
@@ -57,25 +58,24 @@ class RuleVerdict:
 
 @dataclass(frozen=True, slots=True)
 class Verdict:
-    """What the rules say about a log.
+    """The result of checking a log.
 
     Attributes:
-        verdict: ``violated`` if some rule is broken, else ``unknown`` if some
-            rule could not be judged to the end, else ``ok``.
-        rules: by short name, in the order in which they are told.
-        chosen: the first choice in each judged instance, ``None`` where there
-            was none.
-        violations: in the order in which they happened, as merged.
-        unknown: what is missing, and for which rules.
-        coverage: how often each *sometimes* fact is seen in the log.
-        expectations: what the runner says of the scenario's expectations;
-            ``verdict`` does not speak of them.
-        conformance: what a replay through the core found, from who has one;
-            ``verdict`` does not speak of it, for the rules judge any program.
-        event_count: how many of them are of judged instances.
-        other_line_count: how many lines are of other instances, and were not judged.
-        outside_count: how many lines of judged instances are from before or after the
-            run, and were not judged.
+        verdict: ``violated`` if a rule was violated, else ``unknown`` if a rule could not
+            be fully checked, else ``ok``.
+        rules: the result of each rule by short name, in display order.
+        chosen: the first value chosen in each checked instance, or ``None``.
+        violations: all violations, in merged order.
+        unknown: what is missing, and which rules it affects.
+        coverage: how often each situation in :data:`SOMETIMES` occurs in the log.
+        expectations: the results of the scenario's expectations. They do not affect
+            ``verdict``.
+        conformance: the result of the replay through the protocol core, if there was one.
+            It does not affect ``verdict``, because the rules apply to any implementation.
+        event_count: the number of events that belong to checked instances.
+        other_line_count: the number of events of other instances, which were not checked.
+        outside_count: the number of events of checked instances from before or after the
+            run, which were not checked.
     """
 
     verdict: str
@@ -101,12 +101,12 @@ class Verdict:
 
     @property
     def ok(self) -> bool:
-        """Whether every rule but those :attr:`not_judged` was judged to the end, and held."""
+        """Whether every rule, except those in :attr:`not_judged`, was fully checked and held."""
         return self.verdict == OK
 
     @property
     def not_judged(self) -> dict[str, list[str]]:
-        """The rules that a log from the wire cannot show to be kept, by the reason."""
+        """The rules that recorded network traffic cannot confirm, grouped by reason."""
         found: dict[str, list[str]] = {}
         for name, rule in self.rules.items():
             if rule.verdict == NOT_JUDGED:
@@ -115,24 +115,24 @@ class Verdict:
 
     @property
     def departed(self) -> bool:
-        """Whether the log departs from the core."""
+        """Whether the log differs from what the protocol core would have written."""
         return self.conformance is not None and self.conformance["verdict"] == DEPARTED
 
     def with_conformance(self, found: Mapping[str, Any]) -> "Verdict":
-        """The same verdict with what a replay through the core found.
+        """Return a copy with the result of a replay through the protocol core.
 
         Args:
-            found: its ``verdict``, a ``sentence``, and ``departures`` with a
-                ``line`` and a ``sentence`` each.
+            found: a ``verdict``, a ``sentence``, and ``departures`` that each have a
+                ``line`` and a ``sentence``.
         """
         return replace(self, conformance=found)
 
     def with_expectations(self, expectations: Iterable[Mapping[str, Any]]) -> "Verdict":
-        """The same verdict with what the runner found: objects with ``met``."""
+        """Return a copy with the results of a scenario's expectations (objects with ``met``)."""
         return replace(self, expectations=tuple(expectations))
 
     def as_json(self) -> dict[str, Any]:
-        """The content of ``verdict.json``."""
+        """Return the content of ``verdict.json``."""
         names = self.names or {}
         return {
             "v": SCHEMA_VERSION,
@@ -172,10 +172,10 @@ class Verdict:
         path.write_text(text + "\n", encoding="utf-8")
 
     def as_text(self, rest: str = "in verdict.json", width: int = _WIDTH) -> str:
-        """The verdict for a terminal, without colour; its last row says it all.
+        """Format the verdict for a terminal, without colour. The summary comes last.
 
         Args:
-            rest: where a reader finds what is too much for the text.
+            rest: where the reader can find the items that the text leaves out.
         """
         parts = [
             self._table(width),
@@ -192,7 +192,7 @@ class Verdict:
     def breaches_text(
         self, most: int = _SHOWN, rest: str = "in verdict.json", width: int = _WIDTH
     ) -> str:
-        """The first violations with the lines that prove them; empty if there are none."""
+        """Format the first violations with their evidence; return "" if there are none."""
         parts = [_violation_text(violation, width) for violation in self.violations[:most]]
         hidden = len(self.violations) - most
         if hidden > 0:
@@ -200,12 +200,12 @@ class Verdict:
         return "\n\n".join(parts)
 
     def sentence(self) -> str:
-        """The summary as a sentence that stands by itself."""
+        """Return the summary with a capital letter and a full stop."""
         text = self.summary()
         return f"{text[0].upper()}{text[1:]}."
 
     def summary(self) -> str:
-        """One sentence: whether safety held, over how much."""
+        """Return one clause that says whether safety held, and over how many events."""
         events, skipped = _counted(self.event_count, "event"), self._not_judged_text()
         unseen = [name for name, rule in self.rules.items() if rule.verdict == NOT_JUDGED]
         if self.verdict == OK and unseen:
@@ -277,7 +277,7 @@ class Verdict:
         return "\n".join(rows)
 
     def conformance_text(self, width: int = _WIDTH) -> str:
-        """What the replay through the core found, in sentences; empty if there was none."""
+        """Format the result of the conformance replay; return "" if there was none."""
         found = self.conformance
         if found is None:
             return ""
@@ -323,10 +323,10 @@ class Verdict:
 
 
 def check_path(*paths: str | Path) -> Verdict:
-    """Judge a run's folder, or one or more files of lines.
+    """Check a run directory, or one or more log files.
 
     Raises:
-        LogFormatError: it is no log; the text says which file and line.
+        LogFormatError: the input is not a log. The message names the file and line.
     """
     return judge(load(*paths))
 
@@ -337,17 +337,18 @@ def check_lines(
     *,
     trusted: bool = False,
 ) -> Verdict:
-    """Judge lines that are in memory, in any order.
+    """Check events that are in memory, in any order.
 
     Args:
-        lines: of all nodes and the runner: as objects, as texts, or all in one text.
-        run: the content of ``run.json``; without it, the logs must begin with
-            the first line ever.
-        trusted: the lines are known to be of this format: a simulator that
-            makes them by the thousand holds its templates to it once.
+        lines: the events of all nodes and the orchestrator, as objects, as one string
+            each, or as a single text.
+        run: the content of ``run.json``. Without it, ``run_started`` must say where each
+            node's log begins, or each log must begin with the node's first event ever.
+        trusted: skip validation of the events. The simulator uses this, because it
+            produces thousands of events from templates that are validated once.
 
     Raises:
-        LogFormatError: a line or the table is not of this format.
+        LogFormatError: an event or ``run`` is malformed.
     """
     return judge(collect(decoded(lines), None if run is None else Run.parse(run), trusted=trusted))
 
@@ -357,9 +358,9 @@ def judge(log: Log) -> Verdict:
     judged = apply_rules(log)
     history, findings, violations = judged.history, judged.findings, judged.violations
     if log.is_mixed:
-        # Who wrote a line, and after what, cannot be told.
+        # Event IDs are ambiguous, so neither the writer nor the order of an event is known.
         violations = []
-    # Stable: breaches at one line stand in the order of the rules.
+    # The sort is stable, so violations at the same event stay in rule order.
     violations.sort(key=lambda violation: violation.place)
     doubts = history.doubts + [doubt for found in findings for doubt in found.doubts]
     event_count = sum(instance.line_count for instance in history.instances.values())
@@ -414,7 +415,7 @@ _NOTHING: Final = "the log has no event of any instance to check"
 
 
 def _run_started(history: History) -> Mapping[str, Any]:
-    """The names of the run, from its table or from the line that says the same."""
+    """Return the run's names, from ``run.json`` or else from the ``run_started`` event."""
     run = history.run
     if run is not None:
         return {
@@ -430,7 +431,7 @@ def _run_started(history: History) -> Mapping[str, Any]:
 
 
 def _with_whole_lines(log: Log, violations: Sequence[Violation]) -> list[Violation]:
-    """The evidence as it stands in the files, states included."""
+    """Replace the violations' evidence with the full events from the files, including states."""
     whole = log.full(line_id(line) for violation in violations for line in violation.lines)
     return [
         replace(
@@ -442,7 +443,7 @@ def _with_whole_lines(log: Log, violations: Sequence[Violation]) -> list[Violati
     ]
 
 
-# --- what sometimes happens --------------------------------------------------------------
+# --- coverage ----------------------------------------------------------------------------
 
 
 def _count_lines(event: str) -> Callable[[History], int]:
@@ -456,7 +457,7 @@ def _chosen_count(history: History) -> int:
 
 
 def _duel_count(history: History) -> int:
-    """Instances in which acceptors were asked for promises at two ballots."""
+    """Count the instances in which acceptors received Prepares for more than one ballot."""
     return sum(
         len(
             {
@@ -507,7 +508,7 @@ SOMETIMES: Final[Mapping[str, Callable[[History], int]]] = {
     "a proposer gave way to a reported value": _yield_count,
     "a node started again": _restart_count,
 }
-"""Facts that make a verdict worth something, with how often a log shows each."""
+"""The coverage counters: situations that show that a log exercised the protocol."""
 
 # The keys of SOMETIMES are part of verdict.json. The terminal shows these texts instead.
 _COVERAGE_TEXT: Final = {
@@ -521,7 +522,7 @@ _COVERAGE_TEXT: Final = {
 }
 
 
-# --- how it is told ----------------------------------------------------------------------
+# --- formatting --------------------------------------------------------------------------
 
 
 def _chosen_json(chosen: Chosen | None, name: str | None) -> dict[str, Any] | None:

@@ -1,13 +1,13 @@
-"""Why: what the rules found, in sentences, for each line that somebody may ask about.
+"""Explanations of individual events, as stored in ``why.json``.
 
-Why was this refused, why may this value be pushed, by which quorum was this
-learned, what is this proposal waiting for? The answers are the rules' own
-evidence (:mod:`paxos.checker.facts`), and a breach is told in the words of its
-violation. What no rule looks at is told from the lines: a message that was
-ignored, a proposal that is stuck (:mod:`paxos.checker.stuck`).
+They answer questions such as: why was this request rejected, why may this value be proposed,
+which quorum justified learning it, and what is this proposal waiting for? Most come from the
+rules' own evidence (:mod:`paxos.checker.facts`), and a violation is explained by its own
+sentence. Ignored messages and stuck proposals (:mod:`paxos.checker.stuck`) concern no rule, so
+they are explained directly from the events.
 
-The time is linear in the lines. The answers are bounded: when there are more
-than a limit, the least telling kinds are left out, and counted.
+The time is linear in the number of events. Above a limit, the least informative kinds of
+explanation are dropped and counted.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
@@ -35,11 +35,11 @@ from paxos.events import Line, line_id, show
 from paxos.events.rules import RULEBOOK
 
 LIMIT: Final = 20_000
-"""How many answers are given at most, unless the caller says otherwise."""
+"""The default maximum number of explanations."""
 
 SCHEMA_VERSION: Final = 1
 _EVENT_LIMIT: Final = 24
-"""How many lines an answer quotes at most."""
+"""The maximum number of events that one explanation cites."""
 
 ALSO: Final = frozenset(
     {
@@ -51,8 +51,7 @@ ALSO: Final = frozenset(
         "message_released",
     }
 )
-"""Events that no rule uses, and that tell why something is stuck: a log for :func:`explain_log`
-is read with these."""
+"""Types of event that no rule uses but :func:`explain_log` needs to explain stuck proposals."""
 
 KINDS: Final = (
     "stuck",
@@ -69,7 +68,7 @@ KINDS: Final = (
     "ignored",
     "durable",
 )
-"""All kinds, the most telling first: in this order they are kept where there are too many."""
+"""All kinds of explanation, most informative first. Later kinds are dropped first."""
 
 _KIND_OF_FACT: Final = {
     facts.Refused: "refusal",
@@ -107,13 +106,13 @@ _MESSAGE_NAMES: Final = {
 
 @dataclass(frozen=True, slots=True)
 class _Answer:
-    """An answer that can still be left out.
+    """An explanation whose text is built only if it is kept.
 
     Attributes:
-        place: of its line, in merged order.
-        kind, rule, instance, line: as in the result; the rule is ``None`` for none.
-        is_ok: whether no rule is broken there.
-        tell: makes the sentence and the lines that show it.
+        place: the index of its event in the merged log.
+        kind, rule, instance, line: as in the result. ``rule`` is ``None`` if none applies.
+        is_ok: false if the explanation reports a violation.
+        tell: builds the sentence and its evidence.
     """
 
     place: int
@@ -132,42 +131,42 @@ def explain(
     trusted: bool = False,
     limit: int = LIMIT,
 ) -> dict[str, Any]:
-    """Say why, for every line of a log that there is something to say about.
+    """Explain every event of a log for which there is an explanation.
 
     Args:
-        lines: of all nodes and the runner, in any order; none is changed.
+        lines: the events of all nodes and the orchestrator, in any order. They are not
+            modified.
         run: the content of ``run.json``, if there is one.
-        trusted: the lines are known to be of this format.
-        limit: how many answers there may be; see :data:`KINDS`.
+        trusted: skip validation of the events.
+        limit: the maximum number of explanations; see :data:`KINDS`.
 
     Returns:
-        ``{"v", "whys", "left_out"}``: the answers in the order of their lines,
-        and by kind how many were left out. An answer is ``{"line", "also",
-        "kind", "rule", "instance", "sentence", "events", "ok"}``: ``also``
-        names further lines that it holds for (the rest of a broadcast),
-        ``events`` the lines that show it; ``ok`` is false exactly where a rule
-        is broken.
+        ``{"v", "whys", "left_out"}``: the explanations in merged order, and the number
+        dropped of each kind. An explanation is ``{"line", "also", "kind", "rule",
+        "instance", "sentence", "events", "ok"}``. ``also`` lists further events that it
+        applies to (the rest of a broadcast), ``events`` lists the evidence, and ``ok`` is
+        false exactly if a rule is violated.
 
     Raises:
-        LogFormatError: a line or the table is not of this format.
+        LogFormatError: an event or ``run`` is malformed.
     """
     table = None if run is None else Run.parse(run)
     return explain_log(collect(lines, table, trusted=trusted, also=ALSO), limit)
 
 
 def explain_path(*paths: str | Path, limit: int = LIMIT) -> dict[str, Any]:
-    """The same for a run's folder, or for one or more files of lines.
+    """Explain a run directory, or one or more log files, as :func:`explain` does.
 
     Raises:
-        LogFormatError: it is no log; the text says which file and line.
+        LogFormatError: the input is not a log. The message names the file and line.
     """
     return explain_log(load(*paths, also=ALSO), limit)
 
 
 def explain_log(log: Log, limit: int = LIMIT) -> dict[str, Any]:
-    """The same for a log that was read with :data:`ALSO`, and may be judged, too."""
+    """Explain a log that was read with :data:`ALSO`. The log can still be checked afterwards."""
     if log.is_mixed:
-        # Who wrote a line, and after what, cannot be told.
+        # Event IDs are ambiguous, so neither the writer nor the order of an event is known.
         return {"v": SCHEMA_VERSION, "whys": [], "left_out": {}}
     judged = apply_rules(log, tells=True)
     history = judged.history
@@ -187,9 +186,9 @@ def explain_log(log: Log, limit: int = LIMIT) -> dict[str, Any]:
 
 
 def _bounded(answers: list[_Answer], limit: int) -> tuple[list[_Answer], dict[str, int]]:
-    """As many answers as there may be, in the order of their lines; and what is missing."""
+    """Return at most ``limit`` explanations in merged order, and the counts of those dropped."""
     rank = {kind: number for number, kind in enumerate(KINDS)}
-    # Stable: of one kind the first ones are kept, and at one line the rules' order.
+    # The sort is stable: it keeps the first of each kind, and rule order within one event.
     ranked = sorted(answers, key=lambda answer: (answer.is_ok, rank[answer.kind]))
     left_out: dict[str, int] = {}
     for answer in ranked[limit:]:
@@ -207,7 +206,7 @@ def _broadcast_of(line: Line) -> Broadcast | None:
 
 
 def _broadcasts(history: History) -> dict[Broadcast, list[str]]:
-    """The names of the requests of each ballot, by whoever sent them."""
+    """Return the event IDs of the requests in each broadcast."""
     found: dict[Broadcast, list[str]] = {}
     for instance in history.instances.values():
         for lines in instance.proposers.values():
@@ -226,7 +225,7 @@ def _as_json(answer: _Answer, broadcasts: Mapping[Broadcast, list[str]]) -> dict
     names = dict.fromkeys(line_id(line) for line in events)
     return {
         "line": name,
-        # Of a request that is sent again, what follows is the same.
+        # The explanation also covers later sends of the same request.
         "also": also[also.index(name) + 1 :] if name in also else [],
         "kind": answer.kind,
         "rule": answer.rule,
@@ -443,7 +442,7 @@ def _told_answered(
 def _told_recovered(
     line: Line, back: Durable, record: Durable | None
 ) -> tuple[str, Iterable[Line]]:
-    # Who is down has nothing back: its disk was read by the lab.
+    # A node that is down has recovered nothing: the orchestrator read its disk.
     is_read = line["event"] == "disk_read"
     node = line["of"] if is_read else line["node"]
     if record is None:

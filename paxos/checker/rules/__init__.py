@@ -1,21 +1,20 @@
-"""The rules of Paxos, each a function from a history to what breaks it.
+"""The safety rules of Paxos, each a function from a history to its violations.
 
-A rule has an entry in :mod:`paxos.events.rules`, and a function marked ``@judges`` in
-any module of this folder.
+A rule has an entry in :mod:`paxos.events.rules`, and a function decorated with ``@judges`` in
+any module of this package.
 
-The numbered rules are about one node at a time, so each needs only the order of lines
-at that node and their causes. Agreement and validity are about the cluster.
-All of them read what nodes *did*: replies sent, records on disk, requests
-received. That a line is absent counts as a fact only where the log is whole
-(:attr:`NodeLog.gaps`); what breaks a rule by lines that are there, breaks it
-whatever else is missing.
+The numbered rules concern one node at a time, so they need only that node's order of events
+and their causes. Agreement and validity concern the whole cluster. All rules read what nodes
+*did*: replies sent, records on disk and requests received. The absence of an event counts as
+evidence only where the log is complete (:attr:`NodeLog.gaps`). A violation that the present
+events prove is reported whatever else is missing.
 
-Each rule reports the first breach of each kind per node, or per ballot, and
-instance: what follows from the same bug at the same place adds nothing.
+Each rule reports the first violation of each kind per instance and node (or ballot), because
+later ones usually come from the same bug.
 
-Whoever asks why hands a rule somebody to tell (:mod:`paxos.checker.facts`).
-Then it tells what it judges by as it goes, and goes on behind a breach; what
-it reports to a verdict, which tells nobody, is the same with and without.
+For explanations, a rule is given a callback (:mod:`paxos.checker.facts`). It then reports its
+evidence as it goes, and continues after a violation. Verdicts use no callback, and the same
+rules are violated either way.
 """
 
 import importlib
@@ -35,4 +34,4 @@ assert FUNCTIONS.keys() == RULEBOOK.keys(), f"nothing checks {RULEBOOK.keys() - 
 RULES: Final[Mapping[str, tuple[str, Rule]]] = {
     name: (entry.title, FUNCTIONS[name]) for name, entry in RULEBOOK.items()
 }
-"""Title and function of each rule by its short name, in the order in which they are told."""
+"""The title and function of each rule by short name, in display order."""

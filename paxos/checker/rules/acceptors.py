@@ -1,4 +1,4 @@
-"""R1 and R2: what an acceptor says in its replies."""
+"""R1 (promise kept) and R2 (honest promise): the rules for an acceptor's replies."""
 
 from collections.abc import Iterable, Mapping
 from typing import Final
@@ -34,16 +34,16 @@ _REPLIES: Final = ("promise_sent", "accepted_sent", "nack_sent")
 
 @judges("R1")
 def promise_kept(history: History, tell: Tell | None = None) -> Findings:
-    """R1: once an acceptor has promised b, it sends no Promise and no Accepted below b.
+    """Check R1: after promising b, an acceptor sends no Promise and no Accepted below b.
 
-    It has promised b once it has *sent* a Promise or an Accepted at b, in
-    whatever incarnation. Equal is allowed: a lost reply may be asked for again.
-    What a crash took before any reply left binds nobody. Nor does it accept
-    anything new below b, though it may have ended before it could say so.
+    It has promised b once it has *sent* a Promise or an Accepted at b, in any incarnation. An
+    equal ballot is allowed, because a request whose reply was lost may be repeated. State that
+    a crash destroyed before any reply was sent is not binding. The acceptor must also not
+    accept a new value below b on disk, even if it crashes before it replies.
 
-    A node that lost its disk may have promised anything, so every vote breaks this.
+    A node that lost its disk may have promised anything, so any vote by it violates R1.
 
-    A stranger is held to "Paxos Made Simple" and no more: only a Promise binds it.
+    Another implementation is held only to "Paxos Made Simple": only a Promise binds it.
     """
     found = Findings("R1", history, tell)
     for instance, node, steps in acceptors_of(history):
@@ -93,7 +93,7 @@ def promise_kept(history: History, tell: Tell | None = None) -> Findings:
 def _judge_voteless(
     found: Findings, instance: InstanceHistory, node: str, step: Line | Durable
 ) -> bool:
-    """Whether a step of a recovered node is a vote, by disk or by word."""
+    """Report a non-voting node's step if it is a vote, on disk or in a reply; return if it is."""
     if type(step) is not Durable:
         if step["event"] not in {"promise_sent", "accepted_sent"}:
             return False
@@ -109,7 +109,7 @@ def _judge_voteless(
 
 
 def _is_below(history: History, held: set[Pair], now: Durable, promised: Line) -> bool:
-    """Whether a record holds a pair that its disk never held, and below what was promised."""
+    """Return whether a record holds a newly accepted pair below the promised ballot."""
     if now.is_recovery or now.accepted is None or not history.is_whole_until(now.line):
         return False
     pair = pair_of(now.accepted)
@@ -119,7 +119,7 @@ def _is_below(history: History, held: set[Pair], now: Durable, promised: Line) -
 def _report_unsaid(
     found: Findings, instance: InstanceHistory, node: str, record: Durable, promised: Line
 ) -> None:
-    """An acceptance below a promise that no reply told of."""
+    """Report an acceptance below a promise that is on disk but in no reply."""
     assert record.accepted is not None, "it holds the pair"
     found.broken(
         instance,
@@ -132,11 +132,11 @@ def _report_unsaid(
 
 @judges("R2")
 def honest_promise(history: History, tell: Tell | None = None) -> Findings:
-    """R2: a Promise carries the highest-numbered pair that its acceptor has accepted.
+    """Check R2: a Promise reports the highest-ballot pair that its acceptor has accepted.
 
-    It has accepted a pair once that is on disk or an Accepted for it has been
-    sent, whichever is first. Where a broken proposer used one ballot for two
-    values, either is an honest answer: an acceptor has no defence against that.
+    A pair is accepted once it is on disk or an Accepted for it has been sent, whichever comes
+    first. If a faulty proposer used one ballot for two values, the acceptor may report either,
+    because it cannot prevent that.
     """
     found = Findings("R2", history, tell)
     for instance, node, steps in acceptors_of(history):
@@ -172,10 +172,10 @@ def honest_promise(history: History, tell: Tell | None = None) -> Findings:
 def _judge_stranger(
     found: Findings, instance: InstanceHistory, node: str, steps: Iterable[Line | Durable]
 ) -> None:
-    """R2 from the wire: what an acceptor said binds it, and a guessed record only excuses.
+    """Check R2 for another implementation: replies bind it, and inferred records only excuse it.
 
-    It may pass over pairs that are not below the ballot that it promises: §2.2 asks
-    for "the proposal with the highest number less than n".
+    It may omit pairs that are not below the ballot that it promises, because §2.2 asks for
+    "the proposal with the highest number less than n".
     """
     said: dict[Pair, Line] = {}
     guessed: dict[Pair, Line] = {}
@@ -205,7 +205,7 @@ def _judge_report(
     highest: BallotKey,
     accepted: Mapping[ValueKey, Line],
 ) -> bool:
-    """Whether a Promise's report is not what its acceptor had accepted (R2)."""
+    """Compare a Promise's report with what its acceptor accepted; return whether R2 is violated."""
     report = promise["accepted"]
     ballot = order_of(report["ballot"]) if report is not None else NO_BALLOT
     if report is None:
@@ -230,7 +230,7 @@ def _judge_report(
             evidence,
         )
         return True
-    # Lines that are missing could show that it accepted this after all.
+    # Missing events could show that it did accept this pair.
     if found.history.is_whole_until(promise):
         found.broken(instance, promise, f"{subject}, which {node} had not accepted", evidence)
         return True

@@ -1,4 +1,4 @@
-"""R7: what clients are told."""
+"""R7 (honest answer): the rule for replies to clients."""
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
@@ -22,23 +22,25 @@ from paxos.checker.rules.learners import not_accepted_before
 from paxos.events import Line, line_id, show
 
 Request = tuple[str, int, int]
-"""A node, its start, and the number that it gave to a client's request."""
+"""A client request: its node, that node's incarnation, and the request number."""
 
 
 @judges("R7")
 def honest_answer(history: History, tell: Tell | None = None) -> Findings:
-    """R7: what a client is told is so.
+    """Check R7: every reply to a client is true.
 
-    ``chosen``: a quorum had accepted that value at one ballot *before*, by
-    causes as in R5; it is the client's own exactly if it wished for the same;
-    and no other client of the instance was told another. ``failed``: the
-    client's value is not chosen through its request. It is if the choice goes
-    back, report by report, to an Accept that its node pushed of its own choice
-    while no other of its clients wished for the same. ``unknown`` says nothing.
-    A node without a vote may say ``failed`` only of a wish that it never passes on:
-    it cannot call a copy back.
+    ``chosen`` requires that a quorum accepted the value at one ballot *before* the reply, in
+    the sense of R5. The reply calls the value the client's own exactly if the client proposed
+    it, and all clients of an instance receive the same value.
 
-    What the runner's client heard is held against what the node said.
+    ``failed`` requires that the value is not chosen through this request. It is chosen through
+    the request if the choice traces back, through reported values, to an Accept whose value the
+    node picked freely while none of its other clients proposed that value. A non-voting node
+    may reply ``failed`` only to a request that it never forwards, because it cannot recall a
+    forwarded copy.
+
+    ``unknown`` claims nothing. The reply that the orchestrator's client received must match
+    the reply that the node logged.
     """
     found = Findings("R7", history, tell)
     if not history.quorum:
@@ -60,13 +62,13 @@ def honest_answer(history: History, tell: Tell | None = None) -> Findings:
 
 @dataclass(frozen=True, slots=True)
 class _Answer:
-    """What a client was told.
+    """A reply to a client.
 
     Attributes:
-        line: that says so, a node's or the runner's.
+        line: the event that records the reply, from a node or the orchestrator.
         outcome: ``chosen``, ``failed`` or ``unknown``.
-        wish: the line of its node that took the request, if it is there.
-        said: for what the runner heard, the node's own line.
+        wish: the event at which the node received the request, if the log has it.
+        said: for a reply that the orchestrator received, the node's own event.
     """
 
     line: Line
@@ -77,7 +79,7 @@ class _Answer:
 
 @dataclass(frozen=True, slots=True)
 class _Wrong:
-    """Why an answer is untrue: the line that made it so, and what shows it."""
+    """A false reply: the event that made it false, and the evidence."""
 
     at: Line
     sentence: str
@@ -85,7 +87,7 @@ class _Wrong:
 
 
 def _answers(instance: InstanceHistory) -> list[_Answer]:
-    """All that clients were told, in merged order, each with its wish."""
+    """Return all replies with their requests: the nodes' events, then the orchestrator's."""
     wishes: dict[Request, Line] = {}
     by_cause: dict[str, Line] = {}
     invoked: dict[int, Line] = {}
@@ -119,7 +121,7 @@ def _request(line: Line) -> Request:
 def _judge(found: Findings, instance: InstanceHistory, answer: _Answer) -> _Wrong | None:
     line, said = answer.line, answer.said
     if said is not None:
-        # The node's own line is judged; who heard it must have heard the same.
+        # The node's own event is checked separately; the client must have received the same.
         return _misheard(answer, said)
     if answer.outcome == "failed":
         return _judge_failed(found, instance, answer)
@@ -137,7 +139,7 @@ def _judge(found: Findings, instance: InstanceHistory, answer: _Answer) -> _Wron
 
 def _misheard(answer: _Answer, said: Line) -> _Wrong | None:
     line = answer.line
-    # A client that did not wait, or lost its connection, knows nothing: that is no lie.
+    # A client that timed out or lost its connection learns nothing, which is not a false reply.
     same = answer.outcome == said["outcome"] and (
         answer.outcome != "chosen" or value_key(line["value"]) == value_key(said["value"])
     )
@@ -152,7 +154,7 @@ def _misheard(answer: _Answer, said: Line) -> _Wrong | None:
 
 
 def _judge_chosen(found: Findings, instance: InstanceHistory, line: Line) -> _Wrong | None:
-    """Whether some quorum had accepted the value before; what is not known is a doubt."""
+    """Check that a quorum accepted the value before the reply. Report a doubt if undecidable."""
     history = found.history
     wanted = value_key(line["value"])
     known: Mapping[str, Line] = {}
@@ -163,7 +165,7 @@ def _judge_chosen(found: Findings, instance: InstanceHistory, line: Line) -> _Wr
         trial = Findings(found.rule, history)
         before: list[str] = []
         seen: dict[str, Line] = {}
-        # Mostly those that have accepted are enough.
+        # Try the acceptors that accepted first, because they are usually enough.
         for node in sorted(history.members, key=by_node.__contains__, reverse=True):
             if not_accepted_before(trial, instance, line, node, by_node.get(node)) is None:
                 before.append(node)
@@ -197,7 +199,7 @@ def _named_pair(line: Line) -> Pair:
 
 
 def _compare(found: Findings, instance: InstanceHistory, answers: Iterable[_Answer]) -> None:
-    """Report two clients that were told two values."""
+    """Report two clients that received different values."""
     told = [answer.line for answer in answers if answer.outcome == "chosen"]
     for line in told[1:]:
         if value_key(line["value"]) != value_key(told[0]["value"]):
@@ -215,7 +217,7 @@ def _compare(found: Findings, instance: InstanceHistory, answers: Iterable[_Answ
 
 
 def _judge_failed(found: Findings, instance: InstanceHistory, answer: _Answer) -> _Wrong | None:
-    """Whether the value was chosen all the same, or still may be, through this very request."""
+    """Check that a failed value was not chosen, and cannot be, through this request."""
     wish = answer.wish
     if wish is None:
         return None
@@ -253,7 +255,7 @@ def _judge_failed(found: Findings, instance: InstanceHistory, answer: _Answer) -
 
 
 def _pushed_freely(history: History, instance: InstanceHistory, chosen: Chosen) -> Line | None:
-    """The Accept that a choice goes back to, report by report; ``None`` if that cannot be seen."""
+    """Trace a choice through reported values to its first Accept; return ``None`` if unclear."""
     ballot: BallotKey | None = order_of(chosen.ballot)
     wanted = value_key(chosen.value)
     while ballot is not None:
@@ -278,10 +280,10 @@ def _pushed_freely(history: History, instance: InstanceHistory, chosen: Chosen) 
 
 
 def _is_for(instance: InstanceHistory, pushed: Line, failed: Line, wish: Line) -> bool:
-    """Whether an Accept can have been pushed for this client's request alone.
+    """Return whether an Accept can only have been sent for this client request.
 
-    Any other wish for the same value excuses it, but for one that had been told
-    before that it failed: of several that were all told so, the last was told wrong.
+    Any other request for the same value excuses the Accept, unless that request had already
+    failed. So if several such requests all failed, the last reply is the false one.
     """
     told_before = {
         _request(line)
@@ -300,7 +302,7 @@ def _is_for(instance: InstanceHistory, pushed: Line, failed: Line, wish: Line) -
 
 
 def _is_open(wish: Line, pushed: Line) -> bool:
-    """Whether a node had a request by the time of an Accept, and no crash between."""
+    """Return whether a node received a request before an Accept, in the same incarnation."""
     return (
         wish["node"] == pushed["node"]
         and wish["incarnation"] == pushed["incarnation"]

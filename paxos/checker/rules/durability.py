@@ -1,4 +1,4 @@
-"""R6: what a reply states is on disk before it, and comes back from there."""
+"""R6 (durable before reply): a reply's content is on disk first and survives a restart."""
 
 from collections.abc import Iterable, Mapping
 
@@ -26,7 +26,7 @@ from paxos.events import Line, line_id
 
 @judges("R6")
 def durable_before_reply(history: History, tell: Tell | None = None) -> Findings:
-    """R6 (a) and (b): what is said is on disk first, and a restart gives it back."""
+    """Check both parts of R6: (a) state is synced before a reply, (b) a restart recovers it."""
     said, recovered = reply_was_durable(history, tell), disk_is_honest(history, tell)
     said.judged += recovered.judged
     said.violations += recovered.violations
@@ -35,11 +35,10 @@ def durable_before_reply(history: History, tell: Tell | None = None) -> Findings
 
 
 def reply_was_durable(history: History, tell: Tell | None = None) -> Findings:
-    """R6 (a): what a Promise or an Accepted states was durable when it was sent.
+    """Check R6 (a): the content of a Promise or an Accepted was durable when it was sent.
 
-    A Promise states its ballot and the pair that it reports, an Accepted its
-    pair. A report of a pair that the acceptor never had is R2's affair, an
-    Accepted below a higher pair that was promised R1's.
+    A Promise states its ballot and its reported pair; an Accepted states its pair. R2 covers a
+    report of a pair that the acceptor never had, and R1 an Accepted below a promised ballot.
     """
     found = Findings("R6", history, tell)
     for instance, node, steps in acceptors_of(history):
@@ -55,7 +54,7 @@ def reply_was_durable(history: History, tell: Tell | None = None) -> Findings:
                 if step.accepted is not None:
                     pairs.setdefault(pair_of(step.accepted), step.line)
                     if node in history.held_to_the_paper:
-                        # It need keep its highest pair only, told or not (§2.2).
+                        # It needs to keep only its highest pair, reported or not (§2.2).
                         replied = max(replied, order_of(step.accepted["ballot"]))
                 continue
             if step["event"] == "accept_received":
@@ -66,7 +65,7 @@ def reply_was_durable(history: History, tell: Tell | None = None) -> Findings:
             ballot = order_of(step["ballot"])
             lacking = _not_on_disk(step, disk, pairs, requested, is_below=ballot < replied)
             replied = max(replied, ballot)
-            # The record may be among the lines that are missing.
+            # The record may be among the missing events.
             if lacking is None or not history.is_whole_until(step):
                 if lacking is None and tell is not None:
                     found.told(instance, step, OnDisk(_record_of(step, disk, pairs)))
@@ -90,7 +89,7 @@ def reply_was_durable(history: History, tell: Tell | None = None) -> Findings:
 
 
 def _record_of(reply: Line, disk: Durable | None, pairs: Mapping[Pair, Line]) -> Line | None:
-    """The line that shows what a reply states to be on the disk."""
+    """Return the event that shows a reply's content to be on disk."""
     if reply["event"] == "accepted_sent":
         return pairs.get(pair_of(reply))
     return None if disk is None else disk.line
@@ -104,7 +103,7 @@ def _not_on_disk(
     *,
     is_below: bool,
 ) -> str | None:
-    """What a reply states and the disk does not hold; ``None`` if it holds it."""
+    """Describe the part of a reply that is not on disk, or return ``None`` if all of it is."""
     if reply["event"] == "accepted_sent":
         if pair_of(reply) in pairs or is_below:
             return None
@@ -113,7 +112,7 @@ def _not_on_disk(
     if disk is not None:
         held = order_of(disk.promised)
         if disk.accepted is not None:
-            # An accepted pair is a promise of its ballot too.
+            # Accepting a pair also promises its ballot.
             held = max(held, order_of(disk.accepted["ballot"]))
     if held < order_of(reply["ballot"]):
         return f"its disk held {'no promise' if held == NO_BALLOT else f'the promise {ballot_name(held)}'}"
@@ -124,7 +123,7 @@ def _not_on_disk(
 
 
 def _written_later(steps: Iterable[Line | Durable], reply: Line) -> Line | None:
-    """The record that came too late, if it came in the same incarnation."""
+    """Return the record that was written after the reply, in the same incarnation, if any."""
     for step in steps:
         if type(step) is Durable:
             if step.is_recovery:
@@ -138,13 +137,12 @@ def _written_later(steps: Iterable[Line | Durable], reply: Line) -> Line | None:
 
 
 def disk_is_honest(history: History, tell: Tell | None = None) -> Findings:
-    """R6 (b): a disk holds what was asked for, and a restart gives it back or something newer.
+    """Check R6 (b): a disk holds only requested state, and a restart recovers it or newer state.
 
-    Newer is legal, because a kill keeps the page cache, when a message that
-    the acceptor had received explains it. An instance that is not among those
-    recovered when ``node_ready`` is written had nothing on disk; a
-    ``disk_read`` by the runner counts as the recovery of a node that stayed down.
-    One without a vote may have forgotten everything.
+    Newer state is legal if a received message explains it, because the page cache survives a
+    process kill. An instance that is not recovered by ``node_ready`` had nothing on disk. The
+    orchestrator's ``disk_read`` counts as the recovery of a node that stayed down. A non-voting
+    node may have forgotten everything.
     """
     found = Findings("R6", history, tell)
     for instance, node, steps in acceptors_of(history):
@@ -158,7 +156,7 @@ def disk_is_honest(history: History, tell: Tell | None = None) -> Findings:
                 if step["event"] == "accept_received":
                     requested.add(pair_of(step))
                 continue
-            # What a node brings along from before the log began is nobody's fault.
+            # State from before the beginning of the log is not checked.
             is_known = disk is not None or (
                 history.tells_requests and history.had_nothing_before(node, step.line)
             )
@@ -184,7 +182,7 @@ def _judge_source(
     ballots: Mapping[BallotKey, Line],
     requested: set[Pair],
 ) -> None:
-    """Report what a disk holds and the acceptor was never asked for."""
+    """Report state on a disk that no request to the acceptor explains."""
     line = now.line
     is_whole = (
         found.history.nodes[node].is_whole
@@ -214,7 +212,7 @@ def _unexplained(
     ballots: Mapping[BallotKey, Line],
     requested: set[Pair],
 ) -> list[str]:
-    """The requests that would explain what a disk holds now, and never arrived."""
+    """List the requests that would explain the state on disk but were never received."""
     had_promised = order_of(disk.promised) if disk is not None else NO_BALLOT
     had_accepted = pair_of(disk.accepted) if disk is not None and disk.accepted else None
     promised = order_of(now.promised)
@@ -262,4 +260,4 @@ def _state(promised: str, accepted: Line | None) -> str:
     return f"{promise} and {proposal_text(accepted) if accepted else 'no accepted value'}"
 
 
-recovery_is_honest = disk_is_honest  # Released under this name.
+recovery_is_honest = disk_is_honest  # The name in earlier releases.

@@ -1,4 +1,4 @@
-"""What a rule finds, and what the rules share: the steps they go through, and their words."""
+"""The result types of rules, and the helpers that the rules share."""
 
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
@@ -11,23 +11,24 @@ from paxos.events import Line, line_id, narrate
 from paxos.events.rules import RULEBOOK
 
 NO_BALLOT: Final[BallotKey] = (0, 0)
-"""Below every ballot: none yet."""
+"""A key below every ballot, meaning that there is no ballot yet."""
 
 _REASON: Final = frozenset({"reported_by", "reported_ballot", "wanted"})
 
 
 @dataclass(frozen=True, slots=True)
 class Violation:
-    """A rule was broken.
+    """A violation of a rule.
 
     Attributes:
-        rule: its short name; ``part`` is ``a`` or ``b`` for R6, else empty.
-        sentence: what is wrong, with the names of the lines that show it.
-        lines: the lines that prove it. First stand the two that contradict each
-            other, in merged order: the rule's witness, where it has one, and ``at``.
-            What else shows it follows, in merged order, too.
-        at: the line with which the rule was broken, one of ``lines``.
-        place: where that line stands in the merged sequence.
+        rule: the rule's short name.
+        part: ``a`` or ``b`` for R6, else empty.
+        sentence: what is wrong, with the IDs of the events that show it.
+        lines: the events that prove it. The two that contradict each other come first, in
+            merged order: the witness, if there is one, and ``at``. Further evidence
+            follows, also in merged order.
+        at: the event that violated the rule; one of ``lines``.
+        place: the index of that event in the merged log.
     """
 
     rule: str
@@ -39,10 +40,10 @@ class Violation:
     place: int
 
     def tell(self, line: Line) -> str:
-        """The sentence of a line that proves it.
+        """Describe one event of the evidence.
 
-        An Accept names the reason that its node had for the value. Where it broke
-        the rule that was none, and is left out.
+        An Accept normally includes its node's reason for the value. If the Accept is the
+        violation, that reason is invalid and is omitted.
         """
         if line["event"] == "accept_sent" and line_id(line) == line_id(self.at):
             line = {name: field for name, field in line.items() if name not in _REASON}
@@ -51,7 +52,7 @@ class Violation:
 
 @dataclass(slots=True)
 class Findings:
-    """What one rule found: ``judged`` counts what it looked at, ``tell`` is who asks why."""
+    """The results of one rule. ``judged`` counts its checks; ``tell`` receives explanations."""
 
     rule: str
     history: History
@@ -68,9 +69,9 @@ class Findings:
         evidence: Iterable[Line] = (),
         part: str = "",
     ) -> None:
-        """Report a breach at a line, with the lines that prove it beside that one.
+        """Report a violation at an event, with further events as evidence.
 
-        The first of these is the witness: who has room for no more is shown that one.
+        The first event of ``evidence`` is the witness, which short displays show with ``at``.
         """
         place = self.history.order.place
         lines = list({id(line): line for line in evidence if line is not at}.values())
@@ -80,7 +81,7 @@ class Findings:
         )
 
     def voted(self, instance: InstanceHistory, node: str, at: Line, deed: str) -> None:
-        """Report what a recovered node did that only one with a vote may do."""
+        """Report that a non-voting node did something that only a voter may do."""
         since = self.history.voteless[node]
         when = "before this log" if since is None else line_id(since)
         sentence = (
@@ -89,20 +90,21 @@ class Findings:
         self.broken(instance, at, sentence, [] if since is None else [since])
 
     def told(self, instance: InstanceHistory, line: Line, found: Found) -> None:
-        """Tell whoever asks why; for callers that have seen that somebody does."""
+        """Report evidence for an explanation. Call this only if ``tell`` is set."""
         assert self.tell is not None, "explanations were requested"
         self.tell(Fact(self.rule, instance.number, line, found))
 
     def lacks_what_led_to(
         self, instance: InstanceHistory, line: Line, unseen_from: Iterable[str] = ()
     ) -> bool:
-        """Whether lines are gone that may have led to a line; then no absence breaks a rule at it.
+        """Return whether events that may have led to this one are missing.
 
-        That is a doubt where the runner saw the line, and hearsay where it did not.
+        If so, no absence can prove a violation here. The rule becomes unknown if the event is
+        within the recorded end of its log; a later event is ignored.
 
         Args:
-            line: what would break the rule.
-            unseen_from: nodes from which messages without a cause may have led to it.
+            line: the event that would violate the rule.
+            unseen_from: nodes whose messages without a cause may have led to it.
         """
         history = self.history
         node = history.lost_before(line)
@@ -124,18 +126,18 @@ class Findings:
 
 
 class Rule(Protocol):
-    """A rule as a function; with ``tell`` it tells why as it goes."""
+    """The signature of a rule. With ``tell``, the rule also reports its evidence."""
 
     def __call__(self, history: History, tell: Tell | None = None) -> Findings:
         """Apply the rule."""
 
 
 FUNCTIONS: Final[dict[str, Rule]] = {}
-"""What :func:`judges` has marked, by the rule's short name."""
+"""The functions registered by :func:`judges`, by the rule's short name."""
 
 
 def judges(name: str) -> Callable[[Rule], Rule]:
-    """Mark the function that judges a rule."""
+    """Register the decorated function as the check for a rule."""
 
     def mark(function: Rule) -> Rule:
         assert name in RULEBOOK, f"{name} has no entry in paxos/events/rules.py"
@@ -149,24 +151,24 @@ def judges(name: str) -> Callable[[Rule], Rule]:
 def acceptors_of(
     history: History,
 ) -> Iterator[tuple[InstanceHistory, str, list[Line | Durable]]]:
-    """Each acceptor of each instance, with its steps: its replies and what its disk held, in order."""
+    """Yield each acceptor of each instance, with its messages and disk states in order."""
     for instance in history.instances.values():
         for node, steps in instance.acceptors.items():
             yield instance, node, steps
 
 
 def lines_of(steps: Iterable[Line | Durable], *events: str) -> Iterator[Line]:
-    """The lines of these events among an acceptor's or a learner's steps."""
+    """Yield the events of these types among a role's steps."""
     for step in steps:
         if type(step) is not Durable and step["event"] in events:
             yield step
 
 
 def reply_name(line: Line) -> str:
-    """What a reply is called in a sentence."""
+    """Return the name of a reply for use in a sentence."""
     return "a Promise" if line["event"] == "promise_sent" else "an Accepted"
 
 
 def proposal_text(proposal: Line) -> str:
-    """A value and its ballot, as a sentence names them."""
+    """Format a value and its ballot for use in a sentence."""
     return f"{quoted(proposal['value'])} at {proposal['ballot']}"

@@ -1,4 +1,4 @@
-"""R5: what a learner takes for chosen."""
+"""R5 (justified learning): the rule for learners."""
 
 from paxos.checker.facts import Learnt, Tell
 from paxos.checker.history import History, InstanceHistory, Pair, pair_of
@@ -8,13 +8,13 @@ from paxos.events import Line, line_id, show
 
 @judges("R5")
 def justified_learning(history: History, tell: Tell | None = None) -> Findings:
-    """R5: before a node learns v, a quorum of distinct acceptors has accepted v at one ballot.
+    """Check R5: before a node learns v, a quorum of acceptors has accepted v at one ballot.
 
-    The acceptors that the learner names must be such a quorum: each must have
-    accepted that pair, by its own lines. *Before* is happened-before: the news
-    must have had a way to the learner. Where some learner heard of the instance
-    from a stranger, whose messages have no cause, the way cannot be seen; then
-    an acceptance breaks the rule only if it came after the learning.
+    The acceptors that the learner names must be such a quorum, and each one's own events must
+    show that acceptance. *Before* means happened-before: a chain of messages must lead from the
+    acceptance to the learner. If some learner in the instance received a message without a
+    cause, such chains are invisible. Then an acceptance that is in the log violates the rule
+    only if it came after the value was learned.
     """
     found = Findings("R5", history, tell)
     if not history.quorum:
@@ -24,7 +24,7 @@ def justified_learning(history: History, tell: Tell | None = None) -> Findings:
         for line in lines_of(instance.learned, "value_learned", "state_recovered"):
             known = line if line["event"] == "value_learned" else line["learned"]
             own = told.setdefault(line["node"], set())
-            # What a node recovers, it has learned and logged before.
+            # A recovered value that the node logged as learned earlier is already checked.
             if line["event"] == "state_recovered" and pair_of(known) in own:
                 continue
             own.add(pair_of(known))
@@ -72,12 +72,12 @@ def not_accepted_before(
     node: str,
     acceptance: Line | None,
 ) -> str | None:
-    """Why an acceptor had not accepted when a learner learned; ``None`` if that is not proven.
+    """Return why an acceptor had not accepted before an event, or ``None`` if that is unproven.
 
     Args:
-        found: takes a doubt where it cannot be decided.
-        learned: the line that states the value as chosen.
-        acceptance: the first line by which it had accepted, if there is one.
+        found: receives a doubt if the case cannot be decided.
+        learned: the event that states the value as chosen.
+        acceptance: the first event that shows the acceptor's acceptance, if there is one.
     """
     history = found.history
     order, own = history.order, history.nodes[node]
@@ -92,26 +92,26 @@ def not_accepted_before(
                 node,
             )
             return None
-        # The runner may have seen the learner for longer than the acceptor.
+        # The orchestrator may have observed the learner for longer than the acceptor.
         unseen = [node] if instance.hearsay_without_cause else ()
         if found.lacks_what_led_to(instance, learned, unseen):
             return None
         return f"{node} had not accepted it"
     if acceptance is not learned and order.before(learned, acceptance):
-        # It may have accepted before, on a line that is missing.
+        # A missing event may show an earlier acceptance.
         if not own.is_whole:
             return None
         return f"{node} accepted it only afterwards ({line_id(acceptance)})"
     is_order_known = (
         not instance.hearsay_without_cause
         and history.all_whole
-        # Strangers may tell each other in ways that the witness does not know.
+        # Another implementation may use channels that the traffic recorder does not see.
         and not history.witnessed
-        # A disk that the runner read was written at some time before.
+        # A state that the orchestrator read from a disk was written at an unknown earlier time.
         and acceptance["event"] != "disk_read"
     )
     if is_order_known and not order.before(acceptance, learned):
-        # The news may have come by a node that was seen for a shorter time.
+        # The information may have passed through a node whose log ends earlier.
         if found.lacks_what_led_to(instance, learned):
             return None
         return f"it could not yet know that {node} had accepted it ({line_id(acceptance)})"

@@ -1,4 +1,4 @@
-"""Agreement and validity: what the cluster has chosen in the end."""
+"""Agreement and validity: the rules for the values that the cluster chooses."""
 
 from collections.abc import Mapping
 
@@ -19,10 +19,10 @@ from paxos.events import Line, line_id, show
 
 @judges("agreement")
 def agreement(history: History, tell: Tell | None = None) -> Findings:
-    """At most one value is chosen per instance, and every learned value is that value.
+    """Check that each instance chooses at most one value, and that every learned value is it.
 
-    What clients are told is R7's affair. A value that was learned while nothing
-    is chosen breaks R5, not this, until another is chosen or learned.
+    R7 covers replies to clients. A value that is learned while nothing is chosen violates R5.
+    It violates agreement only once a different value is chosen or learned.
     """
     found = Findings("agreement", history, tell)
     for instance in history.instances.values():
@@ -62,11 +62,11 @@ def _judge_learned(found: Findings, instance: InstanceHistory) -> None:
     place = found.history.order.place
     chosen = instance.chosen[0] if instance.chosen else None
     if chosen is not None:
-        # To learn the second of two chosen values is no further breach.
+        # Learning the second of two chosen values is not a further violation.
         choices = {value_key(other.value) for other in instance.chosen}
         for key, value, line in stated:
             if key not in choices:
-                # Broken with whichever of the two came last.
+                # The violation occurs at the later of the two events.
                 found.broken(
                     instance,
                     max(line, chosen.moment, key=place),
@@ -89,7 +89,7 @@ def _judge_learned(found: Findings, instance: InstanceHistory) -> None:
 
 
 def _stated(line: Line) -> str | Line | None:
-    """The value that a line says is chosen, if it says so."""
+    """Return the value that an event states as chosen, or ``None``."""
     value: str | Line | None = None
     if line["event"] == "value_learned":
         value = line["value"]
@@ -104,13 +104,12 @@ def _told(line: Line, value: str | Line) -> str:
 
 @judges("validity")
 def validity(history: History, tell: Tell | None = None) -> Findings:
-    """A chosen value was proposed by a client before.
+    """Check that a client proposed each chosen value beforehand.
 
-    Clients' wishes are ``propose_received`` at a node and ``propose_invoked``
-    by the runner. A guest proposes without either, and keeps no log: whether
-    a client wished for its value cannot be known.
+    Client requests are a node's ``propose_received`` and the orchestrator's ``propose_invoked``.
+    A guest proposes without either and keeps no log, so the origin of its value is unknown.
 
-    A wish that a node passed on is no new one: it counts where the client uttered it.
+    A forwarded request is not a new one: it counts only at the node that the client called.
     """
     found = Findings("validity", history, tell)
     for instance in history.instances.values():
@@ -134,7 +133,7 @@ def _judge_origin(found: Findings, instance: InstanceHistory, key: ValueKey) -> 
         for line in by_node.values()
     ]
     requests = [line for _, line in instance.accept_requests if value_key(line["value"]) == key]
-    # A disk that the runner read was written at some time before.
+    # A state that the orchestrator read from a disk was written at an unknown earlier time.
     dated = [line for line in acceptances if line["event"] != "disk_read"]
     first = min(dated or requests or acceptances, key=order.place)
     passed = {line_id(line) for line in instance.passed}
@@ -159,12 +158,12 @@ def _judge_origin(found: Findings, instance: InstanceHistory, key: ValueKey) -> 
             owner,
         )
         return
-    # A wish may stand on a line that is missing, or may have come by an unseen way.
+    # The request may be among the missing events, or may have taken an invisible route.
     is_order_known = not history.witnessed and all("cause" in line for line in requests)
     is_after = all(order.before(first, wish) for wish in wishes)
     if not history.all_whole or not (is_order_known or is_after):
         return
-    # Or on one of a node that was seen for a shorter time than the acceptor.
+    # It may also have reached a node whose log ends earlier than the acceptor's.
     if found.lacks_what_led_to(instance, first, () if is_order_known else history.nodes):
         return
     known = f"an acceptor knew of it ({line_id(first)})"

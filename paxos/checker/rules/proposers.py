@@ -1,4 +1,4 @@
-"""R3 and R4: what a proposer asks for, and what its Promises let it ask for."""
+"""R3 (one value per ballot) and R4 (justified accept): the rules for proposers."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from operator import itemgetter
@@ -27,15 +27,13 @@ _PROMISED: Final = itemgetter("instance", "ballot", "accepted")
 
 @judges("R3")
 def one_value_per_ballot(history: History, tell: Tell | None = None) -> Findings:
-    """R3: all Accept requests of a ballot carry one value; a ballot is begun once.
+    """Check R3: all Accepts of a ballot carry one value, and each ballot is started once.
 
-    Requests are taken from their senders' lines and from those of the
-    acceptors that received them, so that a guest, which keeps no log, is
-    judged too. Sending a request again is no second use. A ballot is begun
-    again when another start of its proposer asks for promises at it, when its
-    proposer comes back to it from another ballot, or when a node uses a ballot
-    that is not its own, by its own lines or by those of whoever it asked.
-    A node that lost its disk may have used any ballot, and so may use none.
+    Requests are taken from the events of both senders and receivers, so a guest, which keeps no
+    log, is checked too. Resending a request is not a second use. A ballot is reused if a later
+    incarnation of its proposer sends a Prepare for it, if the proposer returns to it from
+    another ballot, or if any log shows a node using another node's ballot. A node that lost its
+    disk may have used any ballot before, so it must use none.
     """
     found = Findings("R3", history, tell)
     for instance in history.instances.values():
@@ -77,7 +75,7 @@ def _requests_by_value(instance: InstanceHistory) -> Iterator[Line]:
 def _tell_outbid(
     found: Findings, instance: InstanceHistory, begun: Mapping[BallotKey, Line]
 ) -> None:
-    """At each refusal that arrives: whose the higher ballot is."""
+    """Report, for each received Nack, where the higher ballot was started."""
     for lines in instance.proposers.values():
         for line in lines_of(lines, "nack_received"):
             found.told(instance, line, Outbid(begun.get(order_of(line["promised"]))))
@@ -86,10 +84,10 @@ def _tell_outbid(
 def _judge_begins(
     found: Findings, instance: InstanceHistory, node: str, lines: Iterable[Line]
 ) -> dict[BallotKey, Line]:
-    """Report a ballot that a node begins twice, or that is another's.
+    """Report a ballot that a node starts twice, or that belongs to another node.
 
     Returns:
-        All that it began, each with its first use.
+        Every ballot that the node started, with its first use.
     """
     first_use: dict[BallotKey, Line] = {}
     reported: set[BallotKey] = set()
@@ -98,10 +96,10 @@ def _judge_begins(
         ballot = order_of(line["ballot"])
         use = ballot, line["incarnation"]
         if node in found.history.witnessed:
-            # To ask its own acceptor first may be how it makes a ballot durable.
+            # A node may make a ballot durable by sending a Prepare to its own acceptor first.
             if line["event"] == "prepare_sent" and line["to"] == node:
                 continue
-            # On the wire requests overtake each other: only a restart shows a second use.
+            # Requests can be reordered in transit, so only a restart proves a second use.
             current = ballot, first_use.get(ballot, line)["incarnation"]
         if found.tell is not None and ballot not in first_use:
             before = first_use[max(first_use)] if first_use else None
@@ -140,13 +138,13 @@ def _judge_begins(
 
 
 def _owner(line: Line) -> str:
-    """Whose the ballot of a line is."""
+    """Return the node that owns an event's ballot."""
     name: str = line["ballot"].rpartition(".")[2]
     return name
 
 
 def _own_use(instance: InstanceHistory, line: Line) -> list[Line]:
-    """The first request of a ballot's owner at it, if there is one."""
+    """Return the owner's first request at an event's ballot, as a list of at most one."""
     sent = lines_of(instance.proposers.get(_owner(line), ()), "prepare_sent", "accept_sent")
     return [other for other in sent if other["ballot"] == line["ballot"]][:1]
 
@@ -154,12 +152,12 @@ def _own_use(instance: InstanceHistory, line: Line) -> list[Line]:
 def _judge_senders(
     found: Findings, instance: InstanceHistory, uses: Mapping[str, Mapping[BallotKey, Line]]
 ) -> set[BallotKey]:
-    """Report the ballots at which acceptors were asked by another node than their owner.
+    """Report ballots that acceptors received from a node other than their owner.
 
-    What the sender's own lines show is told from these.
+    Cases that the sender's own events show are reported from those events instead.
 
     Returns:
-        Those ballots.
+        The reported ballots.
     """
     first: dict[tuple[str, str], Line] = {}
     for steps in instance.acceptors.values():
@@ -183,16 +181,15 @@ def _judge_senders(
 
 @judges("R4")
 def justified_accept(history: History, tell: Tell | None = None) -> Findings:
-    """R4: a quorum's Promises, and the highest pair that they report, justify an Accept.
+    """Check R4: a quorum of Promises, and their highest reported pair, justify each Accept.
 
-    Judged at the *first* Accept request of a ballot, from the Promises of that
-    ballot that its proposer had received by then. If they are more than a
-    quorum, it is enough that some quorum among them justifies the value. A
-    Promise counts only if its acceptor sent it: its cause, or where it has
-    none some line of the acceptor, must say the same.
+    The *first* Accept of a ballot is checked against the Promises of that ballot that the
+    proposer had received by then. If there are more than a quorum, it is enough that some
+    quorum among them justifies the value. A Promise counts only if its acceptor sent it: its
+    cause, or without a cause some event of the acceptor, must match it.
 
-    A ballot whose proposer has no line of it (a guest; a log that is missing)
-    is judged from the Promises that acceptors sent it, without their order.
+    If the proposer has no event for a ballot (it is a guest, or its log is missing), the ballot
+    is checked against the Promises that acceptors sent to it, regardless of order.
     """
     found = Findings("R4", history, tell)
     if not history.quorum:
@@ -233,7 +230,7 @@ def _judge_accept(
         if None in wrongs:
             return
         wrong = f"{wrongs[0]} (assuming that it also promised itself)"
-    # A Promise may stand on a line that is missing.
+    # A missing event may hold a Promise.
     if wrong is None or not history.is_whole_until(accept):
         if wrong is None and found.tell is not None:
             found.told(instance, accept, _justified(history, node, "source", genuine))
@@ -254,10 +251,10 @@ def _judge_accept(
 
 
 def _unseen_reports(instance: InstanceHistory, node: str, accept: Line) -> list[Line | None]:
-    """What a node may have reported to itself, inside; first, what it is known to have accepted.
+    """List the pairs that a node may have reported to itself internally, the known one first.
 
-    Above that it may hold what anybody pushed, or what it pushed itself, unseen, at an
-    earlier ballot that somebody had promised.
+    Above its last known acceptance it may hold any proposed value, including one that it
+    proposed to itself, unseen, at an earlier ballot for which it received a Promise.
     """
     ballot = order_of(accept["ballot"])
     said = lines_of(instance.acceptors.get(node, ()), "accepted_sent")
@@ -275,11 +272,11 @@ def _unseen_reports(instance: InstanceHistory, node: str, accept: Line) -> list[
 def _witness(
     history: History, reports: Mapping[str, Sequence[Line | None]], promises: Sequence[Line]
 ) -> Iterable[Line]:
-    """The Promise that speaks against a request most.
+    """Return the Promise that is the strongest evidence against an Accept.
 
-    Of a quorum's that is the one with the highest report, as it was sent; of
-    several such, one that its proposer did not give itself. Where they are no
-    quorum, it is the last that came: it says who had promised by then.
+    With a quorum, it is the Promise with the highest report, as sent; ties prefer one from
+    another node. Without a quorum, it is the last one received, which shows the acceptors that
+    had promised by then.
     """
     if len(reports) < history.quorum:
         return promises[-1:]
@@ -294,7 +291,7 @@ def _witness(
 
 
 def _is_genuine(history: History, instance: InstanceHistory, received: Line) -> bool:
-    """Whether a Promise is one that its acceptor sent, as far as its log tells."""
+    """Return whether the acceptor's log is consistent with having sent this Promise."""
     source = received["source"]
     cause = received.get("cause")
     own = history.nodes.get(source)
@@ -309,7 +306,7 @@ def _is_genuine(history: History, instance: InstanceHistory, received: Line) -> 
     sent = history.find(cause)
     if sent is not None:
         return sender == source and _is_same_promise(sent, received)
-    # A line that is not there, in a log that reaches so far and lacks nothing, never was.
+    # If the log is complete and reaches this far, an absent event never happened.
     return not own.is_whole or key > own.ends_at
 
 
@@ -322,7 +319,7 @@ def _is_same_promise(sent: Line, received: Line) -> bool:
 def _unsent_requests(
     instance: InstanceHistory, sent: set[BallotKey]
 ) -> Iterator[tuple[BallotKey, Line]]:
-    """The first request of each ballot that acceptors know of, and no proposer's line."""
+    """Yield the first Accept of each ballot that only acceptors have logged."""
     met = set(sent)
     for _, line in instance.accept_requests:
         ballot = order_of(line["ballot"])
@@ -335,7 +332,7 @@ def _judge_from_acceptors(
     found: Findings, instance: InstanceHistory, ballot: BallotKey, request: Line
 ) -> None:
     history = found.history
-    # An absent Promise proves nothing while some acceptor's log lacks lines.
+    # An absent Promise proves nothing while an acceptor's log is incomplete.
     if not history.all_whole:
         return
     owner = request["source"]
@@ -351,7 +348,7 @@ def _judge_from_acceptors(
     wrong = _unjustified(history, instance, request["value"], reports)
     if wrong is None and found.tell is not None:
         found.told(instance, request, _justified(history, owner, "node", promises))
-    # Its proposer, or who promised, may have been seen for a shorter time than who received it.
+    # The log of the proposer, or of an acceptor, may end earlier than the receiver's.
     unseen = history.members if "cause" not in request else ()
     if wrong is not None and not found.lacks_what_led_to(instance, request, unseen):
         found.broken(
@@ -369,7 +366,7 @@ def _unjustified(
     value: str | Line,
     reports: Mapping[str, list[Line | None]],
 ) -> str | None:
-    """Why no quorum among these acceptors' Promises justifies a value; ``None`` if one does."""
+    """Return why no quorum of these Promises justifies a value, or ``None`` if one does."""
     quorum = history.quorum
     if len(reports) < quorum:
         who = show("have", sorted(reports, key=node_key))
@@ -400,7 +397,7 @@ def _reported_pairs(reports: Mapping[str, Sequence[Line | None]]) -> set[Pair]:
 def _who_reported_at_most(
     reports: Mapping[str, Sequence[Line | None]], ballot: BallotKey
 ) -> list[str]:
-    """The acceptors with a Promise that reports nothing above a ballot."""
+    """Return the acceptors with a Promise that reports nothing above a ballot."""
     return [
         node
         for node, answers in reports.items()
@@ -409,7 +406,7 @@ def _who_reported_at_most(
 
 
 def _justified(history: History, node: str, sender: str, promises: Iterable[Line]) -> Justified:
-    """What these Promises leave a proposer to push, by every quorum that they hold."""
+    """Compute the values that some quorum of these Promises allows the proposer to propose."""
     by_sender: dict[str, list[Line]] = {}
     for line in promises:
         if line[sender] in history.members:
