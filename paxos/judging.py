@@ -1,6 +1,6 @@
-"""The judge: a log by the rules, by a replay through the core, and why it was so.
+"""The combined check of a log: safety rules, conformance replay and explanations.
 
-Terminal, server and tab all ask here, whether their lines are in memory or in files.
+The CLI, the server and the browser sandbox all use it, for events in memory or in files.
 """
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
@@ -28,15 +28,15 @@ _MIXED: Final = "the log mixes several runs that use the same event IDs"
 def judge_lines(
     lines: Sequence[Line], table: Mapping[str, Any] | None, *, trusted: bool = False
 ) -> Verdict:
-    """Judge the lines of a run.
+    """Check a run's events against the rules, and replay them through the protocol core.
 
     Args:
-        lines: merged.
-        table: the content of ``run.json``; without one, what the log says of itself.
-        trusted: the lines were made here, and are known to be of this format.
+        lines: the events, in merged order.
+        table: the content of ``run.json``. By default the log's own description is used.
+        trusted: skip validation, because this program produced the events.
 
     Raises:
-        LogFormatError: a line or the table is not of this format.
+        LogFormatError: an event or ``table`` is malformed.
     """
     verdict = check_lines(lines, table, trusted=trusted)
     run = run_told(lines) if table is None else Run.parse(table)
@@ -46,7 +46,7 @@ def judge_lines(
 def verdict_and_why(
     lines: Sequence[Line], table: Mapping[str, Any] | None, *, trusted: bool = False
 ) -> dict[str, Any]:
-    """As :func:`judge_lines`, with the reasons: ``verdict`` and ``why`` as their files hold them."""
+    """Run :func:`judge_lines`, and return the content of ``verdict.json`` and ``why.json``."""
     return {
         "verdict": judge_lines(lines, table, trusted=trusted).as_json(),
         "why": explain(lines, table, trusted=trusted),
@@ -54,31 +54,31 @@ def verdict_and_why(
 
 
 def judge_path(*paths: str | Path) -> Verdict:
-    """Judge a run's folder, or one or more files of lines.
+    """Check and replay a run directory, or one or more log files.
 
     Raises:
-        LogFormatError: it is no log; the text says which file and line.
+        LogFormatError: the input is not a log. The message names the file and line.
     """
     log = load(*paths)
     verdict, run, strangers = judge(log), log.run, frozenset(log.strangers)
     if log.is_mixed:
         mixed = Conformance(SKIPPED, (_MIXED,), 0, 0, 0, ())
         return verdict.with_conformance(mixed.as_json())
-    # The replay reads the lines once more, and needs the room.
+    # The replay reads the events again, so free the memory first.
     del log
     return verdict.with_conformance(_replayed(log_files(*paths), run, strangers))
 
 
 def by_the_rules(log: Log) -> tuple[Verdict, dict[str, Any]]:
-    """Verdict and whys of a log that was read once, with ``ALSO``; without a replay."""
+    """Return the verdict and explanations of a log read with ``ALSO``, without a replay."""
     return judge(log.without(ALSO)), explain_log(log)
 
 
 def conformance_of(*paths: str | Path) -> dict[str, Any]:
-    """What a replay of a log through the core finds, as ``verdict.json`` has it.
+    """Replay a log through the protocol core; return ``conformance`` for ``verdict.json``.
 
     Raises:
-        LogFormatError: it is no log; the text says which file and line.
+        LogFormatError: the input is not a log. The message names the file and line.
     """
     files = log_files(*paths)
     return _replayed(files, load_run(files))
@@ -87,7 +87,7 @@ def conformance_of(*paths: str | Path) -> dict[str, Any]:
 def _replayed(
     files: list[Path], run: Run | None, strangers: Collection[str] = ()
 ) -> dict[str, Any]:
-    """The same for the files of a run, without the lines of those that are of another."""
+    """Replay a run's files, skipping the writers that are from another run."""
     table = replay_table(run)
 
     def lines() -> Iterator[Line]:
@@ -101,7 +101,7 @@ def _replayed(
 
 
 def replay_table(run: Run | None) -> RunSetup | None:
-    """What a replay must know of the runner's table."""
+    """Extract the part of a run description that a replay needs."""
     if run is None:
         return None
     return RunSetup(

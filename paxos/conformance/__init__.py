@@ -1,21 +1,20 @@
-"""A log replayed through the core, message by message.
+"""Conformance checking: a replay of a log through the protocol core.
 
-The rules of :mod:`paxos.checker` judge what a cluster did, whatever runs on
-it. This package asks another question: whether what ran *was* the core. Each
-node's lines are taken in their order; each input (a message, a timer, a
-client's wish, a link) is given to :meth:`paxos.protocol.Instance.step`, and
-what the core makes of it is compared with what the log says next: the state
-before and after, why it was ignored, how far a quorum had come, and then each
-record, message, timer and answer, in order and field by field.
+The rules in :mod:`paxos.checker` apply to any implementation. This package checks whether the
+nodes behaved exactly as the protocol core does. It reads each node's events in order, passes
+each input (a message, a timer, a client request, a link coming up) to
+:meth:`paxos.protocol.Instance.step`, and compares the result with the log: the state before
+and after, the reason for ignoring an input, the progress of a quorum, and then each record,
+message, timer and reply, in order and field by field. A difference is called a *departure*.
 
-A crash may cut a step's effects anywhere, so an end of an incarnation excuses
-what is missing there. What only a driver knows is left out: the number of a
-record in its file and what chance made of a timer's range, as long as it lies
-within. A long value is its digest: the core never looks into a value.
+A crash can interrupt a step's effects at any point, so effects may be missing at the end of an
+incarnation. Data that only a driver knows is not compared: a record's number in its file, and
+a timer's random duration, provided that it is in range. A long value is represented by its
+digest, which is safe because the core never inspects a value.
 
-``inputs``   a line back to the input that it records, and digests as values;
-``replay``   one node's lines against the core;
-``verdict``  all nodes together, for people and programs.
+``inputs``   converts an event back to the input that it records;
+``replay``   replays one node's events;
+``verdict``  combines the results of all nodes, as text and as JSON.
 """
 
 from paxos.conformance.inputs import body_of, message_of, restored, stored_of

@@ -1,4 +1,4 @@
-"""From a line back to the input of the core that it records."""
+"""Conversion of log events back to the protocol core's inputs."""
 
 import json
 import re
@@ -30,18 +30,18 @@ _DIGEST: Final = re.compile("\0([0-9a-f]{64})/([0-9]+)")
 
 
 def body_of(line: Line) -> Line:
-    """A line without its header, in the form in which lines are compared."""
+    """Return an event without its header, in comparable form."""
     return {name: comparable(part) for name, part in line.items() if name not in _HEADER}
 
 
 def input_of(body: Line) -> protocol.Input:
-    """The input that a line records.
+    """Return the input that an event records.
 
     Args:
-        body: what :func:`body_of` made of a line with an instance.
+        body: the result of :func:`body_of` for an event with an instance.
 
     Raises:
-        ValueError: it names a timer that the core does not have.
+        ValueError: the event names a timer that the core does not have.
     """
     number, event = body["instance"], body["event"]
     match event:
@@ -64,7 +64,7 @@ def input_of(body: Line) -> protocol.Input:
 
 
 def stored_of(body: Line) -> protocol.Stored:
-    """What a ``state_recovered`` line says of one instance."""
+    """Return the stored state that a ``state_recovered`` event describes."""
     learned = body["learned"]
     if learned is not None:
         ballot, acceptors = _ballot(learned["ballot"]), _nodes(learned["acceptors"])
@@ -74,10 +74,10 @@ def stored_of(body: Line) -> protocol.Stored:
 
 
 def settings_of(named: Mapping[str, Any]) -> dict[str, Any]:
-    """The core's settings among those that a log names; others do not concern it.
+    """Extract the core's settings from those in a log, ignoring the others.
 
     Raises:
-        ValueError: one of them is nothing that the core could be set to.
+        ValueError: a setting has an invalid value.
     """
     found: dict[str, Any] = {}
     for name, value in named.items():
@@ -85,7 +85,7 @@ def settings_of(named: Mapping[str, Any]) -> dict[str, Any]:
         if field not in PUBLIC_NAMES:
             continue
         default = getattr(_DEFAULTS, field)
-        # `NumberScheme` is a str, and a bool is no int here.
+        # `NumberScheme` is a str, and a bool does not count as an int here.
         if type(value) is not (str if field == "scheme" else type(default)):
             raise ValueError(f"{name} is {value!r}")
         found[field] = protocol.NumberScheme(value) if field == "scheme" else value
@@ -93,14 +93,14 @@ def settings_of(named: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def message_of(body: Line) -> protocol.Message:
-    """The message that a line sends or receives.
+    """Return the message that an event sends or receives.
 
     Args:
-        body: what :func:`body_of` made of a line with an instance, whose event
-            ends in ``_received`` or ``_sent``.
+        body: the result of :func:`body_of` for a ``*_received`` or ``*_sent`` event with
+            an instance.
     """
     kind = body["event"].rpartition("_")[0]
-    # A field that is younger than the log takes its default.
+    # A field that an older log lacks takes its default.
     fields = {
         name: _FROM_LOG[type_](body[name])
         for name, type_ in kinds.FIELDS[kind].items()
@@ -129,14 +129,14 @@ _FROM_LOG: Final[dict[str, Callable[[Any], Any]]] = {
     "int": int,
     "bool": bool,
 }
-"""How each type of field of a message is read from a line."""
+"""The parser for each type of message field."""
 
 
 def comparable(part: Any) -> Any:
-    """The same with every digest as a short text, which the core can take for a value.
+    """Replace every digest with a short string that the core can use as a value.
 
-    Tallies of one ballot stand in the order of their values, and a digest has
-    another place in it than its value had: they are put in an order of their own.
+    The tallies of a ballot are sorted by value, and a digest sorts differently from its value,
+    so tallies are re-sorted into a canonical order.
     """
     if isinstance(part, dict):
         if part.keys() == {"bytes", "sha256"}:
@@ -151,7 +151,7 @@ def comparable(part: Any) -> Any:
 
 
 def restored(part: Any) -> Any:
-    """The reverse of :func:`comparable`: a line as it stands in a log, but for its header."""
+    """Undo :func:`comparable`, restoring digests to their form in the log."""
     if isinstance(part, str):
         digest = _DIGEST.fullmatch(part)
         return part if digest is None else {"bytes": int(digest[2]), "sha256": digest[1]}

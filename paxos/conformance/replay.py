@@ -1,4 +1,4 @@
-"""One node's lines against the core."""
+"""Replay of one node's events through the protocol core."""
 
 from collections import deque
 from collections.abc import Iterator, Mapping
@@ -14,24 +14,24 @@ from paxos.protocol import NodeId, Roles, Settings, Stored
 from paxos.recorder import record, recovered_line
 
 Place = tuple[int, int]
-"""Where a line stands in its node's log: incarnation and seq."""
+"""An event's position in its node's log: incarnation and seq."""
 
 _DRIVERS: Final = ("number", "after_ms")
 _ABSENT: Final = "absent"
 
 
 class OutOfOrder(Exception):
-    """A node's lines were given in another order than they were written; the text names one."""
+    """A node's events were passed out of order. The message names one of them."""
 
 
 @dataclass(frozen=True, slots=True)
 class Departure:
-    """A line that is not the core's.
+    """An event that differs from what the core would have logged.
 
     Attributes:
-        line: the line, or the one that came where another should have stood.
-        expected: the line that the core would have written, without its
-            header and what only a driver knows; ``None`` for none.
+        line: the differing event, or the event found in place of the expected one.
+        expected: the event that the core would have logged, without the header and the
+            fields that only a driver knows; ``None`` if it would have logged nothing.
     """
 
     instance: int
@@ -41,17 +41,17 @@ class Departure:
 
     @property
     def place(self) -> tuple[int, Place]:
-        """By which departures are ordered."""
+        """The sort key of the departure."""
         return node_key(self.line["node"]), _place(self.line)
 
 
 @dataclass(frozen=True, slots=True)
 class Present:
-    """Where a node is in one instance, as far as its lines were taken.
+    """A node's state in one instance, after the events replayed so far.
 
     Attributes:
-        awaited: the effects of its last step that are still to be carried out.
-        departure: why this is not to be relied on, if its lines are not the core's.
+        awaited: the effects of its last step that are not yet carried out.
+        departure: set if the node's events differ from the core's, so the state is unreliable.
     """
 
     instance: protocol.Instance
@@ -61,7 +61,7 @@ class Present:
 
 @dataclass(frozen=True, slots=True)
 class _Awaited:
-    """An effect of the step in hand, with its line."""
+    """A pending effect of the current step, with its expected event."""
 
     effect: protocol.Effect
     line: Line
@@ -69,21 +69,22 @@ class _Awaited:
 
 @dataclass(slots=True)
 class _Incarnation:
-    """What the replay knows of one start of a node.
+    """The replay state of one incarnation of a node.
 
     Attributes:
-        settings: those of instances that have none of their own.
-        own_settings: (first, last, changes) in the order in which they came.
-        awaited: the effects of each instance's last step that are still to come.
-        cut: for an instance that goes on though effects are missing, the
-            departure that this is unless a failpoint explains it.
-        disk: what the log says to be written, an unsynced ``value_learned`` included.
+        settings: the settings of instances without an override.
+        own_settings: the overrides, as (first, last, changes), in the order received.
+        awaited: by instance, the pending effects of its last step.
+        cut: for an instance that continues although effects are missing, the departure
+            to report unless a failpoint explains it.
+        disk: the state that the log shows as written, including an unsynced
+            ``value_learned``.
         recovered: the instances that were found on the disk.
-        is_ready: whether it has told of all that was on its disk.
-        is_armed: whether a failpoint may have cut a step short.
-        between_sends: the lines that armed such failpoints, until each has cut a step.
-        last_effect: the event of the last effect of each instance's last step.
-        departed: instances that are not followed any more, with why.
+        is_ready: whether the node has logged everything that it recovered.
+        is_armed: whether a failpoint may have interrupted a step.
+        between_sends: the events that armed failpoints between sends, until each has fired.
+        last_effect: by instance, the type of event of its last step's last effect.
+        departed: the instances that are no longer replayed, each with its departure.
     """
 
     settings: Settings
@@ -108,7 +109,7 @@ class _Incarnation:
             self.between_sends.append(line)
 
     def spend_failpoint(self, number: int, missing: str) -> bool:
-        """Whether one was armed to cut a step before this event; each does so once."""
+        """Consume an armed failpoint that explains a missing send; return whether one did."""
         if self.last_effect.get(number) != missing or not missing.endswith("_sent"):
             return False
         kind = missing.removesuffix("_sent")
@@ -132,10 +133,10 @@ class _Incarnation:
                 self.instances[number] = instance.with_settings(self.settings_of(number))
 
     def left(self) -> dict[int, list[Stored]]:
-        """What the end of the incarnation may have left on the disk, by instance.
+        """Return the states that each instance may have on disk after this incarnation.
 
-        A record that was on its way may be there or not. Of an instance that
-        departed nobody can tell: its list is empty.
+        A pending record may or may not have been written. The state of an instance with a
+        departure is unknown, so its list is empty.
         """
         found = {number: [stored] for number, stored in self.disk.items()}
         for number, awaited in self.awaited.items():
@@ -152,27 +153,24 @@ class _Incarnation:
 
 
 class NodeReplay:
-    """Takes the lines of one node, in their order, and finds where it departs from the core.
+    """A replay of one node's events, in order, that finds departures from the core.
 
-    Of each instance the first departure in an incarnation counts: from there
-    on the node is in a state that the core is not in.
+    Only the first departure of each instance in an incarnation is reported, because after it
+    the node's state differs from the core's.
 
     Args:
-        members: the acceptors of the cluster; empty when only ``node_started``
-            can tell.
-        judged: the instances that are followed; ``None`` for all.
-        begin: the first line, where a run begins in the middle of an
-            incarnation. Of the instances that are followed none was met before.
-        settings: those with which the node ran then; ``None`` if nobody knows.
-        roles: what plays the roles; a broken variant's, where its own log is
-            followed.
-        any_disk: whether a start may find anything on its disk, because what
-            kept it is broken; then that is not compared.
+        members: the cluster's acceptors; empty to take them from ``node_started``.
+        judged: the instances to replay; ``None`` for all.
+        begin: the first event, if the run begins in the middle of an incarnation. The
+            node must not have seen any of the replayed instances before it.
+        settings: the node's settings at ``begin``; ``None`` if unknown.
+        roles: the role classes. Pass a broken variant's to replay that variant's log.
+        any_disk: do not compare recovered state, because the storage is a broken variant.
 
     Attributes:
-        doubts: what could not be followed, and why, in sentences.
-        variants: the broken variants that the node said it ran.
-        shows_states: whether any line says what became of a state.
+        doubts: messages that say what could not be replayed, and why.
+        variants: the broken variants that the node reported running.
+        shows_states: whether any event records the state after a step.
     """
 
     def __init__(
@@ -200,15 +198,15 @@ class NodeReplay:
         self._begin_settings = settings
         self._last: Place = (0, 0)
         self._now: _Incarnation | None = None
-        # What the disk may hold at a start; None when nobody knows.
+        # The states that the disk may hold at the next start; None if unknown.
         self._left: dict[int, list[Stored]] | None = {} if begin is not None else None
         self._departures: list[Departure] = []
 
     def take(self, line: Line) -> None:
-        """The next line. Those before the run's beginning are passed over.
+        """Replay the next event. Events from before the run are skipped.
 
         Raises:
-            OutOfOrder: it was written before one that was taken already.
+            OutOfOrder: the event was written before one that was already replayed.
         """
         place = _place(line)
         if place == self._last or (self._begin is not None and place < self._begin):
@@ -224,9 +222,9 @@ class NodeReplay:
             self._follow(self._now, line)
 
     def present(self, number: int) -> Present | None:
-        """Where the node is in an instance; ``None`` where that cannot be known.
+        """Return the node's state in an instance, or ``None`` if it is unknown.
 
-        Whether its process still runs, only others can tell.
+        The node's own log cannot show whether its process is still running.
         """
         now = self._now
         if now is None:
@@ -238,7 +236,7 @@ class NodeReplay:
         )
 
     def finish(self) -> list[Departure]:
-        """The departures, in order; nothing more is taken."""
+        """End the replay, and return the departures in order."""
         self._end_incarnation()
         return self._departures
 
@@ -257,7 +255,7 @@ class NodeReplay:
             members = tuple(node_key(member) for member in line["members"])
             votes = line.get("votes", True)
             if not votes and self._left is not None:
-                # Its disk may be a new one, and holds at most what it has learned.
+                # Its disk may be new, and holds at most the learned values.
                 self._left = {
                     number: [Stored(learned=one.learned) for one in states]
                     for number, states in self._left.items()
@@ -294,7 +292,7 @@ class NodeReplay:
     def _end_incarnation(self) -> None:
         if self._now is None:
             return
-        # What is awaited still was cut off by the end, whatever that was.
+        # Pending effects are excused, however the incarnation ended.
         for number, departure in self._now.cut.items():
             known = self._now.departed.get(number)
             if known is None or departure.place < known.place:
@@ -304,17 +302,17 @@ class NodeReplay:
         if self._now.is_ready:
             self._left = left
         elif self._left is not None:
-            # Of what it had not told yet, the disk holds what it held before.
+            # Instances that it had not yet listed are unchanged on the disk.
             self._left |= left
         self._now = None
 
     def _lose(self, why: str) -> None:
-        """Follow the incarnation no further."""
+        """Stop replaying this incarnation, and record why."""
         self._end_incarnation()
         self._left = None
         self.doubts.append(why)
 
-    # --- lines ----------------------------------------------------------------
+    # --- events ---------------------------------------------------------------
 
     def _follow(self, now: _Incarnation, line: Line) -> None:
         event, number = line["event"], line.get("instance")
@@ -346,7 +344,7 @@ class NodeReplay:
             self._compare_effect(now, number, line)
 
     def _recover(self, now: _Incarnation, number: int, line: Line) -> None:
-        """Compare what came back from the disk with what the log says was put there."""
+        """Compare the recovered state with the state that the log shows as written."""
         found = inputs.stored_of(inputs.body_of(line))
         now.recovered.add(number)
         now.disk[number] = found
@@ -355,14 +353,14 @@ class NodeReplay:
         )
         states = None
         if self._left is not None and not self._any_disk:
-            # The log shows what the roles begin with.
+            # The log shows the state after the roles' own recovery.
             states = [self._roles.recover(one) for one in self._left.get(number, [Stored()])]
         if states and not any(_may_be(found, state) for state in states):
             expected = inputs.comparable(recovered_line(number, states[0]))
             now.departed[number] = _differently(number, line, inputs.body_of(line), expected)
 
     def _look_for_lost(self, now: _Incarnation, line: Line) -> None:
-        """Of what was durable, nothing may be missing when the node is ready."""
+        """Check that all durable state has been recovered when the node is ready."""
         now.is_ready = True
         left = {} if self._any_disk else self._left or {}
         for number, states in sorted(left.items()):
@@ -372,10 +370,10 @@ class NodeReplay:
             now.departed[number] = _instead(number, line, expected, "before this event")
 
     def _look_for_undone(self, now: _Incarnation, line: Line) -> None:
-        """A node that stops of its own accord has finished its batch before.
+        """Check that a node finished its batch of effects before a clean stop.
 
-        Unless its disk failed: then some record is awaited, and all that the
-        batch holds back until the sync.
+        The exception is a disk failure. Then a record is pending, along with everything that
+        the batch holds back until the sync.
         """
         awaited = {number: steps[0].line for number, steps in now.awaited.items() if steps}
         failed = any(first["event"] == "state_persisted" for first in awaited.values())
@@ -386,13 +384,13 @@ class NodeReplay:
                 now.departed[number] = _instead(number, line, first, "before the node stopped")
 
     def _step(self, now: _Incarnation, number: int, line: Line) -> None:
-        """Give an input to the core, and compare what it says of it."""
+        """Pass an input to the core, and compare the resulting event with the logged one."""
         self.step_count += 1
         self.shows_states = self.shows_states or "after" in line
         missing = now.awaited.pop(number, None)
-        # A process that ends between two sends goes on until the first has been answered,
-        # and the rest of that step is never carried out. Something else may end it
-        # meanwhile: then no `failpoint_hit` tells of this, only that it was armed.
+        # A process that is to exit between two sends keeps running until the first is
+        # answered, and never finishes that step. If something else ends it meanwhile, the
+        # log has no `failpoint_hit`, only the event that armed the failpoint.
         if missing and not now.spend_failpoint(number, missing[0].line["event"]):
             departure = _instead(number, line, missing[0].line, "before this input")
             if number in now.cut or not missing[0].line["event"].endswith("_sent"):
@@ -453,7 +451,7 @@ def _place(line: Line) -> Place:
 
 
 def _as_old_as(body: Line, expected: Line) -> Line:
-    """The core's line without the fields that a message gained after this one was logged."""
+    """Drop from the expected event the optional fields that an older log does not have."""
     optional = OPTIONAL.get(body["event"])
     if not optional:
         return expected
@@ -461,26 +459,26 @@ def _as_old_as(body: Line, expected: Line) -> Line:
 
 
 def _may_be(found: Stored, state: Stored) -> bool:
-    """Whether a state may come back as this one: what was learned is not synced."""
+    """Return whether ``state`` can be recovered as ``found``. Learned values are not synced."""
     return found == state or found == replace(state, learned=None)
 
 
 def _instead(number: int, line: Line, expected: Line, where: str) -> Departure:
-    """Another line stands where one of the core's should."""
+    """Build the departure for an event found in place of the expected one."""
     shown = inputs.restored(expected)
     told = narrate({**{name: line[name] for name in HEADER}, **shown})
     return Departure(number, line, shown, f"{where} the core would have logged: {told}")
 
 
 def _differently(number: int, line: Line, found: Line, expected: Line) -> Departure:
-    """The line is the right one, and some field of it is not the core's."""
+    """Build the departure for an event of the expected type with a differing field."""
     path, here, there = next(_differing(inputs.restored(found), inputs.restored(expected), ""))
     sentence = f"{path} is {_shown(path, here)}; the core has {_shown(path, there)}"
     return Departure(number, line, inputs.restored(expected), sentence)
 
 
 def _timer_departure(number: int, line: Line, awaited: _Awaited, driven: Line) -> Departure | None:
-    """Whether chance went beyond the range that the core gave it."""
+    """Return a departure if a timer's duration is outside the range that the core set."""
     effect = awaited.effect
     if not isinstance(effect, protocol.SetTimer) or (
         effect.least_ms <= driven["after_ms"] <= effect.most_ms

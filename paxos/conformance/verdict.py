@@ -1,4 +1,4 @@
-"""What becomes of a whole log: does it depart from the core, and where first."""
+"""The conformance result of a whole log: whether and where it differs from the core."""
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
@@ -16,19 +16,19 @@ SKIPPED: Final = "skipped"
 
 _ORCHESTRATOR: Final = "orchestrator"
 _FROM_THE_WIRE: Final = "the log was recorded from traffic, which does not show internal steps"
-# Whoever wants more replays the log.
+# The JSON lists this many departures. Call conform() to get all of them.
 _TOLD: Final = 20
 
 
 @dataclass(frozen=True, slots=True)
 class RunSetup:
-    """How a run began: what a replay must know of its ``run.json``.
+    """The part of ``run.json`` that a replay needs.
 
     Attributes:
         instances: the numbers of the run's instances.
-        begins: each node's first line of the run.
-        settings: with which settings each node began it.
-        variant: the broken variant that the run was of, if it was.
+        begins: the position of each node's first event in the run.
+        settings: each node's settings at the start.
+        variant: the broken variant that ran, if any.
     """
 
     members: tuple[str, ...]
@@ -38,19 +38,19 @@ class RunSetup:
     variant: str | None = None
 
 
-Table = RunSetup  # its released name
+Table = RunSetup  # the name in earlier releases
 
 
 @dataclass(frozen=True, slots=True)
 class Conformance:
-    """Whether a log is one that the core would have written.
+    """The result of comparing a log with what the protocol core would have written.
 
     Attributes:
-        verdict: ``departed`` if a line is not the core's; else ``unknown`` if
-            something could not be followed; else ``ok``. ``skipped`` where the
-            question makes no sense: a broken variant departs by design.
-        reasons: why it is unknown or skipped, in sentences.
-        departures: the first of each instance in each incarnation, by node.
+        verdict: ``departed`` if an event differs, else ``unknown`` if part of the log could
+            not be replayed, else ``ok``. ``skipped`` if the comparison does not apply, for
+            example to a broken variant, which differs by design.
+        reasons: why the verdict is unknown or skipped.
+        departures: the first departure of each instance and incarnation, ordered by node.
     """
 
     verdict: str
@@ -61,7 +61,7 @@ class Conformance:
     departures: tuple[Departure, ...]
 
     def sentence(self) -> str:
-        """The finding in one sentence, without a full stop."""
+        """Return the result as one sentence, without a full stop."""
         compared = (
             f"{self.step_count:,} step{'s' * (self.step_count != 1)} of "
             f"{self.node_count} node{'s' * (self.node_count != 1)} replayed through the "
@@ -81,7 +81,7 @@ class Conformance:
                 return f"{compared}, but the replay is incomplete: {self.reasons[0]}"
 
     def as_json(self) -> dict[str, Any]:
-        """The key ``conformance`` of ``verdict.json``."""
+        """Return the value of ``conformance`` in ``verdict.json``."""
         return {
             "verdict": self.verdict,
             "sentence": self.sentence(),
@@ -95,15 +95,14 @@ class Conformance:
 
 
 def conform(lines: Iterable[Line], table: RunSetup | None = None) -> Conformance:
-    """Replay a log through the core.
+    """Replay a log through the protocol core.
 
     Args:
-        lines: of all nodes; those of one node in their order. What the runner
-            wrote is passed over.
-        table: of the run; without one, each log begins with line 1.
+        lines: the events of all nodes, each node's in order. The orchestrator's are skipped.
+        table: the run's setup. Without it, each node's log must begin with event 1.
 
     Raises:
-        OutOfOrder: a line comes behind one that its node wrote later.
+        OutOfOrder: a node's events are out of order.
     """
     replays: dict[str, NodeReplay] = {}
     for line in lines:
@@ -130,14 +129,14 @@ def conform(lines: Iterable[Line], table: RunSetup | None = None) -> Conformance
 
 
 def conform_in_any_order(lines: Iterable[Line], table: RunSetup | None = None) -> Conformance:
-    """The same for lines in any order, which takes room for all of them."""
+    """Replay events given in any order. Unlike :func:`conform`, this holds all in memory."""
     return conform(sorted(lines, key=lambda line: (line["incarnation"], line["seq"])), table)
 
 
 def replay_of(
     node: str, table: RunSetup | None, roles: Roles = ROLES, *, any_disk: bool = False
 ) -> NodeReplay:
-    """A :class:`NodeReplay` of a node of this run, which has taken no line yet."""
+    """Create a :class:`NodeReplay` for a node of this run."""
     if table is None:
         return NodeReplay(node, roles=roles, any_disk=any_disk)
     members = tuple(sorted(map(node_key, table.members)))
