@@ -1,7 +1,7 @@
-"""When the lab has a run judged, and in which process: while it goes on, and at its end.
+"""Scheduling of checks, during a live run and at the end of a run.
 
-Rules, replay and index of a long run do not need each other, so each takes a
-processor where there are several. ``paxos.judging`` judges; ``worker`` is the process.
+The rules, the replay and the index of a long run are independent, so they run in parallel
+processes. ``paxos.judging`` does the checking, and ``worker`` is the subprocess.
 """
 
 import contextlib
@@ -26,16 +26,16 @@ _LEAST_PAUSE_S: Final = 0.4
 
 
 def judge_and_explain(folder: Path, *, is_long: bool) -> tuple[Verdict, dict[str, Any]]:
-    """Judge a run's folder, and say why: its lines are read once for both.
+    """Check and explain a run directory, reading its events once for both.
 
     Args:
-        is_long: the replay is worth a process of its own.
+        is_long: run the conformance replay in a separate process.
 
     Returns:
-        What :func:`judge_path` and ``explain_path`` return for it.
+        The same results as :func:`judge_path` and ``explain_path``.
 
     Raises:
-        LogFormatError: it is no log; the text says which file and line.
+        LogFormatError: the directory holds no valid log. The message names the file and line.
     """
     with begun(worker.CONFORMANCE, folder) if is_long else contextlib.nullcontext() as replay:
         verdict, whys = by_the_rules(load(folder, also=ALSO))
@@ -44,23 +44,23 @@ def judge_and_explain(folder: Path, *, is_long: bool) -> tuple[Verdict, dict[str
 
 
 class Work:
-    """One piece of work that goes on.
+    """A job that runs in a worker process.
 
     Args:
         what: ``worker.CONFORMANCE`` or ``worker.COLUMNS``.
-        folder: the run's; its lines and its table are written.
+        folder: the run directory. Its logs and ``run.json`` must already be written.
     """
 
     def __init__(self, what: str, folder: Path) -> None:
         self._process = _begin(what, folder, stderr=subprocess.DEVNULL)
 
     def result(self) -> Mapping[str, Any] | None:
-        """Wait for what it found; ``None`` if it failed: then somebody else must do it."""
+        """Wait for the result. Return ``None`` if the job failed, so the caller must do it."""
         told, _ = self._process.communicate()
         return dict(json.loads(told)) if self._process.returncode == 0 else None
 
     def stop(self) -> None:
-        """Break it off, unless it is done."""
+        """Kill the job, unless it has finished."""
         self._process.kill()
         with self._process:
             pass
@@ -68,7 +68,7 @@ class Work:
 
 @contextlib.contextmanager
 def begun(what: str, folder: Path) -> Iterator[Work]:
-    """Let a piece of work go on; when the context is left it is over, done or not."""
+    """Start a job, and stop it when the context exits, finished or not."""
     work = Work(what, folder)
     try:
         yield work
@@ -77,17 +77,17 @@ def begun(what: str, folder: Path) -> Iterator[Work]:
 
 
 class Judge:
-    """Judges a run that goes on, and not more often than it can afford.
+    """A background checker for a live run, with a limit on its CPU use.
 
-    After each judgement it rests as long as that took. So of one processor at most
-    half is spent, however long the run is, and what is said is at most two
-    judgements old; it says itself of how many lines it speaks.
+    After each check it pauses for as long as the check took. It therefore uses at most half a
+    processor however long the run is, and its verdict is at most two checks old. Each verdict
+    states how many events it covers.
 
     Args:
-        feed: the file of the run's lines; read once it is asked for a judgement.
-        size: gives how many bytes of it hold whole lines.
-        table: gives the runner's table, with where the run begins as its pieces.
-        publish: takes ``verdict`` and ``why`` with their content, as JSON.
+        feed: the file of the run's events. It is first read at the first check.
+        size: returns how many bytes of the file hold complete lines.
+        table: returns the run description, whose pieces say where the run begins.
+        publish: receives the JSON of ``verdict`` and ``why``, under those keys.
     """
 
     def __init__(
@@ -107,16 +107,16 @@ class Judge:
         self._thread.start()
 
     def notice(self) -> None:
-        """There are more lines."""
+        """Signal that there are new events."""
         self._new.set()
 
     def close(self) -> None:
-        """Judge no more; what is begun is broken off."""
+        """Stop checking, and abort a check that is in progress."""
         self._closed.set()
         self._new.set()
         self._process.kill()
         self._process.wait()
-        # Its pipes belong to the thread until it has seen their end.
+        # The thread uses the pipes until it reads end-of-file, so wait before closing them.
         self._thread.join()
         for pipe in (self._process.stdin, self._process.stdout):
             assert pipe is not None, "both are pipes"
@@ -138,7 +138,7 @@ class Judge:
                         file=sys.stderr,
                     )
                 return
-            except Exception:  # The root of a thread: the run goes on without.
+            except Exception:  # Top of a thread: the run continues without live checks.
                 traceback.print_exc(file=sys.stderr)
                 return
             pause_s = max(_LEAST_PAUSE_S, time.monotonic() - began)
@@ -146,7 +146,7 @@ class Judge:
                 self._new.set()
 
     def _judge(self) -> bool:
-        """Have judged what fits together; whether there is more, which does not yet."""
+        """Check the consistent part of the log; return whether unchecked events remain."""
         requests, answers = self._process.stdin, self._process.stdout
         assert requests is not None, "the worker's stdin is a pipe"
         assert answers is not None, "the worker's stdout is a pipe"
@@ -172,6 +172,6 @@ def _begin(what: str, path: Path, stderr: int | None = None) -> "subprocess.Pope
         stdout=subprocess.PIPE,
         stderr=stderr,
         env=interpreter.surroundings(),
-        # Ctrl-C is for the lab, which ends it.
+        # Ctrl-C goes to the orchestrator, which then stops the worker.
         start_new_session=True,
     )

@@ -1,10 +1,8 @@
-"""Which of a running cluster's lines fit together so far.
+"""The largest consistent cut of a log that is still being written.
 
-Lines of several nodes arrive each by its own way, so what is here at some
-moment may hold an effect without its cause. The largest part that is closed
-has with every line what that line relies on. Such a part is a moment in which
-the cluster could have stood still, so no rule is called broken because a line
-is late.
+Each node's events arrive by a separate route, so at any moment the log may contain an effect
+without its cause. A consistent cut contains the dependencies of each of its events. It is a
+state in which the cluster could have stopped, so a late event cannot cause a false violation.
 """
 
 from collections import Counter
@@ -15,32 +13,32 @@ from orchestrator.results.journal import NODE as LAB
 from paxos.events import Line
 
 LAB_LATE_NS: Final = 1_000_000_000
-"""How long a line of the lab has been here when the nodes' from before it surely are, too."""
+"""The delay after an orchestrator event by which all earlier node events have arrived."""
 
 At = tuple[int, int]
 
 
 class ConsistentCut:
-    """The closed part, kept up to date as lines come.
+    """The largest consistent cut, updated as events arrive.
 
     Args:
-        members: whose lines come, though none may have come yet.
+        members: the nodes that will send events, even if none has arrived yet.
     """
 
     def __init__(self, members: Iterable[str] = ()) -> None:
         self._members = tuple(members)
         self._own: dict[str, list[Line]] = {}
-        # When each line of the lab came.
+        # The arrival time of each orchestrator event.
         self._came_ns: list[int] = []
         self._taken: dict[str, int] = {}
         self._last: dict[str, At] = {}
         self.count = 0
 
     def add(self, lines: Iterable[Line], now_ns: int = 0) -> None:
-        """Take lines; those of each writer in their order.
+        """Add events. Each writer's events must be in order.
 
         Args:
-            now_ns: when, by the clock of :meth:`advance`.
+            now_ns: the arrival time, on the same clock as in :meth:`advance`.
         """
         for line in lines:
             self._own.setdefault(line["node"], []).append(line)
@@ -48,15 +46,15 @@ class ConsistentCut:
                 self._came_ns.append(now_ns)
 
     def advance(self, now_ns: int, starts: Mapping[str, At] | None = None) -> list[Line]:
-        """The part as it is now, by writer.
+        """Extend the cut as far as possible, and return its events, grouped by writer.
 
         Args:
-            now_ns: the time, by a clock that nobody sets. The lab's own lines come by
-                no detour, so they count a second later, when the nodes' have caught up.
-            starts: where the run begins in a member's log: what was before holds
-                nothing up. Of one that is not named, its first line here.
+            now_ns: the time on a monotonic clock. The orchestrator's events arrive without
+                delay, so they are held for a second until the nodes' events have caught up.
+            starts: where the run begins in each member's log. References to earlier events
+                block nothing. The default is the member's first event that has arrived.
         """
-        # A member's first lines may be late, too: until they come it begins with its start.
+        # A member's first events may be late too. Until they arrive, assume its log starts at 0.
         begins = {
             **dict.fromkeys(self._members, (0, 0)),
             **{node: _at(found[0]) for node, found in self._own.items()},
@@ -86,7 +84,7 @@ def _stands(line: Line, last: Mapping[str, At], begins: Mapping[str, At]) -> boo
             continue
         node, incarnation, seq = name.split("/")
         at = (int(incarnation), int(seq))
-        # What a run does not hold (it was before its start, or a stranger's) holds nothing up.
+        # A cause outside the run (before its start, or from an external client) blocks nothing.
         held = node != line["node"] and (node == LAB or node in begins)
         if held and at >= begins.get(node, at) and last.get(node, (0, 0)) < at:
             return False
@@ -94,10 +92,10 @@ def _stands(line: Line, last: Mapping[str, At], begins: Mapping[str, At]) -> boo
 
 
 def pieces_of(lines: Sequence[Line]) -> dict[str, list[dict[str, int | None]]]:
-    """Which stretch of each node's log some lines are, as a runner's table has it.
+    """Return the range of each node's log that the events cover, as ``pieces`` of ``run.json``.
 
-    The present incarnation of a node counts as whole up to its last line,
-    unless the lab saw it end: then the checker asks for the proof of its end.
+    A node's current incarnation counts as complete up to its last event, unless the
+    orchestrator saw it exit. In that case the checker requires evidence of its final state.
     """
     pieces: dict[str, list[dict[str, int | None]]] = {}
     for line in lines:

@@ -1,4 +1,4 @@
-"""The lab's own lines: steps, commands, faults and what clients were told."""
+"""The orchestrator's own log: steps, commands, faults and replies to clients."""
 
 import threading
 import time
@@ -12,9 +12,9 @@ INCARNATION: Final = 1
 
 
 class Journal:
-    """Numbers the lab's lines and hands each to those who watch. Safe to use from any thread.
+    """The writer of the orchestrator's events. It numbers them and is thread-safe.
 
-    Who also takes the nodes' lines fills in ``behind``: see
+    The sink that also receives the nodes' events fills in ``behind``: see
     :class:`~orchestrator.harness.log_watcher.Watch`.
     """
 
@@ -25,14 +25,14 @@ class Journal:
         self._began_ns = time.time_ns() - time.monotonic_ns()
 
     def now_ns(self) -> int:
-        """Wall time as it was when the run began, and what has passed since.
+        """Return the wall time at the start of the run plus the monotonic time since.
 
-        So it never goes back, whatever becomes of the clock.
+        The result never decreases, even if the system clock is changed.
         """
         return self._began_ns + time.monotonic_ns()
 
     def write(self, event: str, **fields: Any) -> Line:
-        """Write one line; fields that are values of clients are written as the log has them."""
+        """Write one event. A long client value in ``value`` is replaced by its digest."""
         with self._lock:
             self._seq += 1
             line: Line = {
@@ -47,6 +47,6 @@ class Journal:
             }
             if isinstance(line.get("value"), str):
                 line["value"] = logged_value(line["value"])
-            # Handed on under the lock, so that lines arrive in their order.
+            # Call the sink under the lock, so that events arrive in order.
             self._sink([line])
         return line

@@ -1,4 +1,4 @@
-"""Figures of a row of proposals: success, latency, availability, messages and syncs."""
+"""Metrics for a series of proposals: success, latency, availability, messages and syncs."""
 
 from collections import Counter
 from collections.abc import Sequence
@@ -10,21 +10,21 @@ from paxos.events.messages import SENT
 from paxos.lab.operations import Operation
 
 WINDOW_NS: Final = 100_000_000
-"""The windows of availability: 100 ms each."""
+"""The length of an availability window: 100 ms."""
 
 MESSAGES: Final = frozenset(SENT)
-"""What counts as a message of the protocol, those of a node to itself included."""
+"""The events that count as protocol messages, including a node's messages to itself."""
 
 Figures = dict[str, float | None]
-"""A row: each figure's name and number; ``None`` where there is nothing to measure."""
+"""One row of metrics by name. A value is ``None`` if there was nothing to measure."""
 
 
 def figures(operations: Sequence[Operation], lines: Sequence[Line]) -> Figures:
-    """The figures of one row.
+    """Compute the metrics of one row.
 
     Args:
-        operations: the row's, in the order in which they began.
-        lines: the run's, of whatever instance.
+        operations: the row's operations, in the order in which they started.
+        lines: the run's events, of all instances.
     """
     outcomes = Counter(o.outcome or "unknown" for o in operations)
     ok = [o for o in operations if o.outcome == "ok"]
@@ -46,7 +46,7 @@ def figures(operations: Sequence[Operation], lines: Sequence[Line]) -> Figures:
 
 
 def _windows_percent(operations: Sequence[Operation], ok: Sequence[Operation]) -> float:
-    """The share of 100 ms windows, from the first call to the last answer, with a decision."""
+    """Return the share of 100 ms windows, from first call to last reply, with a decision."""
     first_ns = operations[0].invoked_ns
     last_ns = max(o.ended_ns or o.invoked_ns for o in operations)
     windows = (last_ns - first_ns) // WINDOW_NS + 1

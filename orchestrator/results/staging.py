@@ -1,10 +1,9 @@
-"""What a lab that was killed while it wrote a run has left behind in ``logs/``.
+"""Staging of run directories, and clean-up after an orchestrator that was killed.
 
-A run's folder is written under a hidden name that nobody else gives,
-``.<run>.lab-part.<process>``, and renamed when it is whole. Whoever writes it
-holds a lock on it: so one is left over only when its process is gone and the
-lock is free, for the number of a process says little by itself (a container
-counts its own).
+A run directory is written under a unique hidden name, ``.<run>.lab-part.<process>``, and is
+renamed when it is complete. Its writer holds a lock on it. A directory counts as left over only
+if its process is gone *and* the lock is free, because a process ID alone is unreliable: each
+container has its own IDs.
 """
 
 import contextlib
@@ -26,24 +25,24 @@ _LATEST: Final = re.compile(r"\.latest-(\d{1,10})")
 
 
 def part_of(logs: Path, run: str) -> Path:
-    """Where this process writes a run's folder."""
+    """Return the staging path at which this process writes a run directory."""
     return logs / f".{run}.{_PART}.{os.getpid()}"
 
 
 def aside_of(logs: Path, run: str) -> Path:
-    """Where this process keeps the lines of a live run while its folder is written."""
+    """Return the path that holds a live run's events while its directory is being written."""
     return logs / f".{run}.{_FEED}.{os.getpid()}"
 
 
 @contextlib.contextmanager
 def made(folder: Path) -> Iterator[None]:
-    """Make a folder and hold it.
+    """Create a directory and lock it.
 
-    Before it is held another lab, which cannot see this process from its own
-    container, may take it for left over: then it is made once more.
+    Before the lock is taken, an orchestrator in another container, which cannot see this
+    process, may remove the directory as left over. It is then created again.
 
     Raises:
-        OSError: it is there already, or cannot be made.
+        OSError: the directory already exists or cannot be created.
     """
     while True:
         folder.mkdir(parents=True)
@@ -59,7 +58,7 @@ def made(folder: Path) -> Iterator[None]:
 
 @contextlib.contextmanager
 def held(folder: Path) -> Iterator[None]:
-    """Let nobody take a folder for left over, under whatever name it is meanwhile."""
+    """Lock a directory against clean-up. The lock survives a rename."""
     handle = os.open(folder, os.O_RDONLY | os.O_DIRECTORY)
     try:
         lock(handle, fcntl.LOCK_SH)
@@ -69,10 +68,10 @@ def held(folder: Path) -> Iterator[None]:
 
 
 def rename_held(rename: Callable[[], object], holding: contextlib.ExitStack) -> None:
-    """Rename a folder that is held.
+    """Rename a locked directory.
 
-    It is open as long as that, and a disk of Windows refuses to WSL to rename what is
-    open: there it is let go of first.
+    The lock keeps the directory open, and WSL cannot rename an open directory on a Windows
+    drive. In that case the lock is released first.
     """
     try:
         rename()
@@ -82,9 +81,9 @@ def rename_held(rename: Callable[[], object], holding: contextlib.ExitStack) -> 
 
 
 def clear_leftovers(logs: Path) -> None:
-    """Remove what a killed lab has left half-made, and give a live run its lines back.
+    """Remove a killed orchestrator's partial directories, and restore a live run's events.
 
-    What cannot be removed stays: whoever starts next tries again.
+    Anything that cannot be removed is left for the next call.
     """
     with contextlib.suppress(OSError):
         for path in sorted(logs.glob(".*")):
@@ -103,11 +102,11 @@ def _clear(path: Path) -> None:
     with contextlib.ExitStack() as holding:
         handle = os.open(path, os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW)
         holding.callback(os.close, handle)
-        # Where there are no locks nobody knows, and it stays.
+        # If the file system has no locks this raises, and the directory is kept.
         fcntl.flock(handle, fcntl.LOCK_EX | fcntl.LOCK_NB)
         run = path.with_name(found[1])
         if found[2] == _FEED and not run.exists():
-            # They are all that there is of that run.
+            # These events are the only record of that run.
             rename_held(lambda: path.rename(run), holding)
         else:
             shutil.rmtree(path)

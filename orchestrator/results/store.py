@@ -20,18 +20,18 @@ from paxos.events.witnessed import NOT_JUDGED
 _NAME: Final = re.compile(r"(\d{8}-\d{6})-.+")
 UNFINISHED: Final = "unfinished"
 SAFETY: Final = {"ok": "held", "violated": "VIOLATED", "unknown": "unknown"}
-"""What is told of it, by the verdict."""
+"""The label for each verdict in the list of runs."""
 
 
 @dataclass(frozen=True, slots=True)
 class KeptRun:
-    """A run that has a folder.
+    """A run that has a directory.
 
     Attributes:
-        verdict: whether safety held, ``unmet`` where that did and an expectation was
-            not met, ``wire held`` where some rules were not judged,
-            or ``unfinished``: it is written now, or its lab was killed.
-        begun_s: when it began, in seconds since 1970.
+        verdict: a label from :data:`SAFETY`; ``unmet`` if safety held but an expectation
+            was not met; ``wire held`` if some rules were not checked; or ``unfinished`` if
+            the run is still being written or its orchestrator was killed.
+        begun_s: the start time, in seconds since 1970.
     """
 
     run: str
@@ -42,13 +42,13 @@ class KeptRun:
 
 
 def kept_runs(logs: Path) -> list[KeptRun]:
-    """Every run in a folder of logs, the newest first; what is no run is left out."""
+    """List the runs in a logs directory, newest first, ignoring other entries."""
     found = []
     for folder in _folders(logs) if logs.is_dir() else ():
-        # Somebody else may remove it meanwhile.
+        # Another process may remove it meanwhile.
         with contextlib.suppress(FileNotFoundError):
             found.append((folder.stat().st_mtime_ns, _read(folder)))
-    # Several may begin in one second.
+    # Several runs may start in the same second.
     found.sort(key=lambda one: (one[1].begun_s, one[0]), reverse=True)
     return [run for _, run in found]
 
@@ -80,7 +80,7 @@ def _read(folder: Path) -> KeptRun:
 
 
 def is_partly_judged(verdict: Mapping[str, Any]) -> bool:
-    """Whether a ``verdict.json``, of whatever shape, has rules that the wire could not show."""
+    """Return whether a ``verdict.json``, even a malformed one, has unchecked rules."""
     rules = verdict.get("rules")
     return isinstance(rules, dict) and any(
         isinstance(rule, dict) and rule.get("verdict") == NOT_JUDGED for rule in rules.values()
@@ -88,17 +88,17 @@ def is_partly_judged(verdict: Mapping[str, Any]) -> bool:
 
 
 def remove_run(logs: Path, run: str) -> bool:
-    """Remove the folder of a run, unless somebody writes it; whether it is gone.
+    """Remove a run directory unless it is being written; return whether it was removed.
 
-    It gets the name of one that is half-written first: so nobody sees half a run,
-    and what an interrupt leaves is cleared by the next run.
+    The directory is first renamed to a staging name. Readers therefore never see a partial
+    run, and the next run cleans up after an interrupted removal.
     """
     folder = logs / run
     with contextlib.ExitStack() as holding:
         try:
             handle = os.open(folder, os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW)
             holding.callback(os.close, handle)
-            # Whoever writes a run holds it.
+            # The writer of a run holds this lock.
             lock(handle, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except (FileNotFoundError, BlockingIOError):
             return False
@@ -111,7 +111,7 @@ def remove_run(logs: Path, run: str) -> bool:
 
 
 def repair_latest(logs: Path) -> None:
-    """Let ``latest`` name the newest run that is left, if what it named is gone."""
+    """Point ``latest`` at the newest remaining run if its target was removed."""
     latest = logs / "latest"
     if not latest.is_symlink() or latest.exists():
         return

@@ -1,6 +1,6 @@
 """The worker process: ``python -m orchestrator.results.worker WORK PATH``.
 
-It does what would make the lab or its server stand still; ``judging`` begins and asks it.
+It runs the jobs that would block the orchestrator or its server. ``checking`` starts it.
 """
 
 import contextlib
@@ -21,24 +21,24 @@ from paxos.events import HEADER, Line, LogFormatError
 from paxos.judging import by_the_rules, conformance_of
 
 CONFORMANCE: Final = "conformance"
-"""Replay a run's folder through the core."""
+"""The job that replays a run directory through the protocol core."""
 COLUMNS: Final = "columns"
-"""Write the index of a run's folder."""
+"""The job that writes the index of a run directory."""
 FOLLOW: Final = "follow"
-"""Judge a feed that grows, whenever asked: see :func:`serve`."""
+"""The job that checks a growing log on request: see :func:`serve`."""
 
 _NICE: Final = 5
-"""The nodes' own time comes first."""
+"""The worker's niceness, so that the nodes get the CPU first."""
 _READ_BYTES: Final = 1 << 24
 _LEAST: Final = frozenset({*HEADER, "cause", "message", "behind"})
-"""What is kept of a line that no rule looks at: who wrote it, and what it relies on."""
+"""The fields kept of an event that no rule uses: its header and its dependencies."""
 
 
 class Judgement:
-    """The lines of one run so far, and what is said of them.
+    """An incremental check of one run's events.
 
     Args:
-        feed: their file, which grows by whole lines.
+        feed: the file of the events, which grows by complete lines.
     """
 
     def __init__(self, feed: BinaryIO, members: tuple[str, ...]) -> None:
@@ -49,13 +49,13 @@ class Judgement:
         self._judged_count = 0
 
     def read(self, size: int, now_ns: int | None = None) -> None:
-        """Take in the feed up to so many bytes, where a line ends; ``now_ns`` as in :meth:`judge`."""
+        """Read the feed up to ``size`` bytes, a line boundary. See :meth:`judge` for ``now_ns``."""
         while self._at < size:
             want = min(_READ_BYTES, size - self._at)
             data = os.pread(self._feed.fileno(), want, self._at)
             whole = data[: data.rfind(b"\n") + 1]
             if not whole:
-                # One line that is longer than a piece; or a file that was cut.
+                # The line is longer than one read, or the file was truncated.
                 whole = os.pread(self._feed.fileno(), size - self._at, self._at)
                 whole = whole[: whole.rfind(b"\n") + 1]
             if not whole:
@@ -66,18 +66,18 @@ class Judgement:
             if now_ns is not None:
                 self._part.add(lines, now_ns)
                 continue
-            # The call of release 0.1.0: an event arrives at the time in its own timestamp.
+            # Callers of release 0.1.0 pass no time, so each event arrives at its own timestamp.
             for line in lines:
                 self._part.add([line], line["at_ns"])
-        # They stay: who looks for garbage need not look through them again.
+        # These objects are long-lived, so the garbage collector need not scan them again.
         gc.freeze()
 
     def judge(self, table: Mapping[str, Any], now_ns: int) -> dict[str, Any]:
-        """What is to be said now; only counts where nothing is new.
+        """Check the events so far. If nothing is new, return only the counts.
 
         Args:
-            table: the runner's, with where the run begins as its pieces.
-            now_ns: the time, by a clock that nobody sets.
+            table: the run description, whose pieces say where the run begins.
+            now_ns: the time on a monotonic clock.
         """
         lines = self._part.advance(now_ns, _starts(table["pieces"]))
         found: dict[str, Any] = {
@@ -100,7 +100,7 @@ class Judgement:
 def _needed(line: Line) -> Line:
     event = line["event"]
     if event in USED or event in ALSO:
-        # Rules judge what nodes did, not the states that they claim.
+        # The rules check actions, not the states that nodes report.
         line.pop("before", None)
         line.pop("after", None)
         return line
@@ -112,11 +112,11 @@ def _starts(pieces: Mapping[str, Any]) -> dict[str, At]:
 
 
 def serve(feed: BinaryIO, requests: BinaryIO, answers: BinaryIO) -> None:
-    """Answer requests until there are no more; each reads only what is new in the feed.
+    """Answer requests until end-of-file. Each request reads only the new part of the feed.
 
-    A request is a line of JSON, ``{"size", "now_ns", "table"}``. The answer is such
-    a line, ``{"judged_count", "has_more", "verdict", "why"}``, whose last two say
-    how many bytes of each follow.
+    A request is one line of JSON: ``{"size", "now_ns", "table"}``. The reply starts with one
+    line of JSON, ``{"judged_count", "has_more", "verdict", "why"}``, where the last two give
+    the sizes in bytes of the documents that follow.
     """
     judgement: Judgement | None = None
     for row in requests:
@@ -132,13 +132,13 @@ def serve(feed: BinaryIO, requests: BinaryIO, answers: BinaryIO) -> None:
 
 
 def follow(path: Path) -> None:
-    """Judge a feed for whoever asks on the standard input."""
+    """Serve requests from standard input to check a feed."""
     os.nice(_NICE)
     with path.open("rb") as feed:
         try:
             serve(feed, sys.stdin.buffer, sys.stdout.buffer)
         except BrokenPipeError:
-            # The lab was killed: nobody listens, and nothing is to be said of it.
+            # The orchestrator was killed, so exit quietly.
             os._exit(0)
 
 
@@ -150,19 +150,19 @@ def follow_argv() -> None:
 def _index(folder: Path) -> dict[str, Any]:
     from orchestrator.results.index.file import ColumnsError, write_columns  # noqa: PLC0415 - for this alone
 
-    # The page's first visitor is told what is wrong where it cannot be made.
+    # If indexing fails, the web UI reports the error when the run is first opened.
     with contextlib.suppress(ColumnsError):
         write_columns(folder)
     return {}
 
 
 def main() -> None:
-    """Do one piece of work, and print what it finds as JSON."""
+    """Run one job, and print its result as JSON."""
     what, path = sys.argv[1], Path(sys.argv[2])
     if what == FOLLOW:
         follow(path)
         return
-    # It ends soon, and whoever looks for garbage meanwhile looks through every line.
+    # The process is short-lived, and each garbage collection would scan every event.
     gc.disable()
     print(json.dumps(_index(path) if what == COLUMNS else conformance_of(path)))
 

@@ -1,4 +1,4 @@
-"""From the lines of a run to its folder, and to what is said of it in the end."""
+"""The end of a run: checking its events and writing its directory."""
 
 import contextlib
 import gc
@@ -27,11 +27,11 @@ _ALL_STEPS: Final = "every step came to its end"
 _ALL_UNDONE: Final = "every fault was undone in the end"
 SCHEMA_VERSION: Final = 1
 _LONG_COUNT: Final = 20_000
-"""Shorter logs the page reads whole, and to judge them takes less than to begin a process."""
+"""Below this many events the web UI needs no index, and checking is faster than a subprocess."""
 
 
 class Place(Protocol):
-    """Where a run was played: a cluster of any world."""
+    """The cluster on which a run took place, in any world."""
 
     @property
     def world(self) -> str:
@@ -44,12 +44,12 @@ class Place(Protocol):
 
 @dataclass(frozen=True, slots=True)
 class Result:
-    """A run and what became of it.
+    """The result of a run.
 
     Attributes:
-        findings: what became of the scenario's expectations.
+        findings: the results of the scenario's expectations.
         figures: the measured rows, by name.
-        breaks: the rule that a broken variant was to break first, if any.
+        breaks: the rule that a broken variant is expected to violate first, if any.
         failure: why the steps stopped early, if they did.
     """
 
@@ -70,19 +70,19 @@ class Result:
 
     @property
     def first_broken(self) -> str | None:
-        """The rule that was broken first; ``None`` if none was."""
+        """The rule that was violated first, or ``None``."""
         return self.verdict.violations[0].rule if self.verdict.violations else None
 
     @property
     def caught(self) -> bool:
-        """Whether a broken variant broke the very rule that it was to break, and first."""
+        """Whether a broken variant violated the expected rule first, with all expectations met."""
         return self.breaks is not None and self.first_broken == self.breaks and not self.unmet
 
     @property
     def exit_code(self) -> int:
-        """0 ok; 1 a rule violated, an expectation not met, or not the core's; 3 unknown.
+        """The exit code: 0 ok; 1 violation, unmet expectation or departure; 3 unknown.
 
-        A broken variant that broke nothing has not done what its scenario expects.
+        A broken variant that violated no rule also gives 1, because its scenario expects one.
         """
         missed = self.breaks in RULES and self.verdict.verdict == OK
         if missed or self.verdict.verdict == VIOLATED or self.unmet or self.verdict.departed:
@@ -91,7 +91,7 @@ class Result:
 
 
 def new_run_name(places: Places, scenario: str) -> str:
-    """A name for a run that begins now, which no earlier run has."""
+    """Return an unused name for a run that starts now."""
     stamp = time.strftime("%Y%m%d-%H%M%S", time.gmtime())
     name = f"{stamp}-{scenario}"
     count = 1
@@ -104,13 +104,12 @@ def new_run_name(places: Places, scenario: str) -> str:
 def collect(
     places: Places, place: Place, played: RunRecord, tell: Callable[[str], None] = lambda _: None
 ) -> Result:
-    """Judge a run, write its folder and point ``logs/latest`` at it.
+    """Check a run, write its directory and point ``logs/latest`` at it.
 
-    The folder is written under another name and renamed, so that it is whole
-    or not there.
+    The directory is written under a staging name and renamed, so it appears atomically.
 
     Args:
-        tell: is told in a sentence what is done next; a long run takes a while.
+        tell: receives a progress message before each stage, since a long run takes a while.
     """
     clear_leftovers(places.logs)
     lines = merge(line for own in played.world.logs().values() for line in own)
@@ -144,7 +143,7 @@ def collect(
 
 
 def keep_log(places: Places, logs: dict[str, list[Line]]) -> Path:
-    """The same for a run without a scenario, whose first and last line say what its table does."""
+    """Save a run without a scenario. Its first and last events supply ``run.json``."""
     clear_leftovers(places.logs)
     first, last = logs[LAB][0], logs[LAB][-1]
     names = ("v", "run", "scenario", "title", "world", "members", "instances", "settings")
@@ -161,7 +160,7 @@ def keep_log(places: Places, logs: dict[str, list[Line]]) -> Path:
 
 @contextlib.contextmanager
 def _new_folder(places: Places, run: str) -> Iterator[Path]:
-    """A folder to fill, which then becomes the run's, and the latest."""
+    """Yield a staging directory, then rename it to the run's name and update ``latest``."""
     part = part_of(places.logs, run)
     try:
         with writing(places, places.logs), contextlib.ExitStack() as holding:
@@ -177,9 +176,9 @@ def _new_folder(places: Places, run: str) -> Iterator[Path]:
 
 @contextlib.contextmanager
 def _uncollected() -> Iterator[None]:
-    """Do without the collector of cyclic garbage, which finds none and takes a quarter of the time.
+    """Disable the cyclic garbage collector, which finds nothing and takes a quarter of the time.
 
-    It looks through all that lives, again and again, and a long run's lines do.
+    It repeatedly scans all live objects, which include all the events of a long run.
     """
     was_enabled = gc.isenabled()
     gc.disable()
@@ -204,7 +203,7 @@ def _write_folder(
     _write_bytes(folder / "history.jsonl", (compact(entry) + b"\n" for entry in history))
     if rows:
         _write_json(folder / "figures.json", rows)
-    # So that the page's first visitor does not wait for the index.
+    # Build the index now, so that the web UI does not have to wait for it.
     with begun(COLUMNS, folder) if is_long else contextlib.nullcontext() as index:
         found, whys = judge_and_explain(folder, is_long=is_long)
         if index is not None:
@@ -237,7 +236,7 @@ def _judge(
     run = Run(place.members, lines, operations, rows)
     count, what, expected = len(played.scenario.steps), "step", _ALL_STEPS
     if played.command_count is not None:
-        # Nobody said beforehand what was to come; that it is put right is what one may expect.
+        # A live run has no planned steps, so the only expectation is that faults were undone.
         count, what, expected = played.command_count, "command", _ALL_UNDONE
     wrong = [played.failure] if played.failure is not None else []
     wrong.extend(played.left)
@@ -283,7 +282,7 @@ def _write_json(path: Path, data: Any) -> None:
 
 
 def _point_latest(logs: Path, run: str) -> None:
-    """Let ``logs/latest`` point at a run, in one step, so that a reader always finds one."""
+    """Point ``logs/latest`` at a run atomically, so that a reader always finds a target."""
     temporary = logs / f".latest-{os.getpid()}"
     temporary.unlink(missing_ok=True)
     temporary.symlink_to(run, target_is_directory=True)

@@ -1,8 +1,7 @@
-"""An index while it is written: its tables, the numbers of what they name, and the cluster.
+"""The index under construction: its tables, its numeric codes and the cluster's state.
 
-All parts of the indexer write into it: what becomes of messages
-(``column_flights``), of instances (``column_notes``), of nodes and walls
-(``column_cluster``). The twin of ``web/log/draft.js``.
+All parts of the indexer write to it: ``messages``, ``instances`` and ``cluster``. The
+JavaScript port is ``web/log/draft.js``.
 """
 
 from typing import Any
@@ -12,17 +11,18 @@ from paxos.events.cluster import empty
 
 
 class Draft(Codes):
-    """What has been written so far.
+    """The index built so far.
 
     Args:
-        members: the acceptors, where something else than the log names them.
+        members: the acceptors, if they are known from a source other than the log.
 
     Attributes:
-        tables: by name.
-        lines: the columns of the table of lines.
-        flights: those of the table of messages.
-        places: from a line's name to its place.
-        world: nodes, faults and walls, as ``paxos.events.cluster`` has them, without turning points.
+        tables: the tables, by name.
+        lines: the columns of the table of events.
+        flights: the columns of the table of messages.
+        places: the row of each event, by event ID.
+        world: the ``paxos.events.cluster`` state (nodes, faults and partitions), without
+            turning points.
     """
 
     def __init__(self, members: list[str]) -> None:
@@ -36,16 +36,16 @@ class Draft(Codes):
             self.node_of(node)
 
     def quorum(self) -> int:
-        """The least size of a quorum, as far as members are known."""
+        """Return the size of a majority of the members known so far."""
         return len(self.world["members"]) // 2 + 1
 
     def sent_by(self, at: int) -> int:
-        """The message that a line sent; -1 for none."""
+        """Return the row of the message that an event sent, or -1."""
         place = self.lines["flight"][at] if at >= 0 else -1
         return place if place >= 0 and self.flights["sent"][place] == at else -1
 
     def is_cut(self, place: int) -> bool:
-        """Whether a wall stands on the way of a message."""
+        """Return whether a partition blocks a message's link."""
         cuts = self.world["cuts"]
         if not cuts:
             return False
@@ -53,10 +53,10 @@ class Draft(Codes):
         return f"{self.nodes[source]}>{self.nodes[to]}" in cuts
 
     def mark(self, at: int, shape: str, value: Any) -> None:
-        """Give a line its sign, and the value that the sign wears; ``None`` for none."""
+        """Set an event's symbol, and the value shown on it (``None`` for none)."""
         self.lines["shape"][at] = SHAPE[shape]
         self.lines["value"][at] = -1 if value is None else self.value_of(value)
 
     def point(self, at: int, kind: str, instance: int) -> None:
-        """A line is a turning point; of instance 0 where it concerns all."""
+        """Record an event as a turning point. Instance 0 means all instances."""
         self.tables["points"].add(at, instance, POINT[kind])

@@ -1,15 +1,14 @@
-"""When lines were written, by one clock.
+"""Correction of clock skew between the writers of a log.
 
-Each writer has its own, which may be ahead of others or behind, and may be set
-anew: then a message would arrive before it was sent, and a run would take
-minutes more or less than it did.
+Each writer has its own clock, which may be ahead or behind, and may be reset during a run.
+Uncorrected, a message could appear to arrive before it was sent, or a run to be minutes longer
+or shorter than it was.
 
-What one line says of another tells how far two clocks can be apart: a message
-arrives no sooner than it was sent, and the lab reads no line before it is
-written. Where the times of a log are at odds with that, clocks are moved, each as
-a whole and no further than it takes; all other times stay as they are.
+References between events bound the skew: a message arrives no earlier than it was sent, and the
+orchestrator reads no event before it is written. If the timestamps violate these bounds, each
+affected clock is shifted by the smallest constant that fixes them. Other times are unchanged.
 
-The twin of ``web/log/clocks.js``: change them together.
+The JavaScript port is ``web/log/clocks.js``; change both together.
 """
 
 import math
@@ -17,37 +16,38 @@ from array import array
 from typing import Any, Final
 
 _SLIGHT_NS: Final = 20e6
-"""The lab may note its time so long before it looks what it has read; and nobody sets a
-clock by less."""
+"""The tolerance for skew. The orchestrator may take its timestamp this long before it notes
+what it has read, and clocks are not reset by less.
+"""
 _BEGIN_MOST_NS: Final = 10e9
-"""The lab begins a run when each node has answered it, which never takes so long."""
+"""The longest time between a node's reply and the start of the run that waited for it."""
 _BEGIN_NS: Final = 1e9
-"""And mostly less than that."""
+"""The usual upper bound for that time."""
 _MOST_CLOCKS: Final = 32
-"""Whose clock is set has another one from then on. A log with more is beyond help."""
+"""The maximum number of clocks. A clock that is reset counts as a new one from then on."""
 
 
 class Clocks:
-    """Learns from lines, one after another, how their writers' clocks differ.
+    """An incremental estimate of the skew between the writers' clocks.
 
     Args:
-        lines: the columns of the table of lines.
+        lines: the columns of the table of events.
     """
 
     def __init__(self, lines: "dict[str, array[Any]]") -> None:
         self._ms = lines["ms"]
         self._node = lines["node"]
-        # Per node: from which line on it had which clock, and its last line.
+        # Per node: the first event of each of its clocks, and its last event.
         self._had: dict[int, list[tuple[int, int]]] = {}
         self._last: dict[int, int] = {}
         self._before: int | None = None
-        # What one clock can be ahead of another, at most, if their lines' times are to fit.
+        # For each two clocks, how far one can be ahead of the other, given the timestamps.
         self._room: list[list[float]] = []
         self._of_lab: list[int] = []
         self._is_off = False
 
     def add(self, at: int, node: int, *, is_lab: bool) -> None:
-        """Take the next line; its own time stands in its column."""
+        """Add the next event, whose timestamp is already in its column."""
         last = self._before = self._last.get(node)
         self._last[node] = at
         if last is None:
@@ -59,10 +59,10 @@ class Clocks:
             self._set(node, last, at)
 
     def tie(self, one: int, other: int, *, is_read: bool = False) -> None:
-        """The line ``one`` came before ``other``, which was just taken.
+        """Record that the event ``one`` preceded ``other``, the event just added.
 
         Args:
-            is_read: whether all that is known is that the lab had read it by then.
+            is_read: the only evidence is that the orchestrator had read ``one`` by then.
         """
         apart = self._apart(one, other)
         if is_read and -_SLIGHT_NS < apart < 0:
@@ -71,15 +71,15 @@ class Clocks:
         if first == second or apart >= self._room[first][second]:
             return
         missing = -(self._room[second][first] + apart)
-        # No two clocks that only go on can have written that: one was set.
+        # Two steadily running clocks cannot produce these times, so one was reset.
         if missing > 0 and (missing < _SLIGHT_NS or not self._find_set(one, other, missing)):
             return
         self._narrow(self._clock_of(one), self._clock_of(other), apart)
 
     def begin(self, one: int, begin: int) -> None:
-        """A run began, in the newest line, just after ``one``, which the lab had asked for.
+        """Record that the run began at the newest event, just after the node's reply ``one``.
 
-        No message has told of the node's clock by then, which may be far behind.
+        No message has constrained the node's clock yet, so it may be far behind.
         """
         apart = self._apart(begin, one)
         lab, node = self._clock_of(begin), self._clock_of(one)
@@ -87,11 +87,11 @@ class Clocks:
             self._narrow(lab, node, apart + _BEGIN_NS)
 
     def settle(self) -> None:
-        """Write the times by one clock into the column; no line comes any more."""
+        """Write the corrected times into the column. Call this after the last event."""
         if not self._is_off:
             return
         moves = self._moves()
-        # Time begins with the first line.
+        # The first event stays at time zero.
         begin = moves[self._clock_of(0)]
         for at in range(len(self._ms)):
             more = moves[self._clock_of(at)] - begin
@@ -116,7 +116,7 @@ class Clocks:
         self._had[node].append((begin, clock))
 
     def _set(self, node: int, last: int, begin: int) -> bool:
-        """A node's clock was set between two of its lines; return whether that can be told."""
+        """Record a clock reset between two events of a node; return false if over the limit."""
         if len(self._room) >= _MOST_CLOCKS:
             return False
         before = self._clock_of(last)
@@ -128,10 +128,10 @@ class Clocks:
         return True
 
     def _find_set(self, one: int, other: int, missing: float) -> bool:
-        """Find out whose clock was set.
+        """Find which clock was reset.
 
-        That of the earlier line ahead, where its writer's time once went on by so much
-        at least, or that of the later one back.
+        Either the earlier event's clock was set forward, if its writer's time once jumped by
+        at least ``missing``, or the later event's clock was set back.
         """
         node = self._node[one]
         begin = self._had[node][-1][0]
@@ -155,14 +155,14 @@ class Clocks:
                 row[:] = [min(room, way + more) for room, more in zip(row, onward, strict=True)]
 
     def _moves(self) -> list[float]:
-        """By how much each clock is to be moved.
+        """Return the shift for each clock.
 
-        Not at all, or as another one was, where that will do.
+        Where possible the shift is zero, or equal to that of another clock.
         """
         room = self._room
         moves = [0.0] * len(room)
         done: list[int] = []
-        # The nodes' messages tell more of their clocks than what the lab had read.
+        # Nodes go first, because messages constrain clocks more than the orchestrator's reads.
         nodes = [clock for clock in range(len(room)) if clock not in self._of_lab]
         for clock in [*nodes, *self._of_lab]:
             least = max((moves[other] - room[other][clock] for other in done), default=-math.inf)

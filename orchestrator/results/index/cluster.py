@@ -1,7 +1,7 @@
-"""When nodes were up, and where walls stood: what concerns every instance.
+"""Indexing of node status and partitions, which affect every instance.
 
-A part of the indexer, and the one that follows :mod:`paxos.events.cluster`.
-The twin of ``web/log/cluster.js``.
+This part of the indexer follows :mod:`paxos.events.cluster`. The JavaScript port is
+``web/log/cluster.js``.
 """
 
 from typing import Any, Final
@@ -13,15 +13,15 @@ from orchestrator.results.index.tables import OPEN, SHAPE
 from paxos.events import Line, cluster
 
 _SHARED: Final = cluster.EVENTS | {"node_ready", "disk_read"}
-"""What these say concerns every instance."""
+"""The types of event that affect every instance."""
 
 
 class Cluster:
-    """The nodes of a log, and the walls between them.
+    """The nodes of a log and the partitions between them.
 
     Attributes:
-        node_spans: since when each node was in which status, and until when.
-        walls: the cuts that stood, from where to where.
+        node_spans: the range of events during which each node had each status.
+        walls: each set of cut links, with the range of events during which it was active.
     """
 
     def __init__(self, draft: Draft, flights: Flights, notes: Notes) -> None:
@@ -35,7 +35,7 @@ class Cluster:
         self._see_nodes(cluster.empty(), 0)
 
     def see(self, line: Line, at: int, node: int) -> bool:
-        """What a line says about nodes and walls; whether it concerns every instance."""
+        """Apply an event to nodes and partitions; return whether it affects every instance."""
         event = line["event"]
         known = node in self._heard or line["node"] == "orchestrator"
         if known and event not in _SHARED:
@@ -86,7 +86,7 @@ class Cluster:
             )
 
     def _lose_process(self, name: str, line: Line, at: int) -> None:
-        """Memory goes with its process, and so does what is held there or on its way to it."""
+        """Drop an exited process's memory, and the messages held by it or in flight to it."""
         node = self._draft.node_of(name)
         self._notes.lose_process(node, at)
         self._flights.lose_with_process(node, line, at)

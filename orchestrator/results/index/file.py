@@ -1,9 +1,8 @@
-"""``columns.bin``: the index of a long run, from which the page opens at once.
+"""``columns.bin``: the index that lets the web UI open a long run immediately.
 
-The JSON lines stay the source: the index holds numbers, names and where every
-line begins, and the page fetches the lines that it shows. ``web/log/columns.js``
-documents the format and writes the same bytes for a log that is dropped on the
-page.
+The JSON log remains the source of truth. The index holds numbers, names and the offset of every
+line, and the web UI fetches only the events that it shows. ``web/log/columns.js`` documents the
+format, and writes the same bytes for a log that is opened in the browser.
 """
 
 import io
@@ -32,18 +31,17 @@ _SUMMARY_LIMIT_BYTES: Final = 10_000_000
 
 
 class ColumnsError(Exception):
-    """A log that cannot be indexed; the text says where and why."""
+    """A log cannot be indexed. The message says where and why."""
 
 
 def write_columns(folder: Path) -> Path:
-    """Write the index of a run's merged log beside it; return its path.
+    """Write the index next to a run's merged log, and return its path.
 
-    It is written under another name and renamed, so that nobody reads half of
-    it. One pass, about ten microseconds a line.
+    The file is written under another name and renamed, so readers never see part of it.
+    Indexing takes one pass, at about ten microseconds an event.
 
     Raises:
-        ColumnsError: there is no log, or one that is not of this format; the
-            text names the line.
+        ColumnsError: the log is missing or malformed. The message names the line.
     """
     log = folder / LOG
     try:
@@ -65,7 +63,7 @@ def write_columns(folder: Path) -> Path:
 
 
 def is_current(folder: Path) -> bool:
-    """Whether the index beside a log is of this version and of that very log."""
+    """Return whether the index has the current format and matches the log next to it."""
     try:
         with (folder / NAME).open("rb") as index:
             head = index.read(16)
@@ -83,18 +81,18 @@ def is_current(folder: Path) -> bool:
 
 
 def encode_columns(data: bytes, members: list[str], name: str) -> bytes:
-    """The index of a log.
+    """Build the index of a log.
 
     Args:
-        members: the acceptors, where ``run.json`` names them.
-        name: how the log is called in a sentence about it.
+        members: the acceptors, if ``run.json`` lists them.
+        name: the name of the log in error messages.
 
     Raises:
-        ColumnsError: a line is not of this format.
+        ColumnsError: a line is not a valid event.
     """
     indexer = Indexer(members)
     passes = _checker()
-    # A blank line counts to the size of the one that follows it.
+    # A blank line is added to the size of the next line.
     blank, torn = 0, False
     for number, row in enumerate(io.BytesIO(data), start=1):
         if not row.strip():
@@ -102,7 +100,7 @@ def encode_columns(data: bytes, members: list[str], name: str) -> bytes:
             continue
         line, wrong = _parsed(row, passes)
         if wrong is not None and number > 1 and not row.endswith(b"\n"):
-            # A line ends in a newline: what follows the last one was never finished.
+            # Every line ends in a newline, so the text after the last one is truncated.
             torn = True
         elif wrong := wrong or _add(indexer, line, row, blank):
             raise ColumnsError(f"{name}, line {number}: {wrong}")
@@ -114,7 +112,7 @@ def encode_columns(data: bytes, members: list[str], name: str) -> bytes:
 
 
 def _add(indexer: Indexer, line: Line, row: bytes, blank: int) -> str | None:
-    """Index a line; what is wrong with it, if anything is."""
+    """Index an event; return an error message, or ``None`` on success."""
     try:
         if indexer.add(line, len(row) + blank):
             indexer.tables["sharedText"].columns["byte"].frombytes(row.removesuffix(b"\n") + b"\n")
@@ -162,7 +160,7 @@ def _padded(data: bytes, filler: bytes) -> bytes:
 
 
 def _digest(size: int, log: BinaryIO) -> str:
-    """CRC-32 of some places of a log, the first and the last among them."""
+    """Return the CRC-32 of samples of a log, including its start and its end."""
     if size <= _SAMPLE_BYTES * _SAMPLE_COUNT:
         return f"{zlib.crc32(log.read(size)):08x}"
     rest = 0
@@ -173,12 +171,12 @@ def _digest(size: int, log: BinaryIO) -> str:
 
 
 def _members(folder: Path) -> list[str]:
-    """The acceptors, as far as ``run.json`` names them."""
+    """Return the acceptors that ``run.json`` lists, if any."""
     path = folder / "run.json"
     if not path.is_file() or path.stat().st_size > _SUMMARY_LIMIT_BYTES:
         return []
     members = object_in(path).get("members")
-    # Somebody else's table may name anything: then the log is shown by its own lines.
+    # An untrusted run.json may contain anything. Then the members are taken from the log.
     if not isinstance(members, list) or not all(map(KINDS["node"], members)):
         return []
     return [] if "orchestrator" in members else members
@@ -196,7 +194,7 @@ def _parsed(row: bytes, passes: Callable[[Any], bool]) -> tuple[Line, str | None
 
 
 def _checker() -> Callable[[Any], bool]:
-    """A quick check that a line is of this format; what fails it is looked at closely."""
+    """Return a fast validity check for events. Events that fail it are validated in full."""
 
     def remembering(kind: str) -> Callable[[Any], bool]:
         check = KINDS[kind]

@@ -1,10 +1,9 @@
-"""From the lines of a log to its columns, one line after another and each but once.
+"""The indexer, which turns a log's events into columns in a single pass.
 
-When lines were written is put right by ``column_clocks``. What becomes of
-messages stands in ``column_flights``, of instances in ``column_notes``, of nodes
-and walls in ``column_cluster``; all write into one draft. The twin of
-``web/log/indexer.js`` and of the files of those names beside it: tests hold both
-to the same bytes, and the page's half to the fold, so change them together.
+``clocks`` corrects timestamps, ``messages`` tracks messages, ``instances`` tracks instances and
+``cluster`` tracks nodes and partitions. All of them write to one draft. The JavaScript port is
+``web/log/indexer.js`` with its neighbouring files. Tests check that both produce the same bytes,
+and that the port agrees with a fold over the events, so change them together.
 """
 
 from typing import Any, Final
@@ -25,20 +24,20 @@ _FIXED: Final = {
     event: -1 if any("level" in choice for choice in entry["say"]) else RANKS[entry["level"]]
     for event, entry in CATALOGUE["events"].items()
 }
-"""The level of an event; -1 where it depends on the line."""
+"""The display level of each type of event; -1 if it depends on the event's fields."""
 _BUNDLE: Final = {event: entry.get("bundle") for event, entry in CATALOGUE["events"].items()}
 _APART: Final = frozenset({"seq", "at_ns", "message"})
 
 
 class Indexer(Draft):
-    """Takes the lines of a log in their order.
+    """The indexer of one log. It takes the events in order.
 
     Args:
-        members: the acceptors, where something else than the log names them.
+        members: the acceptors, if they are known from a source other than the log.
 
     Attributes:
-        steps: where steps of the scenario begin, and what each says.
-        clocks: what is known of the writers' clocks.
+        steps: where each step of the scenario begins, and its text.
+        clocks: the estimated skew of the writers' clocks.
     """
 
     def __init__(self, members: list[str]) -> None:
@@ -57,14 +56,14 @@ class Indexer(Draft):
         self.walls = self._cluster.walls
 
     def add(self, line: Line, size: int) -> bool:
-        """Take the next line; return whether it concerns every instance.
+        """Add the next event; return whether it affects every instance.
 
         Args:
-            line: one that is of this format.
-            size: its bytes, newline included.
+            line: a valid event.
+            size: its size in bytes, including the newline.
 
         Raises:
-            TooLarge: a number that the columns have no room for.
+            TooLarge: a number does not fit in its column.
         """
         seq, incarnation = line["seq"], line["incarnation"]
         instance = line.get("instance", 0)
@@ -131,7 +130,7 @@ class Indexer(Draft):
         behind = line.get("behind")
         if isinstance(behind, list):
             for name in behind:
-                # A stranger's log may hold anything here.
+                # A log from another program may contain anything here.
                 place = self.places.get(name, -1) if isinstance(name, str) else -1
                 if place >= 0:
                     clocks.tie(place, at, is_read=True)
@@ -203,7 +202,7 @@ class Indexer(Draft):
                 self._notes.remember(line, node)
 
     def _on_way(self, line: Line, at: int, node: int, named: int) -> None:
-        """What a line says of a message that is under way; ``named`` is its place, -1 for none."""
+        """Apply an event to the in-flight message in row ``named`` (-1 for none)."""
         messages = self._messages
         event = line["event"]
         if event == "call_failed":
@@ -219,7 +218,7 @@ class Indexer(Draft):
 
 
 def _same_fan_out(one: Line, other: Line) -> bool:
-    """Whether two lines of one node differ only in whom they speak of."""
+    """Return whether two events of one node differ only in the peer that they concern."""
     event = other["event"]
     field = _BUNDLE[event]
     if field is None or one["event"] != event or len(one) != len(other):

@@ -1,6 +1,6 @@
-"""What is so in every instance: acceptors and disks, ballots, choices, learners.
+"""Indexing of each instance: acceptors and disks, ballots, chosen and learned values.
 
-A part of the indexer; the twin of ``web/log/notes.js``.
+The JavaScript port is ``web/log/notes.js``.
 """
 
 from dataclasses import dataclass, field
@@ -12,12 +12,12 @@ from paxos.events import Line
 from paxos.events.lines import NO_BALLOT
 
 _State = list[Any]
-"""An acceptor: has it its memory; promised, accepted ballot and value there; the same on disk."""
+"""An acceptor: memory present; promise, accepted ballot and value in memory; the same on disk."""
 
 
 @dataclass(slots=True)
 class _Ballot:
-    """What the columns need to know of a ballot of one instance."""
+    """The indexer's state for one ballot of one instance."""
 
     span: int
     pushed: bool = False
@@ -28,7 +28,7 @@ class _Ballot:
 
 @dataclass(slots=True)
 class _Instance:
-    """What is so in one instance."""
+    """The indexer's state for one instance."""
 
     instance: int
     acceptors: dict[int, _State] = field(default_factory=dict)
@@ -49,16 +49,16 @@ class Notes:
         self._touched: dict[int, _Ballot] = {}
 
     def answering(self, instance: int, node: int) -> str:
-        """The message that a node took last in an instance; nothing if none."""
+        """Return the ID of the last message that a node received in an instance, or ""."""
         notes = self._all.get(instance)
         return "" if notes is None else notes.answering.get(node, "")
 
     def took(self, instance: int, node: int, message: str) -> None:
-        """A node has taken a message."""
+        """Record that a node received a message."""
         self._notes_of(instance).answering[node] = message
 
     def lose_process(self, node: int, at: int) -> None:
-        """What a node knew in memory is gone."""
+        """Drop a node's in-memory state."""
         ends = self._draft.tables["learned"].columns["to"]
         for notes in self._all.values():
             acceptor = notes.acceptors.get(node)
@@ -70,7 +70,7 @@ class Notes:
             notes.answering.pop(node, None)
 
     def sent(self, line: Line, at: int, node: int, kind: str) -> None:
-        """What a message that was sent says about its ballot."""
+        """Update a ballot from a sent message."""
         if kind in {"prepare", "promise"}:
             self._touch(line["instance"], line["ballot"], at)
         elif kind == "nack":
@@ -87,7 +87,7 @@ class Notes:
             self._accepted(notes, node, line["ballot"], line["value"], at)
 
     def see_step(self, line: Line, at: int, node: int) -> None:
-        """Whether an acceptor's step was a promise or an accept."""
+        """Mark an acceptor's step as a promise or an acceptance."""
         notes = self._all.get(line["instance"])
         before = None if notes is None else notes.acceptors.get(node)
         was = before[1:4] if before is not None and before[0] else [-1, -1, -1]
@@ -103,7 +103,7 @@ class Notes:
             self._draft.lines["shape"][at] = SHAPE["promise"]
 
     def heard_reply(self, line: Line, at: int) -> None:
-        """How far a proposer's quorum has come with a reply."""
+        """Update a proposer's progress towards a quorum from a reply."""
         if line["event"] == "accepted_received":
             self._touch(line["instance"], line["ballot"], at)
         if line["event"] != "promise_received":
@@ -119,26 +119,26 @@ class Notes:
             self._draft.point(at, "quorum", line["instance"])
 
     def recovered(self, line: Line, at: int, node: int) -> None:
-        """A node has read an instance from its disk."""
+        """Record that a node read an instance from its disk."""
         notes = self._notes_of(line["instance"])
         pair = line["accepted"]
         disk = self._state_of(line["promised"], pair)
         notes.acceptors[node] = [True, *disk, *disk]
         if pair is not None:
             self._accepted(notes, node, pair["ballot"], pair["value"], at)
-        # It knew this before, so this is no moment of learning.
+        # The node learned this earlier, so it is not a turning point.
         if line["learned"] is not None and node not in notes.learned:
             self._open_learned(notes, node, line["learned"]["value"], at)
 
     def ready(self, node: int) -> None:
-        """What was not recovered was not on disk."""
+        """Record that the instances a node did not recover were not on its disk."""
         for notes in self._all.values():
             acceptor = notes.acceptors.get(node)
             if acceptor is not None and not acceptor[0]:
                 notes.acceptors[node] = [True, 0, -1, -1, 0, -1, -1]
 
     def disk_read(self, line: Line, at: int) -> None:
-        """The disk of a node that is down was read."""
+        """Record the state read from the disk of a node that is down."""
         node = self._draft.node_of(line["of"])
         for entry in line["instances"]:
             notes = self._notes_of(entry["instance"])
@@ -151,14 +151,14 @@ class Notes:
                 self._accepted(notes, node, pair["ballot"], pair["value"], at)
 
     def persisted(self, line: Line, at: int, node: int) -> None:
-        """A record is on disk."""
+        """Record a write to disk."""
         if line["record"] != "acceptor":
             self._draft.lines["shape"][at] = SHAPE["round"]
             return
         notes = self._notes_of(line["instance"])
         known = notes.acceptors.get(node, [True, 0, -1, -1, 0, -1, -1])
         pair = line.get("accepted")
-        # A log of another program may leave out that nothing was promised.
+        # Another implementation may omit the field if nothing was promised.
         disk = self._state_of(line.get("promised", NO_BALLOT), pair)
         if pair is not None and known[5:] != disk[1:]:
             self._draft.mark(at, "accept-disk", pair["value"])
@@ -169,7 +169,7 @@ class Notes:
             self._accepted(notes, node, pair["ballot"], pair["value"], at)
 
     def learned(self, line: Line, at: int, node: int) -> None:
-        """A node has learned a value."""
+        """Record that a node learned a value."""
         self._draft.mark(at, "learn", line["value"])
         instance = line["instance"]
         notes = self._notes_of(instance)
@@ -244,7 +244,7 @@ class Notes:
         return found
 
     def seen(self, at: int) -> None:
-        """The line has been seen: how far the ballots are that it is about."""
+        """Finish an event: update the progress of the ballots that it touched."""
         if not self._touched:
             return
         columns = self._draft.tables["ballots"].columns

@@ -1,6 +1,6 @@
-"""What became of every message: when it was sent, held, received or lost.
+"""Indexing of messages: when each was sent, held, received or lost.
 
-A part of the indexer; the twin of ``web/log/flights.js``.
+The JavaScript port is ``web/log/flights.js``.
 """
 
 from orchestrator.results.index.builder import Draft
@@ -12,7 +12,7 @@ class Flights:
     """The messages of a log.
 
     Attributes:
-        flying: those under way, by their place: the name of the message that each answers, or "".
+        flying: by row, each in-flight message with the ID of the message it answers, or "".
     """
 
     def __init__(self, draft: Draft) -> None:
@@ -23,7 +23,7 @@ class Flights:
         self._held: dict[int, int] = {}
 
     def sent(self, line: Line, at: int, node: int, kind: str, answers: str) -> None:
-        """A message is sent; ``answers`` names the one that it answers, or nothing."""
+        """Record a sent message. ``answers`` is the ID of the message it replies to, or ""."""
         instance = line.get("instance", 0)
         accepted = line.get("accepted")
         row = self._draft.flights
@@ -43,8 +43,8 @@ class Flights:
         row["to"].append(self._draft.node_of(line["to"]))
         row["fate"].append(FATE["open"])
         self._draft.lines["flight"][at] = place
-        # A guest keeps no log; whoever waited for this reply may have given up;
-        # and nothing gets through a wall.
+        # No arrival will be logged if the link is cut, if the receiver is a guest (which
+        # keeps no log), or if the call that awaited this reply has already failed.
         cut = self._draft.is_cut(place)
         if cut or line["to"].startswith("g") or answers in self._failed_calls:
             row["fate"][place] = FATE["walled" if cut else "died"]
@@ -56,8 +56,8 @@ class Flights:
             self._replies.setdefault(answers, []).append(place)
 
     def arrive(self, place: int, at: int) -> None:
-        """A message has arrived."""
-        # It may have been given up for lost, or be a copy: its arrival knows better.
+        """Record that a message arrived."""
+        # The message may have been counted as lost, or be a duplicate. An arrival overrides that.
         if place not in self.flying:
             self._draft.tables["late"].add(place, self._draft.flights["ended"][place])
         self._leave(place, at)
@@ -66,7 +66,7 @@ class Flights:
         self._draft.lines["flight"][at] = place
 
     def lose(self, place: int, line: Line, at: int) -> None:
-        """A message is lost, as a line tells."""
+        """Record that an event shows a message to be lost."""
         self._leave(place, at)
         self._draft.flights["ended"][place] = at
         fates = {"message_dropped": "dropped", "call_failed": "failed"}
@@ -75,7 +75,7 @@ class Flights:
         self._draft.tables["lost"].columns["at"].append(at)
 
     def _leave(self, place: int, at: int) -> None:
-        """A message is under way no more."""
+        """Record that a message is no longer in flight."""
         answers = self.flying.pop(place, "")
         self.end_hold(place, at)
         if answers:
@@ -86,13 +86,13 @@ class Flights:
                 self._replies.pop(answers, None)
 
     def end_hold(self, place: int, at: int) -> None:
-        """No gate holds a message any more."""
+        """Record that no message filter holds a message any longer."""
         hold = self._held.pop(place, None)
         if hold is not None:
             self._draft.tables["holds"].columns["to"][hold] = at
 
     def hold(self, place: int, at: int, node: int) -> None:
-        """The gate of a node holds a message."""
+        """Record that a node's message filter holds a message."""
         self.end_hold(place, at)
         columns = self._draft.tables["holds"].columns
         hold = self._draft.tables["holds"].add(place, at, OPEN, -1, node)
@@ -106,7 +106,7 @@ class Flights:
         columns["next"][last] = hold
 
     def lose_earlier(self, line: Line, at: int, node: int) -> None:
-        """What an earlier incarnation sent and nobody has received died with its connections."""
+        """Mark an earlier incarnation's undelivered messages as lost with its connections."""
         source, sent = self._draft.flights["source"], self._draft.flights["sent"]
         incarnations = self._draft.lines["incarnation"]
         for place in list(self.flying):
@@ -114,13 +114,13 @@ class Flights:
                 self.lose(place, line, at)
 
     def lose_at_walls(self, line: Line, at: int) -> None:
-        """Nothing gets through a wall that has just gone up."""
+        """Mark the messages that a new partition blocks as lost."""
         for place in list(self.flying):
             if place not in self._held and self._draft.is_cut(place):
                 self.lose(place, line, at)
 
     def lose_with_process(self, node: int, line: Line, at: int) -> None:
-        """What waits at the gate of a process that has ended, or is on its way to it."""
+        """Mark the messages held by an exited process, or in flight to it, as lost."""
         to, holders = self._draft.flights["to"], self._draft.tables["holds"].columns["node"]
         for place in list(self.flying):
             hold = self._held.get(place)
@@ -128,7 +128,7 @@ class Flights:
                 self.lose(place, line, at)
 
     def call_failed(self, line: Line, at: int, named: int) -> None:
-        """A call has failed, and with it all that would have answered it."""
+        """Mark a failed call's request and all replies to it as lost."""
         self._failed_calls.add(line["message"])
         if named in self.flying:
             self.lose(named, line, at)

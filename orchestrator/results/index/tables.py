@@ -1,6 +1,6 @@
-"""The columns of ``columns.bin``, and the numbers by which they name things.
+"""The columns of ``columns.bin``, and the numeric codes that they use.
 
-The same tables, in the same order, as in ``web/log/columns.js``.
+``web/log/columns.js`` has the same tables in the same order.
 """
 
 from array import array
@@ -11,7 +11,7 @@ from paxos.events.lines import node_key
 from paxos.events.messages import KINDS
 
 OPEN: Final = 0x7FFFFFFF
-"""As an end: it has not ended in this log."""
+"""The end of a range that is still open when the log ends."""
 
 NUMBER_LIMIT: Final = 0x7FFFFFFF
 _NODE_LIMIT: Final = 255
@@ -83,30 +83,30 @@ EVENT: Final = {event: code for code, event in enumerate(EVENTS)}
 
 
 class TooLarge(ValueError):
-    """A log that is of this format, but too large in some number."""
+    """A valid log has a number that is too large for the index."""
 
 
 class ColumnTable:
-    """Columns that grow at their end."""
+    """A table of append-only columns."""
 
     def __init__(self, types: dict[str, str]) -> None:
-        # Columns of whole numbers and of times alike.
+        # The arrays hold either integers or times.
         self.columns: dict[str, array[Any]] = {
             name: array(TYPES[kind]) for name, kind in types.items()
         }
 
     def add(self, *row: float) -> int:
-        """Append a row, in the order of the columns; return its place."""
+        """Append a row, given in column order, and return its index."""
         for column, number in zip(self.columns.values(), row, strict=True):
             column.append(number)
         return len(column) - 1
 
 
 class Codes:
-    """Numbers for nodes, ballots, values and quorums, in the order in which they appear."""
+    """Numeric codes for nodes, ballots, values and quorums, in order of first appearance."""
 
     def __init__(self) -> None:
-        """Nothing has a number but no ballot at all, which is 0."""
+        """Start with one code: 0, for "no ballot"."""
         self.nodes: list[str] = []
         self.ballots: list[str] = []
         self.values: list[Any] = []
@@ -118,7 +118,7 @@ class Codes:
         self.ballot_of("0.n0")
 
     def node_of(self, name: str) -> int:
-        """The number of a node."""
+        """Return the code of a node."""
         code = self._node_code.get(name)
         if code is None:
             if len(self.nodes) == _NODE_LIMIT:
@@ -128,7 +128,7 @@ class Codes:
         return code
 
     def ballot_of(self, ballot: str) -> int:
-        """The number of a ballot."""
+        """Return the code of a ballot."""
         code = self._ballot_code.get(ballot)
         if code is None:
             code = self._ballot_code[ballot] = len(self.ballots)
@@ -136,7 +136,7 @@ class Codes:
         return code
 
     def value_of(self, value: Any) -> int:
-        """The number of a value."""
+        """Return the code of a value."""
         key = value if isinstance(value, str) else (value["bytes"], value["sha256"])
         code = self._value_code.get(key)
         if code is None:
@@ -145,7 +145,7 @@ class Codes:
         return code
 
     def quorum_of(self, acceptors: list[int]) -> int:
-        """The number of a set of acceptors."""
+        """Return the code of a set of acceptors."""
         names = sorted((self.nodes[node] for node in acceptors), key=node_key)
         key = " ".join(names)
         code = self._quorum_code.get(key)
