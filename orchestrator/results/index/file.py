@@ -106,7 +106,7 @@ def encode_columns(data: bytes, members: list[str], name: str) -> bytes:
             raise ColumnsError(f"{name}, line {number}: {wrong}")
         blank = 0
     if indexer.count == 0:
-        raise ColumnsError(f"{name} holds no line")
+        raise ColumnsError(f"{name} contains no events")
     indexer.clocks.settle()
     return _file(indexer, len(data), _digest(len(data), io.BytesIO(data)), torn=torn)
 
@@ -186,7 +186,7 @@ def _parsed(row: bytes, passes: Callable[[Any], bool]) -> tuple[Line, str | None
     try:
         line = json.loads(row)
     except (ValueError, RecursionError):
-        return {}, "it is no JSON"
+        return {}, "it is not JSON"
     if passes(line):
         return line, None
     found = problems(line)

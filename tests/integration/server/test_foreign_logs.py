@@ -387,7 +387,7 @@ class TestServer:
                 "why.json",
                 "run: run.json is not a valid run description: 1 is not a node name",
             ),
-            ("text", "columns.bin", "it is no JSON"),
+            ("text", "columns.bin", "it is not JSON"),
             (
                 "table",
                 "why.json",
