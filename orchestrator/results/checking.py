@@ -52,12 +52,12 @@ class Work:
     """
 
     def __init__(self, what: str, folder: Path) -> None:
-        self._process = _begin(what, folder, stderr=subprocess.DEVNULL)
+        self._process = _start_worker(what, folder, stderr=subprocess.DEVNULL)
 
     def result(self) -> Mapping[str, Any] | None:
         """Wait for the result. Return ``None`` if the job failed, so the caller must do it."""
-        told, _ = self._process.communicate()
-        return dict(json.loads(told)) if self._process.returncode == 0 else None
+        reply, _ = self._process.communicate()
+        return dict(json.loads(reply)) if self._process.returncode == 0 else None
 
     def stop(self) -> None:
         """Kill the job, unless it has finished."""
@@ -102,7 +102,7 @@ class Judge:
         self._publish = publish
         self._new = threading.Event()
         self._closed = threading.Event()
-        self._process = _begin(worker.FOLLOW, feed)
+        self._process = _start_worker(worker.FOLLOW, feed)
         self._thread = threading.Thread(target=self._run, name="judge", daemon=True)
         self._thread.start()
 
@@ -130,7 +130,7 @@ class Judge:
             self._new.clear()
             began = time.monotonic()
             try:
-                has_more = self._judge()
+                has_more = self._check()
             except (OSError, ValueError) as error:
                 if not self._closed.is_set():
                     print(
@@ -145,7 +145,7 @@ class Judge:
             if has_more:
                 self._new.set()
 
-    def _judge(self) -> bool:
+    def _check(self) -> bool:
         """Check the consistent part of the log; return whether unchecked events remain."""
         requests, answers = self._process.stdin, self._process.stdout
         assert requests is not None, "the worker's stdin is a pipe"
@@ -156,16 +156,16 @@ class Judge:
         head = answers.readline()
         if not head:
             raise ValueError(f"the checker process exited with code {self._process.wait()}")
-        told = json.loads(head)
-        found = {name: answers.read(told[name]) for name in ("verdict", "why") if told[name]}
-        if any(len(content) < told[name] for name, content in found.items()):
+        reply = json.loads(head)
+        found = {name: answers.read(reply[name]) for name in ("verdict", "why") if reply[name]}
+        if any(len(content) < reply[name] for name, content in found.items()):
             raise ValueError("the checker process exited in the middle of a reply")
         if found and not self._closed.is_set():
             self._publish(found)
-        return bool(told["has_more"])
+        return bool(reply["has_more"])
 
 
-def _begin(what: str, path: Path, stderr: int | None = None) -> "subprocess.Popen[bytes]":
+def _start_worker(what: str, path: Path, stderr: int | None = None) -> "subprocess.Popen[bytes]":
     return subprocess.Popen(
         interpreter.command(worker.__name__, what, str(path)),
         stdin=subprocess.PIPE,

@@ -68,7 +68,7 @@ class ConsistentCut:
                 while (
                     place < len(found)
                     and (node != LAB or self._came_ns[place] <= now_ns - LAB_LATE_NS)
-                    and _stands(found[place], self._last, begins)
+                    and _has_dependencies(found[place], self._last, begins)
                 ):
                     self._last[node] = _at(found[place])
                     place += 1
@@ -78,7 +78,7 @@ class ConsistentCut:
         return [line for node, found in self._own.items() for line in found[: self._taken[node]]]
 
 
-def _stands(line: Line, last: Mapping[str, At], begins: Mapping[str, At]) -> bool:
+def _has_dependencies(line: Line, last: Mapping[str, At], begins: Mapping[str, At]) -> bool:
     for name in (line.get("cause"), line.get("message")):
         if name is None:
             continue

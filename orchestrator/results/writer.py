@@ -114,7 +114,7 @@ def collect(
     clear_leftovers(places.logs)
     lines = merge(line for own in played.world.logs().values() for line in own)
     rows = {row: figures(operations, lines) for row, operations in played.rows.items()}
-    findings = _judge(place, played, lines, rows)
+    findings = _check_expectations(place, played, lines, rows)
     for finding in findings:
         played.world.write(
             "expectation_checked",
@@ -165,7 +165,7 @@ def _new_folder(places: Places, run: str) -> Iterator[Path]:
     try:
         with writing(places, places.logs), contextlib.ExitStack() as holding:
             holding.enter_context(made(part))
-            with _uncollected():
+            with _gc_disabled():
                 yield part
             rename_held(lambda: part.rename(places.logs / run), holding)
     except BaseException:
@@ -175,7 +175,7 @@ def _new_folder(places: Places, run: str) -> Iterator[Path]:
 
 
 @contextlib.contextmanager
-def _uncollected() -> Iterator[None]:
+def _gc_disabled() -> Iterator[None]:
     """Disable the cyclic garbage collector, which finds nothing and takes a quarter of the time.
 
     It repeatedly scans all live objects, which include all the events of a long run.
@@ -227,7 +227,7 @@ def _write_verdict(folder: Path, verdict: Verdict, whys: dict[str, Any]) -> None
     (folder / "why.json").write_bytes(compact(whys) + b"\n")
 
 
-def _judge(
+def _check_expectations(
     place: Place, played: RunRecord, merged: list[Line], rows: dict[str, Figures]
 ) -> list[Finding]:
     lines = Lines(played.instances)

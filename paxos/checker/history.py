@@ -28,15 +28,15 @@ _ACCEPTOR: Final = frozenset(
     {"prepare_received", "accept_received", "promise_sent", "accepted_sent", "nack_sent"}
 )
 _PROPOSER: Final = frozenset({"prepare_sent", "promise_received", "accept_sent", "nack_received"})
-_OF_THE_DISK: Final = frozenset(
+_DISK_EVENTS: Final = frozenset(
     {"node_started", "node_ready", "state_recovered", "state_persisted"}
 )
 _LEARNT: Final = frozenset({"value_learned", "propose_answered", "propose_completed"})
-_WISHES: Final = frozenset({"propose_received", "propose_invoked"})
+_CLIENT_REQUESTS: Final = frozenset({"propose_received", "propose_invoked"})
 _SURELY_SHORT: Final = LONG_VALUE_BYTES // 4
 """A string of at most this many characters is never a long value in UTF-8."""
 _FIRST_GUEST: Final = 101
-_HEARSAY: Final = frozenset({"accepted_received", "learn_received"})
+_LEARNER_INPUTS: Final = frozenset({"accepted_received", "learn_received"})
 
 
 @lru_cache(maxsize=1 << 16)
@@ -336,7 +336,7 @@ class History:
         recovered: set[int] = set()
         for line in own.lines:
             event = line["event"]
-            if event not in _OF_THE_DISK:
+            if event not in _DISK_EVENTS:
                 if "instance" in line:
                     met.add(line["instance"])
                     self._take(line)
@@ -375,11 +375,11 @@ class History:
             instance.proposers.setdefault(node, []).append(line)
         elif event in _LEARNT:
             instance.learned.append(line)
-        elif event in _WISHES:
+        elif event in _CLIENT_REQUESTS:
             instance.wishes.append(line)
         elif event == "wish_passed":
             instance.passed.append(line)
-        elif event in _HEARSAY and "cause" not in line:
+        elif event in _LEARNER_INPUTS and "cause" not in line:
             instance.hearsay_without_cause = True
 
     def _take_durable(self, node: str, number: int, durable: Durable) -> None:

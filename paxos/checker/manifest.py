@@ -47,7 +47,7 @@ class Manifest:
     def of(cls, run: Run | None) -> "Manifest":
         """Build the manifest from either form of run description, or from none."""
         if run is None:
-            return _UNSAID
+            return _DEFAULT
         begins = {node: pieces[0] for node, pieces in run.pieces.items() if pieces}
         begun, lines = cls(frozenset(run.instances.values()), begins), run.told
         if lines is None:
@@ -90,4 +90,4 @@ class Manifest:
         return None if last.last is None else key_at(last.incarnation, last.last)
 
 
-_UNSAID: Final = Manifest()
+_DEFAULT: Final = Manifest()

@@ -198,8 +198,8 @@ class _Merge:
 
     def _find_rounds(self) -> dict[str, list[int]]:
         rounds: dict[str, list[int]] = {node: [] for node in self._queues}
-        for number, told in enumerate(self._queues[_LAB]):
-            wanted = self._needs(told)
+        for number, lab_line in enumerate(self._queues[_LAB]):
+            wanted = self._needs(lab_line)
             while wanted:
                 node, key = wanted.pop()
                 if node == _LAB or node not in rounds:
@@ -226,7 +226,7 @@ class _Merge:
             more = self._known.answers.get(self._known.asked.get(line["operation"], ""))
         return found if more is None else [*found, more]
 
-    def _urgency(self, node: str) -> tuple[int, int, int, str]:
+    def _priority(self, node: str) -> tuple[int, int, int, str]:
         """Return the heap priority of a writer's next event."""
         at = self._next[node]
         number = self._rounds[node][at] if self._rounds else 0
@@ -238,7 +238,7 @@ class _Merge:
             self._offer(node)
         while len(self._merged) < total:
             if not self._ready:
-                self._cut_circle()
+                self._break_cycle()
             node = heapq.heappop(self._ready)[-1]
             self._merged.append(self._queues[node][self._next[node]])
             self._next[node] += 1
@@ -258,7 +258,7 @@ class _Merge:
             if other != node and other in self._queues and self._is_pending(other, key):
                 self._waiting[other].append((key, node, at))
                 return
-        heapq.heappush(self._ready, self._urgency(node))
+        heapq.heappush(self._ready, self._priority(node))
 
     def _is_pending(self, node: str, key: Key) -> bool:
         """Return whether a writer still has unmerged events up to this key."""
@@ -276,9 +276,9 @@ class _Merge:
             elif self._next[waiter] == at:
                 self._offer(waiter)
 
-    def _cut_circle(self) -> None:
+    def _break_cycle(self) -> None:
         stuck = [node for node, at in self._next.items() if at < len(self._queues[node])]
-        self._ready.append(min(self._urgency(node) for node in stuck))
+        self._ready.append(min(self._priority(node) for node in stuck))
 
 
 class Order:

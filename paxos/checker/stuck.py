@@ -83,14 +83,14 @@ def find_stuck(history: History) -> Iterator[Stuck]:
     """Yield every stuck proposal: first the timeouts, then the open client requests."""
     if not history.quorum:
         return
-    ran_out = [line for line in history.order.lines if _ran_out(line)]
+    timed_out = [line for line in history.order.lines if _timed_out(line)]
     waiting = [line for instance in history.instances.values() for line in instance.wishes]
     still_open = list(_still_open(history, waiting))
-    if ran_out or still_open:
-        yield from _Judge(history, ran_out, still_open).run()
+    if timed_out or still_open:
+        yield from _StuckExplainer(history, timed_out, still_open).run()
 
 
-def _ran_out(line: Line) -> bool:
+def _timed_out(line: Line) -> bool:
     return (
         line["event"] == "timeout_fired"
         and line["timer"] == "patience"
@@ -100,7 +100,7 @@ def _ran_out(line: Line) -> bool:
     )
 
 
-def _still_open(history: History, wishes: Iterable[Line]) -> Iterator[Line]:
+def _still_open(history: History, proposals: Iterable[Line]) -> Iterator[Line]:
     """Yield the client requests that a node received and never answered."""
     answered = {
         (line["node"], line["incarnation"], line["instance"], line["request"])
@@ -108,27 +108,27 @@ def _still_open(history: History, wishes: Iterable[Line]) -> Iterator[Line]:
         for line in instance.learned
         if line["event"] == "propose_answered"
     }
-    for line in wishes:
+    for line in proposals:
         if line["event"] == "propose_received" and "ignored" not in line:
             key = line["node"], line["incarnation"], line["instance"], line["request"]
             if key not in answered:
                 yield line
 
 
-class _Judge:
+class _StuckExplainer:
     """Builder of the explanation for each stuck proposal."""
 
-    def __init__(self, history: History, ran_out: list[Line], still_open: list[Line]) -> None:
+    def __init__(self, history: History, timed_out: list[Line], still_open: list[Line]) -> None:
         self._history = history
-        self._ran_out = ran_out
+        self._timed_out = timed_out
         self._open = still_open
         self._members = sorted(history.members, key=node_key)
         self._place = history.order.place
         self._end = len(history.order.lines) - 1
-        self._trail = self._follow({line["instance"] for line in (*ran_out, *still_open)})
+        self._trail = self._follow({line["instance"] for line in (*timed_out, *still_open)})
 
     def run(self) -> Iterator[Stuck]:
-        for line in self._ran_out:
+        for line in self._timed_out:
             yield self._lacking(
                 line, self._place(line), line["node"], line["ballot"], line["phase"]
             )
@@ -159,48 +159,48 @@ class _Judge:
                     trail.received.setdefault(line["cause"], line)
         return trail
 
-    def _unanswered(self, wish: Line) -> Stuck:
+    def _unanswered(self, proposal: Line) -> Stuck:
         """Explain a client request that is still open at the end of the log."""
-        node, instance = wish["node"], wish["instance"]
-        value = show("value", wish["value"])
+        node, instance = proposal["node"], proposal["instance"]
+        value = show("value", proposal["value"])
         world = self._trail.worlds[-1]
         view = world["nodes"].get(node, {})
-        if view.get("status") == "down" or view.get("incarnation", 1) > wish["incarnation"]:
+        if view.get("status") == "down" or view.get("incarnation", 1) > proposal["incarnation"]:
             sentence = f"{node} went down before it answered its client, who proposed {value}"
-            return Stuck(wish, instance, self._end, sentence, ())
-        if not self._history.votes_at(node, wish):
-            return self._passed_on(wish)
+            return Stuck(proposal, instance, self._end, sentence, ())
+        if not self._history.votes_at(node, proposal):
+            return self._forwarded(proposal)
         requests = [
             line
             for line in self._trail.used.get((instance, node), ())
-            if line["incarnation"] == wish["incarnation"]
+            if line["incarnation"] == proposal["incarnation"]
         ]
         if not requests:
             reason = f"{AT_THE_END} {node} has started no ballot for {value}"
             if view.get("status") == "paused":
                 reason += ", and it is paused"
-            return Stuck(wish, instance, self._end, reason, ())
+            return Stuck(proposal, instance, self._end, reason, ())
         last = requests[-1]
         phase = "preparing" if last["event"] == "prepare_sent" else "accepting"
-        found = self._lacking(wish, self._end, node, last["ballot"], phase)
+        found = self._lacking(proposal, self._end, node, last["ballot"], phase)
         client = f"{node}'s client, who proposed {value}, has no answer"
         sentence = f"{AT_THE_END} {client}: {found.sentence}"
-        return Stuck(wish, instance, self._end, sentence, found.events)
+        return Stuck(proposal, instance, self._end, sentence, found.events)
 
-    def _passed_on(self, wish: Line) -> Stuck:
+    def _forwarded(self, proposal: Line) -> Stuck:
         """Explain an open client request at a non-voting node."""
         passed = tuple(
             line
-            for line in self._history.instances[wish["instance"]].passed
-            if all(line[name] == wish[name] for name in ("node", "incarnation", "request"))
+            for line in self._history.instances[proposal["instance"]].passed
+            if all(line[name] == proposal[name] for name in ("node", "incarnation", "request"))
         )
         voters = sorted({line["to"] for line in passed}, key=node_key)
         sentence = (
-            f"{AT_THE_END} the non-voting node {wish['node']} has forwarded the request for "
-            f"{show('value', wish['value'])} to {show('have', voters)}"
-            f"{self._state(self._end, wish['node'])}"
+            f"{AT_THE_END} the non-voting node {proposal['node']} has forwarded the request for "
+            f"{show('value', proposal['value'])} to {show('have', voters)}"
+            f"{self._state(self._end, proposal['node'])}"
         )
-        return Stuck(wish, wish["instance"], self._end, sentence, passed[-1:])
+        return Stuck(proposal, proposal["instance"], self._end, sentence, passed[-1:])
 
     def _lacking(self, line: Line, place: int, node: str, ballot: str, phase: str) -> Stuck:
         instance = line["instance"]
@@ -242,7 +242,7 @@ class _Judge:
         for line in self._up_to(place, instance, reply, member, ballot):
             if line["to"] == node:
                 what = f"{member}'s {_REPLY_NAMES[phase]} ({line_id(line)})"
-                return self._travel(place, line, what)
+                return self._locate_message(place, line, what)
         if member in self._history.voteless:
             since = self._history.voteless[member]
             if since is None or self._place(since) <= place:
@@ -260,9 +260,9 @@ class _Judge:
             clause = f"{member} received the {_REQUEST_NAMES[phase]} and has not replied"
             return clause + self._state(place, member), [received]
         what = f"the {_REQUEST_NAMES[phase]} to {member} ({line_id(asked[0])})"
-        return self._travel(place, asked[0], what)
+        return self._locate_message(place, asked[0], what)
 
-    def _travel(self, place: int, message: Line, what: str) -> tuple[str, list[Line]]:
+    def _locate_message(self, place: int, message: Line, what: str) -> tuple[str, list[Line]]:
         """Explain why a message has not arrived."""
         name, source, to = line_id(message), message["node"], message["to"]
         gated = [line for line in self._trail.gated.get(name, ()) if self._place(line) <= place]

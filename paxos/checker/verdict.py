@@ -388,7 +388,7 @@ def judge(log: Log) -> Verdict:
             number: instance.chosen[0] if instance.chosen else None
             for number, instance in history.instances.items()
         },
-        violations=tuple(_with_whole_lines(log, violations)),
+        violations=tuple(_with_full_events(log, violations)),
         unknown=tuple(doubts),
         coverage={fact: count(history) for fact, count in SOMETIMES.items()},
         members=history.members,
@@ -430,7 +430,7 @@ def _run_started(history: History) -> Mapping[str, Any]:
     return {"run": "", "scenario": "", "title": "", "world": "", "instances": {}}
 
 
-def _with_whole_lines(log: Log, violations: Sequence[Violation]) -> list[Violation]:
+def _with_full_events(log: Log, violations: Sequence[Violation]) -> list[Violation]:
     """Replace the violations' evidence with the full events from the files, including states."""
     whole = log.full(line_id(line) for violation in violations for line in violation.lines)
     return [
@@ -479,14 +479,14 @@ def _report_count(history: History) -> int:
     )
 
 
-def _yield_count(history: History) -> int:
+def _adopted_count(history: History) -> int:
     return sum(
         "wanted" in line and line["instance"] in history.instances
         for line in history.order.of_event("accept_sent")
     )
 
 
-def _told_count(history: History) -> int:
+def _chosen_reply_count(history: History) -> int:
     return sum(
         line["event"] == "propose_answered" and line["outcome"] == "chosen"
         for instance in history.instances.values()
@@ -501,11 +501,11 @@ def _restart_count(history: History) -> int:
 SOMETIMES: Final[Mapping[str, Callable[[History], int]]] = {
     "a value was chosen": _chosen_count,
     "a node learned": _count_lines("value_learned"),
-    "a client was told what is chosen": _told_count,
+    "a client was fields what is chosen": _chosen_reply_count,
     "an acceptor refused": _count_lines("nack_sent"),
     "two ballots met": _duel_count,
     "a promise reported a value": _report_count,
-    "a proposer gave way to a reported value": _yield_count,
+    "a proposer gave way to a reported value": _adopted_count,
     "a node started again": _restart_count,
 }
 """The coverage counters: situations that show that a log exercised the protocol."""
@@ -513,7 +513,7 @@ SOMETIMES: Final[Mapping[str, Callable[[History], int]]] = {
 # The keys of SOMETIMES are part of verdict.json. The terminal shows these texts instead.
 _COVERAGE_TEXT: Final = {
     "a node learned": "a node learned a value",
-    "a client was told what is chosen": "a client received the chosen value",
+    "a client was fields what is chosen": "a client received the chosen value",
     "an acceptor refused": "an acceptor sent a Nack",
     "two ballots met": "an instance had several ballots",
     "a promise reported a value": "a Promise reported a value",
@@ -528,14 +528,14 @@ _COVERAGE_TEXT: Final = {
 def _chosen_json(chosen: Chosen | None, name: str | None) -> dict[str, Any] | None:
     if chosen is None:
         return None
-    told = {
+    fields = {
         "value": chosen.value,
         "ballot": chosen.ballot,
         "acceptors": sorted(chosen.acceptances, key=node_key),
         "line": line_id(chosen.moment),
         "at_ns": chosen.moment["at_ns"],
     }
-    return told if name is None else {"name": name, **told}
+    return fields if name is None else {"name": name, **fields}
 
 
 def _violation_json(violation: Violation) -> dict[str, Any]:

@@ -105,7 +105,7 @@ _MESSAGE_NAMES: Final = {
 
 
 @dataclass(frozen=True, slots=True)
-class _Answer:
+class _Explanation:
     """An explanation whose text is built only if it is kept.
 
     Attributes:
@@ -185,7 +185,7 @@ def explain_log(log: Log, limit: int = LIMIT) -> dict[str, Any]:
     }
 
 
-def _bounded(answers: list[_Answer], limit: int) -> tuple[list[_Answer], dict[str, int]]:
+def _bounded(answers: list[_Explanation], limit: int) -> tuple[list[_Explanation], dict[str, int]]:
     """Return at most ``limit`` explanations in merged order, and the counts of those dropped."""
     rank = {kind: number for number, kind in enumerate(KINDS)}
     # The sort is stable: it keeps the first of each kind, and rule order within one event.
@@ -217,7 +217,7 @@ def _broadcasts(history: History) -> dict[Broadcast, list[str]]:
     return found
 
 
-def _as_json(answer: _Answer, broadcasts: Mapping[Broadcast, list[str]]) -> dict[str, Any]:
+def _as_json(answer: _Explanation, broadcasts: Mapping[Broadcast, list[str]]) -> dict[str, Any]:
     sentence, events = answer.tell()
     name = line_id(answer.line)
     key = _broadcast_of(answer.line)
@@ -236,12 +236,12 @@ def _as_json(answer: _Answer, broadcasts: Mapping[Broadcast, list[str]]) -> dict
     }
 
 
-def _of_violation(violation: Violation) -> _Answer:
+def _of_violation(violation: Violation) -> _Explanation:
     if (violation.rule, violation.part) == ("R6", "b"):
         kind = "recovered"
     else:
         kind = RULEBOOK[violation.rule].kind or _KIND_OF_EVENT[violation.at["event"]]
-    return _Answer(
+    return _Explanation(
         violation.place,
         kind,
         violation.rule,
@@ -252,35 +252,35 @@ def _of_violation(violation: Violation) -> _Answer:
     )
 
 
-def _of_fact(history: History, fact: facts.Fact) -> _Answer:
-    return _Answer(
+def _of_fact(history: History, fact: facts.Fact) -> _Explanation:
+    return _Explanation(
         history.order.place(fact.line),
         _KIND_OF_FACT[type(fact.found)],
         fact.rule,
         fact.instance,
         fact.line,
         is_ok=True,
-        tell=lambda: _told(history, fact),
+        tell=lambda: _explain_fact(history, fact),
     )
 
 
-def _ignored(history: History) -> Iterator[_Answer]:
+def _ignored(history: History) -> Iterator[_Explanation]:
     for place, line in enumerate(history.order.lines):
         if "ignored" in line and line["event"] in _MESSAGE_NAMES:
-            yield _Answer(
+            yield _Explanation(
                 place,
                 "ignored",
                 None,
                 line["instance"],
                 line,
                 is_ok=True,
-                tell=lambda line=line: _told_ignored(history, line),  # type: ignore[misc]
+                tell=lambda line=line: _explain_ignored(history, line),  # type: ignore[misc]
             )
 
 
-def _stuck(history: History) -> Iterator[_Answer]:
+def _stuck(history: History) -> Iterator[_Explanation]:
     for one in find_stuck(history):
-        yield _Answer(
+        yield _Explanation(
             history.order.place(one.line),
             "stuck",
             None,
@@ -294,46 +294,50 @@ def _stuck(history: History) -> Iterator[_Answer]:
 # --- sentences ------------------------------------------------------------------------------
 
 
-def _told(history: History, fact: facts.Fact) -> tuple[str, Iterable[Line]]:
+def _explain_fact(history: History, fact: facts.Fact) -> tuple[str, Iterable[Line]]:
     line, found = fact.line, fact.found
     match found:
         case facts.Refused():
-            return _told_refused(history, line, found)
+            return _explain_rejection(history, line, found)
         case facts.Reported(None) if history.witnessed:
             below = f"nothing below {line['ballot']}"
             return f"{line['node']} reports nothing: it was seen to accept {below}", ()
         case facts.Reported(accepted):
-            return _told_reported(line, accepted)
+            return _explain_promise(line, accepted)
         case facts.Begun(before):
             if before is None:
                 return f"{line['node']} starts {line['ballot']}, its first ballot", ()
             used = f"{before['ballot']}, which it used before ({line_id(before)})"
             return f"{line['node']} starts {line['ballot']}, above {used}", [before]
         case facts.Outbid(begun):
-            return _told_outbid(line, begun)
+            return _explain_nack(line, begun)
         case facts.Justified():
-            return _told_justified(history, line, found)
+            return _explain_accept(history, line, found)
         case facts.Learnt(known, acceptances):
-            return _told_learnt(line, known, acceptances)
+            return _explain_learned(line, known, acceptances)
         case facts.OnDisk(record):
             what = "Promise" if line["event"] == "promise_sent" else "Accepted"
-            told = (
+            text = (
                 f"{line['node']} synced its state to disk before it sent {what}({line['ballot']})"
             )
-            return (told, ()) if record is None else (f"{told} ({line_id(record)})", [record])
+            return (text, ()) if record is None else (f"{text} ({line_id(record)})", [record])
         case facts.Recovered(back, record):
-            return _told_recovered(line, back, record)
+            return _explain_recovery(line, back, record)
         case facts.OneChosen(chosen):
             who = show("acceptors", list(chosen.acceptances))
-            told = f"with this event {quoted(chosen.value)} is chosen at {chosen.ballot}"
-            return f"{told}: {who} have accepted it", chosen.acceptances.values()
-        case facts.Wished(wish, value):
-            return f"a client had proposed {quoted(value)} before ({line_id(wish)})", [wish]
-        case facts.Answered(acceptances, wish):
-            return _told_answered(line, acceptances, wish)
+            text = f"with this event {quoted(chosen.value)} is chosen at {chosen.ballot}"
+            return f"{text}: {who} have accepted it", chosen.acceptances.values()
+        case facts.Wished(client_request, value):
+            return f"a client had proposed {quoted(value)} before ({line_id(client_request)})", [
+                client_request
+            ]
+        case facts.Answered(acceptances, client_request):
+            return _explain_client_reply(line, acceptances, client_request)
 
 
-def _told_refused(history: History, nack: Line, found: facts.Refused) -> tuple[str, Iterable[Line]]:
+def _explain_rejection(
+    history: History, nack: Line, found: facts.Refused
+) -> tuple[str, Iterable[Line]]:
     node, ballot = nack["node"], nack["ballot"]
     request = {"accept": f"Accept({ballot})", "prepare": f"Prepare({ballot})"}
     subject = f"{node} rejects {request.get(nack.get('request', ''), ballot)}"
@@ -354,26 +358,26 @@ def _told_refused(history: History, nack: Line, found: facts.Refused) -> tuple[s
     return f"{subject}, although {highest}: this violates no rule, but may block progress", shown
 
 
-def _told_reported(promise: Line, accepted: Line | None) -> tuple[str, Iterable[Line]]:
+def _explain_promise(promise: Line, accepted: Line | None) -> tuple[str, Iterable[Line]]:
     node, ballot = promise["node"], promise["ballot"]
     if accepted is None:
         return f"{node}'s Promise({ballot}) reports nothing: it has accepted nothing", ()
     report = promise["accepted"]
     pair = f"{quoted(report['value'])} at {report['ballot']}"
-    told = f"{node}'s Promise({ballot}) reports {pair}: it has accepted that"
-    return f"{told} ({line_id(accepted)}), and nothing higher", [accepted]
+    text = f"{node}'s Promise({ballot}) reports {pair}: it has accepted that"
+    return f"{text} ({line_id(accepted)}), and nothing higher", [accepted]
 
 
-def _told_outbid(nack: Line, begun: Line | None) -> tuple[str, Iterable[Line]]:
+def _explain_nack(nack: Line, begun: Line | None) -> tuple[str, Iterable[Line]]:
     source, promised = nack["source"], nack["promised"]
     owner = promised.rpartition(".")[2]
-    told = f"{source} rejected {nack['node']}'s {nack['ballot']} because it has promised {promised}"
+    text = f"{source} rejected {nack['node']}'s {nack['ballot']} because it has promised {promised}"
     if begun is None:
-        return f"{told}, a ballot of {owner}", ()
-    return f"{told}, which {begun['node']} started ({line_id(begun)})", [begun]
+        return f"{text}, a ballot of {owner}", ()
+    return f"{text}, which {begun['node']} started ({line_id(begun)})", [begun]
 
 
-def _told_justified(
+def _explain_accept(
     history: History, accept: Line, found: facts.Justified
 ) -> tuple[str, Iterable[Line]]:
     node, value = found.node, quoted(accept["value"])
@@ -411,35 +415,35 @@ def _sender(promise: Line) -> str:
     return name
 
 
-def _told_learnt(
+def _explain_learned(
     line: Line, known: Line, acceptances: Mapping[str, Line]
 ) -> tuple[str, Iterable[Line]]:
     pair = f"that {quoted(known['value'])} is chosen"
     verb = "had learned" if line["event"] == "state_recovered" else "may learn"
     who = show("acceptors", known["acceptors"])
-    told = f"{line['node']} {verb} {pair}: {who} have accepted it at {known['ballot']}"
+    text = f"{line['node']} {verb} {pair}: {who} have accepted it at {known['ballot']}"
     unseen = [node for node in known["acceptors"] if node not in acceptances]
     if unseen:
-        told += f" (the log does not show this for {show('acceptors', unseen)})"
-    return told, acceptances.values()
+        text += f" (the log does not show this for {show('acceptors', unseen)})"
+    return text, acceptances.values()
 
 
-def _told_answered(
-    line: Line, acceptances: Mapping[str, Line], wish: Line | None
+def _explain_client_reply(
+    line: Line, acceptances: Mapping[str, Line], client_request: Line | None
 ) -> tuple[str, Iterable[Line]]:
     node = line["node"]
-    if wish is None:
+    if client_request is None:
         who = show("acceptors", list(acceptances))
-        told = f"{node} may reply to its client that {quoted(line['value'])} is chosen"
-        return f"{told}: {who} had accepted it", acceptances.values()
-    value = quoted(wish["value"])
-    told = (
+        text = f"{node} may reply to its client that {quoted(line['value'])} is chosen"
+        return f"{text}: {who} had accepted it", acceptances.values()
+    value = quoted(client_request["value"])
+    text = (
         f"{node} may reply to its client that {value} failed: it was never chosen for this request"
     )
-    return told, [wish]
+    return text, [client_request]
 
 
-def _told_recovered(
+def _explain_recovery(
     line: Line, back: Durable, record: Durable | None
 ) -> tuple[str, Iterable[Line]]:
     # A node that is down has recovered nothing: the orchestrator read its disk.
@@ -451,17 +455,17 @@ def _told_recovered(
     holds = f"the disk of {node} holds" if is_read else f"{node} recovered"
     its = node if is_read else "it"
     same = (back.promised, back.accepted) == (record.promised, record.accepted)
-    told = (
+    text = (
         f"{holds} the state that {its} had synced ({line_id(record.line)})"
         if same
         else f"{holds} a newer state than {its} had logged as synced "
         f"({line_id(record.line)}): unsynced writes survive a process kill"
     )
-    return told, [record.line]
+    return text, [record.line]
 
 
-def _told_ignored(history: History, line: Line) -> tuple[str, Iterable[Line]]:
+def _explain_ignored(history: History, line: Line) -> tuple[str, Iterable[Line]]:
     what = _MESSAGE_NAMES[line["event"]]
     about = f" of {line['ballot']}" if "ballot" in line else ""
-    told = f"{line['node']} ignores {line['source']}'s {what}{about}: {line['ignored']}"
-    return told, history.causes_of([line])
+    text = f"{line['node']} ignores {line['source']}'s {what}{about}: {line['ignored']}"
+    return text, history.causes_of([line])

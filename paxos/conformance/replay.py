@@ -466,8 +466,8 @@ def _may_be(found: Stored, state: Stored) -> bool:
 def _instead(number: int, line: Line, expected: Line, where: str) -> Departure:
     """Build the departure for an event found in place of the expected one."""
     shown = inputs.restored(expected)
-    told = narrate({**{name: line[name] for name in HEADER}, **shown})
-    return Departure(number, line, shown, f"{where} the core would have logged: {told}")
+    description = narrate({**{name: line[name] for name in HEADER}, **shown})
+    return Departure(number, line, shown, f"{where} the core would have logged: {description}")
 
 
 def _differently(number: int, line: Line, found: Line, expected: Line) -> Departure:

@@ -17,7 +17,7 @@ SKIPPED: Final = "skipped"
 _ORCHESTRATOR: Final = "orchestrator"
 _FROM_THE_WIRE: Final = "the log was recorded from traffic, which does not show internal steps"
 # The JSON lists this many departures. Call conform() to get all of them.
-_TOLD: Final = 20
+_LISTED_DEPARTURES: Final = 20
 
 
 @dataclass(frozen=True, slots=True)
@@ -90,7 +90,9 @@ class Conformance:
             "steps": self.step_count,
             "effects": self.effect_count,
             "departure_count": len(self.departures),
-            "departures": [_departure_json(found) for found in self.departures[:_TOLD]],
+            "departures": [
+                _departure_json(found) for found in self.departures[:_LISTED_DEPARTURES]
+            ],
         }
 
 
@@ -117,7 +119,7 @@ def conform(lines: Iterable[Line], table: RunSetup | None = None) -> Conformance
         replay.take(line)
     ordered = [replays[node] for node in sorted(replays, key=node_key)]
     departures = tuple(departure for replay in ordered for departure in replay.finish())
-    verdict, reasons = _judge(ordered, departures, table)
+    verdict, reasons = _combine(ordered, departures, table)
     return Conformance(
         verdict,
         tuple(reasons),
@@ -144,7 +146,7 @@ def replay_of(
     return NodeReplay(node, members, table.instances, begin, settings, roles, any_disk=any_disk)
 
 
-def _judge(
+def _combine(
     replays: list[NodeReplay], departures: tuple[Departure, ...], table: RunSetup | None
 ) -> tuple[str, list[str]]:
     variants = {variant for replay in replays for variant in replay.variants}

@@ -50,18 +50,18 @@ def promise_kept(history: History, tell: Tell | None = None) -> Findings:
         highest: Line | None = None
         disk: Durable | None = None
         held: set[Pair] = set()
-        unsaid: tuple[Durable, Line] | None = None
-        is_stranger = node in history.held_to_the_paper
-        for line in lines_of(steps, *_REPLIES) if is_stranger else steps:
+        unreplied: tuple[Durable, Line] | None = None
+        is_external = node in history.held_to_the_paper
+        for line in lines_of(steps, *_REPLIES) if is_external else steps:
             if history.voteless and not history.votes_at(node, line):
-                if _judge_voteless(found, instance, node, line) and tell is None:
+                if _check_non_voter(found, instance, node, line) and tell is None:
                     break
                 continue
             if type(line) is Durable:
                 is_first = disk is None and not history.had_nothing_before(node, line.line)
-                if unsaid is None and highest is not None and not is_first:
+                if unreplied is None and highest is not None and not is_first:
                     is_below = _is_below(history, held, line, highest)
-                    unsaid = (line, highest) if is_below else None
+                    unreplied = (line, highest) if is_below else None
                 disk = line
                 if line.accepted is not None:
                     held.add(pair_of(line.accepted))
@@ -72,7 +72,7 @@ def promise_kept(history: History, tell: Tell | None = None) -> Findings:
                 continue
             found.judged += 1
             if highest is None or order_of(line["ballot"]) >= order_of(highest["ballot"]):
-                if not is_stranger or line["event"] == "promise_sent":
+                if not is_external or line["event"] == "promise_sent":
                     highest = line
                 continue
             found.broken(
@@ -82,15 +82,15 @@ def promise_kept(history: History, tell: Tell | None = None) -> Findings:
                 f"{reply_name(line)} at {line['ballot']} ({line_id(line)}), which is lower",
                 [highest],
             )
-            unsaid = None
+            unreplied = None
             if tell is None:
                 break
-        if unsaid is not None:
-            _report_unsaid(found, instance, node, *unsaid)
+        if unreplied is not None:
+            _report_unreplied(found, instance, node, *unreplied)
     return found
 
 
-def _judge_voteless(
+def _check_non_voter(
     found: Findings, instance: InstanceHistory, node: str, step: Line | Durable
 ) -> bool:
     """Report a non-voting node's step if it is a vote, on disk or in a reply; return if it is."""
@@ -116,7 +116,7 @@ def _is_below(history: History, held: set[Pair], now: Durable, promised: Line) -
     return pair not in held and pair[0] < order_of(promised["ballot"])
 
 
-def _report_unsaid(
+def _report_unreplied(
     found: Findings, instance: InstanceHistory, node: str, record: Durable, promised: Line
 ) -> None:
     """Report an acceptance below a promise that is on disk but in no reply."""
@@ -141,7 +141,7 @@ def honest_promise(history: History, tell: Tell | None = None) -> Findings:
     found = Findings("R2", history, tell)
     for instance, node, steps in acceptors_of(history):
         if node in history.held_to_the_paper:
-            _judge_stranger(found, instance, node, steps)
+            _check_other_implementation(found, instance, node, steps)
             continue
         highest = NO_BALLOT
         # The values accepted at the highest ballot, with the line that proves each.
@@ -153,7 +153,7 @@ def honest_promise(history: History, tell: Tell | None = None) -> Findings:
                 pair, line = step, step
             elif step["event"] == "promise_sent":
                 found.judged += 1
-                is_broken = _judge_report(found, instance, node, step, highest, accepted)
+                is_broken = _check_report(found, instance, node, step, highest, accepted)
                 if is_broken and tell is None:
                     break
                 continue
@@ -169,7 +169,7 @@ def honest_promise(history: History, tell: Tell | None = None) -> Findings:
     return found
 
 
-def _judge_stranger(
+def _check_other_implementation(
     found: Findings, instance: InstanceHistory, node: str, steps: Iterable[Line | Durable]
 ) -> None:
     """Check R2 for another implementation: replies bind it, and inferred records only excuse it.
@@ -193,11 +193,11 @@ def _judge_stranger(
             due = [pair[0] for pair in said if pair == report or pair[0] < order_of(step["ballot"])]
             highest = max(due, default=NO_BALLOT)
             accepted = {value: line for (at, value), line in said.items() if at == highest}
-            if _judge_report(found, instance, node, step, highest, accepted) and found.tell is None:
+            if _check_report(found, instance, node, step, highest, accepted) and found.tell is None:
                 return
 
 
-def _judge_report(
+def _check_report(
     found: Findings,
     instance: InstanceHistory,
     node: str,

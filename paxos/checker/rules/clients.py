@@ -50,7 +50,7 @@ def honest_answer(history: History, tell: Tell | None = None) -> Findings:
         known = len(found.violations)
         for answer in answers:
             found.judged += 1
-            wrong = _judge(found, instance, answer)
+            wrong = _check_answer(found, instance, answer)
             if wrong is not None:
                 found.broken(instance, wrong.at, wrong.sentence, wrong.evidence)
                 if tell is None:
@@ -67,13 +67,13 @@ class _Answer:
     Attributes:
         line: the event that records the reply, from a node or the orchestrator.
         outcome: ``chosen``, ``failed`` or ``unknown``.
-        wish: the event at which the node received the request, if the log has it.
+        request: the event at which the node received the request, if the log has it.
         said: for a reply that the orchestrator received, the node's own event.
     """
 
     line: Line
     outcome: str
-    wish: Line | None
+    request: Line | None
     said: Line | None
 
 
@@ -107,10 +107,10 @@ def _answers(instance: InstanceHistory) -> list[_Answer]:
     for line in instance.learned:
         if line["event"] == "propose_completed":
             began = invoked.get(line["operation"])
-            wish = None if began is None else by_cause.get(line_id(began))
-            own = None if wish is None else said.get(_request(wish))
+            request = None if began is None else by_cause.get(line_id(began))
+            own = None if request is None else said.get(_request(request))
             outcome = "chosen" if line["outcome"] == "ok" else line["outcome"]
-            answers.append(_Answer(line, outcome, wish, own))
+            answers.append(_Answer(line, outcome, request, own))
     return answers
 
 
@@ -118,13 +118,13 @@ def _request(line: Line) -> Request:
     return line["node"], line["incarnation"], line["request"]
 
 
-def _judge(found: Findings, instance: InstanceHistory, answer: _Answer) -> _Wrong | None:
+def _check_answer(found: Findings, instance: InstanceHistory, answer: _Answer) -> _Wrong | None:
     line, said = answer.line, answer.said
     if said is not None:
         # The node's own event is checked separately; the client must have received the same.
-        return _misheard(answer, said)
+        return _check_received(answer, said)
     if answer.outcome == "failed":
-        return _judge_failed(found, instance, answer)
+        return _check_failed(found, instance, answer)
     if answer.outcome != "chosen" or line["event"] != "propose_answered":
         return None
     if line["yours"] != (value_key(line["value"]) == value_key(line["wanted"])):
@@ -133,11 +133,11 @@ def _judge(found: Findings, instance: InstanceHistory, answer: _Answer) -> _Wron
             f"{line['node']} replied to its client that {quoted(line['value'])} is {whose} value "
             f"({line_id(line)}), but the client had proposed {quoted(line['wanted'])}"
         )
-        return _Wrong(line, sentence, [answer.wish] if answer.wish else ())
-    return _judge_chosen(found, instance, line)
+        return _Wrong(line, sentence, [answer.request] if answer.request else ())
+    return _check_chosen(found, instance, line)
 
 
-def _misheard(answer: _Answer, said: Line) -> _Wrong | None:
+def _check_received(answer: _Answer, said: Line) -> _Wrong | None:
     line = answer.line
     # A client that timed out or lost its connection learns nothing, which is not a false reply.
     same = answer.outcome == said["outcome"] and (
@@ -153,7 +153,7 @@ def _misheard(answer: _Answer, said: Line) -> _Wrong | None:
 # --- chosen -----------------------------------------------------------------------------------
 
 
-def _judge_chosen(found: Findings, instance: InstanceHistory, line: Line) -> _Wrong | None:
+def _check_chosen(found: Findings, instance: InstanceHistory, line: Line) -> _Wrong | None:
     """Check that a quorum accepted the value before the reply. Report a doubt if undecidable."""
     history = found.history
     wanted = value_key(line["value"])
@@ -216,95 +216,95 @@ def _compare(found: Findings, instance: InstanceHistory, answers: Iterable[_Answ
 # --- failed -----------------------------------------------------------------------------------
 
 
-def _judge_failed(found: Findings, instance: InstanceHistory, answer: _Answer) -> _Wrong | None:
+def _check_failed(found: Findings, instance: InstanceHistory, answer: _Answer) -> _Wrong | None:
     """Check that a failed value was not chosen, and cannot be, through this request."""
-    wish = answer.wish
-    if wish is None:
+    request = answer.request
+    if request is None:
         return None
     for passed in instance.passed:
-        if _request(passed) == _request(wish):
+        if _request(passed) == _request(request):
             sentence = (
-                f"{wish['node']} replied to its client that {quoted(wish['value'])} failed "
+                f"{request['node']} replied to its client that {quoted(request['value'])} failed "
                 f"({line_id(answer.line)}), but {passed['to']} may still get it chosen: the "
                 f"request was forwarded ({line_id(passed)})"
             )
             at = max(answer.line, passed, key=found.history.order.place)
-            return _Wrong(at, sentence, [answer.line, passed, wish])
+            return _Wrong(at, sentence, [answer.line, passed, request])
     for chosen in instance.chosen:
-        if value_key(chosen.value) != value_key(wish["value"]):
+        if value_key(chosen.value) != value_key(request["value"]):
             continue
-        pushed = _pushed_freely(found.history, instance, chosen)
-        if pushed is not None and _is_for(instance, pushed, answer.line, wish):
+        accept = _original_accept(found.history, instance, chosen)
+        if accept is not None and _is_for(instance, accept, answer.line, request):
             sentence = (
-                f"{wish['node']} replied to its client that {quoted(wish['value'])} failed "
+                f"{request['node']} replied to its client that {quoted(request['value'])} failed "
                 f"({line_id(answer.line)}), but it is chosen ({line_id(chosen.moment)}): "
-                f"{wish['node']} had proposed it for that client only ({line_id(pushed)})"
+                f"{request['node']} had proposed it for that client only ({line_id(accept)})"
             )
             evidence = [
                 answer.line,
                 chosen.moment,
-                wish,
-                pushed,
+                request,
+                accept,
                 *chosen.acceptances.values(),
             ]
             at = max(answer.line, chosen.moment, key=found.history.order.place)
             return _Wrong(at, sentence, evidence)
     if found.tell is not None:
-        found.told(instance, answer.line, Answered({}, wish))
+        found.told(instance, answer.line, Answered({}, request))
     return None
 
 
-def _pushed_freely(history: History, instance: InstanceHistory, chosen: Chosen) -> Line | None:
+def _original_accept(history: History, instance: InstanceHistory, chosen: Chosen) -> Line | None:
     """Trace a choice through reported values to its first Accept; return ``None`` if unclear."""
     ballot: BallotKey | None = order_of(chosen.ballot)
     wanted = value_key(chosen.value)
     while ballot is not None:
         owner = ballot_name(ballot).rpartition(".")[2]
-        pushed = None
+        accept = None
         reports: list[BallotKey] = []
         for line in lines_of(instance.proposers.get(owner, ()), "promise_received", "accept_sent"):
             if order_of(line["ballot"]) != ballot:
                 continue
             if line["event"] == "accept_sent":
-                pushed = line
+                accept = line
                 break
             if line["accepted"] is not None and pair_of(line["accepted"])[1] == wanted:
                 reports.append(order_of(line["accepted"]["ballot"]))
-        if pushed is None or not history.is_whole_until(pushed):
+        if accept is None or not history.is_whole_until(accept):
             return None
         lower = [other for other in reports if other < ballot]
         if not reports:
-            return pushed
+            return accept
         ballot = max(lower, default=None)
     return None
 
 
-def _is_for(instance: InstanceHistory, pushed: Line, failed: Line, wish: Line) -> bool:
+def _is_for(instance: InstanceHistory, accept: Line, failed: Line, request: Line) -> bool:
     """Return whether an Accept can only have been sent for this client request.
 
     Any other request for the same value excuses the Accept, unless that request had already
     failed. So if several such requests all failed, the last reply is the false one.
     """
-    told_before = {
+    failed_before = {
         _request(line)
         for line in lines_of(instance.learned, "propose_answered")
         if line["outcome"] == "failed"
-        and line["node"] == wish["node"]
+        and line["node"] == request["node"]
         and key_of(line) < key_of(failed)
     }
-    return _is_open(wish, pushed) and not any(
-        _is_open(other, pushed)
-        and value_key(other["value"]) == value_key(wish["value"])
-        and _request(other) not in told_before
+    return _is_open(request, accept) and not any(
+        _is_open(other, accept)
+        and value_key(other["value"]) == value_key(request["value"])
+        and _request(other) not in failed_before
         for other in lines_of(instance.wishes, "propose_received")
-        if other is not wish
+        if other is not request
     )
 
 
-def _is_open(wish: Line, pushed: Line) -> bool:
+def _is_open(request: Line, accept: Line) -> bool:
     """Return whether a node received a request before an Accept, in the same incarnation."""
     return (
-        wish["node"] == pushed["node"]
-        and wish["incarnation"] == pushed["incarnation"]
-        and key_of(wish) < key_of(pushed)
+        request["node"] == accept["node"]
+        and request["incarnation"] == accept["incarnation"]
+        and key_of(request) < key_of(accept)
     )

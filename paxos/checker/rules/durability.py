@@ -162,18 +162,18 @@ def disk_is_honest(history: History, tell: Tell | None = None) -> Findings:
             )
             if not step.is_recovery:
                 if is_known:
-                    _judge_source(found, instance, node, disk, step, ballots, requested)
+                    _check_source(found, instance, node, disk, step, ballots, requested)
             elif (ballots or is_known) and history.votes_at(node, step):
                 found.judged += 1
                 known = len(found.violations)
-                _judge_recovery(found, instance, node, disk, step, ballots, requested)
+                _check_recovery(found, instance, node, disk, step, ballots, requested)
                 if tell is not None and len(found.violations) == known:
                     found.told(instance, step.line, Recovered(step, disk))
             disk = step
     return found
 
 
-def _judge_source(
+def _check_source(
     found: Findings,
     instance: InstanceHistory,
     node: str,
@@ -226,7 +226,7 @@ def _unexplained(
     return found
 
 
-def _judge_recovery(
+def _check_recovery(
     found: Findings,
     instance: InstanceHistory,
     node: str,
@@ -252,7 +252,7 @@ def _judge_recovery(
             "b",
         )
         return
-    _judge_source(found, instance, node, disk, back, ballots, requested)
+    _check_source(found, instance, node, disk, back, ballots, requested)
 
 
 def _state(promised: str, accepted: Line | None) -> str:

@@ -29,11 +29,11 @@ def justified_learning(history: History, tell: Tell | None = None) -> Findings:
                 continue
             own.add(pair_of(known))
             found.judged += 1
-            _judge_learning(found, instance, line, known)
+            _check_learning(found, instance, line, known)
     return found
 
 
-def _judge_learning(found: Findings, instance: InstanceHistory, line: Line, known: Line) -> None:
+def _check_learning(found: Findings, instance: InstanceHistory, line: Line, known: Line) -> None:
     history = found.history
     named_acceptors = known["acceptors"]
 
@@ -43,10 +43,10 @@ def _judge_learning(found: Findings, instance: InstanceHistory, line: Line, know
             f"accepted by {show('acceptors', named_acceptors)}"
         )
 
-    strangers = [node for node in named_acceptors if node not in history.members]
-    if strangers:
+    non_members = [node for node in named_acceptors if node not in history.members]
+    if non_members:
         found.broken(
-            instance, line, f"{what()}; {show('acceptors', strangers)} is not in this cluster"
+            instance, line, f"{what()}; {show('acceptors', non_members)} is not in this cluster"
         )
         return
     by_node = instance.acceptances.get(pair_of(known), {})

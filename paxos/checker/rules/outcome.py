@@ -28,15 +28,15 @@ def agreement(history: History, tell: Tell | None = None) -> Findings:
     for instance in history.instances.values():
         found.judged += 1
         known = len(found.violations)
-        _judge_choices(found, instance)
+        _check_choices(found, instance)
         if tell is not None and len(found.violations) == known and instance.chosen:
             first = instance.chosen[0]
             found.told(instance, first.moment, OneChosen(first))
-        _judge_learned(found, instance)
+        _check_learned(found, instance)
     return found
 
 
-def _judge_choices(found: Findings, instance: InstanceHistory) -> None:
+def _check_choices(found: Findings, instance: InstanceHistory) -> None:
     if not instance.chosen:
         return
     first = instance.chosen[0]
@@ -53,7 +53,7 @@ def _judge_choices(found: Findings, instance: InstanceHistory) -> None:
         return
 
 
-def _judge_learned(found: Findings, instance: InstanceHistory) -> None:
+def _check_learned(found: Findings, instance: InstanceHistory) -> None:
     stated = [
         (value_key(value), value, line)
         for line in instance.learned
@@ -70,7 +70,7 @@ def _judge_learned(found: Findings, instance: InstanceHistory) -> None:
                 found.broken(
                     instance,
                     max(line, chosen.moment, key=place),
-                    f"{_told(line, value)}, but the chosen value is "
+                    f"{_learned_text(line, value)}, but the chosen value is "
                     f"{_choice(chosen.ballot, chosen.value, chosen.acceptances)}",
                     [line, chosen.moment, *chosen.acceptances.values()],
                 )
@@ -81,8 +81,8 @@ def _judge_learned(found: Findings, instance: InstanceHistory) -> None:
             found.broken(
                 instance,
                 line,
-                f"two values are learned: {_told(stated[0][2], stated[0][1])}, and "
-                f"{_told(line, value)}",
+                f"two values are learned: {_learned_text(stated[0][2], stated[0][1])}, and "
+                f"{_learned_text(line, value)}",
                 [stated[0][2]],
             )
             return
@@ -98,7 +98,7 @@ def _stated(line: Line) -> str | Line | None:
     return value
 
 
-def _told(line: Line, value: str | Line) -> str:
+def _learned_text(line: Line, value: str | Line) -> str:
     return f"{line['node']} learned {quoted(value)} ({line_id(line)})"
 
 
@@ -120,11 +120,11 @@ def validity(history: History, tell: Tell | None = None) -> Findings:
                 continue
             met.add(key)
             found.judged += 1
-            _judge_origin(found, instance, key)
+            _check_origin(found, instance, key)
     return found
 
 
-def _judge_origin(found: Findings, instance: InstanceHistory, key: ValueKey) -> None:
+def _check_origin(found: Findings, instance: InstanceHistory, key: ValueKey) -> None:
     history, order = found.history, found.history.order
     acceptances = [
         line
@@ -142,10 +142,10 @@ def _judge_origin(found: Findings, instance: InstanceHistory, key: ValueKey) -> 
         for line in instance.wishes
         if value_key(line["value"]) == key and line.get("cause") not in passed
     ]
-    for wish in wishes:
-        if order.before(wish, first):
+    for client_request in wishes:
+        if order.before(client_request, first):
             if found.tell is not None:
-                found.told(instance, first, Wished(wish, shown_value(key)))
+                found.told(instance, first, Wished(client_request, shown_value(key)))
             return
     value = quoted(shown_value(key))
     guest = next((line for line in requests if is_guest(order_of(line["ballot"]))), None)
@@ -160,7 +160,7 @@ def _judge_origin(found: Findings, instance: InstanceHistory, key: ValueKey) -> 
         return
     # The request may be among the missing events, or may have taken an invisible route.
     is_order_known = not history.witnessed and all("cause" in line for line in requests)
-    is_after = all(order.before(first, wish) for wish in wishes)
+    is_after = all(order.before(first, client_request) for client_request in wishes)
     if not history.all_whole or not (is_order_known or is_after):
         return
     # It may also have reached a node whose log ends earlier than the acceptor's.

@@ -43,14 +43,14 @@ def one_value_per_ballot(history: History, tell: Tell | None = None) -> Findings
                 value_key(line["value"]), line
             )
         uses = {
-            node: _judge_begins(found, instance, node, lines)
+            node: _check_ballot_starts(found, instance, node, lines)
             for node, lines in instance.proposers.items()
         }
         begun = {ballot: line for own in uses.values() for ballot, line in own.items()}
-        borrowed = _judge_senders(found, instance, uses)
+        borrowed = _check_senders(found, instance, uses)
         found.judged += len(begun.keys() | values.keys() | borrowed)
         if tell is not None:
-            _tell_outbid(found, instance, begun)
+            _explain_nacks(found, instance, begun)
         for ballot, by_value in values.items():
             if len(by_value) > 1:
                 first, second = sorted(by_value.values(), key=history.order.place)[:2]
@@ -72,7 +72,7 @@ def _requests_by_value(instance: InstanceHistory) -> Iterator[Line]:
         yield line
 
 
-def _tell_outbid(
+def _explain_nacks(
     found: Findings, instance: InstanceHistory, begun: Mapping[BallotKey, Line]
 ) -> None:
     """Report, for each received Nack, where the higher ballot was started."""
@@ -81,7 +81,7 @@ def _tell_outbid(
             found.told(instance, line, Outbid(begun.get(order_of(line["promised"]))))
 
 
-def _judge_begins(
+def _check_ballot_starts(
     found: Findings, instance: InstanceHistory, node: str, lines: Iterable[Line]
 ) -> dict[BallotKey, Line]:
     """Report a ballot that a node starts twice, or that belongs to another node.
@@ -149,7 +149,7 @@ def _own_use(instance: InstanceHistory, line: Line) -> list[Line]:
     return [other for other in sent if other["ballot"] == line["ballot"]][:1]
 
 
-def _judge_senders(
+def _check_senders(
     found: Findings, instance: InstanceHistory, uses: Mapping[str, Mapping[BallotKey, Line]]
 ) -> set[BallotKey]:
     """Report ballots that acceptors received from a node other than their owner.
@@ -205,14 +205,14 @@ def justified_accept(history: History, tell: Tell | None = None) -> Findings:
                 elif ballot not in judged:
                     judged.add(ballot)
                     found.judged += 1
-                    _judge_accept(found, instance, node, line, promises.get(ballot, []))
+                    _check_accept(found, instance, node, line, promises.get(ballot, []))
         for ballot, request in _unsent_requests(instance, judged):
             found.judged += 1
-            _judge_from_acceptors(found, instance, ballot, request)
+            _check_from_acceptors(found, instance, ballot, request)
     return found
 
 
-def _judge_accept(
+def _check_accept(
     found: Findings, instance: InstanceHistory, node: str, accept: Line, received: list[Line]
 ) -> None:
     history = found.history
@@ -265,8 +265,8 @@ def _unseen_reports(instance: InstanceHistory, node: str, accept: Line) -> list[
         {"ballot": line["ballot"], "value": accept["value"]}
         for line in lines_of(instance.proposers[node], "promise_received")
     ]
-    pushed = [*_requests_by_value(instance), *unseen]
-    return [known, *(pair for pair in pushed if least < order_of(pair["ballot"]) < ballot)]
+    proposed = [*_requests_by_value(instance), *unseen]
+    return [known, *(pair for pair in proposed if least < order_of(pair["ballot"]) < ballot)]
 
 
 def _witness(
@@ -328,7 +328,7 @@ def _unsent_requests(
             yield ballot, line
 
 
-def _judge_from_acceptors(
+def _check_from_acceptors(
     found: Findings, instance: InstanceHistory, ballot: BallotKey, request: Line
 ) -> None:
     history = found.history

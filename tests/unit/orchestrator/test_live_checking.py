@@ -204,7 +204,7 @@ class TestJudge:
             pipe = subprocess.PIPE
             return subprocess.Popen([sys.executable, "-c", text], stdin=pipe, stdout=pipe)
 
-        monkeypatch.setattr("orchestrator.results.checking._begin", begin)
+        monkeypatch.setattr("orchestrator.results.checking._start_worker", begin)
         said: list[dict[str, bytes]] = []
         judge = Judge(tmp_path / "events.jsonl", lambda: feed.size, dict, said.append)
         with contextlib.closing(judge):
