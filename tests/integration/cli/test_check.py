@@ -1,4 +1,4 @@
-"""``paxos-lab check``: what comes through a pipe, and what is too much for a terminal."""
+"""Tests of ``paxos-lab check`` with piped input and with long output."""
 
 import json
 import os
@@ -20,14 +20,14 @@ PLAIN = b"".join(map(encode, build(GOOD)))
 
 class TestPipes:
     def test_a_log_can_be_piped_in(self) -> None:
-        """It is read once, and judged and replayed and asked why all the same."""
+        """It is read once, yet checked, replayed and explained."""
         for words in (["check", "-"], ["check", "-", "--why", "all"]):
             done = CliRunner().invoke(app, words, input=PLAIN)
             assert done.exit_code == 0, done.output
             assert "Safety held: 9 rules checked over" in done.output
 
-    def test_so_can_one_by_a_name_in_the_file_system(self, tmp_path: Path) -> None:
-        """As ``check <(...)`` gives it."""
+    def test_log_can_come_from_a_named_pipe(self, tmp_path: Path) -> None:
+        """This is what ``check <(...)`` passes."""
         pipe = tmp_path / "63"
         os.mkfifo(pipe)
         writer = threading.Thread(target=pipe.write_bytes, args=(PLAIN,))
@@ -36,16 +36,16 @@ class TestPipes:
         writer.join()
         assert done.exit_code == 0, done.output
 
-    def test_what_is_wrong_with_it_is_told_of_the_pipe(self) -> None:
-        """And not of where it was kept."""
+    def test_error_names_the_pipe(self) -> None:
+        """It does not name the temporary copy."""
         command = [sys.executable, "-m", "orchestrator", "check", "/dev/stdin"]
         done = subprocess.run(command, input=b"<html>", capture_output=True, check=False)
         assert done.returncode == 2
         assert done.stderr.startswith(b"error: standard input is not a log: it is a page")
 
 
-def test_what_is_too_much_for_the_text_is_where_it_says(tmp_path: Path) -> None:
-    """A run has its verdict.json; who checks a log gets all as JSON."""
+def test_shortened_text_says_where_to_find_the_rest(tmp_path: Path) -> None:
+    """A run points to verdict.json, and the check command to its JSON output."""
     path = tmp_path / "events.jsonl"
     lines = [line for line in build(GOOD) if line["seq"] % 3]
     path.write_bytes(b"".join(map(encode, lines)))

@@ -1,9 +1,8 @@
-"""A cluster in the hands of an adversary, and a judge that knows the protocol's rules only.
+"""An adversarial cluster driver, and an independent checker of the protocol's rules.
 
-:class:`Chaos` runs whole nodes against a network that delivers in any order,
-duplicates and loses, and against crashes that cut a list of effects anywhere.
-:class:`Judge` sees what goes out and what reaches a disk, and shares no code
-with the roles: it is small enough to be believed.
+:class:`Chaos` runs complete nodes on a network that reorders, duplicates and loses messages, with
+crashes at any point in a list of effects. :class:`Judge` sees only sent messages and disk writes.
+It shares no code with the roles, and is small enough to review by eye.
 """
 
 from collections import Counter
@@ -45,7 +44,7 @@ from tests.support.core.protocol_cases import INSTANCE, Timers, check_step, writ
 
 
 class Broken(Exception):
-    """A rule of ``docs/reference/log-format.md``'s world is broken; ``rule`` is its short name."""
+    """A safety rule was violated. ``rule`` is its short name."""
 
     def __init__(self, rule: str, text: str) -> None:
         super().__init__(f"{rule}: {text}")
@@ -54,11 +53,11 @@ class Broken(Exception):
 
 @dataclass(slots=True)
 class Judge:
-    """R1 to R6, agreement and validity, from messages and disks alone.
+    """A checker of R1 to R6, agreement and validity that sees only messages and disks.
 
     Attributes:
-        count: N; all of 1..N are acceptors.
-        rules: whether R1 to R6 are judged, or only agreement and validity.
+        count: N. All of the nodes 1 to N are acceptors.
+        rules: whether to check R1 to R6, or only agreement and validity.
     """
 
     count: int
@@ -76,29 +75,29 @@ class Judge:
     learned: set[str] = field(default_factory=set)
 
     def breaks(self, rule: str, text: str) -> None:
-        """Report a broken rule, if rules are judged."""
+        """Report a violation, if the numbered rules are checked."""
         if self.rules or rule in {"Agreement", "Validity"}:
             raise Broken(rule, text)
 
     def quorum(self, nodes: set[NodeId]) -> bool:
-        """Whether these are a majority."""
+        """Return whether these nodes are a majority."""
         return 2 * len(nodes) > self.count
 
     def on_recovered(self, node: NodeId, stored: Stored) -> None:
-        """R6 (b): it comes back with what it had made durable."""
+        """Check R6 (b): a node recovers what it had made durable."""
         disk = self.disks.get(node, Stored())
         if (stored.promised, stored.accepted) != (disk.promised, disk.accepted):
             self.breaks("R6", f"n{node} recovers {stored} from {disk}")
 
     def on_received(self, node: NodeId, given: Input) -> None:
-        """Promises that reach their proposer may justify its first Accept."""
+        """Record a received Promise, which may justify the proposer's first Accept."""
         match given:
             case Received(source, Promise(_, at, pair), _) if at.node_id == node:
                 if source <= self.count and at not in self.pushed:
                     self.heard.setdefault(at, {})[source] = pair
 
     def on_persisted(self, node: NodeId, effect: Persist) -> None:
-        """A record is on the disk."""
+        """Record a write to disk."""
         match effect.record:
             case AcceptorRecord(_, _, pair):
                 before = self.disks.get(node, Stored())
@@ -114,7 +113,7 @@ class Judge:
                 self.disks[node] = written(self.disks.get(node, Stored()), record)
 
     def on_sent(self, node: NodeId, effect: Send) -> None:
-        """A message leaves."""
+        """Check a sent message."""
         disk = self.disks.get(node, Stored())
         match effect.message:
             case Prepare(_, at):
@@ -136,7 +135,7 @@ class Judge:
                 pass
 
     def on_begun(self, node: NodeId, effects: tuple[Effect, ...]) -> None:
-        """R3: a ballot is begun once, over all starts of its proposer."""
+        """Check R3: a ballot is started once, over all incarnations of its proposer."""
         for effect in effects:
             match effect:
                 case Send(_, Prepare(_, at)) if at in self.begun:
@@ -189,7 +188,7 @@ def _is_send_of(effect: Effect, kind: type) -> bool:
 
 @dataclass(slots=True)
 class Process:
-    """A running node: what a crash takes."""
+    """The state of a running node, which a crash destroys."""
 
     state: Instance
     timers: Timers
@@ -198,11 +197,11 @@ class Process:
 
 
 class Chaos:
-    """Nodes 1..``count``, an adversary that ``seed`` decides, and a judge.
+    """Nodes 1 to ``count``, driven by a seeded adversary and watched by a checker.
 
     Attributes:
-        judge: what has happened, by the rules.
-        seen: how often things happened that must happen sometimes.
+        judge: the checker.
+        seen: coverage counts of situations that must occur sometimes.
     """
 
     def __init__(
@@ -279,7 +278,7 @@ class Chaos:
     # Moves, which a directed schedule may make, too.
 
     def propose(self, node: NodeId) -> str:
-        """A client of this node wishes for a value that nobody else wishes for."""
+        """Submit a client request with a unique value to this node."""
         self.values += 1
         value = f"v{self.values}"
         self.judge.asked.add(value)
@@ -289,12 +288,12 @@ class Chaos:
         return value
 
     def fire(self, node: NodeId, timer: Timer, token: int = 0) -> None:
-        """A timer of this node runs out."""
+        """Fire one of this node's timers."""
         reachable = tuple(peer for peer in sorted(self.running) if peer != node)
         self.feed(node, TimeoutFired(INSTANCE, timer, token, reachable))
 
     def kill(self, node: NodeId) -> None:
-        """Memory is lost, the disk is kept."""
+        """Kill a node: its memory is lost and its disk is kept."""
         self.kills -= 1
         self.seen["a kill"] += 1
         del self.running[node]
@@ -310,7 +309,7 @@ class Chaos:
                 self.flight.append((peer, Received(node, Status(INSTANCE))))
 
     def restart(self, node: NodeId) -> None:
-        """A kill and a start."""
+        """Kill a node and start it again."""
         self.kill(node)
         self._start(node)
 
@@ -329,7 +328,7 @@ class Chaos:
     # The driver.
 
     def feed(self, node: NodeId, given: Input, cut: int | None = None) -> None:
-        """One step of a node; with ``cut``, a kill after that many of its effects."""
+        """Run one step of a node. With ``cut``, kill it after that many effects."""
         process = self.running[node]
         before = process.state
         self.judge.on_received(node, given)
@@ -372,7 +371,7 @@ class Chaos:
     def _watch(
         self, node: NodeId, given: Input, effects: tuple[Effect, ...], after: Instance
     ) -> None:
-        """Count what must happen sometimes: a node that does nothing must not pass."""
+        """Update the coverage counts, so that a node that does nothing cannot pass."""
         for effect in effects:
             if _is_send_of(effect, Nack):
                 self.seen["a nack"] += 1
@@ -397,7 +396,7 @@ class Chaos:
     # The end: everything heals, and time passes.
 
     def heal(self, *up: NodeId) -> None:
-        """Only ``up`` (or all) run; every message arrives, timers fire in order, for a minute."""
+        """Run only ``up`` (or all) for a minute, delivering every message and firing timers."""
         up = up or self.members
         for node in self.members:
             if node in self.running and node not in up:
@@ -447,6 +446,6 @@ class Chaos:
                 due.pop((node, *key), None)
 
     def known(self, *nodes: NodeId) -> set[str | None]:
-        """What these nodes have learned; ``None`` for one that has not."""
+        """Return the value that each of these nodes has learned, or ``None``."""
         states = [self.running[node].state.learner.learned for node in nodes or self.members]
         return {None if known is None else known.value for known in states}

@@ -1,8 +1,7 @@
-"""Long simulated logs, for measuring and for comparing the two indexers.
+"""Long simulated logs, for benchmarks and for comparing the two indexers.
 
-Proposals come one after another, each in an instance of its own; now and then
-two meet, a node is killed and comes back, a node stands still, or a wall
-stands for a while. The same size and seed give the same bytes.
+Proposals follow one another, each in its own instance. Occasionally two compete, a node is killed
+and restarted or paused, or the network is partitioned. The same size and seed give the same bytes.
 """
 
 from collections.abc import Iterator
@@ -22,7 +21,7 @@ _STORMY: Final = Conditions(duplicate_percent=1)
 
 
 def log_lines(line_count: int, seed: int = 7) -> Iterator[Line]:
-    """So many lines of a simulated run of five nodes."""
+    """Return the given number of events from a simulated run of five nodes."""
     world = World(seed, conditions=_STORMY)
     chance = Chance(seed + 1)
     instance = 0
@@ -40,7 +39,7 @@ def log_lines(line_count: int, seed: int = 7) -> Iterator[Line]:
 
 
 def _plan(world: World, chance: Chance, begin_ms: int, instance: int) -> int:
-    """Ask for what happens in the next two seconds; return the last instance used."""
+    """Schedule the next two seconds; return the last instance used."""
     end_ms = begin_ms + _BATCH_MS
     for at_ms in range(begin_ms, end_ms, _EVERY_MS):
         instance += 1
@@ -69,7 +68,7 @@ def _value(chance: Chance, number: int) -> str:
 
 
 def write_log(path: Path, line_count: int, seed: int = 7) -> Path:
-    """Write a log of so many lines, unless there is one already."""
+    """Write a log with the given number of events, unless it already exists."""
     if not path.exists():
         path.parent.mkdir(parents=True, exist_ok=True)
         part = path.with_suffix(".part")

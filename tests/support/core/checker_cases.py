@@ -109,13 +109,13 @@ LOGS = sorted((DATA / "logs").glob("*.txt"))
 
 
 def head(path: Path) -> tuple[str, list[str]]:
-    """What a log's second line expects: a verdict, and the rules in question."""
+    """Return the verdict and the rules that a log's second line expects."""
     kind, _, rules = path.read_text("utf-8").splitlines()[1].removeprefix("# ").partition(": ")
     return {"broken": "violated"}.get(kind, kind), rules.split()
 
 
 def write(folder: Path, lines: Iterable[Line]) -> Path:
-    """Each writer's lines in a file of its own."""
+    """Write each writer's events to its own file."""
     for line in lines:
         with (folder / f"{line['node']}.jsonl").open("ab") as file:
             file.write(encode(line))
@@ -123,13 +123,13 @@ def write(folder: Path, lines: Iterable[Line]) -> Path:
 
 
 def last_seq(lines: list[Line], node: str, incarnation: int = 1) -> int:
-    """The number of a node's last line in an incarnation."""
+    """Return the seq of a node's last event in an incarnation."""
     own = [line for line in lines if (line["node"], line["incarnation"]) == (node, incarnation)]
     return int(own[-1]["seq"]) if own else 1
 
 
 def table(lines: list[Line], **changes: Any) -> dict[str, Any]:
-    """The runner's table of a run that saw all these lines, of one life of each node."""
+    """Return a run description that covers these events, with one incarnation per node."""
     return {
         "v": 1,
         "run": "20260101-basic",
@@ -148,5 +148,5 @@ def table(lines: list[Line], **changes: Any) -> dict[str, Any]:
 
 
 def reasons(verdict: Verdict) -> str:
-    """Why the verdict is unknown."""
+    """Return the reasons why the verdict is unknown."""
     return "\n".join(doubt.reason for doubt in verdict.unknown)

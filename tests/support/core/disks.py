@@ -19,7 +19,7 @@ FIRST, SECOND, THIRD = (f"segment-{index:06}.jsonl" for index in (1, 2, 3))
 
 
 def formatted() -> VirtualFiles:
-    """The disk of a node that was never started."""
+    """Return the formatted disk of a node that was never started."""
     files = VirtualFiles(name="state/n5")
     format_directory(files, "lab", 5, MEMBERS)
     return files
@@ -31,7 +31,7 @@ def opened(files: Files) -> tuple[Storage, Recovered]:
 
 
 def disk_with(*records: Record) -> VirtualFiles:
-    """The disk of a node that was started once and wrote these, one by one."""
+    """Return the disk of a node that started once and wrote these records one by one."""
     files = formatted()
     storage, _ = opened(files)
     for record in records:
@@ -41,12 +41,12 @@ def disk_with(*records: Record) -> VirtualFiles:
 
 
 def contents(files: VirtualFiles) -> dict[str, bytes]:
-    """Every file with its bytes."""
+    """Return the bytes of every file."""
     return {name: files.read(name) for name in files.names()}
 
 
 def refusal(files: VirtualFiles, error: type[StorageError]) -> str:
-    """The text with which every way to read refuses the disk, which stays as it is."""
+    """Return the error with which every reader rejects the disk, leaving it unchanged."""
     before = contents(files)
     with pytest.raises(error) as read:
         read_storage(files)
@@ -59,7 +59,7 @@ def refusal(files: VirtualFiles, error: type[StorageError]) -> str:
 
 
 def record(instance, length):
-    """An accepted value of so many characters."""
+    """Return a record with an accepted value of the given length."""
     # With all that a reader could take for a mark, a hole or an end.
     value = ('ä🍐\t,"synced":999}\n' + "x" * length)[:length]
     return AcceptorRecord(instance, Ballot(1, 1), Proposal(Ballot(1, 1), value))

@@ -1,4 +1,4 @@
-"""Strategies for lines of the log, from the catalogue itself: whatever it allows, they make."""
+"""Hypothesis strategies for log events, derived from the event catalogue."""
 
 from functools import cache
 from typing import Any
@@ -102,7 +102,7 @@ def _field(event: str, name: str, kind: str) -> st.SearchStrategy[Any]:
 
 @cache
 def lines_of(event: str) -> st.SearchStrategy[Line]:
-    """Any line of one event that the catalogue allows."""
+    """Return a strategy for any valid event of one type."""
     fields = CATALOGUE["events"][event]["fields"]
     header: dict[str, st.SearchStrategy[Any]] = {
         "v": st.just(SCHEMA_VERSION),

@@ -1,4 +1,4 @@
-"""What the tests of the explorer share: models by their bounds, and variants as it takes them."""
+"""Models and variants shared by the model checker's tests."""
 
 import json
 from dataclasses import replace
@@ -13,7 +13,7 @@ from paxos.variants import Size, load
 
 
 def accused_of(name: str | None) -> Accused:
-    """The correct protocol, or a broken variant by its name."""
+    """Return the correct protocol, or a broken variant by name."""
     if name is None:
         return Accused()
     variant = load(name)
@@ -22,7 +22,7 @@ def accused_of(name: str | None) -> Accused:
 
 
 def model_of(size: Size, *, whole_steps: bool = True) -> Model:
-    """The model of a size at which the gallery says something."""
+    """Return the model for one of the sizes that the variants document."""
     return Model(
         size.nodes,
         size.proposing,
@@ -36,12 +36,12 @@ def model_of(size: Size, *, whole_steps: bool = True) -> Model:
 
 @lru_cache(maxsize=16)
 def explored(model: Model, variant: str | None = None) -> Explored:
-    """What the engine with numpy finds when it visits every state."""
+    """Return the result of an exhaustive search with the numpy engine."""
     return explore(model, accused_of(variant), engine="arrays")
 
 
 def all_told() -> str:
-    """All that both engines say of one model, the schedules move by move, as JSON."""
+    """Return everything that both engines must agree on, including counterexamples, as JSON."""
     told: list[object] = []
     for engine in ("plain", "arrays"):
         model, accused = Model(1, 1, 2, 2, crashes=1, whole_steps=True), accused_of("number-reused")
@@ -53,7 +53,7 @@ def all_told() -> str:
 
 @lru_cache(maxsize=4)
 def visited(model: Model, variant: str | None = None) -> PlainSearch:
-    """The plain engine after it has visited every state: they are in its ``reached``."""
+    """Return the plain engine after an exhaustive search. Its ``reached`` has all states."""
     search = PlainSearch(Tables(model, accused_of(variant)))
     assert search.run((), 10**6, None).complete
     return search

@@ -1,14 +1,13 @@
-"""Logs in short: a script of what nodes did, turned into lines with all their fields.
+"""A small script language that expands to complete logs, for tests of the checker.
 
-One sentence of a script is one line of the log, or a few. Causes are found by
-themselves: what a node ``gets`` is the last message of that kind that was
-sent to it. Nothing checks that a script obeys Paxos; that is what it is for.
+Each statement produces one or a few events. Causes are filled in automatically: a node
+``gets`` the last message of that kind that was sent to it. Scripts need not obey Paxos.
 
-    nodes 5                          the first sentence, if they are not 3
+    nodes 5                          the first statement; the default is 3
     instance 2                       what follows is about this instance
-    client n1 apple                  the runner proposes at n1
-    stranger n1 apple                so does somebody else: no cause
-    n1 prepare 1.n1 to n2 n3         prepare_sent, one line for each
+    client n1 apple                  the orchestrator proposes at n1
+    stranger n1 apple                an external client does: no cause
+    n1 prepare 1.n1 to n2 n3         prepare_sent, one event for each
     n2 gets prepare 1.n1             prepare_received
     n2 disk 1.n1                     state_persisted: promised 1.n1, nothing accepted
     n2 disk 1.n1 with 1.n1 apple     the same, with an accepted pair
@@ -24,27 +23,27 @@ sent to it. Nothing checks that a script obeys Paxos; that is what it is for.
     n1 learns 1.n1 apple by n1 n2    value_learned
     n1 learn 1.n1 apple by n1 n2 to n3     learn_sent
     n3 gets learn 1.n1 from n1       learn_received
-    n3 gets learn 1.g1 apple by n1 n2 from nobody    the same, from a stranger
-    n1 answers apple                 propose_answered: chosen, to whoever wished for it last
-    n1 answers apple to pear         the same, to whoever wished for pear last
+    n3 gets learn 1.g1 apple by n1 n2 from nobody    the same, without a cause
+    n1 answers apple                 propose_answered: chosen, to the last client that proposed it
+    n1 answers apple to pear         the same, to the last client that proposed pear
     n1 fails apple                   propose_answered: failed
     n1 gives apple up                propose_answered: unknown
     client hears apple               propose_completed: ok, of the last operation
     n2 stops                         node_stopped
-    n2 killed | n2 loses power       the runner says so
+    n2 killed | n2 loses power       logged by the orchestrator
     n2 back                          node_started, node_ready: nothing on disk
     n2 back 1.n1 with 1.n1 apple     the same with a state_recovered in between
     n2 back 1.n1 with 1.n1 apple knowing 1.n1 apple by n1 n2     it had learned
-    read n2 1.n1 with 1.n1 apple     disk_read by the runner
+    read n2 1.n1 with 1.n1 apple     disk_read by the orchestrator
 
-A ``gets`` sentence may end in ``from nobody``: then it has no cause (and a
-guest's ``prepare`` and ``accept``, which leave no line, need nothing else).
+A ``gets`` statement may end in ``from nobody``: then it has no cause (and a
+guest's ``prepare`` and ``accept``, which log no event, need nothing else).
 
-Two sentences stand for whole exchanges, in which acceptors do as they should,
-going by what their disk holds:
+Two statements expand to complete exchanges, in which acceptors behave correctly
+according to their disks:
 
-    phase1 1.n1 by n1 n2             prepare to all, answered and heard by these
-    phase2 1.n1 apple by n1 n2       accept to all, answered and heard by these
+    phase1 1.n1 by n1 n2             prepare to all, with replies received from these
+    phase2 1.n1 apple by n1 n2       accept to all, with replies received from these
 """
 
 import shlex
@@ -58,7 +57,7 @@ CLUSTER = "hand-made"
 
 
 def build(script: str) -> list[Line]:
-    """The lines of a script, in the order in which they were written."""
+    """Return the events of a script, in the order in which they were written."""
     builder = LogBuilder()
     for number, sentence in enumerate(script.splitlines(), 1):
         words = shlex.split(sentence, comments=True)
@@ -72,15 +71,15 @@ def build(script: str) -> list[Line]:
 
 
 def owner(ballot: str) -> str:
-    """Whose ballot this is: ``3.n5`` is n5's."""
+    """Return a ballot's owner, for example n5 for ``3.n5``."""
     return ballot.rpartition(".")[2]
 
 
 class LogBuilder:
-    """Writes the lines of one log.
+    """The builder of one log.
 
     Attributes:
-        lines: those written so far.
+        lines: the events written so far.
     """
 
     def __init__(self) -> None:
@@ -106,7 +105,7 @@ class LogBuilder:
                 self._start_node(node)
 
     def say(self, *words: str) -> None:
-        """Carry out one sentence of a script."""
+        """Run one statement of a script."""
         if words[0] == "nodes":
             self.start(int(words[1]))
             return
@@ -151,7 +150,7 @@ class LogBuilder:
                 raise ValueError("no such sentence")
 
     def write(self, node: str, event: str, **fields: Any) -> Line:
-        """Add a line of any kind; its header is made here."""
+        """Add an event of any type, filling in its header."""
         incarnation = self._incarnation.setdefault(node, 1)
         self._seq[node] = self._seq.get(node, 0) + 1
         line = {
@@ -227,7 +226,7 @@ class LogBuilder:
         self._sent[kind, node, to, self.instance, ballot] = line
 
     def _gets(self, node: str, kind: str, ballot: str, *rest: str) -> None:
-        """Receive the last such message: from the ballot's owner, or from whom it says."""
+        """Receive the last such message, from the named sender or else the ballot's owner."""
         words = list(rest)
         source, is_known = owner(ballot), True
         fields: dict[str, Any] = {}

@@ -17,7 +17,7 @@ TIME = b"2026-01-02T03:04:05.123456789Z "
 
 
 def prefixed(before: bytes, between: bytes = b"") -> bytes:
-    """The log as something prints it that puts a word before each line."""
+    """Return the log with a prefix before each line."""
     return b"".join(before + row + between for row in ROWS)
 
 
@@ -43,7 +43,7 @@ FORMS: dict[str, bytes] = {
 
 
 def zipped() -> bytes:
-    """An archive with the log in it."""
+    """Return a zip archive that contains the log."""
     file = io.BytesIO()
     with zipfile.ZipFile(file, "w") as archive:
         archive.writestr("events.jsonl", PLAIN)
@@ -51,7 +51,7 @@ def zipped() -> bytes:
 
 
 def tarred(mode: str) -> bytes:
-    """The same, of the other kind."""
+    """Return a tar archive that contains the log."""
     file = io.BytesIO()
     with tarfile.open(fileobj=file, mode=mode) as archive:  # type: ignore[call-overload]
         entry = tarfile.TarInfo("events.jsonl")

@@ -1,8 +1,7 @@
-"""Shorthand for tests of the core: nodes driven by hand, laws of every step, strategies.
+"""Helpers for tests of the protocol core: a scripted node, step invariants and strategies.
 
-A :class:`Node` is one instance at one node with a disk under it. Whatever it
-is fed, the laws that hold of every step are checked on the way, so a test
-says only what is special about it::
+A :class:`Node` is one instance at one node, with a disk. It checks the invariants of every step
+automatically, so a test asserts only what is specific to it::
 
     node = Node(1)
     node.wishes("apple").hears(1, promise("1.n1")).hears(2, promise("1.n1"))
@@ -63,46 +62,46 @@ INSTANCE = 1
 
 
 def ballot(text: str) -> Ballot:
-    """``3.n5`` or ``2.g1``."""
+    """Parse a ballot such as ``3.n5`` or ``2.g1``."""
     round_, node = text.split(".")
     return Ballot(int(round_), int(node[1:]) + (100 if node[0] == "g" else 0))
 
 
 def proposal(text: str) -> Proposal:
-    """``3.n5 apple``."""
+    """Parse a proposal such as ``3.n5 apple``."""
     at, value = text.split(" ", 1)
     return Proposal(ballot(at), value)
 
 
 def prepare(at: str) -> Prepare:
-    """Phase 1(a)."""
+    """Build a Prepare (phase 1a)."""
     return Prepare(INSTANCE, ballot(at))
 
 
 def promise(at: str, accepted: str | None = None) -> Promise:
-    """Phase 1(b), with what was accepted, if anything."""
+    """Build a Promise (phase 1b), with an optional accepted proposal."""
     return Promise(INSTANCE, ballot(at), None if accepted is None else proposal(accepted))
 
 
 def accept(pushed: str) -> Accept:
-    """Phase 2(a)."""
+    """Build an Accept (phase 2a)."""
     at, value = pushed.split(" ", 1)
     return Accept(INSTANCE, ballot(at), value)
 
 
 def accepted(pushed: str) -> Accepted:
-    """Phase 2(b)."""
+    """Build an Accepted (phase 2b)."""
     at, value = pushed.split(" ", 1)
     return Accepted(INSTANCE, ballot(at), value)
 
 
 def nack(at: str, promised: str) -> Nack:
-    """A refusal of ``at``."""
+    """Build a Nack that rejects ``at``."""
     return Nack(INSTANCE, ballot(at), ballot(promised))
 
 
 def learn(chosen: str, *acceptors: NodeId) -> Learn:
-    """A chosen value with its evidence."""
+    """Build a Learn: a chosen value with its evidence."""
     at, value = chosen.split(" ", 1)
     return Learn(INSTANCE, ballot(at), value, acceptors)
 
@@ -113,7 +112,7 @@ def stored(
     round: int = -1,  # noqa: A002 - the field's name.
     learned: LearnedRecord | None = None,
 ) -> Stored:
-    """What a disk holds."""
+    """Build a stored state."""
     return Stored(
         Ballot.ZERO if promised is None else ballot(promised),
         None if accepted is None else proposal(accepted),
@@ -123,13 +122,13 @@ def stored(
 
 
 def learned(chosen: str, *acceptors: NodeId) -> LearnedRecord:
-    """What a learner records."""
+    """Build a learner's record."""
     known = learn(chosen, *acceptors)
     return LearnedRecord(INSTANCE, known.ballot, known.value, acceptors)
 
 
 def written(disk: Stored, record: Record) -> Stored:
-    """What a disk holds after one more record."""
+    """Return the stored state after one more record."""
     match record:
         case AcceptorRecord(_, promised, pair):
             return replace(disk, promised=promised, accepted=pair)
@@ -143,13 +142,13 @@ def written(disk: Stored, record: Record) -> Stored:
 
 
 class Timers:
-    """The timers that run, as a driver keeps them."""
+    """The running timers, as a driver tracks them."""
 
     def __init__(self) -> None:
         self.running: dict[tuple[Timer, int], SetTimer] = {}
 
     def take(self, given: Input, effects: tuple[Effect, ...]) -> None:
-        """One step: a timer that fired no longer runs; then come the effects."""
+        """Apply one step: remove the timer that fired, then apply the effects."""
         if isinstance(given, TimeoutFired):
             self.running.pop((given.timer, given.token), None)
         for effect in effects:
@@ -162,7 +161,7 @@ class Timers:
                     pass
 
     def check(self, node: Instance) -> None:
-        """Exactly those timers run that the state is waiting for: none is lost, none left over."""
+        """Assert that exactly the timers that the state waits for are running."""
         proposer, learner = node.proposer, node.learner
         at_work = proposer.phase in {Phase.PREPARING, Phase.ACCEPTING}
         due = {
@@ -212,7 +211,7 @@ def _check_acceptor(before: Instance, after: Instance) -> None:
 
 
 def _check_persist_precedes_send(before: Instance, effects: tuple[Effect, ...]) -> None:
-    """Each Send states only what is durable when its turn comes ("Paxos Made Simple" §2.5)."""
+    """Assert that each Send states only what is already durable ("Paxos Made Simple" §2.5)."""
     disk = stored()
     disk = replace(
         disk,
@@ -264,7 +263,7 @@ def _check_ignored(
 
 
 def _check_order(effects: tuple[Effect, ...]) -> None:
-    """A fan-out goes out in the order of node ids: two runs print the same bytes."""
+    """Assert that a broadcast is in order of node IDs, which keeps runs deterministic."""
     sends = [effect for effect in effects if isinstance(effect, Send)]
     for one, other in pairwise(sends):
         if one.message == other.message:
@@ -272,7 +271,7 @@ def _check_order(effects: tuple[Effect, ...]) -> None:
 
 
 def is_plain(value: object, *, roles: bool = False) -> bool:
-    """Whether a value has one order and one spelling: no set, no dict, no float."""
+    """Return whether a value has a deterministic form: no set, dict or float."""
     if roles and isinstance(value, Roles):
         return True
     if value is None or isinstance(value, bool | int | str | Enum):
@@ -288,13 +287,13 @@ def is_plain(value: object, *, roles: bool = False) -> bool:
 
 
 class Node:
-    """One node's part in an instance, with a disk, its timers, and the laws checked.
+    """One node in one instance, with a disk and timers, whose every step is checked.
 
     Attributes:
-        state: the instance as it is now.
-        effects: those of the last step.
-        disk: what a crash would leave.
-        timers: those that run.
+        state: the current state of the instance.
+        effects: the effects of the last step.
+        disk: the state that would survive a crash.
+        timers: the running timers.
     """
 
     def __init__(
@@ -327,38 +326,38 @@ class Node:
         return self
 
     def hears(self, source: NodeId, message: Message, *, answer: bool = False) -> Self:
-        """A message comes in."""
+        """Deliver a message."""
         return self.takes(Received(source, message, answer))
 
     def hears_all(self, message: Message, *sources: NodeId) -> Self:
-        """The same message from several nodes, in this order."""
+        """Deliver the same message from several nodes, in order."""
         for source in sources:
             self.hears(source, message)
         return self
 
     def wishes(self, value: str, timeout_ms: int = 1_000) -> Self:
-        """A client asks; its requests count from 1."""
+        """Submit a client request. Requests are numbered from 1."""
         self.requests += 1
         return self.takes(ProposeRequested(INSTANCE, self.requests, value, timeout_ms))
 
     def fires(self, timer: Timer, token: int = 0, reachable: tuple[NodeId, ...] = ()) -> Self:
-        """A timer runs out, or one that was handed back late."""
+        """Fire a running timer, or deliver a stale one."""
         return self.takes(TimeoutFired(INSTANCE, timer, token, reachable))
 
     def loses_patience(self) -> Self:
-        """The patience with the present ballot is at its end."""
+        """Fire the phase timeout of the current ballot."""
         return self.fires(Timer.PATIENCE, self.state.proposer.ballot.round)
 
     def gives_up(self, request: int) -> Self:
-        """A client's time is up."""
+        """Fire a client request's timeout."""
         return self.fires(Timer.GIVE_UP, request)
 
     def sees(self, peer: NodeId) -> Self:
-        """The link to a peer comes up."""
+        """Bring up the link to a peer."""
         return self.takes(LinkUp(INSTANCE, peer))
 
     def restarts(self) -> Self:
-        """A crash between two steps, and a start from the disk."""
+        """Crash between two steps, and restart from the disk."""
         config = self.state.config
         self.state = Instance.recovered(
             INSTANCE, config.node_id, config.members, config.settings, self.disk
@@ -375,40 +374,40 @@ class Node:
 
     @property
     def answers(self) -> list[Answer]:
-        """What clients were told."""
+        """The replies to clients."""
         return [effect for effect in self.effects if isinstance(effect, Answer)]
 
     def timer(self, timer: Timer) -> SetTimer:
-        """The timer of this kind that runs; there is exactly one."""
+        """Return the only running timer of this kind."""
         (found,) = (running for (kind, _), running in self.timers.running.items() if kind is timer)
         return found
 
     def assert_waits(self, timer: Timer, least_ms: int, most_ms: int) -> None:
-        """A timer of this kind runs, within this range."""
+        """Assert that a timer of this kind is running, within this range."""
         running = self.timer(timer)
         assert (running.least_ms, running.most_ms) == (least_ms, most_ms)
 
     def assert_sends(self, message: Message, *to: NodeId) -> None:
-        """The last step sent this message to these nodes, in this order, and no other."""
+        """Assert that the last step sent only this message, to these nodes in order."""
         assert self.sent == [Send(node, message) for node in to], self.effects
 
     def assert_sends_nothing(self) -> None:
-        """The last step sent nothing."""
+        """Assert that the last step sent nothing."""
         assert not self.sent, self.effects
 
     def assert_persists(self, *records: Record) -> None:
-        """The last step wrote these records, in this order, and no others."""
+        """Assert that the last step wrote exactly these records, in order."""
         found = [effect.record for effect in self.effects if isinstance(effect, Persist)]
         assert found == list(records), self.effects
 
     def assert_ignores(self, reason: str) -> None:
-        """The last input was ignored, for this reason."""
+        """Assert that the last input was ignored for this reason."""
         reasons = [effect.reason for effect in self.effects if isinstance(effect, Ignore)]
         assert len(reasons) == 1, self.effects
         assert re.search(reason, reasons[0]), reasons
 
     def assert_answers(self, *outcomes: tuple[int, Outcome, str | None]) -> None:
-        """The last step told these (request, outcome, chosen value), in this order."""
+        """Assert the last step's replies, as (request, outcome, chosen value), in order."""
         found = [
             (answer.request, answer.outcome, answer.learned and answer.learned.value)
             for answer in self.answers
@@ -416,11 +415,11 @@ class Node:
         assert found == list(outcomes), self.effects
 
     def assert_learned(self, chosen: str, *acceptors: NodeId) -> None:
-        """It knows this value to be chosen, on this evidence."""
+        """Assert that the node has learned this value, with this evidence."""
         assert self.state.learner.learned == learned(chosen, *acceptors)
 
     def assert_phase(self, phase: Phase, at: str) -> None:
-        """Its proposer stands here."""
+        """Assert the proposer's phase."""
         proposer = self.state.proposer
         assert (proposer.phase, str(proposer.ballot)) == (phase, at)
 
@@ -480,9 +479,9 @@ small = st.integers(0, 3)
 
 @st.composite
 def inputs(draw: st.DrawFn, node: Instance, request: int) -> Input:
-    """Anything that a driver may feed to this node; ``request`` is the number of a new wish.
+    """Generate any input for this node. ``request`` is the number for a new client request.
 
-    Half of it is what a node in this state is likely to care for.
+    Half of the inputs are likely to be relevant in the node's state.
     """
     kind = draw(choice)
     if kind >= 5:
@@ -498,7 +497,7 @@ def inputs(draw: st.DrawFn, node: Instance, request: int) -> Input:
 
 @st.composite
 def _relevant(draw: st.DrawFn, node: Instance) -> Received:
-    """A reply at the node's own ballot, from a member."""
+    """Generate a member's reply at the node's own ballot."""
     at, pushed = node.proposer.ballot, node.proposer.pushing
     value = VALUES[draw(small) % 3] if pushed is None else pushed.value
     source = node.config.members[draw(choice) % len(node.config.members)]
@@ -513,7 +512,7 @@ def _relevant(draw: st.DrawFn, node: Instance) -> Received:
 
 @st.composite
 def disks(draw: st.DrawFn) -> Stored:
-    """What a disk may hold of an instance."""
+    """Generate a stored state of an instance."""
     pair, promised, known = draw(reports), draw(ballots), draw(reports)
     return Stored(
         promised if pair is None else max(promised, pair.ballot),
@@ -535,7 +534,7 @@ tunings = st.builds(
 
 @st.composite
 def instances(draw: st.DrawFn, most_steps: int = 10) -> tuple[Instance, int]:
-    """A state that inputs can lead to, and the number of its next request."""
+    """Generate a reachable state, and the number of its next request."""
     disk = draw(st.just(Stored()) | disks())
     members = tuple(range(1, (1, 3, 5)[draw(choice) % 3] + 1))
     node = Instance.recovered(INSTANCE, 1, members, draw(tunings), disk)

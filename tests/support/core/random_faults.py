@@ -7,7 +7,7 @@ from paxos.simulator import Conditions, World
 
 
 def rough_world(seed: int, roles: Roles = ROLES) -> World:
-    """Three to five nodes, several clients, and whatever may go wrong."""
+    """Simulate three to five nodes with several clients and every kind of fault."""
     chance = random.Random(seed)
     count = chance.choice([3, 3, 4, 5])
     nodes = range(1, count + 1)

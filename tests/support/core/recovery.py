@@ -9,21 +9,21 @@ from paxos.simulator.world import World
 
 
 def started(count=3, roles=ROLES):
-    """A world whose nodes run, and its faults."""
+    """Return a simulated cluster with running nodes, and its fault injector."""
     world = World(1, count, roles=roles)
     world.run()
     return world, Faults(world, {"fruit": 1})
 
 
 def recover(faults, name, hurt="lose"):
-    """Hurt the disk of a node that is down, replace it, and start the node."""
+    """Damage the disk of a stopped node, replace it, and start the node."""
     for fault in (hurt, "recover"):
         faults.disk_fault(DiskFault(name, fault))
     faults.start([name])
 
 
 def recovered(count=3, roles=ROLES):
-    """A world whose n3 has no vote, and its faults."""
+    """Return a simulated cluster in which n3 is non-voting, and its fault injector."""
     world, faults = started(count, roles)
     faults.kill(["n3"])
     recover(faults, "n3")
@@ -32,12 +32,12 @@ def recovered(count=3, roles=ROLES):
 
 
 def lines_of(world, node, event):
-    """A node's lines of one event."""
+    """Return a node's events of one type."""
     return [line for line in world.lines if (line["node"], line["event"]) == (node, event)]
 
 
 def outcome_at_n3(world):
-    """What a client of n3 is told."""
+    """Return the outcome that a client of n3 receives."""
     world.propose(0, 3, "apple")
     world.run(10_000)
     return lines_of(world, "n3", "propose_answered")[-1]["outcome"]
@@ -45,7 +45,7 @@ def outcome_at_n3(world):
 
 @pytest.fixture(scope="module")
 def world():
-    """A wish is dropped once, then held, and then chosen."""
+    """Simulate a forwarded request that is dropped once, then held, then chosen."""
     world, faults = recovered()
     faults.rule(GateRule("drop", "loss", sources=("n3",), to=("n1",), percent=100))
     faults.rule(GateRule("hold", "wait", sources=("n3",), to=("n2",)))

@@ -20,18 +20,18 @@ APPLE = {"propose": {"at": "n5", "value": "apple"}}
 
 
 def recipe(*commands: tuple[int, dict[str, Any]], **more: Any) -> dict[str, Any]:
-    """A recipe of five nodes with seed 7, and commands as (after, do)."""
+    """Build a recipe for five nodes with seed 7, with commands as (after, do)."""
     given = [{"after": after, "do": do} for after, do in commands]
     return {"v": 1, "seed": 7, "nodes": 5, "commands": given, **more}
 
 
 def played(*commands: tuple[int, dict[str, Any]], **more: Any) -> dict[str, Any]:
-    """What a run of such a recipe gives."""
+    """Run such a recipe, and return the result."""
     return run(recipe(*commands, **more), scenario_data())
 
 
 def fork(made: dict[str, Any], at: int, do: dict[str, Any]) -> dict[str, Any]:
-    """The recipe of a fork: what the run shows up to a line, then one thing more."""
+    """Build the recipe of a fork: the run up to an event, then one more command."""
     return sandbox.fork(made, at, do, scenario_data())
 
 
@@ -84,5 +84,5 @@ ACCEPT = textwrap.dedent(inspect.getsource(Acceptor.on_accept))
 
 
 def lines_of(result: dict[str, Any]) -> list[Line]:
-    """The lines of a run of the sandbox."""
+    """Return the events of a sandbox run."""
     return [json.loads(line) for line in result["lines"].splitlines()]

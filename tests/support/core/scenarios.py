@@ -12,7 +12,7 @@ from paxos.simulator.player import SimulatedRun, play
 
 
 def schema_of(path):
-    """The file that the first line names."""
+    """Return the schema file that a scenario's first line names."""
     first = path.read_text("utf-8").splitlines()[0]
     place = first.split("# yaml-language-server: $schema=")[1].removeprefix("file://")
     return (path.parent / unquote(place)).resolve()
@@ -34,31 +34,31 @@ SMALL: dict[str, Any] = {
 
 
 def changed(**fields: Any) -> dict[str, Any]:
-    """A small scenario with other fields."""
+    """Return a small scenario with some fields changed."""
     return {**SMALL, **fields}
 
 
 def with_step(step: dict[str, Any]) -> dict[str, Any]:
-    """A small scenario with a third step."""
+    """Return a small scenario with a third step."""
     return changed(steps=[*SMALL["steps"], step])
 
 
 def by_hand(*steps: dict[str, Any]) -> dict[str, Any]:
-    """A small scenario in which nothing moves by itself."""
+    """Return a small scenario with manual delivery."""
     return changed(manual=True, steps=[SMALL["steps"][0], *steps])
 
 
 def delivery(**fields: Any) -> dict[str, Any]:
-    """A step that delivers n1's Prepare to n2, or another message."""
+    """Return a step that delivers n1's Prepare to n2, or another message."""
     return {"deliver": {"kind": "prepare", "from": "n1", "to": "n2", "ballot": "1.n1", **fields}}
 
 
 def played(name: str, seed: int, folder: Path = FOLDER) -> SimulatedRun:
-    """A scenario, played on the first size that it is for."""
+    """Run a scenario on the first cluster size that it supports."""
     scenario = read_scenario(folder / f"{name}.yaml")
     return play(scenario, scenario.node_counts[0], seed, parts_of(scenario.variant))
 
 
 def log_of(run: SimulatedRun) -> bytes:
-    """The bytes of a run's merged log."""
+    """Return the bytes of a run's merged log."""
     return b"".join(encode(line) for line in merge(run.lines))

@@ -1,8 +1,8 @@
-"""The index of a run: Python and the page write the same bytes, and they tell what a fold tells.
+"""Tests of the run index: Python and JavaScript write the same bytes, which match a fold.
 
-``orchestrator/results/index/file.py`` and ``web/log/{columns,indexer,reading}.js`` are
-twins. The page's half runs in Node; where that is missing these tests are
-skipped, and under CI=true they fail instead.
+``web/log/{columns,indexer,reading}.js`` is the JavaScript port of
+``orchestrator/results/index/``. It runs in Node. Without Node these tests are skipped, or fail
+if CI=true.
 """
 
 import json
@@ -42,7 +42,7 @@ SEEDS = (3, 11, 15, 25, 59)
 
 
 def odd() -> list[Line]:
-    """Values that are hard to write: half a character, quotes, a long one, control characters."""
+    """Return a log with awkward values: lone surrogates, quotes, control characters, a long one."""
     values: list[Any] = [
         "plain",
         "\ud800 half",
@@ -69,13 +69,13 @@ def odd() -> list[Line]:
 
 
 def written(lines: list[Line]) -> bytes:
-    """A log, half characters included, which the canonical form has no bytes for."""
+    """Encode a log, including lone surrogates, which the canonical encoder rejects."""
     rows = (json.dumps(line, separators=(",", ":")) for line in lines)
     return "".join(f"{row}\n" for row in rows).encode()
 
 
 def recorded(path: Path) -> list[Line]:
-    """The lines of a fixture."""
+    """Return the events of a fixture."""
     return [json.loads(row) for row in path.read_text("utf-8").splitlines()]
 
 
@@ -89,17 +89,17 @@ LOGS = [
 
 class TestTwins:
     @pytest.mark.parametrize("lines", [*LOGS, pytest.param(odd(), id="odd")])
-    def test_python_and_the_page_write_the_same_bytes(
+    def test_python_and_javascript_write_the_same_bytes(
         self, lines: list[Line], tmp_path: Path
     ) -> None:
-        """However the log is cut into pieces on its way."""
+        """The result does not depend on how the log is split into chunks."""
         data = written(lines)
         ours = encode_columns(data, [], "events.jsonl")
         assert theirs(data, tmp_path) == ours
         assert theirs(data, tmp_path, piece=1_021) == ours
 
-    def test_they_agree_about_every_hand_made_log_of_the_checker(self, tmp_path: Path) -> None:
-        """Broken protocols and legal oddities, one after another."""
+    def test_both_indexers_agree_on_every_example_log(self, tmp_path: Path) -> None:
+        """The logs cover broken protocols and unusual legal runs."""
         lines = [line for path in SCRIPTS for line in build(path.read_text("utf-8"))]
         data = b"".join(encode(line) for line in lines)
         assert theirs(data, tmp_path) == encode_columns(data, [], "events.jsonl")
@@ -134,8 +134,8 @@ class TestTwins:
             ),
         ],
     )
-    def test_both_say_which_line_is_broken(self, broken: bytes, tmp_path: Path) -> None:
-        """A broken or foreign file gets a sentence with the line's number."""
+    def test_both_indexers_name_the_malformed_line(self, broken: bytes, tmp_path: Path) -> None:
+        """The error gives the line number."""
         data = written(recorded(FIXTURES[0])[:5]) + broken + b"\n"
         said = theirs(data, tmp_path)
         assert isinstance(said, str)
@@ -144,14 +144,14 @@ class TestTwins:
             encode_columns(data, [], "events.jsonl")
 
     @pytest.mark.parametrize("data", [b"", b"not a log", b"\x00\x01"])
-    def test_a_file_that_is_no_log_gets_a_sentence(self, data: bytes, tmp_path: Path) -> None:
-        """Neither an empty index nor a crash."""
+    def test_non_log_file_is_rejected(self, data: bytes, tmp_path: Path) -> None:
+        """The result is an error, not an empty index or a crash."""
         assert isinstance(theirs(data, tmp_path), str)
         with pytest.raises(ColumnsError):
             encode_columns(data, [], "events.jsonl")
 
     def test_both_check_each_line(self) -> None:
-        """It passes what is right, and what is wrong in one way fails it."""
+        """Valid events pass, and any single defect fails."""
         assert all(page("checks", lines=[*samples()]))
         assert not any(page("checks", lines=[*spoiled()]))
         for line in spoiled():
@@ -162,13 +162,11 @@ class TestTwins:
 class TestColumns:
     @pytest.mark.parametrize("lines", LOGS)
     @pytest.mark.parametrize("step", [1_000_000, 7])
-    def test_the_columns_tell_what_a_fold_of_the_whole_log_tells(
-        self, lines: list[Line], step: int
-    ) -> None:
-        """Signs, turning points, choices, and the state of an instance at every line.
+    def test_columns_match_a_fold_of_the_log(self, lines: list[Line], step: int) -> None:
+        """This covers symbols, turning points, choices and each instance's state at every event.
 
-        So does a timeline that grew by a few lines at a time, and the state that
-        is folded from the lines of one instance and those that concern all.
+        It also holds for a timeline that grew a few events at a time, and for the state folded
+        from one instance's events plus those that affect all instances.
         """
         if step == 7 and len(lines) > 1_000:
             lines = lines[:1_000]
@@ -208,12 +206,12 @@ class TestColumns:
 
 
 def timed(lines: list[Line], ahead_s: dict[str, float], set_s: float = 0) -> list[Line]:
-    """A simulated log as the lab would write it, its nodes' clocks ahead of the lab's by so much.
+    """Return a simulated log as the orchestrator would write it, with skewed node clocks.
 
     Args:
-        lines: the log; the lab says by then what it had read.
-        ahead_s: by node; all others are right.
-        set_s: by how much these clocks are set in the midst of the run.
+        lines: the log. The orchestrator's events get ``behind``.
+        ahead_s: how far each node's clock is ahead; the other clocks are correct.
+        set_s: how far each clock is reset in the middle of the run.
     """
     last: dict[str, str] = {}
     out = []
@@ -229,7 +227,7 @@ def timed(lines: list[Line], ahead_s: dict[str, float], set_s: float = 0) -> lis
 
 
 def times(lines: list[Line]) -> list[float]:
-    """When the index says that lines were written, in milliseconds."""
+    """Return the events' times according to the index, in milliseconds."""
     data = encode_columns(written(lines), [], "events.jsonl")
     begin = 16 + int.from_bytes(data[8:12], "little")
     return list(struct.unpack_from(f"<{len(lines)}d", data, begin))
@@ -249,17 +247,17 @@ OFF = [
 class TestClocks:
     """Writers have clocks of their own."""
 
-    def test_times_that_fit_stay_as_they_are_written(self) -> None:
+    def test_consistent_timestamps_are_unchanged(self) -> None:
         """To the last bit."""
         lines = timed(STORY, {})
         begin = float(lines[0]["at_ns"])
         assert times(lines) == [(float(line["at_ns"]) - begin) / 1e6 for line in lines]
 
     @pytest.mark.parametrize(("ahead_s", "set_s"), OFF)
-    def test_nothing_arrives_before_it_was_sent_and_a_run_takes_as_long_as_it_took(
+    def test_skew_correction_restores_causality_and_duration(
         self, ahead_s: dict[str, float], set_s: float
     ) -> None:
-        """Each line has the time that it would have by a right clock, but for some messages' way."""
+        """Each corrected time is right to within the delay of a few messages."""
         right = times(timed(STORY, {}))
         lines = timed(STORY, ahead_s, set_s)
         found = times(lines)
@@ -269,10 +267,10 @@ class TestClocks:
             assert found[at] == pytest.approx(right[at], abs=60)
 
     @pytest.mark.parametrize(("ahead_s", "set_s"), OFF)
-    def test_the_page_has_the_same_times_live_ones_too(
+    def test_javascript_gives_the_same_times_also_live(
         self, ahead_s: dict[str, float], set_s: float, tmp_path: Path
     ) -> None:
-        """What a few lines told of the clocks, later ones may tell otherwise."""
+        """Later events may revise the estimate of the skew."""
         lines = timed(STORY, ahead_s, set_s)
         data = written(lines)
         assert theirs(data, tmp_path) == encode_columns(data, [], "events.jsonl")
@@ -284,10 +282,10 @@ class TestClocks:
         assert scales == [pytest.approx(scales[0])] * len(scales)
 
     @pytest.mark.parametrize(("behind_s", "begun_ms"), [(1800, 1000), (3, 3000)])
-    def test_a_run_that_has_just_begun_did_not_begin_long_ago(
+    def test_new_run_with_a_slow_clock_starts_recently(
         self, behind_s: int, begun_ms: float, tmp_path: Path
     ) -> None:
-        """No message has told of the clocks by then; some seconds may have passed."""
+        """No message has constrained the clocks yet, so a few seconds may have passed."""
         begin = next(line for line in timed(STORY, {}) if line["event"] == "run_started")
         asked = {**begin, "node": "n1", "seq": 9, "at_ns": begin["at_ns"] - behind_s * 10**9}
         asked = {**{name: asked[name] for name in CATALOGUE["header"]}, "event": "gate_changed"}
@@ -297,8 +295,8 @@ class TestClocks:
 
     @settings(max_examples=30, deadline=None)
     @given(st.randoms(use_true_random=False), st.sampled_from([10**3, 10**10, 2**62]))
-    def test_times_that_are_no_clock_s_are_the_same_in_both(self, chance: Any, most: int) -> None:
-        """Whatever a stranger's log says."""
+    def test_absurd_timestamps_give_the_same_result_in_both(self, chance: Any, most: int) -> None:
+        """An untrusted log may contain any timestamp."""
         lines = [{**line, "at_ns": chance.randrange(most)} for line in timed(STORY, {})]
         data = written(lines)
         with tempfile.TemporaryDirectory() as folder:
@@ -330,25 +328,23 @@ class TestFiles:
             path.write_bytes(b"PXLCOL00" + path.read_bytes()[8:])
         assert not is_current(tmp_path)
 
-    def test_a_folder_without_a_log_is_said_so(self, tmp_path: Path) -> None:
-        """There is a sentence, and no file."""
+    def test_directory_without_a_log_is_rejected(self, tmp_path: Path) -> None:
+        """An error is raised, and no file is written."""
         with pytest.raises(ColumnsError, match=r"events\.jsonl cannot be read"):
             write_columns(tmp_path)
         assert list(tmp_path.iterdir()) == []
 
 
 class TestLines:
-    def test_old_lines_of_a_run_that_grows_leave_the_memory_and_come_back(self) -> None:
-        """The newest stay at hand, and what concerns every instance; the text of any can be had."""
+    def test_old_events_of_a_growing_run_are_evicted_and_refetched(self) -> None:
+        """The newest events, and those that affect every instance, stay in memory."""
         found = page("memory", count=80_000)
         assert found["atHand"] == [None, 8, 80_000]
         assert found["back"] == 1
         assert found["text"] == list(range(1_021, 1_031))
 
-    def test_lines_of_a_long_log_are_fetched_in_chunks_when_they_are_looked_at(
-        self, tmp_path: Path
-    ) -> None:
-        """Neighbours come together, also where characters are more than a byte."""
+    def test_events_of_a_long_log_are_fetched_in_chunks_on_demand(self, tmp_path: Path) -> None:
+        """Neighbouring events are fetched together, also with multi-byte characters."""
         lines = [*odd()[3:4] * 700, *log_lines(900)]
         rows = [json.dumps(line, ensure_ascii=False) for line in lines]
         path = tmp_path / "events.jsonl"
@@ -365,7 +361,7 @@ class TestLines:
 def test_a_long_run_is_indexed_when_it_is_collected(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The page's first visitor does not wait for it; a short run needs no index."""
+    """The web UI then need not wait for the index. A short run needs none."""
     place, played = play_sim(read_scenario(FOLDER / "basic.yaml"), 5, 7, "short")
     assert not (collect(Places(tmp_path), place, played).folder / NAME).exists()
     monkeypatch.setattr("orchestrator.results.writer._LONG_COUNT", 50)

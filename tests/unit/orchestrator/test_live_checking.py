@@ -1,4 +1,4 @@
-"""The verdict of a run that goes on: of which lines, by which process, and the same as afterwards."""
+"""Tests of checking a live run: the consistent cut, the worker process and the verdicts."""
 
 import contextlib
 import io
@@ -33,14 +33,14 @@ def closed(
     members: Iterable[str] = (),
     starts: Mapping[str, At] | None = None,
 ) -> list[Line]:
-    """The closed part of lines that came all at once, when this clock was at 0."""
+    """Return the consistent cut of events that all arrived at time 0."""
     part = ConsistentCut(members)
     part.add(lines)
     return part.advance(now_ns, starts)
 
 
 def table_of(lines: list[Line]) -> dict[str, Any]:
-    """A runner's table of a log that begins with every node's first line."""
+    """Return a run description for a log that begins with every node's first event."""
     nodes = sorted({line["node"] for line in lines} - {LAB})
     members = [node for node in nodes if node.startswith("n")]
     numbers = sorted({line["instance"] for line in lines if "instance" in line})
@@ -53,7 +53,7 @@ def table_of(lines: list[Line]) -> dict[str, Any]:
 
 
 def shuffled(lines: list[Line], seed: int) -> list[Line]:
-    """The same lines as they may arrive: those of each writer in their order, else at random."""
+    """Return a random arrival order of the events that keeps each writer's order."""
     chance = random.Random(seed)
     own: dict[str, list[Line]] = {}
     for line in lines:
@@ -65,7 +65,7 @@ def shuffled(lines: list[Line], seed: int) -> list[Line]:
 
 
 def without_states(verdict: dict[str, Any]) -> dict[str, Any]:
-    """A verdict without the states that nodes claim: who judges while it goes on keeps none."""
+    """Return a verdict without the nodes' reported states, which live checking drops."""
     for violation in verdict["violations"]:
         for line in violation["events"]:
             line.pop("before", None)
@@ -77,16 +77,14 @@ LOGS = ("R4-ignores-reported-values", "R6b-promise-forgotten", "agreement-two-va
 
 
 def log(name: str) -> list[Line]:
-    """A log by its name, hand-made or recorded."""
+    """Return an example log or a recorded log by name."""
     return recorded(name) if name.startswith("local-") else scripted(name)
 
 
 class TestJudgement:
     @pytest.mark.parametrize("name", [*LOGS, "legal-stays-down", "local-partition"])
-    def test_at_every_moment_it_says_what_the_checker_says_of_the_same_lines(
-        self, name: str, tmp_path: Path
-    ) -> None:
-        """Read piece by piece from a file that grows, against the whole-log checker at each step."""
+    def test_live_verdict_always_matches_the_checker(self, name: str, tmp_path: Path) -> None:
+        """The file grows piece by piece, and each result is compared with a full check."""
         whole = log(name)
         lines = shuffled(whole, seed=1)
         table = table_of(whole)
@@ -119,8 +117,8 @@ class TestJudgement:
 
 
 class TestProcess:
-    def test_it_answers_one_request_after_another(self, tmp_path: Path) -> None:
-        """A line of JSON, then what it says how long that is; nothing twice of the same lines."""
+    def test_worker_answers_requests_in_sequence(self, tmp_path: Path) -> None:
+        """Each reply is a JSON header and the announced bytes. No verdict is sent twice."""
         lines = recorded("local-partition")
         path = tmp_path / "feed.jsonl"
         path.write_bytes(b"".join(map(encode, lines)))
@@ -153,8 +151,8 @@ class TestJudge:
         with contextlib.closing(Feed(tmp_path / "events.jsonl", Bells())) as found:
             yield found
 
-    def test_it_speaks_again_when_there_are_more_lines(self, feed: Feed, tmp_path: Path) -> None:
-        """Of all that came so far, once it fits together; nothing is left when it is closed."""
+    def test_new_events_trigger_a_new_verdict(self, feed: Feed, tmp_path: Path) -> None:
+        """The verdict covers all consistent events. Closing leaves no process behind."""
         lines = recorded("local-partition")
         said: list[dict[str, Any]] = []
         heard = threading.Semaphore(0)
@@ -177,10 +175,10 @@ class TestJudge:
         assert judge._process.returncode == -signal.SIGKILL
         assert not judge._thread.is_alive()
 
-    def test_a_run_goes_on_without_it(
+    def test_run_continues_if_the_worker_is_killed(
         self, feed: Feed, tmp_path: Path, capsys: pytest.CaptureFixture[str]
     ) -> None:
-        """Its process is killed, for want of memory say: that is told once."""
+        """The failure is reported once."""
         judge = Judge(tmp_path / "events.jsonl", lambda: feed.size, dict, lambda _found: None)
         with contextlib.closing(judge):
             os.kill(judge._process.pid, signal.SIGKILL)
@@ -189,14 +187,14 @@ class TestJudge:
             judge._thread.join(60)
         assert capsys.readouterr().err.startswith("Live checking stopped; the run is checked")
 
-    def test_half_an_answer_is_none(
+    def test_partial_reply_is_discarded(
         self,
         feed: Feed,
         tmp_path: Path,
         monkeypatch: pytest.MonkeyPatch,
         capsys: pytest.CaptureFixture[str],
     ) -> None:
-        """Its process ends while it writes a verdict: readers keep the one before."""
+        """The worker exits while writing a verdict, so readers keep the previous one."""
         head = json.dumps({"judged_count": 1, "has_more": False, "verdict": 20, "why": 10})
         text = f"input(); print({head!r}); print('{{\"verdict\": ', end='')"
 
@@ -217,8 +215,8 @@ class TestJudge:
 
 class TestClosedPart:
     @pytest.mark.parametrize("seed", range(3))
-    def test_it_is_the_same_whether_lines_come_one_by_one_or_at_once(self, seed: int) -> None:
-        """After every single line."""
+    def test_cut_is_the_same_for_single_and_batched_events(self, seed: int) -> None:
+        """The cuts are compared after every event."""
         lines = shuffled(recorded("local-partition"), seed)
         members = ["n1", "n2", "n3", "n4", "n5"]
         growing = ConsistentCut(members)
@@ -231,7 +229,7 @@ class TestClosedPart:
                 assert sorted(map(encode, found)) == sorted(map(encode, whole))
 
     def test_an_effect_waits_for_its_cause(self) -> None:
-        """Any prefix of what arrived, in any order between nodes, gives a part that is closed."""
+        """Any prefix of any arrival order gives a consistent cut."""
         lines = recorded("local-partition")
         late = [line for line in lines if line["node"] != "n1"]
         part = closed(late + [line for line in lines if line["node"] == "n1"][:3], LATE_NS)
@@ -244,8 +242,8 @@ class TestClosedPart:
                 assert cause in names, line
         assert len(closed(lines, LATE_NS)) == len(lines)
 
-    def test_a_member_whose_first_lines_are_late_is_waited_for(self) -> None:
-        """Its promise was sent, though nothing of it is here; what was before its start is not."""
+    def test_cut_waits_for_a_members_late_first_events(self) -> None:
+        """Its Promise was sent, but none of its events has arrived. Pre-run ones are ignored."""
         lines: list[Line] = [
             {"node": "n1", "incarnation": 1, "seq": seq, "at_ns": 0, "event": "x", "cause": cause}
             for seq, cause in ((1, None), (2, "n2/1/5"), (3, None))
@@ -256,18 +254,18 @@ class TestClosedPart:
         # A stranger's lines never come.
         assert len(closed(lines, 0, ["n1"])) == 3
 
-    def test_a_line_of_the_lab_counts_when_the_nodes_have_caught_up(self) -> None:
-        """Its own line comes by no detour; the nodes' lines from before it may be late.
+    def test_orchestrator_event_waits_for_the_nodes_to_catch_up(self) -> None:
+        """It arrives at once, while earlier node events may be late.
 
-        How long ago it came does not depend on what its time says.
+        The wait is measured from its arrival, not from its timestamp.
         """
         lines = recorded("local-partition")
         early, late = (closed(lines, now_ns) for now_ns in (LATE_NS - 1, LATE_NS))
         assert not [line for line in early if line["node"] == LAB]
         assert len(late) == len(lines)
 
-    def test_a_node_that_was_seen_to_end_has_no_last_line(self) -> None:
-        """Then the checker asks how its last batch ended."""
+    def test_exited_node_has_no_last_event_in_its_piece(self) -> None:
+        """The checker then requires evidence of its final state."""
         lines = [
             {"node": "n1", "incarnation": 1, "seq": 4, "event": "prepare_sent"},
             {

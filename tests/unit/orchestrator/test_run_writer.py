@@ -1,4 +1,4 @@
-"""A run's folder: made beside and renamed, and for a long run by several processes."""
+"""Tests of writing a run directory: staging, clean-up and parallel checking of long runs."""
 
 import fcntl
 import os
@@ -26,23 +26,23 @@ RUN = "20261128-010203-live"
 
 @pytest.fixture(scope="module")
 def gone() -> int:
-    """The number of a process that has ended."""
+    """Return the ID of a process that has exited."""
     done = subprocess.Popen([sys.executable, "-c", ""])
     done.wait()
     return done.pid
 
 
 def collected(home: Path, told: Callable[[str], None] = lambda _: None) -> Result:
-    """A run in virtual time, judged and written."""
+    """Simulate, check and write a run."""
     place, played = play_sim(read_scenario(find_scenario("disk-faults")), 5, 7, RUN)
     return collect(Places(home), place, played, told)
 
 
 class TestLongRun:
-    def test_its_folder_is_the_same_as_if_one_process_had_made_it(
+    def test_parallel_and_serial_writing_give_the_same_files(
         self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """Byte for byte, and an index beside it."""
+        """They are equal byte for byte, apart from the added index."""
         told: list[str] = []
         short = collected(tmp_path / "short", told.append).folder
         monkeypatch.setattr(collecting, "_LONG_COUNT", 1)
@@ -56,26 +56,26 @@ class TestLongRun:
             "Checking N events against the rules and the protocol core.",
         ]
 
-    def test_a_folder_is_judged_as_its_files_are(self, tmp_path: Path) -> None:
-        """Reading it once for both verdict and whys changes neither."""
+    def test_single_read_gives_the_same_verdict_and_explanations(self, tmp_path: Path) -> None:
+        """The results equal those of reading the directory separately for each."""
         folder = collected(tmp_path).folder
         verdict, whys = judge_and_explain(folder, is_long=False)
         assert verdict.as_json() == judge_path(folder).as_json()
         assert whys == explain_path(folder)
 
-    def test_work_that_failed_is_done_by_who_asked(
+    def test_failed_job_is_redone_by_the_caller(
         self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """For want of memory, say: the verdict is the same."""
+        """A worker may run out of memory, for example. The verdict is the same."""
         folder = collected(tmp_path).folder
         monkeypatch.setattr(Work, "result", lambda _work: None)
         verdict, _ = judge_and_explain(folder, is_long=True)
         assert verdict.as_json() == judge_path(folder).as_json()
 
-    def test_modules_in_the_folder_that_one_stands_in_are_not_the_labs(
+    def test_worker_ignores_modules_in_the_current_directory(
         self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """Homework is called ``paxos.py``, and the lab is called from beside it."""
+        """A student's ``paxos.py`` in the current directory must not shadow the package."""
         folder = collected(tmp_path).folder
         for name in ("orchestrator", "paxos"):
             (tmp_path / f"{name}.py").write_text("raise SystemExit('not the lab')\n", "utf-8")
@@ -83,8 +83,8 @@ class TestLongRun:
         with begun(CONFORMANCE, folder) as work:
             assert work.result() is not None
 
-    def test_work_ends_with_its_context(self, tmp_path: Path) -> None:
-        """Nobody waits for what nobody wants any more; and what fails has no result."""
+    def test_job_stops_when_its_context_exits(self, tmp_path: Path) -> None:
+        """An abandoned job is not awaited, and a failed job has no result."""
         with begun(CONFORMANCE, tmp_path) as work:
             assert work.result() is None
         with pytest.raises(RuntimeError), begun(COLUMNS, collected(tmp_path).folder) as work:
@@ -95,13 +95,11 @@ class TestLongRun:
 class TestLeftovers:
     @pytest.fixture
     def logs(self, tmp_path: Path) -> Path:
-        """An empty folder of runs."""
+        """Create an empty directory for runs."""
         return tmp_path
 
-    def test_what_a_process_that_is_gone_left_half_made_is_removed(
-        self, logs: Path, gone: int
-    ) -> None:
-        """And what it had of a live run's lines is a run again, unless that was written."""
+    def test_leftovers_of_a_dead_process_are_removed(self, logs: Path, gone: int) -> None:
+        """The events of its live run become a run again, unless that run was written."""
         (logs / f".{RUN}.lab-part.{gone}").mkdir()
         (logs / f".{RUN}.lab-feed.{gone}").mkdir()
         (logs / f".{RUN}.lab-feed.{gone}" / "events.jsonl").write_text("{}")
@@ -112,8 +110,8 @@ class TestLeftovers:
         assert sorted(path.name for path in logs.iterdir()) == [RUN, f"{RUN}-2"]
         assert (logs / RUN / "events.jsonl").exists()
 
-    def test_what_somebody_writes_or_is_not_ours_stays(self, logs: Path, gone: int) -> None:
-        """A living process, a lock that is held, another name, a link that leads elsewhere."""
+    def test_directories_in_use_or_not_ours_are_kept(self, logs: Path, gone: int) -> None:
+        """This covers a running process, a held lock, another name and a symbolic link."""
         elsewhere = logs / "elsewhere"
         elsewhere.mkdir()
         (elsewhere / "kept").touch()
@@ -143,7 +141,7 @@ class TestLeftovers:
         clear_leftovers(logs)
         assert not locked.exists()
 
-    def test_a_folder_is_held_under_its_new_name_too(self, logs: Path) -> None:
+    def test_lock_survives_the_rename(self, logs: Path) -> None:
         """It is renamed while its writer still holds it."""
         (logs / "a").mkdir()
         with held(logs / "a"):
@@ -153,10 +151,10 @@ class TestLeftovers:
                 fcntl.flock(handle, fcntl.LOCK_EX | fcntl.LOCK_NB)
             os.close(handle)
 
-    def test_a_folder_that_is_removed_before_it_is_held_is_made_again(
+    def test_directory_removed_before_locking_is_recreated(
         self, logs: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """Another lab comes between the making and the lock, or while the lock is waited for."""
+        """Another orchestrator removes it before the lock is taken, or while it is awaited."""
         flock, removals = fcntl.flock, iter([True, False])
 
         def flock_late(handle: int, how: int) -> None:
@@ -174,10 +172,10 @@ class TestLeftovers:
         with pytest.raises(FileExistsError), made(logs / "part"):
             pass
 
-    def test_so_is_one_that_is_gone_before_it_is_opened(
+    def test_directory_removed_before_opening_is_recreated(
         self, logs: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """A moment earlier, it is the same."""
+        """This is the same race, a moment earlier."""
         opened, removals = os.open, iter([True, False])
 
         def open_late(path: Path, flags: int) -> int:
@@ -189,8 +187,8 @@ class TestLeftovers:
         with made(logs / "part"):
             assert (logs / "part").is_dir()
 
-    def test_a_run_clears_them_before_it_is_written(self, tmp_path: Path, gone: int) -> None:
-        """A folder of runs that is not there yet has none."""
+    def test_writing_a_run_clears_leftovers_first(self, tmp_path: Path, gone: int) -> None:
+        """A logs directory that does not exist yet has none."""
         clear_leftovers(tmp_path / "nowhere")
         left = tmp_path / "logs" / f".{RUN}-9.lab-part.{gone}"
         left.mkdir(parents=True)

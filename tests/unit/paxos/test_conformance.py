@@ -1,8 +1,7 @@
-"""Logs replayed through the core: those that it wrote conform, and every departure is found.
+"""Tests of the conformance replay: the core's logs conform, and every departure is found.
 
-The logs are simulated, so each is told again by its seed; what real processes
-log is replayed in ``test_scenario_runs``. A departure is planted by changing a
-log by hand.
+The logs are simulated and reproducible from their seeds; the scenario tests replay the logs of
+real processes. Departures are planted by editing a log.
 """
 
 import copy
@@ -36,17 +35,17 @@ SEED = 11
 
 @pytest.fixture(scope="module")
 def world_log() -> list[Line]:
-    """The lines of a correct world; a test that changes them takes a copy."""
+    """Return the events of a correct run. Copy them before changing them."""
     return rough_world(SEED).lines
 
 
 def nodes_of(lines: Iterable[Line]) -> list[Line]:
-    """The lines without the runner's."""
+    """Return the events without the orchestrator's."""
     return [line for line in lines if line["node"] != "orchestrator"]
 
 
 def find(lines: list[Line], event: str, **fields: Any) -> int:
-    """Where the first line of an event stands that has these fields."""
+    """Return the index of the first event of a type with these fields."""
     for place, line in enumerate(lines):
         if line["event"] == event and all(line.get(name) == fields[name] for name in fields):
             return place
@@ -54,7 +53,7 @@ def find(lines: list[Line], event: str, **fields: Any) -> int:
 
 
 def renumbered(lines: list[Line]) -> list[Line]:
-    """The same with every incarnation counted from 1 again: no gap tells what was taken out."""
+    """Renumber each incarnation's events from 1, so that removals leave no gap."""
     seqs: dict[tuple[str, int], int] = {}
     found = []
     for line in lines:
@@ -65,7 +64,7 @@ def renumbered(lines: list[Line]) -> list[Line]:
 
 
 def departure(found: Conformance) -> str:
-    """The sentence of the one departure of a log."""
+    """Return the sentence of a log's only departure."""
     assert found.verdict == DEPARTED, found.sentence()
     first, *rest = found.departures
     assert not rest, [one.sentence for one in rest]
@@ -79,10 +78,10 @@ class TestWhatTheCoreWrote:
         found = conform(rough_world(seed).lines)
         assert found.verdict == OK or not found.step_count, found.as_json()
 
-    def test_a_log_may_be_older_than_a_field(
+    def test_older_log_may_lack_an_optional_field(
         self, world_log: list[Line], monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """Only if the catalogue says so; and where the field stands, it is compared."""
+        """The catalogue must mark it as optional. If the field is present, it is compared."""
         lines = copy.deepcopy(nodes_of(world_log))
         nack = lines[find(lines, "nack_sent")]
         del nack["promised"]
@@ -93,14 +92,14 @@ class TestWhatTheCoreWrote:
         assert "promised" in departure(conform(lines))
 
     def test_a_log_may_end_anywhere(self, world_log: list[Line]) -> None:
-        """A crash cuts a step's effects where it will."""
+        """A crash can interrupt a step's effects at any point."""
         lines = nodes_of(world_log)
         for end in range(1, len(lines), 7):
             found = conform(lines[:end])
             assert not found.departures, (end, found.as_json())
 
-    def test_a_kill_may_leave_an_unsaid_record_on_the_disk(self) -> None:
-        """Written and not said: the next start finds it. Neither state is a departure."""
+    def test_kill_may_leave_an_unlogged_record_on_disk(self) -> None:
+        """The next start may or may not find it. Neither is a departure."""
         lines = nodes_of(rough_world(SEED).lines)
         place = find(lines, "state_persisted", record="acceptor", incarnation=1)
         node, number = lines[place]["node"], lines[place]["instance"]
@@ -123,8 +122,8 @@ class TestWhatTheCoreWrote:
             }
             assert conform([*kept, start, back]).verdict == OK
 
-    def test_a_kill_may_fall_into_a_start(self) -> None:
-        """What that start had not told yet is on the disk as before."""
+    def test_kill_during_start_up_conforms(self) -> None:
+        """Instances that were not yet listed are unchanged on the disk."""
         lines, start = next(
             (lines, recovered)
             for lines in (nodes_of(rough_world(seed).lines) for seed in range(40))
@@ -141,21 +140,21 @@ class TestWhatTheCoreWrote:
         found = conform_in_any_order(twice)
         assert found.verdict == OK, found.as_json()
 
-    def test_lines_may_be_given_in_any_order_if_one_says_so(self, world_log: list[Line]) -> None:
-        """In a stream they must be in their node's order."""
+    def test_unordered_events_need_conform_in_any_order(self, world_log: list[Line]) -> None:
+        """``conform`` requires each node's events in order."""
         backwards = list(reversed(world_log))
         with pytest.raises(OutOfOrder, match="comes after"):
             conform(backwards)
         assert conform_in_any_order(backwards).as_json() == conform(world_log).as_json()
 
-    def test_repeated_lines_count_once(self, world_log: list[Line]) -> None:
-        """Merged files hold some twice."""
+    def test_duplicate_events_count_once(self, world_log: list[Line]) -> None:
+        """Merged files may repeat events."""
         twice = conform_in_any_order([*world_log, *world_log])
         assert twice.as_json() == conform(world_log).as_json()
 
 
 def changed(event: str, change: Callable[[Line], object], **fields: Any) -> Callable[..., None]:
-    """Plant: change the first such line."""
+    """Return an edit that changes the first matching event."""
 
     def plant(lines: list[Line]) -> None:
         change(lines[find(lines, event, **fields)])
@@ -164,7 +163,7 @@ def changed(event: str, change: Callable[[Line], object], **fields: Any) -> Call
 
 
 def removed(event: str, **fields: Any) -> Callable[..., None]:
-    """Plant: take the first such line out."""
+    """Return an edit that removes the first matching event."""
 
     def plant(lines: list[Line]) -> None:
         del lines[find(lines, event, **fields)]
@@ -173,7 +172,7 @@ def removed(event: str, **fields: Any) -> Callable[..., None]:
 
 
 def repeated(event: str, **fields: Any) -> Callable[..., None]:
-    """Plant: write the first such line twice."""
+    """Return an edit that duplicates the first matching event."""
 
     def plant(lines: list[Line]) -> None:
         place = find(lines, event, **fields)
@@ -183,7 +182,7 @@ def repeated(event: str, **fields: Any) -> Callable[..., None]:
 
 
 def swapped(event: str, **fields: Any) -> Callable[..., None]:
-    """Plant: the first such line changes places with the next one of its node and instance."""
+    """Return an edit that swaps the first matching event with its node's next in the instance."""
 
     def plant(lines: list[Line]) -> None:
         place = find(lines, event, **fields)
@@ -277,8 +276,8 @@ PLANTED: dict[str, tuple[Callable[[list[Line]], None], str]] = {
 
 class TestPlantedDepartures:
     @pytest.mark.parametrize("what", PLANTED)
-    def test_it_is_found_where_it_is(self, world_log: list[Line], what: str) -> None:
-        """At its node, in its instance, and nowhere else."""
+    def test_departure_is_reported_at_its_location(self, world_log: list[Line], what: str) -> None:
+        """It is reported only for its node and instance."""
         plant, sentence = PLANTED[what]
         lines = copy.deepcopy(nodes_of(world_log))
         plant(lines)
@@ -288,8 +287,8 @@ class TestPlantedDepartures:
         assert json["departure_count"] == 1
         assert json["departures"][0]["line"].startswith(json["departures"][0]["node"])
 
-    def test_every_effect_that_is_missing_is_found(self, world_log: list[Line]) -> None:
-        """Whichever it is, as long as the instance goes on behind it in that incarnation."""
+    def test_every_missing_effect_is_found(self, world_log: list[Line]) -> None:
+        """This holds if the instance has later events in that incarnation."""
         tried = 0
         # A node is replayed from its own lines alone.
         for node in {line["node"] for line in nodes_of(world_log)}:
@@ -314,8 +313,8 @@ class TestPlantedDepartures:
                 assert found.verdict == DEPARTED, line
         assert tried > 100
 
-    def test_a_node_that_stops_has_finished_what_it_began(self) -> None:
-        """What a crash may take, a clean stop may not: the last effects are missed."""
+    def test_clean_stop_must_finish_pending_effects(self) -> None:
+        """Only a crash may drop the last effects."""
         world = World(SEED, 3)
         world.propose(0, 1, "apple")
         world.run()
@@ -334,8 +333,8 @@ class TestPlantedDepartures:
             "before the node stopped the core would have logged: n2 "
         )
 
-    def test_what_was_durable_must_come_back(self) -> None:
-        """A node that recovers less than it had made durable departs, round or promise."""
+    def test_durable_state_must_be_recovered(self) -> None:
+        """Recovering an older round or promise is a departure."""
         lines, place = next(
             (lines, place)
             for lines in (nodes_of(rough_world(seed).lines) for seed in range(40))
@@ -352,8 +351,8 @@ class TestPlantedDepartures:
         assert found.verdict == DEPARTED
         assert found.departures[0].line["event"] == "node_ready"
 
-    def test_what_comes_behind_a_departure_counts_no_more(self, world_log: list[Line]) -> None:
-        """From there on the node is in a state that the core is not in: one finding, not fifty."""
+    def test_only_the_first_departure_of_an_instance_counts(self, world_log: list[Line]) -> None:
+        """After it, the node's state differs from the core's."""
         lines = copy.deepcopy(nodes_of(world_log))
         for line in lines:
             if line["event"] == "promise_sent":
@@ -364,7 +363,7 @@ class TestPlantedDepartures:
         ]
         assert len(keys) == len(set(keys)) > 1
 
-    def test_the_rest_of_the_log_is_still_followed(self, world_log: list[Line]) -> None:
+    def test_other_nodes_and_instances_are_still_replayed(self, world_log: list[Line]) -> None:
         """Other nodes and instances are compared to the end."""
         lines = copy.deepcopy(nodes_of(world_log))
         changed("promise_sent", lambda line: line.update(ballot="0.n1"))(lines)
@@ -374,7 +373,7 @@ class TestPlantedDepartures:
 
 
 def slow_world(seed: int, roles: Roles) -> World:
-    """Two proposers, and messages that are slower than patience: replies come late."""
+    """Simulate two proposers, with messages that are slower than the phase timeout."""
     world = World(
         seed,
         node_count=3,
@@ -395,17 +394,17 @@ BY_ROLES = [name for name, variant in VARIANTS.items() if variant.roles != ROLES
 class TestBrokenVariants:
     @pytest.mark.parametrize("name", BY_ROLES)
     def test_a_broken_role_departs(self, name: str) -> None:
-        """What it changes is seen, whether a rule breaks or not."""
+        """The change is detected whether or not a rule is violated."""
         make = slow_world if name in LATE else rough_world
         roles = VARIANTS[name].roles
         assert any(conform(make(seed, roles).lines).departures for seed in range(60))
 
-    def test_replies_that_come_late_are_no_departure(self) -> None:
-        """It is the role, and not the world."""
+    def test_late_replies_are_not_a_departure(self) -> None:
+        """The departures come from the role, not from the timing."""
         assert not any(conform(slow_world(seed, ROLES).lines).departures for seed in range(5))
 
-    def test_it_is_reported_and_no_finding(self, world_log: list[Line]) -> None:
-        """There it is expected: the verdict says how often, and that it was not judged."""
+    def test_variant_departures_are_counted_and_skipped(self, world_log: list[Line]) -> None:
+        """They are expected, so the verdict only counts them."""
         lines = copy.deepcopy(nodes_of(world_log))
         for line in lines:
             if line["event"] == "node_started":
@@ -420,8 +419,8 @@ class TestBrokenVariants:
 
 
 class TestWhatIsNotKnown:
-    def test_a_gap_ends_what_can_be_followed(self, world_log: list[Line]) -> None:
-        """No departure is made of lines that are missing."""
+    def test_gap_ends_the_replay(self, world_log: list[Line]) -> None:
+        """Missing events never cause a departure."""
         lines = nodes_of(world_log)
         place = find(lines, "promise_sent")
         found = conform(lines[:place] + lines[place + 1 :])
@@ -430,7 +429,7 @@ class TestWhatIsNotKnown:
         assert not found.departures
 
     def test_a_departure_before_a_gap_is_a_departure(self, world_log: list[Line]) -> None:
-        """What is there speaks for itself."""
+        """The events that are present prove it."""
         lines = copy.deepcopy(nodes_of(world_log))
         place = find(lines, "prepare_received")
         lines[place]["ignored"] = "it is Monday"
@@ -439,8 +438,8 @@ class TestWhatIsNotKnown:
         del lines[last - 1]
         assert conform(lines).verdict == DEPARTED
 
-    def test_a_log_that_tells_no_states_is_another_programs(self, world_log: list[Line]) -> None:
-        """Whoever wrote it, the rules judge it; it need not be this core."""
+    def test_log_without_states_is_skipped(self, world_log: list[Line]) -> None:
+        """It is from another implementation, to which only the rules apply."""
         lines = [
             {name: line[name] for name in line if name not in {"before", "after"}}
             for line in world_log
@@ -449,7 +448,7 @@ class TestWhatIsNotKnown:
         assert found.verdict == SKIPPED
         assert "no event records a state" in found.reasons[0]
 
-    def test_an_empty_log_is_no_conformance(self) -> None:
+    def test_empty_log_is_not_reported_as_conforming(self) -> None:
         """Nothing was compared."""
         assert conform([]).verdict == SKIPPED
 
@@ -457,8 +456,8 @@ class TestWhatIsNotKnown:
 class TestPieces:
     """A run may begin in the middle of an incarnation."""
 
-    def test_it_begins_where_the_table_says_with_the_settings_that_it_names(self) -> None:
-        """Lines before it are passed over, and instances of other runs."""
+    def test_replay_starts_at_the_recorded_position_and_settings(self) -> None:
+        """Earlier events and the instances of other runs are skipped."""
         lines = nodes_of(rough_world(SEED).lines)
         began = [line for line in lines if line["node"] == "n1" and line["incarnation"] == 1]
         begin = next(line for line in began if line["event"] == "node_ready")
@@ -477,7 +476,7 @@ class TestPieces:
         assert unknown.reasons == (f"the settings of n1 at {line_id(begin)} are not recorded",)
 
     def test_a_change_of_settings_is_followed(self) -> None:
-        """From its line on, for its instances: another range of the patience timer."""
+        """From that event on, its instances use the new phase timeout."""
         lines = nodes_of(rough_world(SEED).lines)
         start = next(line for line in lines if line["node"] == "n1")
         change = {
@@ -502,8 +501,8 @@ class TestPieces:
         ({"failpoint": "before the write"}, DEPARTED),
     ],
 )
-def test_a_node_may_end_otherwise_while_it_dies_between_two_sends(armed, verdict):
-    """n1's first Prepare, to itself, meets a second failpoint. Only one that fits excuses."""
+def test_matching_armed_failpoint_excuses_skipped_sends(armed, verdict):
+    """n1's first Prepare, to itself, hits a second failpoint, which ends the node first."""
     lines = [
         {**line, **armed} if line_id(line) == "n1/1/52" else line
         for line in run_seed(238, recovers=True).lines

@@ -1,4 +1,4 @@
-"""What a run's verdict says of conformance: in verdict.json, in the text, in the exit code."""
+"""Tests of the conformance result in verdict.json, in the text and in the exit code."""
 
 import copy
 import json
@@ -17,7 +17,7 @@ SEED = 11
 
 
 def write(folder: Path, lines: list[Line]) -> Path:
-    """A folder with each node's own file."""
+    """Write a directory with one file for each node."""
     for node in {line["node"] for line in lines}:
         own = b"".join(encode(line) for line in lines if line["node"] == node)
         (folder / f"{node}.jsonl").write_bytes(own)
@@ -26,19 +26,19 @@ def write(folder: Path, lines: list[Line]) -> Path:
 
 @pytest.fixture
 def lines() -> list[Line]:
-    """A correct world's."""
+    """Return the events of a correct run."""
     return copy.deepcopy(rough_world(SEED).lines)
 
 
 def plant(lines: list[Line]) -> Line:
-    """Let a proposer claim a quorum that it does not have, which no rule looks at."""
+    """Make a proposer claim a quorum that it lacks, in a field that no rule reads."""
     line = next(line for line in lines if line["event"] == "promise_received")
     line["have"] = ["n1", "n2", "n3", "n4"]
     return line
 
 
-def test_a_log_of_the_core_is_told_to_conform(tmp_path: Path, lines: list[Line]) -> None:
-    """Beside the rules, with how much was compared."""
+def test_log_of_the_core_conforms(tmp_path: Path, lines: list[Line]) -> None:
+    """The text also says how much was compared."""
     verdict = judge_path(write(tmp_path, lines))
     told = verdict.as_json()["conformance"]
     assert (verdict.verdict, told["verdict"], verdict.departed) == (OK, "ok", False)
@@ -47,8 +47,8 @@ def test_a_log_of_the_core_is_told_to_conform(tmp_path: Path, lines: list[Line])
     assert all(len(row) <= 80 for row in verdict.as_text().splitlines())
 
 
-def test_a_departure_is_a_finding_of_its_own(tmp_path: Path, lines: list[Line]) -> None:
-    """Every rule holds, and yet this was not the core: node, line, and what the core does."""
+def test_departure_is_reported_separately_from_the_rules(tmp_path: Path, lines: list[Line]) -> None:
+    """Every rule holds. The report names the node, the event and the expected behaviour."""
     planted = plant(lines)
     verdict = judge_path(write(tmp_path, lines))
     assert verdict.verdict == OK
@@ -63,8 +63,8 @@ def test_a_departure_is_a_finding_of_its_own(tmp_path: Path, lines: list[Line]) 
     assert line_id(planted) in verdict.as_text()
 
 
-def test_the_command_ends_with_1_when_the_log_departs(tmp_path: Path, lines: list[Line]) -> None:
-    """As for a rule that is violated; without the departure it ends with 0."""
+def test_check_exits_with_1_on_a_departure(tmp_path: Path, lines: list[Line]) -> None:
+    """Without the departure it exits with 0."""
     write(tmp_path, lines)
     assert CliRunner().invoke(app, ["check", str(tmp_path)]).exit_code == 0
     plant(lines)
@@ -74,10 +74,8 @@ def test_the_command_ends_with_1_when_the_log_departs(tmp_path: Path, lines: lis
     assert json.loads(told.stdout)["conformance"]["verdict"] == "departed"
 
 
-def test_a_broken_variant_that_departs_does_not_fail_for_that(
-    tmp_path: Path, lines: list[Line]
-) -> None:
-    """Its rules decide."""
+def test_broken_variant_does_not_fail_for_departures(tmp_path: Path, lines: list[Line]) -> None:
+    """Only the rules decide."""
     plant(lines)
     for line in lines:
         if line["event"] == "node_started":
@@ -88,8 +86,8 @@ def test_a_broken_variant_that_departs_does_not_fail_for_that(
     assert CliRunner().invoke(app, ["check", str(tmp_path)]).exit_code == 0
 
 
-def test_a_merged_file_and_one_in_disorder_say_the_same(tmp_path: Path, lines: list[Line]) -> None:
-    """The checker reads lines in any order, and so does the replay."""
+def test_merged_and_unordered_files_give_the_same_result(tmp_path: Path, lines: list[Line]) -> None:
+    """Both the checker and the replay accept events in any order."""
     told = []
     for name, order in (("merged", lines), ("backwards", lines[::-1])):
         file = tmp_path / f"{name}.jsonl"
@@ -99,14 +97,14 @@ def test_a_merged_file_and_one_in_disorder_say_the_same(tmp_path: Path, lines: l
     assert told[0]["verdict"] == "ok"
 
 
-def test_a_torn_last_line_is_no_departure(tmp_path: Path, lines: list[Line]) -> None:
-    """What is there is compared; the rules say what is missing."""
+def test_truncated_last_line_is_not_a_departure(tmp_path: Path, lines: list[Line]) -> None:
+    """The replay compares what is present, and the rules report what is missing."""
     file = write(tmp_path, lines) / "n1.jsonl"
     file.write_bytes(file.read_bytes()[:-20])
     assert not judge_path(tmp_path).departed
 
 
-def test_a_runs_table_names_its_instances_and_settings(tmp_path: Path, lines: list[Line]) -> None:
+def test_run_json_supplies_instances_and_settings(tmp_path: Path, lines: list[Line]) -> None:
     """A run that begins in the middle of an incarnation is replayed from there."""
     start = {line["node"]: line for line in lines if line["event"] == "node_started"}
     nodes = [node for node in start if start[node]["incarnation"] == 1]

@@ -1,7 +1,7 @@
-"""Why: the answers that the rules hand out, over scripted logs, stories and recorded runs.
+"""Tests of explanations, on scripted logs, stories and recorded runs.
 
-Each kind of answer has a log in which it is given and one in which a planted
-fault turns it round; no answer may quote a line that is not there.
+Each kind of explanation is tested on a correct log and with a planted fault. No explanation may
+cite an event that does not exist.
 """
 
 import json
@@ -33,7 +33,7 @@ Why = dict[str, Any]
 
 @cache
 def story(name: str) -> tuple[list[Line], Any]:
-    """A story's lines and its table."""
+    """Return a story's events and its run description."""
     files = story_files(name)
     lines = [decode(raw) for raw in files["events.jsonl"].splitlines()]
     return lines, json.loads(files["run.json"])
@@ -41,20 +41,20 @@ def story(name: str) -> tuple[list[Line], Any]:
 
 @cache
 def whys(name: str) -> list[Why]:
-    """The answers of a story, by calling; the file is compared elsewhere."""
+    """Compute a story's explanations. Another test compares them with the file."""
     lines, run = story(name)
     found: list[Why] = explain(lines, run)["whys"]
     return found
 
 
 def scripted(script: str) -> list[Why]:
-    """The answers of a script of ``logbuilder``."""
+    """Return the explanations of a ``log_builder`` script."""
     found: list[Why] = explain(build(script))["whys"]
     return found
 
 
 def only(found: list[Why], kind: str, **fields: Any) -> Why:
-    """The one answer of a kind that has these fields."""
+    """Return the only explanation of a kind that has these fields."""
     fitting = [
         why
         for why in found
@@ -65,12 +65,12 @@ def only(found: list[Why], kind: str, **fields: Any) -> Why:
 
 
 def sentences(found: list[Why], kind: str) -> list[str]:
-    """What is said of a kind, in order."""
+    """Return the sentences of one kind, in order."""
     return [why["sentence"] for why in found if why["kind"] == kind]
 
 
 def line_of(name: str, **fields: Any) -> str:
-    """The name of a story's first line with these fields."""
+    """Return the ID of a story's first event with these fields."""
     return next(
         line_id(line)
         for line in story(name)[0]
@@ -79,7 +79,7 @@ def line_of(name: str, **fields: Any) -> str:
 
 
 def assert_sound(found: dict[str, Any], lines: list[Line]) -> None:
-    """Answers are JSON, quote lines that exist, and are in the order of the merged log."""
+    """Assert that explanations are JSON, cite existing events, and are in merged order."""
     names = {line_id(line) for line in lines}
     assert json.loads(json.dumps(found)) == found
     for why in found["whys"]:
@@ -95,8 +95,8 @@ def assert_sound(found: dict[str, Any], lines: list[Line]) -> None:
 
 class TestEveryLog:
     @pytest.mark.parametrize("path", LOGS, ids=lambda path: path.stem)
-    def test_is_told_not_ok_exactly_where_a_rule_is_broken(self, path: Path) -> None:
-        """Every violation is an answer in its own words; a legal log has none of them."""
+    def test_ok_is_false_exactly_for_violations(self, path: Path) -> None:
+        """Every violation is an explanation with the same sentence; a legal log has none."""
         lines = build(path.read_text("utf-8"))
         found = explain(lines)
         assert_sound(found, lines)
@@ -109,16 +109,16 @@ class TestEveryLog:
         assert bool(rules) == (head(path)[0] == "violated")
 
     @pytest.mark.parametrize("path", FIXTURES, ids=lambda path: path.stem)
-    def test_of_real_processes_can_be_explained(self, path: Path) -> None:
-        """Recorded on local processes: nothing is broken there."""
+    def test_log_of_real_processes_is_explained(self, path: Path) -> None:
+        """It was recorded on local processes, and has no violation."""
         lines = [decode(raw) for raw in path.read_bytes().splitlines()]
         found = explain(lines)
         assert_sound(found, lines)
         assert {"accept", "promise", "ballot", "learned"} <= {why["kind"] for why in found["whys"]}
         assert all(why["ok"] for why in found["whys"])
 
-    def test_of_every_story_is_the_file_beside_the_verdict(self) -> None:
-        """The runner writes what a caller would get, and every kind is met somewhere."""
+    def test_why_json_of_every_story_matches_explain(self) -> None:
+        """Together the stories cover every kind of explanation."""
         kinds: set[tuple[str, bool]] = set()
         for entry in list_stories():
             if entry["name"] == "degrade" and not THOROUGH:
@@ -137,13 +137,13 @@ class TestEveryLog:
         assert told_broken == set(KINDS) - {"stuck", "refusal", "nack", "ignored"}
 
     @pytest.mark.parametrize("name", ["late-proposer", "broken--promise-forgotten"])
-    def test_in_any_order_of_its_lines_gives_the_same_answers(self, name: str) -> None:
-        """As the verdict does."""
+    def test_input_order_does_not_change_explanations(self, name: str) -> None:
+        """The same is true of the verdict."""
         lines, run = story(name)
         assert explain(lines[::-1], run)["whys"] == whys(name)
 
-    def test_of_a_folder_is_explained_as_its_lines_are(self, tmp_path: Path) -> None:
-        """States that nodes claim are left away, and change nothing."""
+    def test_directory_and_events_give_the_same_explanations(self, tmp_path: Path) -> None:
+        """Dropping the nodes' reported states changes nothing."""
         files = story_files("duel")
         for name in ("events.jsonl", "run.json"):
             (tmp_path / name).write_bytes(files[name])
@@ -151,8 +151,8 @@ class TestEveryLog:
 
 
 @pytest.mark.parametrize("name", ["duel", "partition", "broken--ignore-accepted", "tour"])
-def test_rules_say_the_same_whether_somebody_asks_why_or_not(name: str) -> None:
-    """A verdict asks nobody, and must not depend on it."""
+def test_rules_give_the_same_result_with_and_without_explanations(name: str) -> None:
+    """A verdict must not depend on whether explanations were requested."""
     lines, run = story(name)
     for _, rule in RULES.values():
         facts: list[Fact] = []
@@ -166,8 +166,8 @@ def test_rules_say_the_same_whether_somebody_asks_why_or_not(name: str) -> None:
 
 
 @pytest.mark.parametrize("rule", ["R2", "R4", "R5"])
-def test_a_rule_tells_of_each_thing_that_it_judged(rule: str) -> None:
-    """Either that it is in order, with a reason, or that it is not."""
+def test_rule_explains_every_check(rule: str) -> None:
+    """Each check yields either evidence or a violation."""
     for name in ("competing", "tour", "broken--ignore-accepted", "broken--small-quorum"):
         facts: list[Fact] = []
         lines, run = story(name)
@@ -177,7 +177,7 @@ def test_a_rule_tells_of_each_thing_that_it_judged(rule: str) -> None:
 
 
 class TestAccept:
-    def test_with_a_report_only_its_value_may_be_pushed(self) -> None:
+    def test_reported_value_must_be_proposed(self) -> None:
         """Paxos Made Simple §2.2: the value of the highest-numbered proposal reported."""
         why = only(whys("late-proposer"), "accept", line=line_of(
             "late-proposer", node="n5", event="accept_sent"
@@ -188,7 +188,7 @@ class TestAccept:
         assert (why["rule"], why["ok"], len(why["also"])) == ("R4", True, 4)
         assert line_of("late-proposer", event="promise_received", node="n5") in why["events"]
 
-    def test_without_a_report_any_value_may_be_pushed(self) -> None:
+    def test_any_value_may_be_proposed_without_a_report(self) -> None:
         """Then the proposer is free."""
         why = only(scripted("client n1 apple\nphase1 1.n1 by n1 n2\nphase2 1.n1 apple by n1 n2"),
                    "accept")  # fmt: skip
@@ -196,15 +196,15 @@ class TestAccept:
             "n1 may propose any client's value: n1 and n2 promised 1.n1 and reported nothing"
         )
 
-    def test_of_two_reports_the_higher_counts(self) -> None:
-        """And is said to."""
+    def test_higher_of_two_reports_counts(self) -> None:
+        """The explanation says so."""
         name = "convergence"
         told = [text for text in sentences(whys(name), "accept") if "highest" in text]
         assert told
         assert all("'pear'" in text for text in told)
 
     def test_two_quorums_may_leave_two_choices(self) -> None:
-        """All three answered; n2 and n3 alone would have left it free."""
+        """All three replied; n2 and n3 alone would have allowed any value."""
         why = scripted(
             "client n1 apple\nclient n2 pear\nphase1 1.n1 by n1 n2 n3\n"
             "phase2 1.n1 apple by n1\nphase1 2.n2 by n1 n2 n3\nphase2 2.n2 apple by n2 n3"
@@ -215,8 +215,8 @@ class TestAccept:
             "have allowed another value)"
         )
 
-    def test_another_value_is_told_with_the_violation(self) -> None:
-        """The planted fault: the report is not heeded."""
+    def test_wrong_value_is_explained_by_the_violation(self) -> None:
+        """The planted fault ignores the report."""
         found = whys("broken--ignore-accepted")
         why = only(found, "accept", ok=False, rule="R4")
         assert why["sentence"].startswith("n5 sent Accept(1.n5, 'pear')")
@@ -224,8 +224,8 @@ class TestAccept:
 
 
 class TestRefusal:
-    def test_a_promise_binds(self) -> None:
-        """With the line that promised, which the acceptor wrote before."""
+    def test_rejection_cites_the_earlier_promise(self) -> None:
+        """The acceptor logged that Promise before the Nack."""
         told = [why for why in whys("duel") if why["kind"] == "refusal"]
         promised = [why for why in told if "it has promised" in why["sentence"]]
         assert len(promised) > 20
@@ -236,13 +236,13 @@ class TestRefusal:
             assert why["sentence"].startswith(f"{node} rejects Accept(")
             assert why["sentence"].endswith(bound)
 
-    def test_an_acceptance_binds_as_well(self) -> None:
+    def test_rejection_cites_an_earlier_acceptance(self) -> None:
         """Phase 2(b) is a promise, too."""
         found = [text for text in sentences(whys("tour"), "refusal") if "accepted at" in text]
         assert found
         assert all(" has accepted at " in text for text in found)
 
-    def test_a_promise_that_nobody_heard_binds_from_the_disk(self) -> None:
+    def test_rejection_cites_an_unsent_promise_on_disk(self) -> None:
         """Killed between the promise's record and its reply."""
         (why,) = [
             one
@@ -252,14 +252,14 @@ class TestRefusal:
         assert why["kind"] == "refusal"
         assert why["events"] == [line_of("crash-after-promise", node="n3", event="state_recovered")]
 
-    def test_a_refusal_without_a_reason_is_told_as_one(self) -> None:
+    def test_unnecessary_rejection_is_explained(self) -> None:
         """The planted fault: accept only above the promise."""
         found = sentences(whys("basic--strict-accept"), "refusal")
         assert found
         assert all(text.endswith("this violates no rule, but may block progress") for text in found)
 
-    def test_whose_the_higher_ballot_is(self) -> None:
-        """At the line where the refusal arrives."""
+    def test_nack_names_the_owner_of_the_higher_ballot(self) -> None:
+        """The explanation is attached to the event that receives the Nack."""
         why = next(one for one in whys("duel") if one["kind"] == "nack")
         begun = line_of("duel", node="n5", event="prepare_sent")
         assert (
@@ -275,7 +275,7 @@ def _ballot_at(name: str, line: str) -> str:
 
 
 class TestPromise:
-    def test_reports_since_when(self) -> None:
+    def test_promise_cites_the_acceptance_that_it_reports(self) -> None:
         """The record or the reply, whichever came first."""
         why = next(
             one for one in whys("late-proposer") if one["kind"] == "promise" and one["events"]
@@ -284,14 +284,14 @@ class TestPromise:
         assert f"it has accepted that ({accepted}), and nothing higher" in why["sentence"]
         assert why["ok"]
 
-    def test_reports_nothing(self) -> None:
-        """As long as nothing was accepted."""
+    def test_promise_without_an_acceptance_reports_nothing(self) -> None:
+        """The acceptor has accepted nothing so far."""
         found = sentences(whys("basic"), "promise")
         assert len(found) == 5
         assert all(text.endswith("reports nothing: it has accepted nothing") for text in found)
 
-    def test_that_omits_a_pair_is_no_honest_one(self) -> None:
-        """The planted fault, told at each such Promise and not at the first alone."""
+    def test_promise_that_omits_a_pair_is_a_violation(self) -> None:
+        """Every such Promise is reported, not only the first."""
         found = [one for one in whys("broken--promise-omits-accepted") if not one["ok"]]
         promises = [one for one in found if one["kind"] == "promise"]
         assert len(promises) >= 3
@@ -306,26 +306,26 @@ class TestOthers:
         why = only(whys(name), "ballot", line=again)
         assert "which it used before (n1/1/" in why["sentence"]
 
-    def test_a_ballot_that_is_begun_again_is_broken(self) -> None:
+    def test_reused_ballot_is_a_violation(self) -> None:
         """The planted fault: the round is forgotten."""
         why = only(whys("broken--number-reused"), "ballot", ok=False)
         assert why["rule"] == "R3"
         assert "started it again after a restart" in why["sentence"]
 
-    def test_by_which_quorum_somebody_learns(self) -> None:
-        """Each acceptance is quoted."""
+    def test_learning_cites_its_quorum(self) -> None:
+        """Each acceptance is cited."""
         for why in whys("basic"):
             if why["kind"] == "learned":
                 assert "may learn that 'apple' is chosen: " in why["sentence"]
                 assert len(why["events"]) == 3
 
-    def test_too_small_a_quorum_is_broken(self) -> None:
+    def test_too_small_a_quorum_is_a_violation(self) -> None:
         """The planted fault: two of five."""
         broken = [one for one in whys("broken--small-quorum") if one["kind"] == "learned"]
         assert {one["rule"] for one in broken if not one["ok"]} == {"R5"}
 
-    def test_an_answer_behind_an_untrue_one_is_told_too(self) -> None:
-        """That one client was told too early is no reason to say nothing of the next."""
+    def test_reply_after_a_false_reply_is_also_explained(self) -> None:
+        """One early reply must not stop the explanation of the next."""
         script = """
         client n1 apple
         phase1 1.n1 by n1 n2
@@ -337,14 +337,14 @@ class TestOthers:
         answers = [why for why in explain(build(script))["whys"] if why["kind"] == "answer"]
         assert [why["ok"] for why in answers] == [False, True]
 
-    def test_the_moment_of_choice(self) -> None:
-        """And the client's wish that began it."""
+    def test_choice_is_explained(self) -> None:
+        """The client request that led to it is explained too."""
         chosen = [one for one in whys("basic") if one["kind"] == "chosen"]
         assert {one["rule"] for one in chosen} == {"agreement", "validity"}
         assert any("with this event 'apple' is chosen at 1.n1" in one["sentence"] for one in chosen)
 
-    def test_replies_and_the_records_before_them(self) -> None:
-        """Each reply quotes an earlier record of its own node."""
+    def test_reply_cites_its_record(self) -> None:
+        """Each reply cites an earlier record of the same node."""
         durable = [one for one in whys("basic") if one["kind"] == "durable"]
         assert len(durable) == 10
         for one in durable:
@@ -353,21 +353,21 @@ class TestOthers:
             assert record.startswith(f"{node}/")
             assert int(record.rsplit("/", 1)[1]) < seq
 
-    def test_a_reply_before_its_record_is_broken(self) -> None:
+    def test_reply_before_its_record_is_a_violation(self) -> None:
         """The planted fault, at every reply of the run."""
         found = [one for one in whys("broken--reply-before-write") if one["kind"] == "durable"]
         assert found
         assert not any(one["ok"] for one in found)
 
-    def test_what_a_start_has_back(self) -> None:
-        """As much as was durable, or what a kill left in the page cache."""
+    def test_recovery_is_explained(self) -> None:
+        """A node recovers what was synced, or more if the page cache survived a kill."""
         found = sentences(whys("restart-all"), "recovered")
         assert any("recovered the state that it had synced" in text for text in found)
         broken = [one for one in whys("broken--promise-forgotten") if one["kind"] == "recovered"]
         assert {one["rule"] for one in broken if not one["ok"]} == {"R6"}
 
-    def test_why_a_message_is_ignored(self) -> None:
-        """In the node's words, with the line that sent it."""
+    def test_ignored_message_is_explained(self) -> None:
+        """The explanation gives the node's reason, and cites the send event."""
         why = next(one for one in whys("basic") if one["kind"] == "ignored")
         assert why["sentence"] == (
             f"n1 ignores {why['events'][0].split('/')[0]}'s Promise of 1.n1: phase 1 of this "
@@ -377,7 +377,7 @@ class TestOthers:
 
 class TestStuck:
     def test_two_of_three_promises_and_three_nodes_down(self) -> None:
-        """Who is there, and why each other one is not."""
+        """The explanation lists the replies, and why each other reply is missing."""
         told = sentences(whys("crash-majority"), "stuck")
         assert told[0] == (
             "n1 has 2 of the 3 promises that 1.n1 needs (n1 and n2); n3 is down (killed); "
@@ -385,8 +385,8 @@ class TestStuck:
         )
         assert len(told) == 2
 
-    def test_a_minority_behind_a_wall(self) -> None:
-        """Cut off, and not down."""
+    def test_minority_in_a_partition_is_cut_off(self) -> None:
+        """The other nodes are cut off, not down."""
         told = sentences(whys("partition"), "stuck")
         assert told
         for text in told:
@@ -395,7 +395,7 @@ class TestStuck:
             assert "down" not in text
 
     def test_held_dropped_paused_refused_and_on_the_way(self) -> None:
-        """Each is told apart, where the log ends."""
+        """Each case has its own explanation at the end of the log."""
         world = World(1, 7)
         world.run(50)
         world.pause(60, 3)
@@ -415,14 +415,14 @@ class TestStuck:
         assert "n5 is cut off from n2" in why["sentence"]
         assert "(n2/1/" in why["sentence"]
 
-    def test_by_hand_each_message_is_named(self) -> None:
-        """What waits for a hand has not arrived."""
+    def test_manual_delivery_names_each_pending_message(self) -> None:
+        """A message that awaits manual delivery has not arrived."""
         found = [one for one in whys("broken--ignore-accepted-shortest") if one["kind"] == "stuck"]
         assert len(found) == 2
         assert "n2's Accepted (n2/1/18) has not arrived" in found[0]["sentence"]
 
-    def test_held_at_a_gate(self) -> None:
-        """A rule of a scenario holds it, and nobody released it at that moment."""
+    def test_message_held_by_a_filter_is_named(self) -> None:
+        """A scenario's filter holds it, and it is not yet released."""
         lines, run = story("tour")
         end = next(
             place
@@ -434,7 +434,7 @@ class TestStuck:
         assert "is held by a message filter" in why["sentence"]
 
     def test_an_answered_client_is_not_stuck(self) -> None:
-        """Nor is anybody in a run that went well."""
+        """No proposal in a successful run is stuck."""
         assert sentences(whys("basic"), "stuck") == []
         assert sentences(whys("competing"), "stuck") == []
 
@@ -447,10 +447,8 @@ class TestStuck:
             {"event": "fault_applied", "detail": {"pairs": [["n1"]]}},
         ],
     )
-    def test_a_gate_and_a_fault_in_words_of_another_program_get_a_sentence(
-        self, garbled: dict[str, Any]
-    ) -> None:
-        """The catalogue says what readers rely on, so that none of them needs to guess."""
+    def test_explain_rejects_malformed_gate_and_fault_events(self, garbled: dict[str, Any]) -> None:
+        """The catalogue defines the fields that readers rely on."""
         lines, run = story("partition")
         place = next(n for n, line in enumerate(lines) if line["event"] == garbled["event"])
         changed = [{**line, **garbled} if n == place else line for n, line in enumerate(lines)]
@@ -459,8 +457,8 @@ class TestStuck:
 
 
 class TestBounds:
-    def test_the_most_telling_kinds_are_kept_and_the_rest_is_counted(self) -> None:
-        """What is broken comes first of all."""
+    def test_limit_keeps_the_most_informative_kinds_and_counts_the_rest(self) -> None:
+        """Violations are kept first."""
         lines, run = story("broken--promise-omits-accepted")
         everything = explain(lines, run)
         broken = [why for why in everything["whys"] if not why["ok"]]
@@ -471,8 +469,8 @@ class TestBounds:
         assert [why for why in few["whys"] if not why["ok"]] == broken
         assert all(why in everything["whys"] for why in few["whys"])
 
-    def test_time_is_linear_in_the_lines(self) -> None:
-        """Counted in calls, which no other load changes: twice the log, twice the calls."""
+    def test_time_is_linear_in_the_events(self) -> None:
+        """It counts calls, which machine load cannot affect: twice the log, twice the calls."""
         one, two = _calls(lambda: explain(_many(20))), _calls(lambda: explain(_many(40)))
         assert two < 2.3 * one
 

@@ -1,4 +1,4 @@
-"""One merged file is a whole log: ``run_started`` says where it begins, without ``run.json``."""
+"""Tests of a single merged log, which describes its own extent without ``run.json``."""
 
 import json
 from collections.abc import Iterator
@@ -26,20 +26,20 @@ SHORTEST = sorted(name for name in scenario_data() if name.endswith("-shortest")
 
 
 def closing_name(line: Line) -> str:
-    """The name of a closing line, as sentences have it."""
+    """Return the event ID of a ``log_closed``."""
     assert line["event"] == "log_closed"
     return line_id(line)
 
 
 def saved(result: dict[str, Any], folder: Path) -> str:
-    """The log alone, as the page exports it."""
+    """Save the log alone, as the web UI exports it."""
     path = folder / "events.jsonl"
     path.write_text(result["lines"], encoding="utf-8")
     return str(path)
 
 
 def ask(*words: str) -> tuple[int, str]:
-    """Exit code and output of the command line."""
+    """Run the CLI, and return its exit code and output."""
     done = CliRunner().invoke(app, words)
     return done.exit_code, done.output
 
@@ -47,7 +47,7 @@ def ask(*words: str) -> tuple[int, str]:
 class TestSandbox:
     @pytest.mark.parametrize("name", MANY)
     def test_an_exported_log_gets_the_verdict_of_its_run(self, name: str) -> None:
-        """What a student sees in the tab is what the log alone proves."""
+        """The log alone proves what the web UI showed."""
         result = run(MANY[name], scenario_data())
         alone = judge(result["lines"])["verdict"]
         assert alone == result["verdict"]
@@ -55,8 +55,8 @@ class TestSandbox:
             assert alone["verdict"] in {"ok", "violated"}
 
     @pytest.mark.parametrize("at", [0, 31, 90, 300])
-    def test_so_does_that_of_a_fork(self, at: int) -> None:
-        """The first lines of a fork are those of its parent."""
+    def test_exported_fork_gets_the_verdict_of_its_run(self, at: int) -> None:
+        """A fork begins with its parent's events."""
         result = played((at, {"kill": "n5"}), scenario="partition")
         assert judge(result["lines"])["verdict"] == result["verdict"]
 
@@ -68,7 +68,7 @@ class TestSandbox:
         assert "every state, record and message matches" in " ".join(output.split())
 
     def test_the_command_line_finds_a_planted_violation(self, tmp_path: Path) -> None:
-        """A sync that lies loses what an acceptor had said."""
+        """A sync that does nothing loses an acceptor's promised state."""
         moments = (6, PEAR), (60, {"power_loss": "all"}), (60, {"start": "all"})
         code, output = ask("check", saved(played(*moments, variant="sync-lies"), tmp_path))
         assert code == 1
@@ -83,15 +83,15 @@ class TestSandbox:
         assert "safe within bounds" in output
 
     def test_whatif_knows_the_variant(self, tmp_path: Path) -> None:
-        """No node says in this log what it runs, so the runner does."""
+        """Only the orchestrator's events name the variant in this log."""
         result = played((6, PEAR), (60, FIG), nodes=3, variant="ignore-accepted")
         assert not any(line["event"] == "node_started" for line in lines_of(result))
         code, output = ask("whatif", saved(result, tmp_path), "--at", "chosen", "--json")
         assert json.loads(output)["variant"] == "ignore-accepted"
         assert code == 1
 
-    def test_the_tab_answers_for_a_log_that_was_dropped_on_it(self) -> None:
-        """The answer is that of the recipe."""
+    def test_sandbox_answers_for_an_uploaded_log(self) -> None:
+        """The answer is the same as for the recipe."""
         made = recipe((6, PEAR))
         lines = run(made, scenario_data())["lines"]
         dropped = whatif({"jsonl": lines, "at": 40, "ballots": 1}, scenario_data())
@@ -99,30 +99,30 @@ class TestSandbox:
 
 
 class TestHonesty:
-    """The first line says where logs begin, and nothing else is believed for it."""
+    """``run_started`` says where logs begin, but cannot hide missing events."""
 
-    def test_a_line_that_is_missing_behind_the_begin_still_counts(self) -> None:
-        """Only what lies before the run may be absent."""
+    def test_missing_event_after_the_beginning_is_a_gap(self) -> None:
+        """Only events from before the run may be absent."""
         lines = lines_of(played((6, PEAR)))
         lost = next(n for n, line in enumerate(lines) if line["event"] == "prepare_received")
         verdict = check_lines(lines[:lost] + lines[lost + 1 :])
         assert verdict.verdict == "unknown"
         assert "is missing" in verdict.unknown[0].reason
 
-    def test_the_first_line_of_a_node_counts_too(self) -> None:
-        """Else any beginning of a log could be cut off unseen."""
+    def test_missing_first_event_is_a_gap(self) -> None:
+        """Otherwise the start of a log could be removed unnoticed."""
         lines = [line for line in lines_of(played((6, PEAR))) if line["event"] != "gate_changed"]
         verdict = check_lines(lines)
         assert verdict.verdict == "unknown"
         assert "is missing" in verdict.unknown[0].reason
 
-    def test_a_node_without_a_line_is_missing(self) -> None:
-        """It is said to have begun."""
+    def test_node_without_events_is_missing(self) -> None:
+        """``run_started`` says that its log began."""
         lines = [line for line in lines_of(played((6, PEAR))) if line["node"] != "n4"]
         assert "the log of n4 is missing" in {one.reason for one in check_lines(lines).unknown}
 
     def test_a_lost_incarnation_is_missing(self) -> None:
-        """Each start follows the one before it."""
+        """Incarnations must be consecutive."""
         result = played((6, PEAR), (60, {"restart": "n3"}), (60, {"restart": "n3"}))
         lines = [
             line for line in lines_of(result) if (line["node"], line["incarnation"]) != ("n3", 2)
@@ -131,15 +131,15 @@ class TestHonesty:
         reasons = {one.reason for one in check_lines(lines).unknown}
         assert "the log of n3 has no event of its incarnation 2" in reasons
 
-    def test_the_closing_line_names_every_end(self) -> None:
-        """Nobody quotes the last lines of a node, so nobody else could miss them."""
+    def test_log_closed_reveals_missing_last_events(self) -> None:
+        """No other event refers to a node's last events."""
         lines = lines_of(played((6, PEAR), (60, FIG), nodes=3))
         last = max(n for n, line in enumerate(lines) if line["node"] == "n2")
         verdict = check_lines(lines[:last] + lines[last + 1 :])
         assert any("but the run recorded events up to n2/" in one.reason for one in verdict.unknown)
 
-    def test_the_end_of_each_incarnation_is_named(self) -> None:
-        """What was lost at a kill looks like any other end."""
+    def test_log_closed_records_the_end_of_each_incarnation(self) -> None:
+        """Otherwise events lost before a kill would be undetectable."""
         lines = lines_of(played((6, PEAR), (60, {"restart": "n3"})))
         assert check_lines(lines).verdict == "ok"
         first = [line for line in lines if (line["node"], line["incarnation"]) == ("n3", 1)]
@@ -149,15 +149,15 @@ class TestHonesty:
         )
 
     @pytest.mark.parametrize("scenario", [None, "partition"])
-    def test_a_log_that_no_line_closes_may_go_on(self, scenario: str | None) -> None:
-        """So what it shows is in order so far, and that is not all."""
+    def test_log_without_log_closed_is_unknown(self, scenario: str | None) -> None:
+        """The run may have continued."""
         lines = lines_of(played((6, PEAR)) if scenario is None else played(scenario=scenario))
         verdict = check_lines([line for line in lines if line["event"] != "log_closed"])
         assert verdict.verdict == "unknown"
         assert "has no log_closed event" in verdict.unknown[0].reason
 
-    def test_the_runner_s_lines_count_too(self) -> None:
-        """A disk that was read and a client's answer are told by them alone."""
+    def test_missing_orchestrator_event_is_a_gap(self) -> None:
+        """Only these events record disk reads and the replies that clients received."""
         lines = lines_of(played((6, PEAR), (60, {"kill": "n3"})))
         assert check_lines(lines).verdict == "ok"
         for place, line in enumerate(lines):
@@ -165,8 +165,8 @@ class TestHonesty:
                 verdict = check_lines(lines[:place] + lines[place + 1 :])
                 assert verdict.verdict == "unknown", line["event"]
 
-    def test_a_line_before_its_node_s_begin_is_of_an_earlier_run(self) -> None:
-        """Every run takes fresh instances, so a line of this one is not from before."""
+    def test_run_event_before_the_recorded_beginning_is_a_gap(self) -> None:
+        """Every run uses fresh instances, so none of its events can precede it."""
         lines = lines_of(played((6, PEAR)))
         late = next(line for line in lines if line["event"] == "promise_sent")
         begins = {**lines[0]["begins"], late["node"]: line_id(late)}
@@ -191,8 +191,8 @@ class TestHonesty:
         verdict = check_lines([{**lines[0], "begins": begins}, *cut])
         assert any(" refers to " in one.reason for one in verdict.unknown)
 
-    def test_the_first_and_the_closing_line_must_agree(self) -> None:
-        """Whoever changes one of them is found out by the other."""
+    def test_run_started_and_log_closed_must_agree(self) -> None:
+        """An edit to one is exposed by the other."""
         lines = lines_of(played((6, PEAR), (60, FIG), nodes=3))
         (closing,) = (line for line in lines if line["event"] == "log_closed")
         later = {**lines[0]["begins"], "n1": f"n1/1/{closing['pieces']['n1'][0]['last']}"}
@@ -210,8 +210,8 @@ class TestHonesty:
             assert any(closing_name(closing) in reason for reason in reasons), change
             assert verdict.verdict in {"unknown", "violated"}
 
-    def test_the_closing_line_names_every_instance_in_which_a_client_asked(self) -> None:
-        """A live run begins instances that its first line cannot know, and one may be broken."""
+    def test_log_closed_must_list_every_instance_with_a_request(self) -> None:
+        """A live run adds instances that ``run_started`` cannot list, and one may be unsafe."""
         lines = lines_of(
             played(
                 (6, PEAR),
@@ -241,15 +241,15 @@ class TestHonesty:
         ]
         assert check_lines(kept).unknown
 
-    def test_two_closing_lines_close_nothing(self) -> None:
-        """Which of them is the run's it cannot be told."""
+    def test_two_log_closed_events_make_the_verdict_unknown(self) -> None:
+        """It is unclear which one belongs to the run."""
         lines = lines_of(played((6, PEAR)))
         verdict = check_lines([*lines, {**lines[-1], "seq": 9999, "instances": {}}])
         assert "both close this log" in verdict.unknown[0].reason
         assert check_lines([*lines, lines[-1]]).verdict == "ok"
 
     def test_an_event_may_be_spelled_with_escapes(self, tmp_path: Path) -> None:
-        """A line says what its JSON says, in a file as in memory."""
+        """Escapes mean the same in a file as in memory."""
         lines = lines_of(played((6, PEAR)))
         path = tmp_path / "events.jsonl"
         rows = [json.dumps(line) for line in lines]
@@ -275,35 +275,35 @@ class TestHonesty:
             {"instances": []},
         ],
     )
-    def test_a_wrong_closing_line_gets_a_sentence(self, wrong: dict[str, Any]) -> None:
-        """The log may be a stranger's."""
+    def test_malformed_log_closed_is_rejected(self, wrong: dict[str, Any]) -> None:
+        """The log may be untrusted."""
         lines = lines_of(played((6, PEAR)))
         lines[-1] |= wrong
         with pytest.raises(LogFormatError, match=f"{closing_name(lines[-1])} does not say where"):
             check_lines(lines)
 
-    def test_an_end_that_another_node_quotes_is_missing(self) -> None:
-        """Where a log ends the first line cannot say, but the others' can."""
+    def test_reference_past_the_end_of_a_log_is_a_gap(self) -> None:
+        """Other nodes' events can reveal that a log is truncated."""
         lines = lines_of(played((6, PEAR)))
         last = next(n for n, line in enumerate(lines) if line["event"] == "prepare_sent")
         cut = [line for n, line in enumerate(lines) if line["node"] != "n2" or n < last]
         assert any("has no event after" in one.reason for one in check_lines(cut).unknown)
 
-    def test_an_end_by_a_kill_needs_what_its_disk_holds(self) -> None:
-        """A record on its way may be there or not."""
+    def test_killed_node_needs_evidence_of_its_disk(self) -> None:
+        """A pending record may or may not have been written."""
         result = played((6, PEAR), (60, {"kill": "n3"}))
         lines = [line for line in lines_of(result) if line["event"] != "disk_read"]
         assert any("without a disk_read" in one.reason for one in check_lines(lines).unknown)
 
-    def test_an_older_log_is_as_unknown_as_it_was(self) -> None:
-        """A log that says nothing of its begin must begin with the first line ever."""
+    def test_older_log_without_begins_stays_unknown(self) -> None:
+        """Without a recorded beginning, a log must start with the node's first event ever."""
         lines = lines_of(played((6, PEAR)))
         del lines[0]["begins"]
         assert run_told(lines) is None
         assert check_lines(lines).verdict == "unknown"
 
-    def test_two_runs_in_one_log_say_nothing(self) -> None:
-        """Which of them begins it cannot be told."""
+    def test_two_runs_in_one_log_give_no_description(self) -> None:
+        """It is unclear which run the log describes."""
         lines = lines_of(played((6, PEAR)))
         assert run_told([*lines, {**lines[0], "seq": 9999}]) is None
         assert run_told([*lines, lines[0]]) is not None
@@ -320,15 +320,15 @@ class TestHonesty:
             ["n1/1/15"],
         ],
     )
-    def test_a_wrong_begin_gets_a_sentence(self, wrong: Any) -> None:
-        """The log may be a stranger's."""
+    def test_malformed_begins_is_rejected(self, wrong: Any) -> None:
+        """The log may be untrusted."""
         lines = lines_of(played((6, PEAR)))
         lines[0]["begins"] = wrong
         with pytest.raises(LogFormatError, match="orchestrator/1/1"):
             check_lines(lines)
 
-    def test_what_it_says_is_what_the_table_says(self) -> None:
-        """But for the ends, which nobody knows when a run begins."""
+    def test_run_started_matches_run_json(self) -> None:
+        """The ends are the exception, because they are unknown when a run starts."""
         result = played((6, PEAR), (60, {"restart": "n3"}))
         told, table = run_told(lines_of(result)), Run.parse(result["run"])
         assert told is not None
@@ -342,7 +342,7 @@ class TestHonesty:
 
 
 def _worse(lines: list[Line], rng: Chance) -> Iterator[tuple[str, list[Line]]]:
-    """A log, cut or changed in one way each that a person could think of."""
+    """Yield copies of a log, each truncated or edited in one plausible way."""
     head, rest = lines[0], lines[1:]
     for node in head["begins"]:
         own = [line for line in rest if line["node"] == node]
@@ -365,8 +365,8 @@ def _worse(lines: list[Line], rng: Chance) -> Iterator[tuple[str, list[Line]]]:
 
 
 @pytest.mark.parametrize("name", SHORTEST)
-def test_no_cut_makes_a_broken_log_safe(name: str) -> None:
-    """Of a log on which a rule is broken, no part and no forged begin is found to be in order."""
+def test_truncation_never_makes_an_unsafe_log_ok(name: str) -> None:
+    """Neither removed events nor a forged beginning give the verdict ok."""
     nodes = scenario_data()[name]["nodes"]
     count = nodes if isinstance(nodes, int) else nodes[0]
     result = run(recipe(scenario=name, nodes=count), scenario_data())
@@ -379,8 +379,8 @@ def test_no_cut_makes_a_broken_log_safe(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", ["proposals", "restarts", "partition"])
-def test_no_cut_makes_a_safe_log_broken(name: str) -> None:
-    """Nor does it break a rule: what is missing is a doubt."""
+def test_truncation_never_makes_a_safe_log_violate_a_rule(name: str) -> None:
+    """Missing events give the verdict unknown."""
     result = {
         "proposals": lambda: played((6, PEAR), (16, FIG)),
         "restarts": lambda: played((6, PEAR), (40, {"restart": "n3"}), (60, {"kill": "n2"})),

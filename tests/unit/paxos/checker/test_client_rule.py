@@ -1,4 +1,4 @@
-"""R7: what clients are told, in runs that were written by hand."""
+"""Tests of R7 (honest answer), on scripted logs."""
 
 import pytest
 
@@ -15,7 +15,7 @@ n1 learns 1.n1 apple by n1 n2
 
 
 def broken(script: str) -> list[str]:
-    """The sentences of R7 about a run."""
+    """Return the sentences of a run's R7 violations."""
     verdict = check_lines(build(script))
     return [one.sentence for one in verdict.violations if one.rule == "R7"]
 
@@ -32,8 +32,8 @@ def broken(script: str) -> list[str]:
         "client n1 pear\nn1 fails pear",
     ],
 )
-def test_a_true_answer_breaks_nothing(told: str) -> None:
-    """Each kind of answer, where it is so."""
+def test_true_reply_violates_nothing(told: str) -> None:
+    """This covers each kind of reply."""
     assert broken(CHOSEN + told) == []
 
 
@@ -60,22 +60,22 @@ def test_a_true_answer_breaks_nothing(told: str) -> None:
         ),
     ],
 )
-def test_an_untrue_answer_is_named(script: str, said: str) -> None:
-    """With what was the case."""
+def test_false_reply_is_reported(script: str, said: str) -> None:
+    """The violation says what really happened."""
     (sentence,) = broken(script)
     assert said in sentence
 
 
-def test_failed_is_true_where_another_client_wished_for_the_same() -> None:
-    """At the same node or at another: the choice need not go back to this request."""
+def test_failed_is_true_if_another_client_proposed_the_same_value() -> None:
+    """The choice may come from the other request, at the same node or at another."""
     twice = "client n1 apple\nclient n1 apple\n" + CHOSEN.split("\n", 2)[2] + "n1 fails apple"
     assert broken(twice) == []
     elsewhere = f"client n3 apple\n{CHOSEN}n3 fails apple"
     assert broken(elsewhere) == []
 
 
-def test_of_two_that_were_told_so_the_last_was_told_wrong() -> None:
-    """Somebody pushed it, and by then the first had been let go."""
+def test_last_of_two_failed_replies_is_the_false_one() -> None:
+    """When the node sent the Accept, the first request had already failed."""
     script = """
     client n1 apple
     client n1 apple
@@ -89,8 +89,8 @@ def test_of_two_that_were_told_so_the_last_was_told_wrong() -> None:
     assert check_lines(lines).rules["R7"].verdict == "ok"
 
 
-def test_a_choice_is_followed_through_the_reports_of_later_ballots() -> None:
-    """n3 had to push what n1's client wished for, and that client was told that it failed."""
+def test_choice_is_traced_through_the_reports_of_later_ballots() -> None:
+    """n3 had to propose the value of n1's client, whose request was reported as failed."""
     script = """
     client n1 apple
     phase1 1.n1 by n1 n2

@@ -1,4 +1,4 @@
-"""One order for the lines of many writers."""
+"""Tests of the merged order of events and of happened-before."""
 
 from itertools import pairwise
 
@@ -13,7 +13,7 @@ from tests.support.core.log_builder import build
 
 
 def assert_causal(merged: list[Line]) -> None:
-    """Each writer's order is kept, and a cause stands before what it caused."""
+    """Assert that each writer's order is kept and that causes precede their effects."""
     place = {line_id(line): at for at, line in enumerate(merged)}
     for own in by_writer(merged).values():
         assert all(place[line_id(a)] < place[line_id(b)] for a, b in pairwise(own))
@@ -23,8 +23,8 @@ def assert_causal(merged: list[Line]) -> None:
 
 
 @given(st.data())
-def test_any_mixture_with_any_clocks_merges_causally(data: st.DataObject) -> None:
-    """Whatever order lines come in and whatever their clocks say, causes come first."""
+def test_merge_is_causal_for_any_input_order_and_clocks(data: st.DataObject) -> None:
+    """Causes always come first."""
     lines = [{**line, "at_ns": data.draw(st.integers(0, 5), label="at_ns")} for line in build(GOOD)]
     mixed = data.draw(st.permutations(lines))
     merged = merge(mixed)
@@ -34,8 +34,8 @@ def test_any_mixture_with_any_clocks_merges_causally(data: st.DataObject) -> Non
 
 
 @given(st.sets(st.integers(0, 60)))
-def test_missing_causes_hold_nothing_up(gone: set[int]) -> None:
-    """Every line that is there is in the merged log, whichever others are not."""
+def test_missing_causes_do_not_block_the_merge(gone: set[int]) -> None:
+    """Every present event is merged, whichever others are missing."""
     lines = [line for at, line in enumerate(build(GOOD)) if at not in gone]
     merged = merge(lines)
     assert sorted(map(line_id, merged)) == sorted(map(line_id, lines))
@@ -43,14 +43,14 @@ def test_missing_causes_hold_nothing_up(gone: set[int]) -> None:
 
 
 def test_ties_are_broken_by_time_and_then_by_writer() -> None:
-    """Where causes leave it open, the earlier comes first, then the runner, n1, n2, ..."""
+    """The earlier event comes first, then the orchestrator's, n1's, n2's and so on."""
     lines = build("client n2 apple\nclient n1 pear")
     assert merge(lines) == lines
     same = [{**line, "at_ns": 7} for line in lines]
     assert [line["node"] for line in merge(same)[:2]] == ["orchestrator", "orchestrator"]
 
 
-def test_a_circle_of_causes_is_cut() -> None:
+def test_cycle_of_causes_is_broken() -> None:
     """No real log has one; a forged log must not hang the checker."""
     lines = build(
         "n1 prepare 1.n1 to n2\nn2 gets prepare 1.n1\nn2 promise 1.n1\nn1 gets promise 1.n1 from n2"
@@ -62,8 +62,8 @@ def test_a_circle_of_causes_is_cut() -> None:
     assert sorted(map(line_id, merged)) == sorted(map(line_id, lines))
 
 
-def test_a_disk_is_read_after_its_nodes_last_line() -> None:
-    """The runner's line stands behind the incarnation that it read, whatever its clock says."""
+def test_disk_read_follows_the_nodes_last_event() -> None:
+    """It is placed after the incarnation that it read, whatever its timestamp."""
     lines = build("client n1 apple\nphase1 1.n1 by n1 n2\nn2 killed\nread n2 1.n1")
     lines[-1]["at_ns"] = 0
     merged = [line_id(line) for line in merge(lines)]
@@ -71,7 +71,7 @@ def test_a_disk_is_read_after_its_nodes_last_line() -> None:
     assert merged.index(line_id(lines[-1])) > merged.index(line_id(last))
 
 
-def test_happened_before_is_known_through_others() -> None:
+def test_happened_before_is_transitive() -> None:
     """n3 hears of n2's acceptance from n1 only, and that is enough."""
     lines = build(
         """
@@ -95,8 +95,8 @@ def test_happened_before_is_known_through_others() -> None:
     assert order.reach(untold, "n2") == 0
 
 
-def test_names_and_keys_are_each_others_inverse() -> None:
-    """A line's key holds all that its name says."""
+def test_event_ids_and_keys_convert_both_ways() -> None:
+    """A key and its writer hold all the information of an event ID."""
     line = build("client n1 apple")[-1]
     node, key = named(line_id(line))
     assert key == key_of(line)

@@ -1,8 +1,8 @@
-"""Every hand-made log in ``tests/data/logs`` is judged as its head says, and no further.
+"""Tests that each log in ``tests/data/logs`` gets exactly the verdict in its header.
 
-A log is a script of ``logbuilder``. Its first line says what happens, its
-second what the verdict must be: ``ok``; ``broken:`` with the rules in the
-order in which they are broken; ``unknown:`` with the rules in doubt.
+Each log is a ``log_builder`` script. Its first line describes it, and its second gives the
+verdict: ``ok``, ``broken:`` with the violated rules in order, or ``unknown:`` with the rules
+that cannot be fully checked.
 """
 
 from pathlib import Path
@@ -25,19 +25,19 @@ ODDITIES = [
 
 
 def judged(name: str) -> Verdict:
-    """The verdict on the log of this name."""
+    """Return the verdict on the named log."""
     (path,) = [path for path in LOGS if path.stem == name]
     return check_lines(build(path.read_text("utf-8")))
 
 
 def broken(verdict: Verdict) -> list[str]:
-    """The broken rules, in the order in which they were broken."""
+    """Return the violated rules, in the order of their violation."""
     return list(dict.fromkeys(violation.rule for violation in verdict.violations))
 
 
 @pytest.mark.parametrize("path", LOGS, ids=lambda path: path.stem)
-def test_a_hand_made_log_is_judged_as_its_head_says(path: Path) -> None:
-    """The named rules are broken (or in doubt), in this order, and no other."""
+def test_example_log_gets_the_verdict_in_its_header(path: Path) -> None:
+    """Exactly the listed rules are violated or unknown, in that order."""
     expected, rules = head(path)
     verdict = check_lines(build(path.read_text("utf-8")))
     assert verdict.verdict == expected, verdict.as_text()
@@ -51,8 +51,8 @@ def test_a_hand_made_log_is_judged_as_its_head_says(path: Path) -> None:
 
 
 @pytest.mark.parametrize("name", ODDITIES)
-def test_a_legal_oddity_is_in_the_set_and_chooses_a_value(name: str) -> None:
-    """The six oddities are there, and each log goes on to a choice that is learned."""
+def test_unusual_legal_log_exists_and_chooses_a_value(name: str) -> None:
+    """Each of these logs goes on to choose and learn a value."""
     path = next(path for path in LOGS if path.stem == name)
     assert head(path) == ("ok", [])
     verdict = check_lines(build(path.read_text("utf-8")))
@@ -60,8 +60,8 @@ def test_a_legal_oddity_is_in_the_set_and_chooses_a_value(name: str) -> None:
     assert verdict.coverage["a node learned"] >= 1
 
 
-def test_every_rule_has_a_log_that_breaks_it_first() -> None:
-    """But for agreement, which follows from the others: it has logs that break it after them."""
+def test_every_rule_has_a_log_that_violates_it_first() -> None:
+    """Agreement is the exception: it follows from the others, so it is violated after them."""
     bad = [head(path)[1] for path in LOGS if head(path)[0] == "violated"]
     assert {rules[0] for rules in bad} == set(RULES) - {"agreement"}
     assert any("agreement" in rules for rules in bad)
@@ -70,8 +70,8 @@ def test_every_rule_has_a_log_that_breaks_it_first() -> None:
 @pytest.mark.parametrize(
     "path", [path for path in LOGS if head(path)[0] == "violated"], ids=lambda path: path.stem
 )
-def test_a_violation_carries_the_lines_that_prove_it(path: Path) -> None:
-    """The sentence names the line at which the rule broke, and that line is in the evidence."""
+def test_violation_carries_its_evidence(path: Path) -> None:
+    """The sentence names the violating event, which is part of the evidence."""
     lines = build(path.read_text("utf-8"))
     for violation in check_lines(lines).violations:
         assert violation.at in violation.lines
@@ -80,8 +80,8 @@ def test_a_violation_carries_the_lines_that_prove_it(path: Path) -> None:
         assert told in violation.sentence
 
 
-def test_a_breach_of_r4_shows_the_promises_as_sent_and_as_received() -> None:
-    """Who reads the evidence sees both ends of each Promise that was counted."""
+def test_r4_violation_shows_promises_as_sent_and_as_received() -> None:
+    """The evidence has both ends of each counted Promise."""
     violation = judged("R4-ignores-reported-values").violations[0]
     told = sorted((line["event"], line["node"]) for line in violation.lines)
     assert told == [
@@ -106,8 +106,8 @@ def test_a_breach_of_r4_shows_the_promises_as_sent_and_as_received() -> None:
         ("R6b-promise-forgotten", "state_persisted"),
     ],
 )
-def test_the_two_lines_that_contradict_each_other_stand_first(name: str, witness: str) -> None:
-    """Who has room for two lines quotes these."""
+def test_two_contradicting_events_come_first(name: str, witness: str) -> None:
+    """Short displays show only these two."""
     violation = judged(name).violations[0]
     assert violation.lines[0]["event"] == witness
     assert violation.lines[1] == violation.at
@@ -120,8 +120,8 @@ def test_the_witness_of_r4_is_the_promise_with_the_highest_report() -> None:
     assert "is 'pear' at 2.n2" in violation.sentence
 
 
-def test_who_asks_at_anothers_ballot_is_told_once_from_the_first_acceptor_that_heard_it() -> None:
-    """n2's own lines do not show it; the owner's use of the ballot stands beside it."""
+def test_foreign_ballot_is_reported_once_at_the_first_acceptor() -> None:
+    """n2's own log does not show it. The evidence includes the owner's use of the ballot."""
     (violation,) = judged("R3-asked-at-another-nodes-ballot").violations
     assert violation.sentence.startswith("n3 received a Prepare at 1.n1 from n2")
     assert [line["node"] for line in violation.lines] == ["n1", "n3"]
@@ -131,27 +131,27 @@ def test_who_asks_at_anothers_ballot_is_told_once_from_the_first_acceptor_that_h
     assert violation.at["event"] == "prepare_sent"
 
 
-def test_a_breach_of_r6_shows_the_record_that_came_too_late() -> None:
-    """The record before the reply and the one behind it are the evidence."""
+def test_r6_violation_shows_the_late_record() -> None:
+    """The records before and after the reply are the evidence."""
     (violation,) = judged("R6a-accepted-before-durable").violations
     told = [(line["event"], line["seq"]) for line in violation.lines]
     assert told == [("accepted_sent", 7), ("state_persisted", 8), ("state_persisted", 4)]
     assert violation.sentence.endswith("its disk did not hold 'apple' at 1.n1 until n2/1/8")
 
 
-def test_a_promise_that_does_not_count_is_named() -> None:
-    """The one that n2 did not send so is named, and n1's own is not."""
+def test_uncounted_promise_is_named() -> None:
+    """The Promise that n2 never sent is named, and n1's own is not."""
     (violation,) = judged("R4-a-promise-that-nobody-sent").violations
     assert "(not counted, because no acceptor sent such a Promise: n1/1/10)" in violation.sentence
 
 
-def test_a_rule_is_told_once_for_each_acceptor_and_instance() -> None:
-    """What follows from the same bug at the same place adds nothing."""
+def test_rule_is_reported_once_per_acceptor_and_instance() -> None:
+    """Repeats of the same bug add nothing."""
     assert len(judged("R1-again-and-again").violations) == 1
 
 
-def test_a_recovery_of_nothing_ever_heard_has_no_line_to_show_but_its_own() -> None:
-    """n2 had nothing on disk before; what it made up is all the evidence there is."""
+def test_invented_recovery_is_its_own_only_evidence() -> None:
+    """n2 had no earlier record to show."""
     verdict = check_lines(
         build("n1 prepare 1.n1 to n2\nn2 gets prepare 1.n1\nn2 killed\nn2 back 9.n3")
     )

@@ -1,4 +1,4 @@
-"""Logs in the forms in which people hand them on, and files that are no logs."""
+"""Tests of the file formats that the checker accepts and rejects."""
 
 import gzip
 import json
@@ -16,8 +16,8 @@ from tests.support.core.log_formats import (
 
 
 @pytest.mark.parametrize("form", FORMS)
-def test_a_log_is_read_in_the_form_in_which_it_comes(form: str, tmp_path: Path) -> None:
-    """Whatever the file is called, the verdict is that of the plain lines."""
+def test_each_accepted_format_gives_the_same_verdict(form: str, tmp_path: Path) -> None:
+    """The file's name does not matter."""
     plain, given = tmp_path / "plain.jsonl", tmp_path / "given.log"
     plain.write_bytes(PLAIN)
     given.write_bytes(FORMS[form])
@@ -26,8 +26,8 @@ def test_a_log_is_read_in_the_form_in_which_it_comes(form: str, tmp_path: Path) 
     assert verdict == check_path(plain)
 
 
-def test_a_folder_may_be_packed_file_by_file(tmp_path: Path) -> None:
-    """A packed file that lies beside the plain one is not read again."""
+def test_directory_of_gzip_files_is_read(tmp_path: Path) -> None:
+    """A compressed copy next to a plain file is not read again."""
     for row in ROWS:
         path = tmp_path / f"{json.loads(row)['node']}.jsonl.gz"
         with gzip.open(path, "ab") as file:
@@ -39,8 +39,8 @@ def test_a_folder_may_be_packed_file_by_file(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("what", OTHERS)
-def test_another_kind_of_file_is_called_what_it_is(what: str, tmp_path: Path) -> None:
-    """With what to do instead, and no word of a decoder."""
+def test_other_file_is_rejected_with_its_kind(what: str, tmp_path: Path) -> None:
+    """The error gives advice instead of a decoder's message."""
     make, said = OTHERS[what]
     (tmp_path / "given").write_bytes(make())
     with pytest.raises(LogFormatError, match=said) as refused:
@@ -48,10 +48,10 @@ def test_another_kind_of_file_is_called_what_it_is(what: str, tmp_path: Path) ->
     assert "not JSON" not in str(refused.value)
 
 
-def test_no_line_takes_all_the_room_there_is(
+def test_line_length_and_unpacked_size_are_limited(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Nor does a small file that unpacks to a large one go on for ever."""
+    """A small gzip file cannot expand without limit."""
     monkeypatch.setattr(sources, "LINE_LIMIT_BYTES", 2000)
     monkeypatch.setattr(sources, "UNPACKED_LIMIT_BYTES", 100_000)
     path = tmp_path / "large"

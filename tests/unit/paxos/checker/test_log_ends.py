@@ -1,4 +1,4 @@
-"""A run may go on while its ends are named, and one node be seen for longer than another."""
+"""Tests of logs whose nodes end at different points, as when a cluster keeps running."""
 
 from collections.abc import Iterator, Mapping
 from pathlib import Path
@@ -24,7 +24,7 @@ LEGAL = sorted((DATA / "logs").glob("legal-*.txt"))
 
 
 def table_of(lines: list[Line], instances: Mapping[str, int], count: int) -> dict[str, Any]:
-    """A table that names the end of every node's log, as those lines have it."""
+    """Return a run description in which each node's log ends where these events do."""
     pieces: dict[str, list[dict[str, Any]]] = {f"n{number}": [] for number in range(1, count + 1)}
     for line in lines:
         own = pieces.get(line["node"])
@@ -41,12 +41,12 @@ def table_of(lines: list[Line], instances: Mapping[str, int], count: int) -> dic
 
 
 def down(lines: list[Line]) -> set[str]:
-    """The nodes whose disks were read: of those that are down in the end all lines are there."""
+    """Return the nodes whose disks were read. They stayed down, so their logs are complete."""
     return {line["of"] for line in lines if line["event"] == "disk_read"}
 
 
 def cuts(lines: list[Line], rng: Chance, count: int) -> Iterator[list[Line]]:
-    """A log, the lines of each node that is up cut at a place of their own in its last start."""
+    """Draw a log in which each running node's last incarnation is cut at its own point."""
     ordered = merge(lines)
     nodes = sorted({line["node"] for line in ordered} - {"orchestrator"})
     for _ in range(count):
@@ -61,13 +61,13 @@ def cuts(lines: list[Line], rng: Chance, count: int) -> Iterator[list[Line]]:
 
 
 def judged(lines: list[Line], instances: Mapping[str, int], count: int) -> Verdict:
-    """The verdict on lines of which a table names each end."""
+    """Check events against a run description that records each end."""
     return check_lines(lines, table_of(lines, instances, count))
 
 
 @pytest.mark.parametrize("path", LEGAL, ids=lambda path: path.stem)
-def test_no_ends_that_are_named_make_a_legal_log_broken(path: Path) -> None:
-    """What a node did behind its end is not known; so it is no breach that it is not there."""
+def test_recorded_ends_never_make_a_legal_log_violate_a_rule(path: Path) -> None:
+    """Events after a node's end are unknown, so their absence is not a violation."""
     lines = build(path.read_text("utf-8"))
     count = next(len(line["members"]) for line in lines if "members" in line)
     instances = {f"i{number}": number for line in lines if (number := line.get("instance"))}
@@ -77,8 +77,8 @@ def test_no_ends_that_are_named_make_a_legal_log_broken(path: Path) -> None:
 
 
 @pytest.mark.parametrize("name", ["duel", "wall", "gates", "crash", "fork of a scenario"])
-def test_no_ends_that_are_named_make_a_safe_run_broken(name: str) -> None:
-    """Requests, news and wishes come by way of nodes whose lines end before."""
+def test_recorded_ends_never_make_a_safe_run_violate_a_rule(name: str) -> None:
+    """Messages and client requests may pass through nodes whose logs end earlier."""
     result = run(MANY[name], scenario_data())
     table = result["run"]
     lines = [
@@ -93,7 +93,7 @@ def test_no_ends_that_are_named_make_a_safe_run_broken(name: str) -> None:
 
 
 def named_one_by_one(lines: list[Line], rng: Chance) -> dict[str, int]:
-    """The last line of each node, as if it had been asked while the run went on."""
+    """Return each node's last event, as if each were asked in turn during the run."""
     nodes = sorted({line["node"] for line in lines} - {"orchestrator"})
     moments = sorted(rng.between(len(lines) // 2, len(lines)) for _ in nodes)
     return {
@@ -103,7 +103,7 @@ def named_one_by_one(lines: list[Line], rng: Chance) -> dict[str, int]:
 
 
 def closed_by_runner(lines: list[Line], last: Mapping[str, int]) -> dict[str, int]:
-    """The ends that the runner names when all lines have come, and nodes named these."""
+    """Return the ends that the orchestrator records, given the ends that the nodes reported."""
     begins = {node: int(name.rpartition("/")[2]) for node, name in lines[0]["begins"].items()}
     watch = Watch({})
     watch.begin({node: Start(1, first) for node, first in begins.items()})
@@ -119,10 +119,10 @@ def closed_by_runner(lines: list[Line], last: Mapping[str, int]) -> dict[str, in
 
 
 @pytest.mark.parametrize("seed", range(12))
-def test_a_run_that_goes_on_closes_its_log_in_order(seed: int) -> None:
-    """The ends are moved to where no line within them quotes one behind; what follows is hearsay.
+def test_running_cluster_closes_its_log_at_a_consistent_cut(seed: int) -> None:
+    """The ends are moved until no event within them refers to a later one.
 
-    By the ends as they were named some of these logs would be in doubt.
+    With the ends as first reported, some of these logs would be unknown.
     """
     rng = Chance(seed)
     lines = lines_of(run(MANY["duel"], scenario_data()))
@@ -152,8 +152,8 @@ def test_a_run_that_goes_on_closes_its_log_in_order(seed: int) -> None:
     assert check_lines([*cut, {**closing, **fields}]).verdict == "unknown"
 
 
-def test_the_ends_of_a_run_that_goes_on_are_moved() -> None:
-    """Else the test above would say nothing."""
+def test_ends_of_a_running_cluster_are_moved() -> None:
+    """Otherwise the previous test would prove nothing."""
     *lines, _ = lines_of(run(MANY["duel"], scenario_data()))
     moved = 0
     for seed in range(12):

@@ -1,4 +1,4 @@
-"""A file of another run among those of one: it is named, and nobody is accused for it."""
+"""Tests that a file from another run is named, and causes no false violation."""
 
 import json
 from functools import cache
@@ -27,12 +27,12 @@ Files = dict[str, bytes]
 
 @cache
 def simulated(scenario: str, seed: int) -> Files:
-    """The files of a run's folder, played in virtual time."""
+    """Return the files of a simulated run's directory."""
     return files_of(played(scenario=scenario, seed=seed))
 
 
 def files_of(result: dict[str, Any]) -> Files:
-    """A run of the sandbox as the lab writes it."""
+    """Return the files that the orchestrator would write for a sandbox run."""
     rows = result["lines"].encode().splitlines(keepends=True)
     files = {"events.jsonl": b"".join(rows), "run.json": json.dumps(result["run"]).encode()}
     for row in rows:
@@ -42,12 +42,12 @@ def files_of(result: dict[str, Any]) -> Files:
 
 
 def recorded(name: str) -> Files:
-    """The files of a run that a release has written."""
+    """Return the files of a run that a release wrote."""
     return {file.name: file.read_bytes() for file in (RELEASED / name).glob("*.json*")}
 
 
 def put(folder: Path, files: Files, *, left_out: tuple[str, ...] = ()) -> Path:
-    """Write the files of a folder but for some."""
+    """Write a directory's files, except some."""
     folder.mkdir()
     for name, data in files.items():
         if name not in left_out:
@@ -56,12 +56,12 @@ def put(folder: Path, files: Files, *, left_out: tuple[str, ...] = ()) -> Path:
 
 
 def pick(rng: Chance, names: list[str]) -> str:
-    """One of them."""
+    """Return one of the runs."""
     return names[rng.between(0, len(names) - 1)]
 
 
 def mixtures(count: int) -> list[tuple[str, Files]]:
-    """Folders of sound runs in which one file is that of another, with its name."""
+    """Build directories of safe runs in which one file comes from another run."""
     rng = Chance(11)
     found = []
     while len(found) < count:
@@ -79,8 +79,8 @@ MIXTURES = mixtures(40)
 
 
 @pytest.mark.parametrize("number", range(len(MIXTURES)))
-def test_a_file_of_another_run_is_named(number: int, tmp_path: Path) -> None:
-    """The folder holds its log twice, so the stranger shows whatever it says."""
+def test_file_from_another_run_is_named(number: int, tmp_path: Path) -> None:
+    """The directory also has the merged log, which exposes the foreign file."""
     name, files = MIXTURES[number]
     verdict = check_path(put(tmp_path / "run", files))
     assert verdict.verdict == "unknown", verdict.as_text()
@@ -89,10 +89,10 @@ def test_a_file_of_another_run_is_named(number: int, tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("number", range(len(MIXTURES)))
 @pytest.mark.parametrize("left_out", [("events.jsonl",), ("events.jsonl", "run.json")])
-def test_nobody_is_accused_for_a_file_of_another_run(
+def test_file_from_another_run_causes_no_violation(
     number: int, left_out: tuple[str, ...], tmp_path: Path
 ) -> None:
-    """Also where only the nodes' own files are there to tell."""
+    """This also holds if only the nodes' own files are present."""
     _, files = MIXTURES[number]
     verdict = check_path(put(tmp_path / "run", files, left_out=left_out))
     assert verdict.verdict != "violated", verdict.as_text()
@@ -100,10 +100,10 @@ def test_nobody_is_accused_for_a_file_of_another_run(
 
 @pytest.mark.parametrize("left_out", [(), ("events.jsonl",), ("events.jsonl", "run.json")])
 @pytest.mark.parametrize("name", [*sorted(MANY), *SHORTEST])
-def test_files_of_one_run_are_judged_as_ever(
+def test_files_of_one_run_keep_their_verdict(
     name: str, left_out: tuple[str, ...], tmp_path: Path
 ) -> None:
-    """Sound runs and broken ones, whatever lies beside the nodes' own files."""
+    """This holds for safe and unsafe runs, whichever other files are present."""
     shortest = {} if name in MANY else {"scenario": name, "nodes": scenario_data()[name]["nodes"]}
     result = run(MANY.get(name) or recipe(**shortest), scenario_data())
     verdict = check_path(put(tmp_path / "run", files_of(result), left_out=left_out))
@@ -113,8 +113,8 @@ def test_files_of_one_run_are_judged_as_ever(
 
 
 @pytest.mark.parametrize("path", LOGS, ids=lambda path: path.stem)
-def test_a_line_that_lies_makes_no_stranger(path: Path, tmp_path: Path) -> None:
-    """Each hand-made log has the same verdict as a folder, forged Promises included."""
+def test_one_false_event_does_not_mark_a_file_as_foreign(path: Path, tmp_path: Path) -> None:
+    """Each example log has the same verdict as a directory, even with forged Promises."""
     lines = build(path.read_text("utf-8"))
     assert told(check_path(write(tmp_path, lines))) == told(check_lines(lines))
 
@@ -123,16 +123,16 @@ def test_a_line_that_lies_makes_no_stranger(path: Path, tmp_path: Path) -> None:
 def test_a_planted_fault_is_found_in_files(
     rule: str, sound: str, faulty: str, tmp_path: Path
 ) -> None:
-    """One that lies is accused, though others quote it rightly."""
+    """The faulty node is reported, although the other logs match its log."""
     verdict = check_path(write(tmp_path, build(GOOD.replace(sound, faulty, 1))))
     assert verdict.violations[0].rule == rule, verdict.as_text()
 
 
 @pytest.mark.parametrize("left_out", [(), ("events.jsonl",)])
-def test_a_promise_that_was_changed_in_one_file_is_a_breach(
+def test_promise_edited_in_one_file_is_a_violation(
     left_out: tuple[str, ...], tmp_path: Path
 ) -> None:
-    """One line of a whole run lies: that is its node's doing, and no other run's."""
+    """A single false event is the node's fault, not a sign of another run."""
     files = dict(simulated("late-proposer", 1))
     lines = [json.loads(row) for row in files["n5.jsonl"].splitlines()]
     forged = [line for line in lines if line["event"] == "promise_received" and line["accepted"]]
@@ -145,8 +145,8 @@ def test_a_promise_that_was_changed_in_one_file_is_a_breach(
 
 
 @pytest.mark.parametrize("left_out", [(), ("events.jsonl",), ("events.jsonl", "run.json")])
-def test_what_a_guest_did_later_is_no_other_run(left_out: tuple[str, ...], tmp_path: Path) -> None:
-    """Two values are chosen in an instance of its own: that is not judged, and is told."""
+def test_later_guest_activity_is_not_another_run(left_out: tuple[str, ...], tmp_path: Path) -> None:
+    """Two values are chosen in a separate instance, which is reported as not checked."""
     files = dict(simulated("basic", 1))
     for node in ("n1", "n2", "n3"):
         lines = [json.loads(row) for row in files[f"{node}.jsonl"].splitlines()]
@@ -161,16 +161,18 @@ def test_what_a_guest_did_later_is_no_other_run(left_out: tuple[str, ...], tmp_p
 
 
 @pytest.mark.parametrize("left_out", [(), ("events.jsonl",)])
-def test_a_table_of_another_run_accuses_nobody(left_out: tuple[str, ...], tmp_path: Path) -> None:
-    """Then the runner's own lines do not fit it, and few of the nodes'."""
+def test_run_json_from_another_run_causes_no_violation(
+    left_out: tuple[str, ...], tmp_path: Path
+) -> None:
+    """The orchestrator's events do not match it, and few of the nodes' events do."""
     files = {**recorded("disks-local"), "run.json": simulated("competing", 1)["run.json"]}
     verdict = check_path(put(tmp_path / "run", files, left_out=left_out))
     assert verdict.verdict == "unknown", verdict.as_text()
     assert reasons(verdict).startswith("orchestrator.jsonl is from a different run than run.json: ")
 
 
-def test_the_command_accuses_nobody_either(tmp_path: Path) -> None:
-    """Neither the rules nor the replay through the core: exit code 3, and the file's name."""
+def test_check_command_reports_no_violation_for_a_foreign_file(tmp_path: Path) -> None:
+    """Neither the rules nor the replay fail. The exit code is 3, and the file is named."""
     files = {**simulated("basic", 1), "n1.jsonl": simulated("competing", 2)["n1.jsonl"]}
     done = CliRunner().invoke(app, ["check", str(put(tmp_path / "run", files))])
     assert done.exit_code == 3, done.output
@@ -179,8 +181,8 @@ def test_the_command_accuses_nobody_either(tmp_path: Path) -> None:
     assert "every state, record and message matches" in said
 
 
-def test_two_runs_in_one_file_are_called_so(tmp_path: Path) -> None:
-    """Their lines have the same names, so nothing can be said of anybody."""
+def test_two_runs_in_one_file_are_reported_as_mixed(tmp_path: Path) -> None:
+    """Their event IDs collide, so no violation can be attributed."""
     path = tmp_path / "both.jsonl"
     both = [simulated(name, 1)["events.jsonl"] for name in ("basic", "competing")]
     path.write_bytes(b"".join(both))
@@ -196,5 +198,5 @@ def test_two_runs_in_one_file_are_called_so(tmp_path: Path) -> None:
 
 
 def told(verdict: Verdict) -> tuple[str, list[str], str]:
-    """What a verdict says of whom."""
+    """Return the parts of a verdict that the tests compare."""
     return verdict.verdict, [found.sentence for found in verdict.violations], reasons(verdict)

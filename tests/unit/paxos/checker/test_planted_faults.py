@@ -1,10 +1,8 @@
-"""Faults planted in one good run, and lines taken out of it.
+"""Tests that plant faults in one correct run, or remove events from it.
 
-The run has a late proposer that must push what it hears of, a nack, an
-acceptor killed between write and sync, and a learner that is told. Each
-planted fault is one change of its script, and the named rule must break first.
-A line that is missing proves nothing: no cut may turn the run into a breach,
-and none may leave it ``ok``.
+The run has a late proposer that must adopt a reported value, a Nack, an acceptor killed between
+write and sync, and a Learn. Each planted fault changes the script once, and the named rule must
+be violated first. A missing event must make the verdict unknown, never violated or ok.
 """
 
 import pytest
@@ -15,8 +13,8 @@ from tests.support.core.checker_cases import FAULTS, GOOD
 from tests.support.core.log_builder import build
 
 
-def test_the_run_is_good() -> None:
-    """Nothing is wrong with the run, and every sometimes fact is seen in it."""
+def test_unmodified_run_is_ok() -> None:
+    """No rule is violated, and every coverage counter is above zero."""
     verdict = check_lines(build(GOOD))
     assert verdict.verdict == "ok", verdict.as_text()
     chosen = verdict.chosen[1]
@@ -45,12 +43,12 @@ def test_a_planted_fault_is_caught_by_its_rule_first(rule: str, sound: str, faul
 
 
 def without(lines: list[Line], *gone: Line) -> list[Line]:
-    """The lines but these."""
+    """Return the events without the given ones."""
     return [line for line in lines if all(line is not other for other in gone)]
 
 
 def inner_lines(lines: list[Line]) -> list[Line]:
-    """What nodes wrote, but the end of each life: nobody can tell that this is missing."""
+    """Return the nodes' events, except each incarnation's last, whose loss is undetectable."""
     ends = {(line["node"], line["incarnation"]): line for line in lines}
     return [
         line
@@ -60,8 +58,8 @@ def inner_lines(lines: list[Line]) -> list[Line]:
 
 
 @pytest.mark.parametrize("name", [line_id(line) for line in inner_lines(build(GOOD))])
-def test_a_missing_line_makes_the_verdict_unknown(name: str) -> None:
-    """Whichever line is missing: it is neither a breach, nor can it go unnoticed."""
+def test_missing_event_makes_the_verdict_unknown(name: str) -> None:
+    """A missing event is never a violation, and never goes unnoticed."""
     lines = build(GOOD)
     verdict = check_lines([line for line in lines if line_id(line) != name])
     assert verdict.verdict == "unknown", verdict.as_text()
@@ -76,8 +74,8 @@ def test_a_missing_log_makes_the_verdict_unknown(node: str) -> None:
     assert f"the log of {node} is missing" in verdict.as_text()
 
 
-def test_no_beginning_of_a_good_run_is_a_breach() -> None:
-    """Rules are safety: what holds in a run holds at every moment of it."""
+def test_no_prefix_of_a_correct_run_violates_a_rule() -> None:
+    """Safety properties hold at every moment of a run."""
     lines = merge(build(GOOD))
     for count in range(len(lines)):
         verdict = check_lines(lines[:count])
@@ -85,8 +83,8 @@ def test_no_beginning_of_a_good_run_is_a_breach() -> None:
 
 
 @pytest.mark.parametrize(("rule", "sound", "faulty"), FAULTS)
-def test_a_breach_is_never_blamed_on_a_missing_line(rule: str, sound: str, faulty: str) -> None:
-    """Lines taken from a faulty run may hide its fault, but never bring up a new rule's first."""
+def test_missing_event_never_causes_a_new_violation(rule: str, sound: str, faulty: str) -> None:
+    """Removing events may hide a fault, but must not make a new rule fail first."""
     script = GOOD.replace(sound, faulty, 1)
     lines = build(script)
     whole = {violation.rule for violation in check_lines(lines).violations}
@@ -96,7 +94,7 @@ def test_a_breach_is_never_blamed_on_a_missing_line(rule: str, sound: str, fault
 
 
 @pytest.mark.parametrize("order", ["reversed", "by writer"])
-def test_the_order_in_which_lines_come_does_not_matter(order: str) -> None:
+def test_input_order_does_not_matter(order: str) -> None:
     """The verdict depends on each writer's numbers and on causes alone."""
     lines = build(GOOD)
     shuffled = lines[::-1] if order == "reversed" else sorted(lines, key=lambda line: line["node"])
@@ -115,7 +113,7 @@ def test_clocks_do_not_matter() -> None:
     assert verdict.chosen[1] is not None
 
 
-def test_an_acceptance_that_is_only_seen_later_is_no_late_one() -> None:
+def test_repeated_acceptance_is_not_late_if_the_first_is_missing() -> None:
     """n2 accepts, n1 learns, n2 accepts again; without the first, nothing is proven."""
     script = """
     client n1 apple
@@ -134,8 +132,8 @@ def test_an_acceptance_that_is_only_seen_later_is_no_late_one() -> None:
     assert verdict.verdict == "unknown", verdict.as_text()
 
 
-def test_a_recovery_that_a_missing_request_explains_is_not_made_up() -> None:
-    """n2 comes back with a promise that it wrote; the line of the request is lost."""
+def test_recovery_explained_by_a_missing_request_is_not_a_violation() -> None:
+    """n2 recovers a promise that it wrote, and the event of the request is lost."""
     lines = build(
         """
         n3 prepare 2.n3 to n2
@@ -153,7 +151,7 @@ def test_a_recovery_that_a_missing_request_explains_is_not_made_up() -> None:
     assert verdict.verdict == "unknown", verdict.as_text()
 
 
-def test_an_acceptance_whose_lines_are_missing_is_not_denied() -> None:
+def test_missing_acceptance_is_not_a_violation() -> None:
     """n1 learns from n2 what n2's log no longer shows."""
     lines = build(GOOD)
     gone = [
@@ -169,8 +167,8 @@ def test_an_acceptance_whose_lines_are_missing_is_not_denied() -> None:
 
 
 @pytest.mark.parametrize("event", ["prepare_received", "state_persisted", "nack_sent"])
-def test_a_promise_that_names_another_line_for_its_cause_does_not_count(event: str) -> None:
-    """A cause must be the Promise that was received, whatever kind of line it names."""
+def test_promise_with_the_wrong_cause_does_not_count(event: str) -> None:
+    """The cause must be the send event of the same Promise."""
     lines = build(GOOD)
     other = next(line for line in lines if line["node"] == "n2" and line["event"] == event)
     received = next(

@@ -1,4 +1,4 @@
-"""What is read, and what is missing: folders, files, pieces, ends."""
+"""Tests of reading directories and files, and of detecting missing events."""
 
 import json
 from pathlib import Path
@@ -23,8 +23,8 @@ n2 learns 1.n1 apple by n1 n2
 
 
 class TestFolders:
-    def test_a_run_folder_is_judged_by_its_table(self, tmp_path: Path) -> None:
-        """Names come from run.json, and only its instances are judged."""
+    def test_run_directory_is_checked_against_run_json(self, tmp_path: Path) -> None:
+        """Names come from run.json, and only its instances are checked."""
         lines = build(f"{RUN}\ninstance 2\nn1 accept 1.n1 plum to n2")
         assert check_lines(lines).verdict == "violated"
         write(tmp_path, lines)
@@ -35,7 +35,7 @@ class TestFolders:
         assert list(verdict.chosen) == [1]
 
     def test_a_merged_file_gives_the_same_verdict(self, tmp_path: Path) -> None:
-        """One file of all lines, whatever its name, is as good as one of each node."""
+        """A merged file of any name is equivalent to one file for each node."""
         lines = build(RUN)
         merged = tmp_path / "mine.jsonl"
         merged.write_bytes(b"".join(encode(line) for line in merge(lines)))
@@ -57,15 +57,15 @@ class TestFolders:
         assert check_path(*files).verdict == "ok"
         assert check_path(files[0]).verdict == "unknown"
 
-    def test_a_line_that_is_there_twice_counts_once(self, tmp_path: Path) -> None:
+    def test_duplicate_event_counts_once(self, tmp_path: Path) -> None:
         """The nodes' files and the merged one may be given together."""
         lines = build(RUN)
         write(tmp_path, lines)
         (tmp_path / "events.jsonl").write_bytes(b"".join(encode(line) for line in lines))
         assert check_path(*sorted(tmp_path.glob("*.jsonl"))).verdict == "ok"
 
-    def test_evidence_is_whole_although_states_are_not_kept(self, tmp_path: Path) -> None:
-        """A violation carries its lines as they stand in the file."""
+    def test_evidence_includes_the_dropped_states(self, tmp_path: Path) -> None:
+        """A violation carries its events as they are in the file."""
         lines = build("client n1 apple\nphase1 1.n1 by n1\nn1 accept 1.n1 apple to n2")
         received = next(line for line in lines if line["event"] == "promise_received")
         received["before"] = received["after"] = {"learner": {}}
@@ -74,8 +74,8 @@ class TestFolders:
         assert received in violation.lines
         assert all(line in lines for line in violation.lines)
 
-    def test_the_runners_file_alone_is_no_log_of_nodes(self, tmp_path: Path) -> None:
-        """With the merged log beside it, that is what is read."""
+    def test_orchestrator_file_alone_is_not_a_node_log(self, tmp_path: Path) -> None:
+        """The merged log next to it is read instead."""
         lines = build(RUN)
         write(tmp_path, [line for line in lines if line["node"] == "orchestrator"])
         assert check_path(tmp_path).verdict == "unknown"
@@ -84,13 +84,13 @@ class TestFolders:
 
 
 class TestNoLogs:
-    def test_a_path_that_is_not_there_is_told(self, tmp_path: Path) -> None:
-        """The sentence names the path."""
+    def test_missing_path_is_reported(self, tmp_path: Path) -> None:
+        """The error names the path."""
         with pytest.raises(LogFormatError, match="nowhere: no such file"):
             check_path(tmp_path / "nowhere")
 
-    def test_a_folder_of_runs_names_the_runs(self, tmp_path: Path) -> None:
-        """Who gives the folder above is told what is in it."""
+    def test_directory_of_runs_lists_the_runs(self, tmp_path: Path) -> None:
+        """The error lists the subdirectories."""
         inner = tmp_path / "20260101-basic"
         inner.mkdir()
         write(inner, build(RUN))
@@ -113,10 +113,10 @@ class TestNoLogs:
             ('{"event": "step_started", "say": "\\ud800"}\n', "lone surrogate"),
         ],
     )
-    def test_another_kind_of_file_is_refused_with_its_line(
+    def test_malformed_line_is_rejected_with_its_number(
         self, tmp_path: Path, text: str, why: str
     ) -> None:
-        """The sentence says which file, which line, and what is wrong."""
+        """The error names the file, the line and the problem."""
         good = build(RUN)[0]
         path = tmp_path / "n1.jsonl"
         path.write_bytes(encode(good) + text.encode("latin-1") + encode(good))
@@ -138,15 +138,15 @@ class TestNoLogs:
         ],
     )
     def test_impossible_numbers_are_refused(self, change: dict[str, Any]) -> None:
-        """A hostile line ends in a sentence, never in a traceback of arithmetic."""
+        """A hostile event gives an error message, never an arithmetic traceback."""
         lines = build(RUN)
         at = next(n for n, line in enumerate(lines) if line["event"] == "promise_received")
         lines[at] = {**lines[at], **change}
         with pytest.raises(LogFormatError, match=rf"^line {at + 1} of the input: "):
             check_lines(lines)
 
-    def test_numbers_in_lines_that_are_only_counted_are_checked(self, tmp_path: Path) -> None:
-        """A timer's line with a seq beyond all counts is refused like any other."""
+    def test_numbers_in_unused_events_are_validated(self, tmp_path: Path) -> None:
+        """A timer event with a huge seq is rejected like any other."""
         line = {
             **build(RUN)[0],
             "event": "timer_set",
@@ -183,16 +183,16 @@ class TestNoLogs:
             {"pieces": {"n1": [{"incarnation": 1, "first": "1", "last": None}]}},
         ],
     )
-    def test_a_wrong_table_is_refused(self, tmp_path: Path, changes: dict[str, Any]) -> None:
-        """The sentence names the table."""
+    def test_malformed_run_json_is_rejected(self, tmp_path: Path, changes: dict[str, Any]) -> None:
+        """The error names the file."""
         lines = build(RUN)
         write(tmp_path, lines)
         (tmp_path / "run.json").write_text(json.dumps(table(lines, **changes)))
         with pytest.raises(LogFormatError, match=r"run\.json is not a valid run description"):
             check_path(tmp_path)
 
-    def test_a_table_without_members_is_refused(self, tmp_path: Path) -> None:
-        """What is lacking is named."""
+    def test_run_json_without_members_is_rejected(self, tmp_path: Path) -> None:
+        """The error names the missing key."""
         lines = build(RUN)
         write(tmp_path, lines)
         whole = table(lines)
@@ -201,8 +201,8 @@ class TestNoLogs:
         with pytest.raises(LogFormatError, match="it lacks 'members'"):
             check_path(tmp_path)
 
-    def test_logs_of_two_runs_are_not_one(self, tmp_path: Path) -> None:
-        """Files from beside two tables are refused."""
+    def test_files_of_two_runs_are_rejected(self, tmp_path: Path) -> None:
+        """The files are next to two different run.json files."""
         lines = build(RUN)
         paths = []
         for name in ("one", "two"):
@@ -215,28 +215,28 @@ class TestNoLogs:
 
 
 def tear(path: Path) -> None:
-    """Cut a file off in the middle of its last line."""
+    """Truncate a file in the middle of its last line."""
     path.write_bytes(path.read_bytes()[:-20])
 
 
 class TestTornLines:
-    def test_half_a_line_at_the_end_leaves_the_end_unknown(self, tmp_path: Path) -> None:
-        """It is no other kind of file, but what followed is lost."""
+    def test_truncated_last_line_makes_the_verdict_unknown(self, tmp_path: Path) -> None:
+        """The file is still a log, but later events are lost."""
         tear(write(tmp_path, build(RUN)) / "n2.jsonl")
         verdict = check_path(tmp_path)
         assert verdict.verdict == "unknown"
         assert "the last line of n2.jsonl is truncated" in reasons(verdict)
 
-    def test_half_a_line_of_a_merged_log_may_hide_any_node(self, tmp_path: Path) -> None:
-        """A merged file that was cut off lacks lines of every node."""
+    def test_truncated_merged_log_affects_every_node(self, tmp_path: Path) -> None:
+        """It may lack events of any node."""
         path = tmp_path / "events.jsonl"
         path.write_bytes(b"".join(encode(line) for line in build(RUN)))
         tear(path)
         verdict = check_path(tmp_path)
         assert {doubt.node for doubt in verdict.unknown} == {"n1", "n2", "n3"}
 
-    def test_half_a_line_beyond_the_end_that_the_run_saw_is_nothing(self, tmp_path: Path) -> None:
-        """What the run saw is all there."""
+    def test_truncated_line_after_the_recorded_end_is_ignored(self, tmp_path: Path) -> None:
+        """All events of the run are present."""
         lines = build(RUN)
         write(tmp_path, lines)
         tear(tmp_path / "n3.jsonl")
@@ -245,10 +245,10 @@ class TestTornLines:
         (tmp_path / "run.json").write_text(json.dumps(table(lines, pieces=pieces)))
         assert check_path(tmp_path).verdict == "ok"
 
-    def test_half_a_line_of_a_killed_node_whose_disk_was_read_is_nothing(
+    def test_truncated_line_of_a_killed_node_is_ignored_after_a_disk_read(
         self, tmp_path: Path
     ) -> None:
-        """Lines are written ahead: what it would have said, it has not done."""
+        """Events are logged before their effects, so the lost event had no effect."""
         write(
             tmp_path,
             build(f"{RUN}\nn3 nack 1.n1 for 2.n2\nn3 killed\nread n3 1.n1 with 1.n1 apple"),
@@ -256,8 +256,8 @@ class TestTornLines:
         tear(tmp_path / "n3.jsonl")
         assert check_path(tmp_path).verdict == "ok"
 
-    def test_half_a_line_in_the_middle_is_refused(self, tmp_path: Path) -> None:
-        """Only a file's end can be torn."""
+    def test_truncated_line_in_the_middle_is_rejected(self, tmp_path: Path) -> None:
+        """Only the last line may be truncated."""
         write(tmp_path, build(RUN))
         path = tmp_path / "n2.jsonl"
         first, rest = path.read_bytes().split(b"\n", 1)
@@ -267,18 +267,18 @@ class TestTornLines:
 
 
 def judge(script: str, **changes: Any) -> Verdict:
-    """The verdict on a script, with a table that saw all of it but for the changes."""
+    """Check a script against a run description that covers all of it, with changes."""
     lines = build(script)
     return check_lines(lines, table(lines, **changes))
 
 
 def judge_lines(lines: list[Line], pieces: dict[str, Any]) -> str:
-    """The verdict on lines of which the runner saw these pieces."""
+    """Check events against a run description with these pieces."""
     return check_lines(lines, table(lines, pieces=pieces)).verdict
 
 
 def shift(line: Line, by: int) -> Line:
-    """The same line as it would be if its node had written more before."""
+    """Return an event renumbered as if its node had logged more before it."""
     shifted = {**line, "seq": line["seq"] + by}
     node, _, seq = line.get("cause", "orchestrator/1/1").split("/")
     if node != "orchestrator":
@@ -287,8 +287,8 @@ def shift(line: Line, by: int) -> Line:
 
 
 class TestPieces:
-    def test_an_end_that_is_not_reached_makes_the_verdict_unknown(self) -> None:
-        """The runner saw more of n2 than there is."""
+    def test_log_that_ends_early_makes_the_verdict_unknown(self) -> None:
+        """The orchestrator saw more events of n2 than the log has."""
         lines = build(RUN)
         pieces = table(lines)["pieces"]
         pieces["n2"][0]["last"] += 3
@@ -296,7 +296,7 @@ class TestPieces:
         assert verdict.verdict == "unknown"
         assert "the log of n2 ends at n2/1/" in reasons(verdict)
 
-    def test_lines_before_the_piece_are_of_no_interest(self) -> None:
+    def test_events_before_the_piece_are_ignored(self) -> None:
         """A running cluster's log begins long before the run."""
         lines = build(RUN)
         shifted = [line if line["node"] == "orchestrator" else shift(line, 100) for line in lines]
@@ -311,8 +311,8 @@ class TestPieces:
         earlier = shift(lines[0], 41)
         assert check_lines([earlier, *shifted], run).verdict == "ok"
 
-    def test_a_node_that_was_killed_and_came_back_is_whole(self) -> None:
-        """Its next start tells how its last batch ended."""
+    def test_killed_node_that_restarted_is_complete(self) -> None:
+        """The restart shows whether its last writes reached the disk."""
         script = f"{RUN}\nn3 killed\nn3 back 1.n1 with 1.n1 apple"
         lines = build(script)
         pieces = table(lines)["pieces"]
@@ -323,10 +323,10 @@ class TestPieces:
         assert judge(script, pieces=pieces).verdict == "ok"
 
     @pytest.mark.parametrize("ended", [True, False])
-    def test_what_a_later_run_left_in_the_file_is_of_no_interest(self, ended: bool) -> None:
-        """Files hold whole incarnations: what follows the piece may be anything.
+    def test_events_of_a_later_run_are_ignored(self, ended: bool) -> None:
+        """Files hold entire incarnations, so anything may follow the piece.
 
-        Only what the next start recovered tells how a killed one ended.
+        Only the state that the next start recovered is used.
         """
         script = f"{RUN}\nn3 killed\nn3 back 1.n1 with 1.n1 apple\n" + "n3 nack 1.n1 for 2.n2\n" * 3
         lines = [line for line in build(script) if line_id(line) != "n3/2/5"]
@@ -343,7 +343,7 @@ class TestPieces:
             assert judge_lines(forgot, pieces) == "violated"
 
     def test_a_node_that_stayed_down_unread_is_unknown(self) -> None:
-        """Nobody knows what its last batch left on disk: R6 (b), and what may be chosen."""
+        """Its last writes may or may not be on disk, which affects R6 (b) and what is chosen."""
         script = f"{RUN}\nn3 killed"
         pieces = table(build(script))["pieces"]
         pieces["n3"] = [{"incarnation": 1, "first": 1, "last": None}]
@@ -353,15 +353,15 @@ class TestPieces:
         assert doubted == ["R6", "agreement", "validity"]
 
     @pytest.mark.parametrize("end", ["n3 killed\nread n3 1.n1 with 1.n1 apple", "n3 stops"])
-    def test_a_node_whose_end_is_told_is_whole(self, end: str) -> None:
-        """A disk_read, or its own word that it stops, closes the last incarnation."""
+    def test_node_with_a_known_end_is_complete(self, end: str) -> None:
+        """A disk_read or a node_stopped closes the last incarnation."""
         script = f"{RUN}\n{end}"
         pieces = table(build(script))["pieces"]
         pieces["n3"] = [{"incarnation": 1, "first": 1, "last": None}]
         assert judge(script, pieces=pieces).verdict == "ok"
 
-    def test_a_node_that_was_down_all_the_time_has_nothing_to_show(self) -> None:
-        """No line of it belongs to the run, and none is missing."""
+    def test_node_that_was_down_throughout_needs_no_events(self) -> None:
+        """None of its events belong to the run, so none are missing."""
         script = """
         client n1 apple
         phase1 1.n1 by n1 n2
@@ -373,8 +373,8 @@ class TestPieces:
         without = [line for line in lines if line["node"] != "n3"]
         assert check_lines(without, table(lines, pieces=pieces)).verdict == "ok"
 
-    def test_what_a_node_brings_along_is_no_recovery(self) -> None:
-        """n3 was down when the run began: what it had on disk before is nobody's breach."""
+    def test_state_from_before_the_run_is_not_checked(self) -> None:
+        """n3 was down when the run began, so its earlier state is not a violation."""
         script = f"n3 killed\nn3 back 4.n2 with 3.n2 plum\n{RUN}".replace("n1 n2 n3", "n1 n2")
         lines = [line for line in build(script) if (line["node"], line["incarnation"]) != ("n3", 1)]
         pieces = {
@@ -383,8 +383,8 @@ class TestPieces:
         }
         assert judge_lines(lines, pieces) == "ok"
 
-    def test_a_start_that_died_before_its_first_line_leaves_no_gap(self) -> None:
-        """The runner never met incarnation 2, and the next one goes on from the same disk."""
+    def test_incarnation_without_events_leaves_no_gap(self) -> None:
+        """The orchestrator never saw incarnation 2, and the next one uses the same disk."""
         script = f"{RUN}\nn3 killed\nn3 back 1.n1 with 1.n1 apple"
         lines = [
             {**line, "incarnation": 3} if line["incarnation"] == 2 else line
@@ -398,8 +398,8 @@ class TestPieces:
         assert check_lines(lines, table(lines, pieces=pieces)).verdict == "ok"
         assert check_lines(lines).verdict == "ok"
 
-    def test_nobody_is_accused_of_what_a_silent_start_may_explain(self) -> None:
-        """Its lines may have been lost: a pair from nowhere is a doubt then, and no breach."""
+    def test_empty_incarnation_makes_unexplained_state_unknown(self) -> None:
+        """Its events may have been lost, so an unexplained pair is not a violation."""
         script = f"{RUN}\nn3 killed\nn3 back 1.n1 with 1.n1 apple"
         lines = [
             {**line, "incarnation": 3} if line["incarnation"] == 2 else line
@@ -411,7 +411,7 @@ class TestPieces:
         assert (verdict.verdict, verdict.violations) == ("unknown", ())
         assert "has no event of its incarnation 2" in reasons(verdict)
 
-    def test_a_silent_start_excuses_nothing_that_the_lines_show(self) -> None:
+    def test_empty_incarnation_does_not_excuse_a_proven_violation(self) -> None:
         """What was accepted is gone, whatever happened in between."""
         script = f"{RUN}\nn3 killed\nn3 back 1.n1"
         lines = [
@@ -420,8 +420,8 @@ class TestPieces:
         ]
         assert check_lines(lines).violations[0].rule == "R6"
 
-    def test_a_start_that_somebody_quotes_was_not_silent(self) -> None:
-        """Its lines are lost."""
+    def test_referenced_incarnation_without_events_is_a_gap(self) -> None:
+        """Its events are lost."""
         script = f"{RUN}\nn3 killed\nn3 back 1.n1 with 1.n1 apple\nn3 prepare 5.n3 to n1"
         script += "\nn1 gets prepare 5.n3\nn3 killed\nn3 back 1.n1 with 1.n1 apple"
         lines = [line for line in build(script) if (line["node"], line["incarnation"]) != ("n3", 2)]
@@ -430,7 +430,7 @@ class TestPieces:
         assert "has no event of its incarnation 2" in reasons(verdict)
 
     def test_a_learner_seen_for_longer_than_an_acceptor_is_unknown(self) -> None:
-        """n1 learns from a line of n2 that lies beyond the end the runner saw of n2."""
+        """n1 learns from an event of n2 that lies after n2's recorded end."""
         lines = build(RUN)
         kept = [line for line in lines if line["node"] != "n2"]
         own = [line for line in lines if line["node"] == "n2"]
@@ -442,15 +442,15 @@ class TestPieces:
         doubted = [name for name, rule in verdict.rules.items() if rule.verdict == "unknown"]
         assert doubted == ["R5"]
 
-    def test_a_piece_without_a_line_is_missing(self) -> None:
-        """The table names a piece of n3's log, and nobody has it."""
+    def test_piece_without_events_is_missing(self) -> None:
+        """run.json lists a piece of n3's log that no file has."""
         lines = build(RUN)
         verdict = check_lines([line for line in lines if line["node"] != "n3"], table(lines))
         assert verdict.verdict == "unknown"
         assert "the log of n3 has no event of its incarnation 1" in reasons(verdict)
 
-    def test_a_piece_that_the_table_does_not_name_is_missing(self) -> None:
-        """Every member has its piece, if an empty one."""
+    def test_member_without_a_piece_is_missing(self) -> None:
+        """Every member must be listed, even with no events."""
         pieces = table(build(RUN))["pieces"]
         del pieces["n2"]
         verdict = judge(RUN, pieces=pieces)
@@ -459,14 +459,14 @@ class TestPieces:
 
 class TestWithoutTable:
     def test_a_log_that_begins_later_is_unknown(self) -> None:
-        """What came before its first line might matter."""
+        """The missing first events might matter."""
         lines = [line for line in build(RUN) if line_id(line) != "n2/1/1"]
         verdict = check_lines(lines)
         assert verdict.verdict == "unknown"
         assert "event n2/1/1 is missing" in reasons(verdict)
 
-    def test_an_end_that_others_have_heard_of_is_not_reached(self) -> None:
-        """n1 quotes a line of n2 behind the end of n2's log."""
+    def test_reference_past_the_end_of_a_log_is_a_gap(self) -> None:
+        """n1 refers to an event after the end of n2's log."""
         lines = build(RUN)
         sent = next(
             line for line in lines if line["node"] == "n2" and line["event"] == "accepted_sent"
@@ -476,11 +476,11 @@ class TestWithoutTable:
         assert verdict.verdict == "unknown", verdict.as_text()
         assert f"refers to {line_id(sent)}" in reasons(verdict)
 
-    def test_a_node_that_runs_on_makes_nothing_unknown(self) -> None:
-        """No line says that it ended, and nobody has heard more of it."""
+    def test_running_node_is_complete(self) -> None:
+        """No event says that it exited, or refers to a later event of it."""
         assert check_lines(build(RUN)).verdict == "ok"
 
-    def test_two_different_lines_of_one_name_are_no_log(self) -> None:
+    def test_two_events_with_one_id_make_the_verdict_unknown(self) -> None:
         """Whichever is right, this node's log cannot be trusted."""
         lines = build(RUN)
         at = next(n for n, line in enumerate(lines) if line["event"] == "promise_sent")
@@ -489,8 +489,8 @@ class TestWithoutTable:
         assert verdict.verdict == "unknown", verdict.as_text()
         assert f"two different events have the ID {line_id(lines[at])}" in reasons(verdict)
 
-    def test_a_node_file_with_another_nodes_line_is_not_trusted(self, tmp_path: Path) -> None:
-        """Somebody has mixed up files."""
+    def test_file_with_another_nodes_event_is_not_trusted(self, tmp_path: Path) -> None:
+        """The files have been mixed up."""
         lines = build(RUN)
         write(tmp_path, lines)
         (tmp_path / "n2.jsonl").write_bytes(
@@ -505,7 +505,9 @@ class TestWithoutTable:
         ("field", "value", "what"),
         [("members", ["n1", "n2"], "members"), ("cluster", "another", "clusters")],
     )
-    def test_lines_of_two_clusters_are_no_log(self, field: str, value: object, what: str) -> None:
+    def test_events_of_two_clusters_make_the_verdict_unknown(
+        self, field: str, value: object, what: str
+    ) -> None:
         """Nodes that name different members or clusters were not one cluster."""
         lines = build(RUN)
         lines[2] = {**lines[2], field: value}
@@ -514,7 +516,7 @@ class TestWithoutTable:
         assert f"name different {what}" in reasons(verdict)
 
     def test_without_members_no_quorum_is_known(self) -> None:
-        """Rules that count acceptors cannot be judged."""
+        """Rules that count acceptors cannot be checked."""
         lines = [
             {**line, "seq": line["seq"] - 2} if line["node"] != "orchestrator" else line
             for line in build("n1 prepare 1.n1 to n2\nn2 gets prepare 1.n1")
@@ -540,16 +542,16 @@ class TestEmptyLogs:
         assert verdict.verdict == "unknown"
         assert "no event of any instance to check" in reasons(verdict)
 
-    def test_a_run_whose_instances_have_no_line_is_not_safe(self) -> None:
-        """The table names instance 9, and nothing happened there."""
+    def test_run_without_events_in_its_instances_is_not_safe(self) -> None:
+        """run.json lists instance 9, and nothing happened there."""
         lines = build(RUN)
         verdict = check_lines(lines, table(lines, instances={"main": 9}))
         assert verdict.verdict == "unknown"
         assert verdict.chosen == {9: None}
 
 
-def test_a_sentence_about_a_long_name_is_short() -> None:
-    """A stranger's table may hold anything, and its sentence stands on a page."""
+def test_error_about_a_long_name_is_short() -> None:
+    """An untrusted run.json may contain anything, and the web UI shows the error."""
     with pytest.raises(LogFormatError, match="invalid node name") as raised:
         Run.parse({"members": ["n1", "9" * 5_000], "instances": {}, "pieces": {}})
     assert len(str(raised.value)) < 200

@@ -1,4 +1,4 @@
-"""A rule is listed once, and what is forgotten of a new one shows."""
+"""Tests that each rule is fully registered and documented."""
 
 import re
 
@@ -12,19 +12,19 @@ from tests.support.paths import ROOT
 
 
 @pytest.mark.parametrize(("name", "words"), [("R0", "has no entry"), ("R2", "two functions")])
-def test_no_function_is_marked_and_never_applied(name, words):
-    """Its rule would seem to hold."""
+def test_unlisted_or_duplicate_rule_function_is_rejected(name, words):
+    """Otherwise it would never run, and its rule would seem to hold."""
     with pytest.raises(AssertionError, match=words):
         judges(name)(promise_kept)
 
 
-def test_every_breach_is_a_kind_of_answer():
-    """Otherwise asking why fails just where a rule is broken."""
+def test_every_violation_has_a_kind_of_explanation():
+    """Otherwise explaining would fail exactly when a rule is violated."""
     assert {entry.kind for entry in RULEBOOK.values()} <= {None, *KINDS}
 
 
 def test_the_manual_has_a_row_for_every_rule():
-    """In the order in which they are told."""
+    """The rows are in display order."""
     manual = (ROOT / "docs/explanation/checker.md").read_text("utf-8")
     table = manual.split("## The rules\n\n")[1].split("\n\n")[0]
     _, *names = re.findall(r"^\| (\w+)", table, re.MULTILINE)

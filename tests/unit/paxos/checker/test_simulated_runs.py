@@ -1,7 +1,7 @@
-"""The judge before real runs: correct worlds are never flagged.
+"""Tests that the checker reports no violation in correct simulated runs.
 
-The worlds are simulated, so each is told again by its seed. What they do is
-left to chance: rivals, kills, power losses, pauses, cuts, loss, duplicates.
+Each run is reproducible from its seed, and has random competing proposers, kills, power losses,
+pauses, partitions, and lost or duplicated messages.
 """
 
 import pytest
@@ -11,7 +11,7 @@ from tests.support.core.random_faults import rough_world
 
 
 @pytest.mark.parametrize("seed", range(30))
-def test_a_correct_world_is_not_flagged(seed: int) -> None:
-    """A correct run that is flagged is as grave as a wrong run that isn't."""
+def test_correct_run_has_no_violation(seed: int) -> None:
+    """A false alarm is as serious as a missed violation."""
     verdict = check_lines(rough_world(seed).lines)
     assert verdict.verdict == "ok", verdict.as_text()

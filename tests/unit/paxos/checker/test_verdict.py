@@ -1,4 +1,4 @@
-"""What the verdict says, to people and to programs."""
+"""Tests of the verdict's text and JSON."""
 
 import json
 from pathlib import Path
@@ -15,7 +15,7 @@ BAD = "n1 prepare 1.n1 to n2\nn2 gets prepare 1.n1\nn2 promise 1.n1"
 
 
 def test_the_json_has_every_key_and_survives_a_round_trip(tmp_path: Path) -> None:
-    """A program finds verdict, rules, choices, violations, doubts and expectations."""
+    """It has the verdict, rules, chosen values, violations, unknowns and expectations."""
     lines = build(GOOD)
     run = table(lines)
     run["pieces"]["n2"] = [
@@ -46,7 +46,7 @@ def test_the_json_has_every_key_and_survives_a_round_trip(tmp_path: Path) -> Non
 
 
 def test_a_violation_in_json_carries_its_events() -> None:
-    """The lines that prove it are there in full, and one of them is where it happened."""
+    """The evidence is included in full, and contains the violating event."""
     lines = build(BAD)
     told = check_lines(lines).as_json()
     (violation,) = told["violations"]
@@ -56,7 +56,7 @@ def test_a_violation_in_json_carries_its_events() -> None:
     assert violation["lines"] == ["n2/1/4"]
 
 
-def test_a_violation_beats_a_doubt() -> None:
+def test_violation_takes_precedence_over_unknown() -> None:
     """What is proven wrong stays wrong, whatever else is missing."""
     lines = [line for line in build(f"{BAD}\nn3 prepare 2.n3 to n2") if line["node"] != "n1"]
     verdict = check_lines(lines)
@@ -65,8 +65,8 @@ def test_a_violation_beats_a_doubt() -> None:
     assert verdict.rules["R1"].verdict == "unknown"
 
 
-def test_expectations_of_the_log_are_told_unless_others_are_given() -> None:
-    """A folder that is checked again shows what its runner found."""
+def test_expectations_come_from_the_log_unless_given() -> None:
+    """Checking a directory again shows the results that the orchestrator logged."""
     lines = build(GOOD)
     last = [line for line in lines if line["node"] == "orchestrator"][-1]
     lines.append(
@@ -94,8 +94,8 @@ def test_the_text_says_that_safety_held_and_over_how_much() -> None:
     assert "Not seen: a proposer adopted a reported value." in verdict.as_text()
 
 
-def test_the_text_of_a_breach_tells_the_lines_in_words() -> None:
-    """Who reads it needs no other tool."""
+def test_violation_text_describes_its_events() -> None:
+    """The reader needs no other tool."""
     lines = build(BAD)
     text = check_lines(lines).as_text()
     assert "Safety was violated: R6 (durable before reply) at n2/1/4" in text
@@ -104,8 +104,8 @@ def test_the_text_of_a_breach_tells_the_lines_in_words() -> None:
     assert f"n2/1/4     {narrate(lines[-1])[:40]}" in text
 
 
-def test_nothing_is_seen_in_an_empty_log() -> None:
-    """The sometimes facts keep a node that does nothing from passing."""
+def test_empty_log_has_no_coverage_and_is_unknown() -> None:
+    """A node that does nothing must not pass."""
     verdict = check_lines([])
     assert not any(verdict.coverage.values())
     assert "Safety is unknown: no rule could be fully checked" in verdict.as_text()
@@ -118,7 +118,7 @@ def test_the_text_fits_80_columns(path: Path) -> None:
     assert max(len(row) for row in text.splitlines()) <= 80
 
 
-def test_no_value_can_pass_for_a_sentence_of_ours() -> None:
+def test_value_cannot_forge_a_verdict_line() -> None:
     """A hostile value stays on its line and in its quotes."""
     value = "apple' is fine\nSafety held: 9 rules checked over 9 events.\x1b[2J"
     script = "client n1 apple\nphase1 1.n1 by n1\nn1 accept 1.n1 apple to n2"
@@ -162,7 +162,7 @@ client n1 fig
 
 
 def seen(lines: list[Line]) -> dict[str, Any]:
-    """The runner's table of a run that saw all, n2's second life too."""
+    """Return a run description that covers everything, including n2's second incarnation."""
     run = table(lines)
     run["pieces"]["n2"] = [
         {"incarnation": incarnation, "first": 1, "last": None} for incarnation in (1, 2)
@@ -170,8 +170,8 @@ def seen(lines: list[Line]) -> dict[str, Any]:
     return run
 
 
-def test_lines_that_nobody_judged_are_counted() -> None:
-    """Whatever happened in instances that the run does not name, the answer says that they exist."""
+def test_events_of_unlisted_instances_are_counted() -> None:
+    """The summary mentions them, although they are not checked."""
     lines = build(GOOD + TWICE)
     others = [line for line in lines if line.get("instance", 1) > 1]
     run = seen(lines)
@@ -185,15 +185,15 @@ def test_lines_that_nobody_judged_are_counted() -> None:
     assert check_lines([*lines, *others], run).as_json()["not_judged"] == told["not_judged"]
 
 
-def test_where_all_was_judged_nothing_is_said_of_it() -> None:
-    """The sentence ends with the events, as it always did."""
+def test_summary_mentions_no_unchecked_events_if_there_are_none() -> None:
+    """The summary ends with the number of events."""
     verdict = check_lines(build(GOOD + TWICE))
     assert verdict.as_json()["not_judged"] == {"lines": 0, "instances": 0, "outside": 0}
     assert verdict.summary().endswith(" events")
 
 
-def test_lines_from_before_the_run_are_counted() -> None:
-    """Of an instance that is judged, but not where the runner says that the run was."""
+def test_events_from_before_the_run_are_counted() -> None:
+    """They belong to a checked instance, but lie outside the recorded range."""
     lines = build(GOOD)
     run = seen(lines)
     run["pieces"]["n3"][0]["first"] = 4
