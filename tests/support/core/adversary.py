@@ -269,7 +269,7 @@ class Chaos:
     def _fire_any(self) -> None:
         node = self._any(sorted(self.running))
         timers = sorted(self.running[node].timers.running)
-        # Clients are patient here: else too little would ever be chosen.
+        # Clients rarely time out here, because otherwise few values would be chosen.
         if self.chance.between(1, 8) > 1:
             timers = [key for key in timers if key[0] is not Timer.GIVE_UP]
         if timers:
@@ -403,7 +403,7 @@ class Chaos:
                 del self.running[node]
             if node not in self.running and node in up:
                 self._start(node)
-        # When the adversary leaves, timers begin anew, each within its range.
+        # When the faults stop, all timers restart, each within its range.
         due = {
             (node, *key): self.chance.between(timer.least_ms, timer.most_ms)
             for node in up

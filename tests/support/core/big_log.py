@@ -34,7 +34,7 @@ def log_lines(line_count: int, seed: int = 7) -> Iterator[Line]:
                 return
             yield line
             told += 1
-        # The last line stays, for whoever asks which it is.
+        # Keep the last event, which callers may need.
         world.lines.clear()
 
 

@@ -99,7 +99,7 @@ FAULTS = [
     ("R7", "n1 answers apple", "n1 answers pear"),
     ("R7", "n1 answers apple", "n1 fails apple"),
     ("R7", "n1 gets promise 1.n1 from n2", "n1 gets promise 1.n1 from n2\nn1 answers apple"),
-    # Nobody's value breaks R4 at the request already, unless somebody wishes for it later.
+    # An unproposed value already violates R4 at the Accept, unless a client proposes it later.
     ("R4", "client n1 apple\n", ""),
     ("validity", GOOD, f"{GOOD.replace('client n1 apple', '')}\nclient n1 apple"),
 ]

@@ -60,6 +60,6 @@ def refusal(files: VirtualFiles, error: type[StorageError]) -> str:
 
 def record(instance, length):
     """Return a record with an accepted value of the given length."""
-    # With all that a reader could take for a mark, a hole or an end.
+    # It contains every character that a reader could mistake for a mark, a hole or an end.
     value = ('ä🍐\t,"synced":999}\n' + "x" * length)[:length]
     return AcceptorRecord(instance, Ballot(1, 1), Proposal(Ballot(1, 1), value))

@@ -82,7 +82,7 @@ KINDS: dict[str, st.SearchStrategy[Any]] = {
     "object": st.just({"sides": [["n1"], ["n2"]]}) | st.just([]),
 }
 
-# What a condition of a sentence asks for must turn up, or the sentence never does.
+# Generate the values that the sentences' conditions test, so that every sentence occurs.
 _WANTED: dict[str, dict[str, list[Any]]] = {
     event: {
         path: [choice["when"][path] for choice in entry["say"] if path in choice.get("when", {})]

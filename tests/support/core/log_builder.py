@@ -93,7 +93,7 @@ class LogBuilder:
         # (node, instance) -> (promised, accepted) on disk.
         self._disk: dict[tuple[str, int], tuple[str, Line | None]] = {}
         self._operations = 0
-        # By node: the numbers of clients' requests, and what they wish for.
+        # By node: the number and value of each client request.
         self._wishes: dict[str, list[tuple[int, str]]] = {}
         self._records = 0
 
@@ -297,7 +297,7 @@ class LogBuilder:
             **({} if cause is None else {"cause": cause}),
         )
 
-    # Lives and deaths.
+    # Starts and exits.
 
     def _start_node(self, node: str) -> None:
         self._write_start(node)

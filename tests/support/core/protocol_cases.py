@@ -138,7 +138,7 @@ def written(disk: Stored, record: Record) -> Stored:
             return replace(disk, learned=record)
 
 
-# The laws of every step.
+# The invariants of every step.
 
 
 class Timers:
@@ -283,7 +283,7 @@ def is_plain(value: object, *, roles: bool = False) -> bool:
     )
 
 
-# One node, driven by hand.
+# One scripted node.
 
 
 class Node:
@@ -424,7 +424,7 @@ class Node:
         assert (proposer.phase, str(proposer.ballot)) == (phase, at)
 
 
-# Strategies. Small domains, so that things meet; made once, for they are drawn from often.
+# Strategies. Domains are small so that values collide, and are built once for speed.
 
 SOURCES = (1, 2, 3, 4, 5, 6, 101)
 VALUES = ("apple", "pear", "fig")
@@ -439,7 +439,7 @@ ballots = st.sampled_from(
 values = st.sampled_from(VALUES)
 proposals = st.builds(Proposal, ballots, values)
 reports = st.none() | proposals
-# Sound evidence, too little, a stranger's, somebody named twice, and out of order.
+# Valid evidence, too few acceptors, a non-member, a duplicate, and the wrong order.
 evidence = st.sampled_from(
     ((1, 2), (1, 2, 3), (2, 3), (2,), (), (1, 6), (2, 2), (1, 2, 101), (3, 1))
 )

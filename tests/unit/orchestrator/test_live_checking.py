@@ -131,7 +131,7 @@ class TestProcess:
         with path.open("rb") as feed:
             serve(feed, io.BytesIO(b"".join(rows)), answers)
         answers.seek(0)
-        # What the lab wrote counts a second after it came.
+        # The orchestrator's events count one second after they arrive.
         head = json.loads(answers.readline())
         assert (head["judged_count"] < len(lines), head["has_more"]) == (True, True)
         answers.read(head["verdict"] + head["why"])
@@ -168,7 +168,7 @@ class TestJudge:
                 feed.append([encode(line) for line in part])
                 judge.notice()
                 assert heard.acquire(timeout=60)
-            # The lab's own lines count a second later.
+            # The orchestrator's events count one second later.
             while said[-1]["line_count"] < len(lines):
                 assert heard.acquire(timeout=60)
         assert (said[0]["feed_count"], said[-1]["feed_count"]) == (200, len(lines))
@@ -251,7 +251,7 @@ class TestClosedPart:
         assert len(closed(lines, 0, ["n1", "n2"])) == 1
         assert len(closed(lines, 0, ["n1", "n2"], {"n2": (1, 5)})) == 1
         assert len(closed(lines, 0, ["n1", "n2"], {"n2": (1, 6)})) == 3
-        # A stranger's lines never come.
+        # An external client's events never arrive.
         assert len(closed(lines, 0, ["n1"])) == 3
 
     def test_orchestrator_event_waits_for_the_nodes_to_catch_up(self) -> None:

@@ -241,7 +241,7 @@ PLANTED: dict[str, tuple[Callable[[list[Line]], None], str]] = {
                 line.update(event="nack_sent", promised="9.n9", request="prepare"),
             ),
         ),
-        r"here the core would have logged: n\d promises",
+        r"here the core would have logged: n\d sends Promise",
     ),
     "a record that is missing": (
         removed("state_persisted", record="acceptor"),
@@ -249,7 +249,7 @@ PLANTED: dict[str, tuple[Callable[[list[Line]], None], str]] = {
     ),
     "a message that is missing": (
         removed("prepare_sent"),
-        r"here the core would have logged: n\d asks n\d|to is n\d; the core has n\d|here the core would have logged: ",
+        r"here the core would have logged: n\d sends (Prepare|Accept)|to is n\d; the core has n\d|here the core would have logged: ",
     ),
     "a message too many": (
         repeated("accepted_sent"),

@@ -104,7 +104,7 @@ class TestEveryLog:
         verdict = check_lines(lines)
         assert broken >= {(line_id(one.at), one.sentence) for one in verdict.violations}
         rules = {why["rule"] for why in found["whys"] if not why["ok"]}
-        # Behind the first breach of a node further ones are told, of the same rules only.
+        # A node's later violations are explained too, but they add no new rule.
         assert rules == {one.rule for one in verdict.violations}
         assert bool(rules) == (head(path)[0] == "violated")
 
@@ -406,7 +406,7 @@ class TestStuck:
         lines = world.lines
         (why,) = [one for one in explain(lines)["whys"] if one["kind"] == "stuck"]
         assert why["line"].startswith("n2/")
-        # It is told at the wish, and none of it was so then.
+        # It is attached to the request, but describes the end of the log.
         assert why["sentence"].startswith(
             "where the log ends, n2's client, who proposed 'pear', has no answer: n2 has 0 of the 4"
         )

@@ -26,9 +26,9 @@ def broken(script: str) -> list[str]:
         "n1 answers apple",
         "n1 answers apple\nclient hears apple",
         "n1 gives apple up",
-        # Somebody else's value, and he is told so.
+        # Another client's value is chosen, and the reply says so.
         "client n1 pear\nn1 answers apple to pear",
-        # His request was never pushed.
+        # No Accept was ever sent for the request.
         "client n1 pear\nn1 fails pear",
     ],
 )
@@ -53,7 +53,7 @@ def test_true_reply_violates_nothing(told: str) -> None:
         (CHOSEN + "client n1 pear\nn1 answers pear", "'pear' is chosen"),
         (CHOSEN + "n1 answers apple\nclient hears pear", "n1 replied otherwise"),
         (CHOSEN + "n1 fails apple", "n1 had proposed it for that client only"),
-        # Told before it was pushed, and pushed all the same.
+        # The request fails before the Accept, which is sent anyway.
         (
             "client n1 apple\nphase1 1.n1 by n1 n2\nn1 fails apple\nphase2 1.n1 apple by n1 n2",
             "n1 had proposed it for that client only",

@@ -125,7 +125,7 @@ def test_foreign_ballot_is_reported_once_at_the_first_acceptor() -> None:
     (violation,) = judged("R3-asked-at-another-nodes-ballot").violations
     assert violation.sentence.startswith("n3 received a Prepare at 1.n1 from n2")
     assert [line["node"] for line in violation.lines] == ["n1", "n3"]
-    # What the sender's own line shows is told there, and not again from who received it.
+    # A use that the sender logged is reported there, and not again at the receiver.
     script = "client n2 apple\nn2 prepare 1.n1 to n3\nn3 gets prepare 1.n1 from n2"
     (violation,) = check_lines(build(script)).violations
     assert violation.at["event"] == "prepare_sent"

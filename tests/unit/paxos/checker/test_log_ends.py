@@ -128,7 +128,7 @@ def test_running_cluster_closes_its_log_at_a_consistent_cut(seed: int) -> None:
     lines = lines_of(run(MANY["duel"], scenario_data()))
     *lines, closing = lines
     ends = closed_by_runner(lines, named_one_by_one(lines, rng))
-    # A follower that is slow brings some of what stands behind the ends, and not the rest.
+    # A slow log reader delivers only some of the events after the ends.
     came = {node: last + rng.between(0, 8) for node, last in ends.items()}
     kept = [line for line in lines if line["seq"] <= came.get(line["node"], line["seq"])]
     starts = {node: (1, int(name.rpartition("/")[2])) for node, name in lines[0]["begins"].items()}
@@ -136,7 +136,7 @@ def test_running_cluster_closes_its_log_at_a_consistent_cut(seed: int) -> None:
     fields = closing_fields(within, starts, lines[0]["instances"])
     told = check_lines([*kept, {**closing, **fields}])
     assert told.verdict == "ok", told.as_text()
-    # Whoever names an earlier end, and cuts what others within theirs quote, is found out.
+    # An earlier end is detected if it cuts off an event that another log refers to.
     quoted = [
         line["cause"].split("/")
         for line in kept

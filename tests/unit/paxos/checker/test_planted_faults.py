@@ -27,7 +27,7 @@ def test_unmodified_run_is_ok() -> None:
     # Chosen at two ballots, and one value all the same.
     assert verdict.rules["validity"].judged == 1
     assert [fact for fact, count in verdict.coverage.items() if not count] == [
-        # The script does not say whose wish had to yield.
+        # The script does not record which client value was displaced.
         "a proposer gave way to a reported value"
     ]
 

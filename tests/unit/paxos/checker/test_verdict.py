@@ -181,7 +181,7 @@ def test_events_of_unlisted_instances_are_counted() -> None:
     assert verdict.summary().endswith(
         f" events; {len(others)} events of 2 other instances were not checked"
     )
-    # One that is there twice is one line.
+    # A duplicate event counts once.
     assert check_lines([*lines, *others], run).as_json()["not_judged"] == told["not_judged"]
 
 
