@@ -549,4 +549,4 @@ def _learned_out(known: protocol.Learn | protocol.LearnedRecord) -> wire.Learned
     )
 
 
-Wish = ProposeCall  # Released under this name.
+Wish = ProposeCall  # Kept for compatibility.

@@ -63,7 +63,8 @@ def played_by(config: Config) -> NodeParts:
 def _load_classes(config: Config) -> NodeParts:
     if not config.unsafe_variant:
         raise BadConfiguration(
-            "PAXOS_UNSAFE_CLASSES requires PAXOS_UNSAFE_VARIANT, which names the classes in the log"
+            "PAXOS_UNSAFE_CLASSES requires PAXOS_UNSAFE_VARIANT: "
+            "set it to the name that the log should use for these classes"
         )
     # Keep the classes' print() output out of the log, which is written directly to descriptor 1.
     sys.stdout = sys.stderr
@@ -84,4 +85,4 @@ def _load(name: str) -> NodeParts:
     return NodeParts(variant.roles, variant.keeping, variant.settings)
 
 
-Played = NodeParts  # Released under this name.
+Played = NodeParts  # Kept for compatibility.

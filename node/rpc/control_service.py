@@ -47,7 +47,7 @@ COPIES_LIMIT_COUNT: Final = 9
 IDENTITY_LIMIT_COUNT: Final = 64
 """Maximum length of a run identity, in characters."""
 
-ATTEMPT_LIMIT_COUNT: Final = BOUNDS["attempt_limit_count"][1]  # Released under this name.
+ATTEMPT_LIMIT_COUNT: Final = BOUNDS["attempt_limit_count"][1]  # Kept for compatibility.
 
 _FAILPOINTS: Final = {getattr(wire.ArmFailpointRequest, point.name): point for point in Failpoint}
 _ACTIONS: Final = {getattr(wire.GateRule, action.name): action for action in Action}

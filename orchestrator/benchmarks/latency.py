@@ -2,9 +2,9 @@
 
 One decision needs three sequential syncs (the proposer's round, then an acceptor's promise and
 its acceptance) and two round trips between nodes. Their sum is the lower bound, called ``limit``
-in the JSON output. Both figures are measured on the same machine in the same minute, so their
-ratio is meaningful even when the absolute times are not. Latency is measured at the client, and
-includes its hop to the node.
+in the JSON output. The latency and the lower bound are measured on the same machine in the same
+minute, so their ratio is meaningful even when the absolute times are not. Latency is measured at
+the client, and includes its hop to the node.
 """
 
 import math

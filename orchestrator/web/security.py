@@ -7,8 +7,8 @@ able to use the server. Each of these defences stops most attacks on its own:
   with ``--host-name``. This prevents DNS rebinding.
 - Only a POST changes a cluster (a GET may cache files derived from a log). A POST must be
   same-origin, according to ``Origin`` and, if the browser sends it, ``Sec-Fetch-Site``.
-- A POST must carry this server's token, which is in the printed URL, in a custom header that
-  a form or link cannot send.
+- A POST must carry this server's token in a custom header, which a form or link cannot send.
+  The web UI gets the token from the printed URL.
 - The body of a POST must be a small JSON object with the JSON content type.
 - No response has CORS headers, and requests that the browser marks as cross-site are rejected.
 - The content security policy allows only the web UI's own files, and requires Trusted Types.
@@ -74,7 +74,7 @@ _HOST_NAME: Final = re.compile(r"[a-z0-9]([a-z0-9._-]*[a-z0-9])?", re.IGNORECASE
 """A single host name, without wildcards that would admit other hosts."""
 _FOREIGN: Final = (
     "Cross-site request rejected: other sites may not fetch or embed the web UI, and neither may "
-    "the browser that is built into VS Code. Open its URL in a browser tab of its own.\n"
+    "the browser that is built into VS Code. Open the web UI in a normal browser tab.\n"
 )
 
 

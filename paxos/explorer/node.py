@@ -439,4 +439,4 @@ def _with_ghost(before: Local, after: Local) -> Local:
     return replace(after, ghost=replace(after.ghost, accepted=accepted))
 
 
-Disk = DiskState  # Released under this name.
+Disk = DiskState  # Kept for compatibility.

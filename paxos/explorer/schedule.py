@@ -424,4 +424,4 @@ def _event_pattern(turn: Turn) -> StepData:
 
 assert INSTANCE == 1, "the one instance of the model is the scenario's first"
 
-Step = StepData  # Released under this name.
+Step = StepData  # Kept for compatibility.

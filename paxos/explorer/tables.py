@@ -538,4 +538,4 @@ def rules_of(word: int) -> tuple[str, ...]:
     return tuple(RULES[bit] for bit in bits_of(word))
 
 
-Step = Edge  # Released under this name.
+Step = Edge  # Kept for compatibility.

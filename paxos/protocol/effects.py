@@ -149,10 +149,12 @@ class Answer:
 class Ignore:
     """Log that the input was ignored, and why. The driver has nothing to execute.
 
-    The state normally stays the same, with three exceptions. A scheduled own ballot
-    is dropped if own ballots are off. A proposer stops if it has no ballot left and
-    no client is waiting. A non-voting node that ignores a Prepare or an Accept
-    schedules a Status request.
+    The state normally stays the same, with three exceptions:
+
+    - A ballot that was scheduled only to learn the outcome (``Timer.OWN_BALLOT``) is
+      cancelled if the setting ``own_ballots`` is off.
+    - A proposer stops if it has used up its range of ballots and no client is waiting.
+    - A non-voting node that ignores a Prepare or an Accept schedules a Status request.
     """
 
     reason: str

@@ -16,7 +16,7 @@ def waiting(play: Play) -> list[dict[str, Any]]:
 
     With manual delivery, these are all undelivered messages and all pending timers. Otherwise
     they are the messages that filters hold, each with a ``release`` step. That step releases
-    the oldest matching message, which may be a different one.
+    the oldest matching message, which may not be the one that it is listed with.
     """
     names = {number: name for name, number in play.instances.items()}
     nodes = play.world.nodes.values()
@@ -90,7 +90,7 @@ def _held(play: Play, held: Held, names: dict[int, str]) -> dict[str, Any]:
 
 
 def _rule_name(play: Play, part: str) -> str:
-    """Return a rule's original name. A node's filter stores it in parts with numbered names."""
+    """Return a rule's original name. A node's filter splits each rule into numbered parts."""
     for name, parts in play.world.network.rules.items():
         if any(one.name == part for one in parts):
             return name

@@ -292,4 +292,4 @@ class Names:
         return fields["instance"].text(among=self.instances)
 
 
-Node = DataNode  # Released under this name.
+Node = DataNode  # Kept for compatibility.

@@ -339,7 +339,7 @@ _TABLE: Final = (
     Verb(
         "fire",
         Role.BY_HAND,
-        "Fire a node's most recently set timer of a kind.",
+        "Fire a node's newest timer of the given kind.",
         record(
             _NODE,
             Field(

@@ -195,4 +195,4 @@ class SimulatedDisk:
         make_segment(self.files, segment_name(1), first_line(record))
 
 
-Disk = SimulatedDisk  # Released under this name.
+Disk = SimulatedDisk  # Kept for compatibility.

@@ -15,7 +15,7 @@ from paxos.faults import gate
 from paxos.faults.gate import Passage
 from paxos.simulator import _legacy
 
-# Released under these names.
+# Old names, kept for compatibility.
 Rule, rules_of = _legacy.Rule, _legacy.rules_of
 
 _MS: Final = 1_000_000

@@ -486,4 +486,4 @@ class _PlanGenerator:
         return f"{word}-{self.rule_count}"
 
 
-Command = PlanEntry  # Released under this name.
+Command = PlanEntry  # Kept for compatibility.

@@ -110,5 +110,5 @@ def play(
     return played
 
 
-# Released under these names.
+# Old names, kept for compatibility.
 Played, row_names, begin_fields = SimulatedRun, script.row_names, _legacy.begin_fields

@@ -235,4 +235,4 @@ TABLE: Final = StepCache()
 """The process-wide cache, shared by all simulations."""
 
 
-Step, Table = CachedStep, StepCache  # Released under these names.
+Step, Table = CachedStep, StepCache  # Old names, kept for compatibility.

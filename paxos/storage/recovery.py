@@ -252,4 +252,4 @@ def _sharing(record: protocol.Record, stored: protocol.Stored) -> protocol.Recor
     return record
 
 
-Disk = SoundDirectory  # Released under this name.
+Disk = SoundDirectory  # Kept for compatibility.

@@ -152,4 +152,4 @@ def _text(value: object, line: Line) -> str:
     return value
 
 
-Step = StepData  # Released under this name.
+Step = StepData  # Kept for compatibility.

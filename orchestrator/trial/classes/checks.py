@@ -80,7 +80,7 @@ _ON_PROCESSES: Final = {
 
 
 class Judges:
-    """The parts of a trial of classes.
+    """The parts of a test of a user's role classes.
 
     Their work is limited by counts and not by time, so machine load does not change a verdict.
 

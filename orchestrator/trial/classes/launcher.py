@@ -1,4 +1,4 @@
-"""The launcher for a trial of classes. It starts a supervised worker and reads its results."""
+"""Tests a user's role classes for ``paxos-lab try``, in a supervised worker process."""
 
 import json
 import re
@@ -18,7 +18,7 @@ PARTS: Final = ("class.explorer", "class.fuzz", "class.processes")
 TIME_S: Final = 30
 HEADING: Final = "heading"
 STACK: Final = "stack"
-"""The worker writes a JSON file for the heading and for each part, and this file if it crashes."""
+"""The name of the file to which the worker writes its stack trace if it crashes."""
 
 _POLL_S: Final = 0.05
 _FRAME: Final = re.compile(r'File "(.*)", line (\d+)')

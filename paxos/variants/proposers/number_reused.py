@@ -23,8 +23,8 @@ VARIANT = Variant(
     insight=Insight.NUMBERS,
     seen_in="PaxosCluster #1",
     story=(
-        "It kept no proposal number on disk. Issue 145 of phxpaxos asks how that project manages "
-        "without one: its proposer starts above the promise of its own acceptor."
+        "PaxosCluster did not store its proposal number on disk. phxpaxos does not either (see its "
+        "issue 145), but its proposer starts above the ballot that its own acceptor has promised."
     ),
     exposed_by=Size(proposing=1, values=1, ballots=2, crashes=1),
     steps=3,

@@ -90,7 +90,7 @@ def test_a_page_in_a_frame_is_told_to_take_a_tab(site: Page) -> None:
     frame = {"Sec-Fetch-Mode": "navigate", "Sec-Fetch-Dest": "iframe"}
     status, _, body = site.get("", **{"Sec-Fetch-Site": "cross-site", **frame})
     assert status == 403
-    assert "in a browser tab of its own" in body.decode()
+    assert "in a normal browser tab" in body.decode()
 
 
 def test_a_name_that_was_given_is_answered_to_and_all_else_is_asked_as_before(
