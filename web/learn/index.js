@@ -7,7 +7,8 @@ import { isStaged } from "../state.js";
 import { belongsTo } from "../keys.js";
 import { challengeCard } from "./challenge.js";
 import { guide } from "./guide.js";
-import { list, readVariants } from "./list.js";
+import { lessonList } from "./lessons.js";
+import { isList, list, readVariants } from "./list.js";
 import { placesOf } from "./guides.js";
 import { followed, guided, learned, left, predicted, mayGoOn, turned } from "./state.js";
 import { variantStage } from "./variant.js";
@@ -19,6 +20,8 @@ export function learnStage(app, acts) {
     case "tour":
     case "exhibit":
       return guide(app, acts);
+    case "lessons":
+      return lessonList(app, acts);
     case "variants":
       return list(app, acts);
     case "variant":
@@ -55,7 +58,7 @@ export async function follow(fields, acts) {
 /** Whether the room that is open brings no run of its own: something else has to stand behind it. @param {App} app */
 export function bare(app) {
   const { room } = app.learn;
-  return room === "variants" || (room === "variant" && storyOf(app) === null);
+  return isList(app) || (room === "variant" && storyOf(app) === null);
 }
 
 /**

@@ -11,10 +11,26 @@ import { learned, left } from "./state.js";
 import { filtered } from "./variants.js";
 import { words } from "./words.js";
 
-/** Open the list; read it if it has not been read. @param {Acts} acts */
-export function openVariants(acts) {
-  acts.update((now) => learned(now, { room: "variants", arrived: "", trouble: null }));
+/** Open the list of lessons. Its link is `#lessons`. @param {Acts} acts */
+export function openLessons(acts) {
+  openList(acts, "lessons");
+}
+
+/** Open the list of known bugs, and load it if necessary. Its link is `#variants`. @param {Acts} acts */
+export function openKnownBugs(acts) {
+  openList(acts, "variants");
   void readVariants(acts);
+}
+
+/** @param {Acts} acts @param {"lessons" | "variants"} room */
+function openList(acts, room) {
+  acts.update((now) => learned({ ...now, sheet: null, playing: false }, { room, arrived: "", trouble: null }));
+  scrollTo({ top: 0 });
+}
+
+/** Return whether one of the two lists is open. A list fills the page and hides the run. @param {App} app */
+export function isList(app) {
+  return app.learn.room === "lessons" || app.learn.room === "variants";
 }
 
 /** Read the variants once. @param {Acts} acts */
@@ -47,7 +63,7 @@ export function list(app, acts) {
   const { variants, filter, trouble } = app.learn;
   const shown = variants === null ? [] : filtered(variants, filter);
   return html`
-    <section class="card stage variants" aria-labelledby="guide-title">
+    <section class="stage gallery variants" aria-labelledby="guide-title">
       <div class="guide-head">
         <h2 id="guide-title" tabindex="-1"><span class="guide-name">${words.variantsTitle}</span></h2>
         <span class="spacer"></span>

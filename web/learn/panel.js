@@ -8,7 +8,7 @@ import { EXHIBITS } from "./exhibits.js";
 import { placesOf } from "./guides.js";
 import { guided, placeOf } from "./state.js";
 import { TOUR } from "./tour.js";
-import { openVariants } from "./list.js";
+import { openKnownBugs } from "./list.js";
 import { words } from "./words.js";
 
 /** @param {App} app @param {Acts} acts */
@@ -54,7 +54,7 @@ export function learnPanel(app, acts) {
       <section aria-labelledby="contents-variants">
         <h3 id="contents-variants">${words.variantsTitle}</h3>
         <p class="small muted">${words.variantsIntro}</p>
-        <button aria-expanded=${room === "variants"} @click=${() => openVariants(acts)}>${words.openVariants}</button>
+        <button aria-expanded=${room === "variants"} @click=${() => openKnownBugs(acts)}>${words.openVariants}</button>
       </section>
     </div>
   `;

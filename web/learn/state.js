@@ -6,7 +6,7 @@
 
 import { exhibitAfter, exhibitOf, placesOf } from "./guides.js";
 
-/** @typedef {"tour" | "exhibit" | "variants" | "variant"} Room */
+/** @typedef {"tour" | "exhibit" | "lessons" | "variants" | "variant"} Room */
 
 /**
  * @typedef {object} Repair the editor of one variant
@@ -129,7 +129,7 @@ export function hidesFuture(app) {
 /** What a link to the open room says; empty when none is open. @param {App} app */
 export function learnHash(app) {
   const { room, exhibit, variant } = app.learn;
-  if (room === "variants") return "variants";
+  if (room === "lessons" || room === "variants") return room;
   if (room === "variant") return `variant=${variant}`;
   const here = placeOf(app);
   if (here === null) return "";
@@ -151,6 +151,7 @@ export function followed(app, fields) {
   }
   const [exhibit, beat] = (fields.get("exhibit") ?? "").split(".");
   if (exhibitOf(exhibit) !== undefined) return guided(app, "exhibit", exhibit, Number(beat || 1) - 1);
+  if (fields.has("lessons")) return learned(app, { room: "lessons", trouble: null });
   if (fields.has("variants")) return learned(app, { room: "variants", trouble: null });
   const variant = fields.get("variant");
   if (variant === null) return null;

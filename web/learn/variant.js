@@ -8,7 +8,7 @@
 import { narrate } from "../log/narration.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { intoSandbox } from "./guide.js";
-import { offered, openVariant, openVariants, stepsOf } from "./list.js";
+import { offered, openKnownBugs, openVariant, stepsOf } from "./list.js";
 import { repair, repairButton } from "./repair.js";
 import { isShown } from "./scenes.js";
 import { left } from "./state.js";
@@ -22,7 +22,7 @@ export function variantStage(app, acts) {
   return html`
     <section class="card stage variant-stage" aria-labelledby="guide-title">
       <div class="guide-head">
-        <button @click=${() => openVariants(acts)}>← ${words.backToVariants}</button>
+        <button @click=${() => openKnownBugs(acts)}>← ${words.backToVariants}</button>
         <h2 id="guide-title" tabindex="-1"><span class="guide-name">${variant?.name ?? name}</span></h2>
         ${variant === undefined ? nothing : chips(variant)}
         <span class="spacer"></span>

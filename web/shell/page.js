@@ -7,6 +7,7 @@
 
 import { comparePanel } from "../compare/index.js";
 import { learnStage } from "../learn/index.js";
+import { isList } from "../learn/list.js";
 import { learnPanel } from "../learn/panel.js";
 import { stateAt } from "../log/timeline.js";
 import { shareMenu } from "../share/index.js";
@@ -33,6 +34,10 @@ export function page(app, act) {
   const deep = app.details;
   const narrow = (/** @type {number} */ instance) => acts.update((now) => change.narrowed(now, instance));
   const aside = learnStage(app, acts);
+  if (isList(app)) {
+    return html`${header(app, act.header)}
+      <main class="stack listing">${app.sheet === null ? nothing : sheetCard(app.sheet, SHEETS[app.sheet](app, act), () => acts.sheet(null))} ${aside}</main>`;
+  }
   const greeting = welcomeCard(app, act);
   return html`
     ${header(app, act.header)}

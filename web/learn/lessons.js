@@ -1,0 +1,41 @@
+// The list of lessons. In links and in the code a lesson is called an exhibit.
+
+/** @import {App} from "../state.js" */
+/** @import {Acts} from "../shell/acts.js" */
+
+import { html, nothing } from "../vendor/lit-html/lit-html.js";
+import { EXHIBITS } from "./exhibits.js";
+import { guided, left } from "./state.js";
+import { words } from "./words.js";
+
+/** @param {App} app @param {Acts} acts */
+export function lessonList(app, acts) {
+  return html`
+    <section class="stage gallery lessons" aria-labelledby="guide-title">
+      <div class="guide-head">
+        <h2 id="guide-title" tabindex="-1"><span class="guide-name">${words.exhibitsTitle}</span></h2>
+        <span class="spacer"></span>
+        <button class="guide-close" @click=${() => acts.update(left)}>${words.leave}</button>
+      </div>
+      <p class="muted">${words.exhibitsIntro}</p>
+      <ol class="plain gallery-cards lesson-list">
+        ${EXHIBITS.map(({ id }, index) => card(app, acts, id, index + 1))}
+      </ol>
+    </section>
+  `;
+}
+
+/** @param {App} app @param {Acts} acts @param {string} id @param {number} number */
+function card(app, acts, id, number) {
+  const { title, insight, section } = words.exhibits[id];
+  const isAnswered = Object.keys(app.learn.answers).some((key) => key.startsWith(`exhibit/${id}/`));
+  return html`<li>
+    <button class="run lesson" @click=${() => acts.update((now) => guided(now, "exhibit", id, 0))}>
+      <span class="lesson-number" aria-hidden="true">${number}</span>
+      <strong>${title}</strong>
+      <span>${insight}</span>
+      <span class="small muted">${words.paper} ${section}</span>
+      ${isAnswered ? html`<span class="small good">✓ ${words.seen}</span>` : nothing}
+    </button>
+  </li>`;
+}
