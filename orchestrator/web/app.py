@@ -66,7 +66,7 @@ def create_app(
         ],
         middleware=[
             Middleware(security.SafeHeaders),
-            Middleware(_LastWords, desk=desk),
+            Middleware(_ShutdownResponder, desk=desk),
             Middleware(security.KnownHostsOnly, hosts=(*security.HOSTS, *host_names)),
             Middleware(security.OwnSiteOnly),
             # The middleware does not compress responses to range requests.
@@ -84,7 +84,7 @@ def create_app(
     return app
 
 
-class _LastWords:
+class _ShutdownResponder:
     """Middleware that answers pending requests with 503 at shutdown, instead of an error."""
 
     def __init__(self, app: ASGIApp, desk: LiveController) -> None:
@@ -94,13 +94,13 @@ class _LastWords:
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         began = False
 
-        async def send_noting(message: Message) -> None:
+        async def send_and_track(message: Message) -> None:
             nonlocal began
             began = True
             await send(message)
 
         try:
-            await self._app(scope, receive, send_noting)
+            await self._app(scope, receive, send_and_track)
         except asyncio.CancelledError:
             if began or not self._desk.is_stopping:
                 raise
@@ -181,7 +181,9 @@ def _live_routes(
                 data = await security.read_command(request, token, host_names)
                 return await relayed(request, data) or security.said(200, **await do(data))
             except security.Refusal as refused:
-                return security.said(refused.status, sentence=refused.sentence, **_run_now(desk))
+                return security.said(
+                    refused.status, sentence=refused.sentence, **_active_run_field(desk)
+                )
 
         return Route(path, answer, methods=["POST"])
 
@@ -190,18 +192,21 @@ def _live_routes(
         Route("/live.json", live),
         Route("/live/events", events),
         *(post(f"/live/{verb}", partial(ask, verb)) for verb in ("begin", "commands", "end")),
-        *(post(f"/terminal/{name}", partial(_apart, do)) for name, do in terminal.items()),
+        *(
+            post(f"/terminal/{name}", partial(_run_on_own_thread, do))
+            for name, do in terminal.items()
+        ),
     ]
 
 
-async def _apart(
+async def _run_on_own_thread(
     do: Callable[[Mapping[str, Any]], dict[str, Any]], data: Mapping[str, Any]
 ) -> dict[str, Any]:
     """Run a handler on its own thread: waits could fill a pool and block what ends them."""
     return await asyncio.wrap_future(on_thread(partial(do, data)))
 
 
-def _run_now(desk: LiveController) -> dict[str, str]:
+def _active_run_field(desk: LiveController) -> dict[str, str]:
     live = desk.live
     return {} if live is None or live.ended is not None else {"run": live.run}
 

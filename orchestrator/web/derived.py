@@ -57,10 +57,12 @@ class Derived:
             with making:
                 return _columns(folder) if name == "columns.bin" else _why(path)
         except (LogFormatError, OSError, RecursionError) as error:
-            raise CannotMake(f"cannot build {name} for this run: {_told(error, folder)}") from error
+            raise CannotMake(
+                f"cannot build {name} for this run: {_describe_error(error, folder)}"
+            ) from error
 
 
-def _told(error: Exception, folder: Path) -> str:
+def _describe_error(error: Exception, folder: Path) -> str:
     """Describe an error without revealing the run's path on this machine."""
     if isinstance(error, OSError):
         return error.strerror or "one of its files cannot be read"
@@ -101,7 +103,7 @@ def _why(path: Path) -> Path | bytes:
             f"cannot explain a log of {size // 2_000_000} MB: the limit is "
             f"{_WHY_LIMIT_BYTES // 1_000_000} MB, so use a shorter run"
         )
-    return _keep(path, json_io.compact(explain_path(*logs)))
+    return _save(path, json_io.compact(explain_path(*logs)))
 
 
 def _is_fresh(path: Path) -> bool:
@@ -114,7 +116,7 @@ def _is_fresh(path: Path) -> bool:
     return all(log <= made for log in logs)
 
 
-def _keep(path: Path, content: bytes) -> Path | bytes:
+def _save(path: Path, content: bytes) -> Path | bytes:
     """Write a file atomically and return its path, or return the content if that fails."""
     fresh = path.with_name(f".{path.name}.{os.getpid()}.{threading.get_ident()}")
     try:

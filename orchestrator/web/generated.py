@@ -22,12 +22,12 @@ from orchestrator.web.files import TYPES, file_response, missing
 # Modules are imported on first use, so that the server prints its URL sooner.
 # ruff: noqa: PLC0415
 
-_Got = TypeVar("_Got")
+_T = TypeVar("_T")
 
 
-def on_thread(work: Callable[[], _Got]) -> Future[_Got]:
+def on_thread(work: Callable[[], _T]) -> Future[_T]:
     """Start work on a daemon thread, so that shutdown does not wait for it."""
-    done: Future[_Got] = Future()
+    done: Future[_T] = Future()
     done.set_running_or_notify_cancel()
 
     def run() -> None:
@@ -144,7 +144,7 @@ class Made:
     def routes(self) -> list[Route]:
         """Return the routes for the generated content."""
         return [
-            *(Route(path, partial(_kept_file, path, kept)) for path, kept in self._kept.items()),
+            *(Route(path, partial(_cached_file, path, kept)) for path, kept in self._kept.items()),
             Route("/stories/{story}/{file}", _story_file),
             Route("/sandbox.json", lambda _: JSONResponse(sandbox_state())),
             Route("/pyodide/started.bin", _started),
@@ -152,5 +152,5 @@ class Made:
         ]
 
 
-async def _kept_file(path: str, kept: Kept, _request: Request) -> Response:
+async def _cached_file(path: str, kept: Kept, _request: Request) -> Response:
     return Response(await kept.get(), media_type=TYPES[Path(path).suffix])

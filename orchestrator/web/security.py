@@ -72,7 +72,7 @@ _HEADERS: Final = {
 
 _HOST_NAME: Final = re.compile(r"[a-z0-9]([a-z0-9._-]*[a-z0-9])?", re.IGNORECASE)
 """A single host name, without wildcards that would admit other hosts."""
-_FOREIGN: Final = (
+_CROSS_SITE_MESSAGE: Final = (
     "Cross-site request rejected: other sites may not fetch or embed the web UI, and neither may "
     "the browser that is built into VS Code. Open the web UI in a normal browser tab.\n"
 )
@@ -133,19 +133,19 @@ class KnownHostsOnly:
             nonlocal is_known
             is_known = True
 
-        async def unsaid(_message: Message) -> None:
+        async def discard(_message: Message) -> None:
             """Discard Starlette's own rejection, which does not say what to do."""
 
         guard = TrustedHostMiddleware(note, self._hosts, www_redirect=False)
-        await guard(scope, receive, unsaid)
+        await guard(scope, receive, discard)
         if is_known:
             await self._app(scope, receive, send)
             return
-        refused = PlainTextResponse(_other_host(self._hosts, scope), status_code=400)
+        refused = PlainTextResponse(_unknown_host_message(self._hosts, scope), status_code=400)
         await refused(scope, receive, send)
 
 
-def _other_host(hosts: Sequence[str], scope: Scope) -> str:
+def _unknown_host_message(hosts: Sequence[str], scope: Scope) -> str:
     port = (scope.get("server") or ("", 8642))[1]
     return typed(
         f"Unknown host name: this server accepts only {' and '.join(hosts)}. You can:\n"
@@ -181,14 +181,14 @@ class OwnSiteOnly:
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         """Call the application, or reject the request."""
-        if scope["type"] == "http" and _is_foreign(Headers(scope=scope), scope["method"]):
-            refused = PlainTextResponse(_FOREIGN, status_code=403)
+        if scope["type"] == "http" and _is_cross_site(Headers(scope=scope), scope["method"]):
+            refused = PlainTextResponse(_CROSS_SITE_MESSAGE, status_code=403)
             await refused(scope, receive, send)
             return
         await self._app(scope, receive, send)
 
 
-def _is_foreign(headers: Headers, method: str) -> bool:
+def _is_cross_site(headers: Headers, method: str) -> bool:
     site = headers.get("sec-fetch-site", "none")
     followed = (
         method == "GET"
@@ -213,8 +213,8 @@ def sentence(text: str) -> str:
 
 def said(status: int, *, sentence: str, **more: Any) -> Response:
     """Build the JSON response to a POST: ``ok``, ``sentence`` and any further fields."""
-    told = {"ok": status < 400, "sentence": typed(sentence), **more}
-    return JSONResponse(told, status_code=status)
+    body = {"ok": status < 400, "sentence": typed(sentence), **more}
+    return JSONResponse(body, status_code=status)
 
 
 async def read_command(

@@ -61,7 +61,7 @@ def serve(
         try:
             with contextlib.suppress(KeyboardInterrupt), interruptible_once():
                 # The socket is already listening, so the URL can be printed.
-                (tell or _tell)(f"{address}#token={token}", desk)
+                (tell or _print_url)(f"{address}#token={token}", desk)
                 if shared is None or shared.plan is None:
                     # The daemon is never asked for stories.
                     app.state.made.warm()
@@ -76,7 +76,7 @@ def serve(
                 thread.join(_END_LIMIT_S)
 
 
-def _tell(address: str, _desk: LiveController) -> None:
+def _print_url(address: str, _desk: LiveController) -> None:
     print(f"The web UI is at {address} (Ctrl-C stops it).", flush=True)
 
 

@@ -75,5 +75,5 @@ def run(recipe: object, stories: Stories | None = None) -> dict[str, Any]:
     Raises:
         SandboxError: the recipe is invalid.
     """
-    told, data = run_to_bytes(recipe, bundled_stories() if stories is None else stories)
-    return {"lines": data.decode("utf-8"), **told}
+    result, data = run_to_bytes(recipe, bundled_stories() if stories is None else stories)
+    return {"lines": data.decode("utf-8"), **result}

@@ -31,19 +31,19 @@ def answer(request: str, stories: Stories | None = None) -> tuple[str, bytes]:
     known = bundled_stories() if stories is None else stories
     lines = b""
     try:
-        result, lines = _done(json.loads(request), known)
-        told: dict[str, Any] = {"ok": True, "result": result}
+        result, lines = _dispatch(json.loads(request), known)
+        response: dict[str, Any] = {"ok": True, "result": result}
     except SandboxError as error:
-        told = {"ok": False, "error": _sentence(str(error))}
+        response = {"ok": False, "error": _sentence(str(error))}
     except RecursionError:
-        told = {"ok": False, "error": "The request is nested too deeply."}
+        response = {"ok": False, "error": "The request is nested too deeply."}
     except Exception as error:
         # Top-level handler: report the error, and keep the worker running.
-        told = {"ok": False, "error": f"The sandbox failed: {type(error).__name__}: {error}"}
-    return json.dumps(told, ensure_ascii=False, separators=(",", ":")), lines
+        response = {"ok": False, "error": f"The sandbox failed: {type(error).__name__}: {error}"}
+    return json.dumps(response, ensure_ascii=False, separators=(",", ":")), lines
 
 
-def _done(asked: Any, stories: Stories) -> Answered:
+def _dispatch(asked: Any, stories: Stories) -> Answered:
     verbs: dict[str, Callable[[], Answered]] = {
         "run": lambda: run(asked.get("recipe"), stories),
         "judge": lambda: (judge(_text(asked, "jsonl"), asked.get("run")), b""),

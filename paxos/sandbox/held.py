@@ -31,9 +31,9 @@ def _message(sent: Sent, names: dict[int, str]) -> dict[str, Any]:
     assert isinstance(given, Received), "only a message is sent"
     message = given.message
     carried = carried_by(message)
-    told = dict.fromkeys(MARKS) | carried
+    fields = dict.fromkeys(MARKS) | carried
     if isinstance(message, Promise) and message.accepted is not None:
-        told["value"] = message.accepted.value
+        fields["value"] = message.accepted.value
     ends = {
         "kind": sent.given.kind,
         "from": node_name(given.source),
@@ -44,7 +44,7 @@ def _message(sent: Sent, names: dict[int, str]) -> dict[str, Any]:
         "what": "message",
         "line": sent.name,
         **ends,
-        **told,
+        **fields,
         "rule": None,
         "step": {"deliver": {**ends, **carried}},
     }

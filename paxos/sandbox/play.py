@@ -146,7 +146,7 @@ class Play(Player):
                 not, such a run stops after its commands, because the rest is the most
                 expensive part and would be discarded.
         """
-        self._tell_start()
+        self._log_start()
         try:
             if self.recipe.scenario is not None:
                 self._play_scenario()
@@ -158,7 +158,7 @@ class Play(Player):
             self.stopped = LINES
         self._close()
 
-    def _tell_start(self) -> None:
+    def _log_start(self) -> None:
         scenario = self.recipe.scenario
         heading = self.name, self.title, "" if scenario is None else scenario.predict
         self.begin(self.run_name, heading, self.starts, self.settings, variant=self.world.variant)
@@ -190,7 +190,7 @@ class Play(Player):
                 )
         finally:
             world.cut_at = None
-            self._known_down = self._told_down()
+            self._known_down = self._logged_down()
 
     def _perform(self, number: int, step: Step) -> None:
         world, told = self.world, self.told
@@ -375,15 +375,15 @@ class Play(Player):
             if not node.up and (known is None or known["incarnation_read"] != node.incarnation):
                 self.world.read_disk(node)
 
-    def _told_down(self) -> set[str]:
+    def _logged_down(self) -> set[str]:
         """Return the nodes that are down and whose exit has been logged."""
-        told: set[str] = set()
+        logged: set[str] = set()
         for line in self.lines:
             if line["event"] == "node_exited":
-                told.add(line["of"])
+                logged.add(line["of"])
             elif line["event"] == "node_started":
-                told.discard(line["node"])
-        return told & self._down()
+                logged.discard(line["node"])
+        return logged & self._down()
 
     def _down(self) -> set[str]:
         return {node.name for node in self.world.nodes.values() if not node.up}

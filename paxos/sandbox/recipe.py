@@ -348,8 +348,8 @@ def _named(
         name = f"{action.name}-{count}"
     operations.add(name)
     # The web UI does not wait for the reply, which appears as a later event.
-    told = {**data["propose"], "name": name, "background": True}
-    return replace(step, action=replace(action, name=name, background=True)), {"propose": told}
+    fields = {**data["propose"], "name": name, "background": True}
+    return replace(step, action=replace(action, name=name, background=True)), {"propose": fields}
 
 
 def _command(entry: DataNode, names: Names, *, ends_story: bool) -> RecipeCommand:

@@ -78,12 +78,12 @@ def repair(name: str, source: str, stories: Stories | None = None) -> dict[str, 
         if counterexample is None or counterexample["violation"] is None:
             model = _explored(variant, parts)
             if model is None or not model["broken"]:
-                seeds = _sown(variant, parts)
+                seeds = _fuzzed(variant, parts)
     except BaseException as error:
         # Exceptions from the user's handler propagate through the core. Even SystemExit must
         # not stop the tab's Python.
         raise SandboxError(told(error)) from error
-    return _judged(name, counterexample, model, seeds)
+    return _result(name, counterexample, model, seeds)
 
 
 def _replayed(variant: Variant, parts: Parts, stories: Stories) -> dict[str, Any] | None:
@@ -125,7 +125,7 @@ def _explored(variant: Variant, parts: Parts) -> dict[str, Any] | None:
     }
 
 
-def _sown(variant: Variant, parts: Parts) -> dict[str, Any]:
+def _fuzzed(variant: Variant, parts: Parts) -> dict[str, Any]:
     count = variant.seeds
     tally = Tally()
     outcome = find(range(1, count + 1), parts, tally=tally)
@@ -137,7 +137,7 @@ def _sown(variant: Variant, parts: Parts) -> dict[str, Any]:
     }
 
 
-def _judged(
+def _result(
     name: str,
     counterexample: Mapping[str, Any] | None,
     model: Mapping[str, Any] | None,

@@ -46,7 +46,7 @@ def run(recipe: object, stories: Stories) -> tuple[dict[str, Any], bytes]:
     held = waiting(play)
     stopped = WAITS if play.stopped == REST and held else play.stopped
     scenario, why_not_exact = as_scenario(play, stories)
-    told = {
+    result = {
         "v": VERSION,
         "line_count": len(merged),
         "closing": play.closing,
@@ -71,7 +71,7 @@ def run(recipe: object, stories: Stories) -> tuple[dict[str, Any], bytes]:
         "scenario_why": why_not_exact,
         "seed": checked.seed,
     }
-    return told, data
+    return result, data
 
 
 def fork(

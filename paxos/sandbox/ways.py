@@ -26,7 +26,7 @@ _UNPLAYABLE: Final = (
     "the counterexample has a step that is possible in the model but not on a cluster: {}. "
     "Explore from a later event, or allow other crashes and disk faults"
 )
-_NOT_HANDED_OVER: Final = (
+_NOT_REPLAYABLE: Final = (
     "a log without a recipe must be replayed message by message from its start, and this one "
     "cannot be: {}. Run the story in the sandbox, and explore from there"
 )
@@ -35,11 +35,11 @@ _TOO_LONG: Final = (
     "Explore from an earlier event"
 )
 _NO_RECIPE: Final = "this counterexample exceeds the size limits of a recipe: {}"
-_PLAYED_IN_VAIN: Final = (
+_NOT_REPRODUCED: Final = (
     "the counterexample did not reproduce on the simulator: {}. "
     "{}Explore from a slightly earlier or later event"
 )
-_MORE_OF_A_DISK: Final = (
+_DISK_MODEL_HINT: Final = (
     "The model checker allows more disk faults than a cluster does: it may corrupt any record, "
     "and copy any promise that was ever sent. "
 )
@@ -91,16 +91,16 @@ def as_branch(
     rule = next(name for name in ALWAYS if found["properties"].get(name) == "broken")
     if begun is None:
         if found["scenario"] is None:
-            return None, _NOT_HANDED_OVER.format(found["no_scenario"])
-        asked, after = _of_its_own(found["scenario"]), 0
+            return None, _NOT_REPLAYABLE.format(found["no_scenario"])
+        asked, after = _recipe_of_scenario(found["scenario"]), 0
     else:
-        asked = _gone_on(found, begun, stories)
+        asked = _extended_recipe(found, begun, stories)
         first = len(begun["commands"])
     count = len(asked["commands"])
     if count > recipes.MOST_COMMANDS:
         return None, _TOO_LONG.format(recipes.MOST_COMMANDS, count)
     try:
-        way = _gone(asked, first, after, rule, found["instance"], stories)
+        way = _run_counterexample(asked, first, after, rule, found["instance"], stories)
     except SandboxError as error:
         # A log may contain longer strings than a recipe allows.
         return None, _NO_RECIPE.format(error)
@@ -108,10 +108,10 @@ def as_branch(
         return way, None
     why = f"{rule_label(rule)} was not violated" if way.refused is None else way.refused
     is_of_disk = any("disk_fault" in step for step in found["steps"])
-    return None, _PLAYED_IN_VAIN.format(why, _MORE_OF_A_DISK if is_of_disk else "")
+    return None, _NOT_REPRODUCED.format(why, _DISK_MODEL_HINT if is_of_disk else "")
 
 
-def _of_its_own(scenario: Mapping[str, Any]) -> dict[str, Any]:
+def _recipe_of_scenario(scenario: Mapping[str, Any]) -> dict[str, Any]:
     """Convert a scenario with manual delivery to a recipe."""
     return {
         "v": recipes.VERSION,
@@ -126,7 +126,7 @@ def _of_its_own(scenario: Mapping[str, Any]) -> dict[str, Any]:
     }
 
 
-def _gone_on(
+def _extended_recipe(
     found: Mapping[str, Any], begun: Mapping[str, Any], stories: Stories
 ) -> dict[str, Any]:
     """Append the counterexample's steps to a recipe that ends in manual delivery."""
@@ -148,7 +148,7 @@ def _commands(steps: Sequence[Mapping[str, Any]], instance: str | None) -> Itera
         yield {"after": recipes.MOST_LINES, "do": {verb: content}}
 
 
-def _gone(
+def _run_counterexample(
     asked: dict[str, Any], first: int, after: int, rule: str, instance: int, stories: Stories
 ) -> Way:
     """Run a counterexample, and set each command's ``after`` to where it was actually given.

@@ -91,28 +91,28 @@ def _branch(
         different counterexample.
     """
     if play is None:
-        return _told(*as_branch(found, None, 0, stories))
+        return _branch_fields(*as_branch(found, None, 0, stories))
     merged = merge(play.lines)
     names = [line_id(line) for line in merged]
     count = min(names.index(found["at"]) + 1, len(names) - play.closing)
-    told, is_manual = commanded(play, merged), play.recipe.manual
-    begun = rewound(request["recipe"], told, count, is_manual=is_manual)
+    positions, is_manual = commanded(play, merged), play.recipe.manual
+    begun = rewound(request["recipe"], positions, count, is_manual=is_manual)
     way, why = as_branch(found, begun, count, stories)
     if way is not None or found["not_playable"] is not None:
-        return _told(way, why)
+        return _branch_fields(way, why)
     # Manual delivery can start only between two steps of a node, and the event may be inside
     # one. In that case, search again from the end of that step.
     there = played(read_recipe(begun, stories))
     later = _explored(there.lines, table_of(there), "end", bounds)
     if later["verdict"] != WRONG:
-        return _told(None, BY_ITSELF if later["verdict"] == ALREADY else UNDER_WAY)
+        return _branch_fields(None, BY_ITSELF if later["verdict"] == ALREADY else UNDER_WAY)
     way, why = as_branch(later, begun, count, stories)
     if way is None:
-        return _told(None, why)
-    return _told(way, None) | {"way": [SETTLES, *later["way"]], "steps": later["steps"]}
+        return _branch_fields(None, why)
+    return _branch_fields(way, None) | {"way": [SETTLES, *later["way"]], "steps": later["steps"]}
 
 
-def _told(way: Way | None, why: str | None) -> dict[str, Any]:
+def _branch_fields(way: Way | None, why: str | None) -> dict[str, Any]:
     """Return the ``branch`` and ``no_branch`` fields of the result."""
     branch = None if way is None else {"recipe": way.recipe, "after": way.after}
     return {"branch": branch, "no_branch": why}

@@ -85,7 +85,7 @@ class _Story:
 
 _PLAYING: Final = threading.Lock()
 _READING: Final = threading.Lock()
-_TELLING: Final = threading.Lock()
+_PARSING: Final = threading.Lock()
 
 
 def stories_json() -> dict[str, Any]:
@@ -215,7 +215,7 @@ def scenarios_json() -> dict[str, Any]:
 def variants_json() -> dict[str, Any]:
     """Return the content of ``variants.json``: every variant, with its changed source code."""
     # Older Python versions fail if two threads parse source code at the same time.
-    with _TELLING:
+    with _PARSING:
         return {"v": 1, "variants": [*_variants()]}
 
 

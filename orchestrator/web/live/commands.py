@@ -138,7 +138,7 @@ def read_orders(
         nodes = list(first[0].step.action.nodes)
         ended = {**conditions, **dict.fromkeys(nodes, Condition.EXITED)}
         return [*first, *read_orders({begin: nodes}, situation, ended)]
-    data, new_instance = _completed(data, verb, situation)
+    data, new_instance = _with_defaults(data, verb, situation)
     instances = (*situation.instances, *([new_instance] if new_instance else []))
     step = _read(data, situation, instances)
     _need_possible(step.action, situation.roster)
@@ -200,8 +200,8 @@ def said_of(action: do.Action) -> str:
         case do.Release(first=first):
             return f"Released {first} held {'message' if first == 1 else 'messages'}."
         case do.Configure(settings):
-            told = ", ".join(f"{name} {value}" for name, value in settings)
-            return f"Every running node has new settings: {told}."
+            listed = ", ".join(f"{name} {value}" for name, value in settings)
+            return f"Every running node has new settings: {listed}."
         case _:
             return "Done."
 
@@ -214,7 +214,7 @@ def _need_possible(action: do.Action, roster: Membership | None) -> None:
         return
     for node in commanded(action):
         if node in roster.out:
-            raise Refusal(409, typed(f"{roster.told(node)} End the live run first."))
+            raise Refusal(409, typed(f"{roster.listed(node)} End the live run first."))
     if isinstance(action, do.Propose) and not roster.can_choose:
         raise Refusal(409, typed(f"{roster.margin()} {roster.way_to_whole()}"))
 
@@ -251,7 +251,7 @@ def _verb(data: Mapping[str, Any], situation: Situation) -> str:
     return verb
 
 
-def _completed(
+def _with_defaults(
     data: Mapping[str, Any], verb: str, situation: Situation
 ) -> tuple[dict[str, Any], str]:
     """Fill in a live run's defaults; return the step and any instance to create for it."""
@@ -275,14 +275,16 @@ def _completed(
     if verb == "propose":
         # The next command must not wait for the reply to this request.
         content["background"] = True
-        wish = content.get("name", content.get("value"))
+        request_name = content.get("name", content.get("value"))
         # The parser rejects a name that is not a string.
-        if isinstance(wish, str) and wish in situation.operations:
+        if isinstance(request_name, str) and request_name in situation.operations:
             if "name" in content:
-                raise Refusal(409, f"A proposal named {wish!r} already exists: use another name.")
-            numbered = (f"{wish} {number}" for number in itertools.count(2))
-            wish = next(one for one in numbered if one not in situation.operations)
-        content["name"] = wish
+                raise Refusal(
+                    409, f"A proposal named {request_name!r} already exists: use another name."
+                )
+            numbered = (f"{request_name} {number}" for number in itertools.count(2))
+            request_name = next(one for one in numbered if one not in situation.operations)
+        content["name"] = request_name
     found[verb] = content
     return found, new
 

@@ -26,8 +26,8 @@ STREAM_LIMIT_COUNT: Final = 12
 """The maximum number of open event streams. A browser opens one per tab."""
 
 _QUEUE_LIMIT_COUNT: Final = 16
-_LOOK_EVERY_S: Final = 1.0
-_ASK_AGAIN_S: Final = 2.0
+_POLL_EVERY_S: Final = 1.0
+_OFFER_CACHE_S: Final = 2.0
 _CLOSING: Final = "The server is shutting down."
 
 
@@ -134,7 +134,7 @@ class LiveController:
         self._jobs: queue.Queue[_Job | None] = queue.Queue(_QUEUE_LIMIT_COUNT)
         self._lock = threading.Lock()
         self._offer: tuple[float, Offer] | None = None
-        self._at_work: AtWork | None = None
+        self._active: AtWork | None = None
         self._state: dict[str, Any] = {}
         self._phase = "none"
         self._closing = False
@@ -234,7 +234,7 @@ class LiveController:
         with self._lock:
             now = time.monotonic()
             if self._offer is None or now > self._offer[0]:
-                self._offer = (now + _ASK_AGAIN_S, self._world.offer())
+                self._offer = (now + _OFFER_CACHE_S, self._world.offer())
             return self._offer[1]
 
     # --- called on the controller thread ------------------------------------
@@ -244,9 +244,9 @@ class LiveController:
         # If the queue was full, stop() could not add its sentinel, so check the flag too.
         while not (self._closing and self._jobs.empty()):
             try:
-                job = self._jobs.get(timeout=_LOOK_EVERY_S)
+                job = self._jobs.get(timeout=_POLL_EVERY_S)
             except queue.Empty:
-                self._look()
+                self._poll()
             else:
                 if job is None:
                     return
@@ -269,7 +269,7 @@ class LiveController:
             if job is not None and job.answer.set_running_or_notify_cancel():
                 job.answer.set_exception(Refusal(503, _CLOSING))
         try:
-            if self._at_work is not None:
+            if self._active is not None:
                 self._end()
         except Refusal as refused:
             raise LabError(refused.sentence) from refused
@@ -297,73 +297,73 @@ class LiveController:
             job.answer.set_result(answer)
 
     def _begin(self) -> dict[str, Any]:
-        if self._at_work is not None:
+        if self._active is not None:
             raise Refusal(
-                409, f"The live run {self._at_work.live.run} is already active: attach to it."
+                409, f"The live run {self._active.live.run} is already active: attach to it."
             )
-        self._move("beginning")
+        self._set_phase("beginning")
         try:
-            self._at_work = self._world.begin(self.bells)
+            self._active = self._world.begin(self.bells)
         except LabError as error:
             raise Refusal(503, sentence(f"Cannot start a live run: {error}")) from error
         finally:
             self._offer = None
-            if self._at_work is None:
-                self._move("none")
+            if self._active is None:
+                self._set_phase("none")
         if self.live is not None:
             self.live.feed.close()
-        self._state = self._at_work.state()
-        self.live = self._at_work.live
-        self._move("running")
-        told = f"The live run {self.live.run} has started."
-        return {"sentence": told, "run": self.live.run, "live": self.state()}
+        self._state = self._active.state()
+        self.live = self._active.live
+        self._set_phase("running")
+        result = f"The live run {self.live.run} has started."
+        return {"sentence": result, "run": self.live.run, "live": self.state()}
 
     def command(self, data: Mapping[str, Any]) -> dict[str, Any]:
         """Carry out one step, and notify all event streams."""
-        at_work = self._need_run()
+        active = self._need_run()
         try:
-            told = at_work.command(data)
+            result = active.command(data)
         finally:
             # A step that failed part-way may also have changed the state.
-            self._state = at_work.state()
+            self._state = active.state()
             self.bells.ring()
-        return {"sentence": told, "live": self.state()}
+        return {"sentence": result, "live": self.state()}
 
     def _need_run(self) -> AtWork:
-        if self._at_work is None:
+        if self._active is None:
             raise Refusal(409, "No live run is active: start one first.")
-        return self._at_work
+        return self._active
 
     def _end(self) -> dict[str, Any]:
-        at_work = self._need_run()
+        active = self._need_run()
         # An interrupt after the run is detached and before it has ended would lose it.
         with undisturbed():
-            return self._end_of(at_work)
+            return self._end_of(active)
 
-    def _end_of(self, at_work: AtWork) -> dict[str, Any]:
-        self._move("ending")
+    def _end_of(self, active: AtWork) -> dict[str, Any]:
+        self._set_phase("ending")
         # Detach the run first, so that it is over even if collecting it fails.
-        self._at_work = None
-        run = at_work.live.run
-        told: dict[str, Any] = {"run": run, "sentence": "The run was aborted."}
+        self._active = None
+        run = active.live.run
+        result: dict[str, Any] = {"run": run, "sentence": "The run was aborted."}
         try:
-            told = at_work.end()
+            result = active.end()
         except LabError as error:
             why = sentence(f"The run was aborted: {error}")
-            told = {"run": run, "sentence": f"{why} Its directory has the events so far."}
-            raise Refusal(500, told["sentence"]) from error
+            result = {"run": run, "sentence": f"{why} Its directory has the events so far."}
+            raise Refusal(500, result["sentence"]) from error
         finally:
-            at_work.live.ended = told
+            active.live.ended = result
             self._offer = None
-            self._move("none")
-        return told
+            self._set_phase("none")
+        return result
 
-    def _look(self) -> None:
-        if self._at_work is None:
+    def _poll(self) -> None:
+        if self._active is None:
             return
         try:
-            if self._at_work.look():
-                self._state = self._at_work.state()
+            if self._active.look():
+                self._state = self._active.state()
                 self.bells.ring()
         except LabError as error:
             # For example, Docker is gone. Commands report that, and the run can still be ended.
@@ -371,6 +371,6 @@ class LiveController:
         except Exception:  # Top-level handler: the controller keeps running.
             traceback.print_exc(file=sys.stderr)
 
-    def _move(self, phase: str) -> None:
+    def _set_phase(self, phase: str) -> None:
         self._phase = phase
         self.bells.ring()

@@ -36,7 +36,7 @@ class Relay:
         live = self._shared.desk.live
         if live is not None and live.ended is None:
             return None
-        return next((one for one in self._keepers() if self._shared.world.means(one)), None)
+        return next((one for one in self._daemons() if self._shared.world.means(one)), None)
 
     async def answer(self, request: Request, data: Mapping[str, Any] | None) -> Response | None:
         """Return the daemon's response, or ``None`` if this server should handle the request.
@@ -51,7 +51,7 @@ class Relay:
         if cursor := request.headers.get("last-event-id"):
             query["after"] = cursor
         try:
-            return await self._pass_on(keeper, keeper.request(f"{path}?{urlencode(query)}", data))
+            return await self._forward(keeper, keeper.request(f"{path}?{urlencode(query)}", data))
         except (OSError, EOFError) as error:
             if data is None:
                 return None
@@ -63,17 +63,17 @@ class Relay:
         Raises:
             LabError: the run could not be ended cleanly.
         """
-        if self._begun is not None and self._begun in self._keepers():
-            told = self._begun.ask("/terminal/let-go")
-            self.last_words = as_seen_here(self._shared.places, self._begun, told)
-            if not told["ok"] or not told.get("is_undone", True):
+        if self._begun is not None and self._begun in self._daemons():
+            reply = self._begun.ask("/terminal/let-go")
+            self.last_words = as_seen_here(self._shared.places, self._begun, reply)
+            if not reply["ok"] or not reply.get("is_undone", True):
                 raise LabError(self.last_words)
         elif keeper := self.keeper():
             self.last_words = typed(
                 f"The live run on {keeper.cluster} stays active until `make down`."
             )
 
-    def _keepers(self) -> list[LiveClient]:
+    def _daemons(self) -> list[LiveClient]:
         try:
             return [one for one in holders(self._shared.places, tidies=False) if one.is_keeper]
         except LabError:
@@ -92,7 +92,7 @@ class Relay:
             raise Refusal(503, sentence(f"Cannot start a live run: {error}")) from error
         return said(200, sentence=f"The live run {run} has started.", run=run, live=state)
 
-    async def _pass_on(self, keeper: LiveClient, request: bytes) -> Response:
+    async def _forward(self, keeper: LiveClient, request: bytes) -> Response:
         reader, writer = await asyncio.open_connection("127.0.0.1", keeper.port)
         with contextlib.ExitStack() as opened:
             opened.callback(writer.close)

@@ -56,7 +56,7 @@ FIRST: Final = "live-1"
 FEED: Final = "events.jsonl"
 _DRAIN_LIMIT_S: Final = 5.0
 _NOTICE_LIMIT_S: Final = 1.0
-_TOLD: Final = frozenset({"fault_applied", "fault_undone"})
+_FAULT_EVENTS: Final = frozenset({"fault_applied", "fault_undone"})
 _DONE_TO_DISK: Final = {
     "corrupt": "its disk was damaged",
     "lose": "its disk was emptied",
@@ -148,8 +148,10 @@ class LiveRun(Runner):
         self._player = self._played.player
         self._faults = self._player.stage.faults
         opened.callback(self._restore_settings, self._played)
-        self._judge = Judge(self._folder / FEED, lambda: feed.size, self._table, self._publish)
-        opened.callback(self._judge.close)
+        self._live_checker = Judge(
+            self._folder / FEED, lambda: feed.size, self._table, self._publish
+        )
+        opened.callback(self._live_checker.close)
         self._follower: Follower = self._cluster.follow(self._watch.put)
         opened.callback(self._follower.close)
         self._began = time.monotonic()
@@ -166,11 +168,11 @@ class LiveRun(Runner):
         world = self._cluster.world
         what = "containers" if world == "docker" else "local processes"
         roster = self._cluster.roster
-        goes_on = f"A live run is active on {len(roster.present)} {what}."
+        summary = f"A live run is active on {len(roster.present)} {what}."
         return {
             "v": 1,
             "available": True,
-            "why": self.live.feed.failure or typed(" ".join([goes_on, *roster.sentences()])),
+            "why": self.live.feed.failure or typed(" ".join([summary, *roster.sentences()])),
             "world": world,
             "members": list(self._cluster.members),
             "instances": dict(self._situation.instances),
@@ -209,16 +211,16 @@ class LiveRun(Runner):
             exit_ = notice(node, _NOTICE_LIMIT_S)
             if exit_ is not None:
                 noticed = True
-                by_hand = "kill" if exit_.code == KILLED else "stop"
+                verb = "kill" if exit_.code == KILLED else "stop"
                 step = {"exits": {"node": node, "code": exit_.code}}
-                self._notes.add([step if struck else {by_hand: [node]}], self._seen())
+                self._notes.add([step if struck else {verb: [node]}], self._seen())
                 self._read_disks([node])
         return noticed
 
     def end(self) -> dict[str, Any]:
         """Undo every fault, and write the run directory."""
         with undisturbed(), self._open:
-            self._tell_progress("Undoing all faults and collecting each node's last events.")
+            self._report_progress("Undoing all faults and collecting each node's last events.")
             with contextlib.suppress(LabError, NodeSilent):
                 # Poll first, so that a node that has just exited is restarted too.
                 self.look()
@@ -243,7 +245,7 @@ class LiveRun(Runner):
                 raise LabError(f"the run was aborted: {silent}") from silent
             self._follower.close()
             # The final check covers the whole run, and should have all the CPU.
-            self._judge.close()
+            self._live_checker.close()
             return self._collect()
 
     # --- called for the CLI ---------------------------------------------------
@@ -279,10 +281,15 @@ class LiveRun(Runner):
 
     def answer_to(self, name: str) -> dict[str, Any]:
         """Return the reply to a client request that has completed."""
-        wish = self._played.operations.named(name)
-        assert wish.outcome, "it was waited for"
-        answer = ClientAnswer(wish.outcome, wish.told, wish.yours, wish.reason)
-        return {"name": name, "wanted": wish.value, "instance": wish.instance, **asdict(answer)}
+        request = self._played.operations.named(name)
+        assert request.outcome, "it was waited for"
+        answer = ClientAnswer(request.outcome, request.told, request.yours, request.reason)
+        return {
+            "name": name,
+            "wanted": request.value,
+            "instance": request.instance,
+            **asdict(answer),
+        }
 
     @property
     def manual(self) -> bool:
@@ -300,7 +307,7 @@ class LiveRun(Runner):
 
     def see_refusal(self, step: do.Step, node: str) -> str:
         """Start a node that must refuse its damaged disk, and return its error message."""
-        if self._hurt_disks().get(node) not in _KEEPS_DOWN:
+        if self._disk_faults().get(node) not in _KEEPS_DOWN:
             raise Refusal(409, f"{node}'s disk is not damaged: corrupt or lose its disk first.")
         self._carry_out(Order(step, ({"refuses": node},)))
         return sentence(f"{node} refuses its disk: {self._cluster.complaint(node)}")
@@ -339,17 +346,19 @@ class LiveRun(Runner):
         try:
             self._player.play([Cue(order.step)], self._player.give)
         except StepFailed as failed:
-            self._mend(action)
+            self._undo_unconfirmed(action)
             raise Refusal(
                 500, sentence(f"The command failed: {failed.__cause__ or failed}")
             ) from failed
         except Exception:
             # A bug of ours: the fault may be partly active, with no record of it.
-            self._mend(action)
+            self._undo_unconfirmed(action)
             raise
         self._remember(order)
-        told = [line for line in self._watch.of_node(LAB)[before:] if line["event"] in _TOLD]
-        said = " ".join(narrate(line) for line in told) or said_of(action)
+        logged = [
+            line for line in self._watch.of_node(LAB)[before:] if line["event"] in _FAULT_EVENTS
+        ]
+        said = " ".join(narrate(line) for line in logged) or said_of(action)
         if self._world.manual and isinstance(action, (do.Propose, do.Deliver, do.Fire)):
             waiting = self._world.hand.messages(action.instance)
             said += f" To be delivered: {'; '.join(waiting) or 'nothing'}."
@@ -379,7 +388,7 @@ class LiveRun(Runner):
             case _:
                 pass
 
-    def _mend(self, action: do.Action) -> None:
+    def _undo_unconfirmed(self, action: do.Action) -> None:
         """Undo a network fault that could not be confirmed."""
         if isinstance(action, do.Cut | do.GateRule):
             with contextlib.suppress(LabError, NodeSilent):
@@ -429,7 +438,7 @@ class LiveRun(Runner):
 
     def _take(self, lines: list[Line]) -> None:
         self.live.feed.append([encode(line) for line in lines])
-        self._judge.notice()
+        self._live_checker.notice()
 
     def _publish(self, found: dict[str, bytes]) -> None:
         # Replace the dict, because an event stream may be iterating over the old one.
@@ -486,7 +495,7 @@ class LiveRun(Runner):
             LabError: some nodes could not be started. All the others were.
         """
         failures = []
-        changed = self._hurt_disks()
+        changed = self._disk_faults()
         for node, condition in self._conditions().items():
             if condition is not Condition.EXITED or changed.get(node) in _KEEPS_DOWN:
                 continue
@@ -497,7 +506,7 @@ class LiveRun(Runner):
         if failures:
             raise LabError("not everything could be undone: " + "; ".join(failures))
 
-    def _hurt_disks(self) -> dict[str, str]:
+    def _disk_faults(self) -> dict[str, str]:
         """Return the nodes with an applied or armed disk fault, and the kind of each fault."""
         found: dict[str, str] = {}
         for line in self._watch.of_node(LAB):
@@ -513,7 +522,7 @@ class LiveRun(Runner):
 
     def _left(self) -> tuple[str, ...]:
         """Describe each fault that is still active after undoing."""
-        changed = self._hurt_disks()
+        changed = self._disk_faults()
         left = []
         try:
             conditions = self._conditions()
@@ -535,7 +544,7 @@ class LiveRun(Runner):
         aside = aside_of(self._places.logs, run)
         try:
             with self._set_aside(aside):
-                result = collect(self._places, self._cluster, self._played, self._tell_progress)
+                result = collect(self._places, self._cluster, self._played, self._report_progress)
             if self._notes.steps:
                 data = self._notes.data(run, self._situation.instances)
                 path = self._folder / "scenario.yaml"
@@ -548,19 +557,19 @@ class LiveRun(Runner):
             raise
         shutil.rmtree(aside, ignore_errors=True)
         left = self._played.failure
-        told = (
+        message = (
             f"The run has ended and is saved in {Places.shown(self._folder)}. "
             f"{_SAFETY[result.verdict.verdict]}"
         )
         stays = self._played.left
         if left is not None:
-            told += f" Some faults could not be undone: {left}."
+            message += f" Some faults could not be undone: {left}."
         elif stays:
-            told += f" {'; '.join(stays)}."
+            message += f" {'; '.join(stays)}."
         return {
             "run": run,
             "verdict": result.verdict.verdict,
-            "sentence": told,
+            "sentence": message,
             "exit_code": result.exit_code,
             # Temporary disks are removed with their cluster, so their faults do not count.
             "is_undone": left is None and not (stays and self._cluster.outlives_run),
@@ -575,6 +584,6 @@ class LiveRun(Runner):
             holding.enter_context(held(aside))
             return holding.pop_all()
 
-    def _tell_progress(self, sentence: str) -> None:
+    def _report_progress(self, sentence: str) -> None:
         self.live.progress = sentence
         self._bells.ring()

@@ -14,7 +14,7 @@ from orchestrator.web.live.wait_conditions import Seen, Waits
 from paxos.scenario import Scenario, Step
 from paxos.scenario import model as do
 
-_TOLD_COUNT: Final = 3
+_TITLE_COMMAND_COUNT: Final = 3
 """The number of commands that a title lists."""
 
 
@@ -37,7 +37,7 @@ class Notes:
 
     def name(self, command: Mapping[str, Any]) -> None:
         """Record a command for the title, as it was given. It may consist of several steps."""
-        self._commands.append(_told(command))
+        self._commands.append(_summarise(command))
 
     def end(self, seen: Seen) -> None:
         """Record waits for the progress at the end of the run."""
@@ -52,19 +52,19 @@ class Notes:
     @property
     def title(self) -> str:
         """A one-line summary of the commands."""
-        named = self._commands[:_TOLD_COUNT]
+        named = self._commands[:_TITLE_COMMAND_COUNT]
         more = len(self._commands) - len(named)
         if more == 1:
             named, more = self._commands, 0
-        told = "; ".join(named) + (f"; and {more} more commands" if more else "")
-        return f"Live: {told}" if told else "A live run"
+        summary = "; ".join(named) + (f"; and {more} more commands" if more else "")
+        return f"Live: {summary}" if summary else "A live run"
 
     def data(self, run: str, instances: Iterable[str]) -> dict[str, Any]:
         """Return the exported scenario as plain data."""
-        wished = any("propose" in step for step in self.steps)
+        has_proposal = any("propose" in step for step in self.steps)
         fact, event = (
             ("a client made a request", "propose_invoked")
-            if wished
+            if has_proposal
             else ("the run started", "run_started")
         )
         return {
@@ -88,7 +88,7 @@ class Notes:
 
     def played(self, instances: Iterable[str]) -> Scenario:
         """Return a ``Scenario`` that stands for the live run, with its disk faults as steps."""
-        hurt = (step["disk_fault"] for step in self.steps if "disk_fault" in step)
+        disk_faults = (step["disk_fault"] for step in self.steps if "disk_fault" in step)
         return Scenario(
             name="live",
             title=self.title,
@@ -96,14 +96,14 @@ class Notes:
             node_counts=(len(self._members),),
             instances=tuple(instances),
             settings=(),
-            steps=tuple(Step(do.DiskFault(one["node"], one["fault"])) for one in hurt),
+            steps=tuple(Step(do.DiskFault(one["node"], one["fault"])) for one in disk_faults),
             expectations=(),
             must_happen=(),
             notice="The commands are saved in scenario.yaml, which you can run again.",
         )
 
 
-def _told(step: Mapping[str, Any]) -> str:
+def _summarise(step: Mapping[str, Any]) -> str:
     """Summarise a command in a few words."""
     verb, content = next((verb, step[verb]) for verb in step if verb not in BESIDE)
     what = verb.replace("_", " ")

@@ -19,7 +19,7 @@ from orchestrator.web.live.feed import Bell
 
 BATCH_S: Final = 0.016
 HEARTBEAT_S: Final = 10.0
-_LAST_WORDS_S: Final = 0.5
+_FLUSH_LIMIT_S: Final = 0.5
 
 
 class EventStream(Response):
@@ -32,37 +32,37 @@ class EventStream(Response):
 
     def __init__(self, desk: LiveController, live: Live, after: int) -> None:
         super().__init__()
-        self._desk = desk
+        self._controller = desk
         self._live = live
         self._after = after
-        self._told: dict[str, bytes] = {}
+        self._sent: dict[str, bytes] = {}
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         """Stream until the run ends, the client disconnects, or the server stops."""
         del scope
         bell = Bell()
-        self._desk.bells.add(bell)
+        self._controller.bells.add(bell)
         # The writer may be blocked on a client that does not read, so a separate task
         # detects a disconnect.
         writer = asyncio.create_task(self._write(send, bell))
-        gone = asyncio.create_task(_gone(receive))
-        others = [gone, asyncio.create_task(self._desk.stopping())]
+        gone = asyncio.create_task(_wait_for_disconnect(receive))
+        others = [gone, asyncio.create_task(self._controller.stopping())]
         try:
             await asyncio.wait({writer, *others}, return_when=asyncio.FIRST_COMPLETED)
             if self._live.ended is not None:
                 # The server ended the run before it stopped, so let the final messages go out.
                 await asyncio.wait(
-                    {writer, gone}, timeout=_LAST_WORDS_S, return_when=asyncio.FIRST_COMPLETED
+                    {writer, gone}, timeout=_FLUSH_LIMIT_S, return_when=asyncio.FIRST_COMPLETED
                 )
         finally:
-            self._desk.bells.remove(bell)
+            self._controller.bells.remove(bell)
             for task in (writer, *others):
                 task.cancel()
             ended = await asyncio.gather(writer, *others, return_exceptions=True)
         if isinstance(ended[0], Exception):
             raise ended[0]
         with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout(_LAST_WORDS_S):
+            async with asyncio.timeout(_FLUSH_LIMIT_S):
                 await send({"type": "http.response.body", "body": b"", "more_body": False})
 
     async def _write(self, send: Send, bell: Bell) -> None:
@@ -76,7 +76,7 @@ class EventStream(Response):
             began = clock()
             # Read this before sending, so that everything from before the end is sent too.
             ended = self._live.ended
-            while data := self._news():
+            while data := self._next_batch():
                 await send({"type": "http.response.body", "body": data, "more_body": True})
                 await asyncio.sleep(max(0.0, began + BATCH_S - clock()))
                 began = clock()
@@ -89,23 +89,23 @@ class EventStream(Response):
                 beat = b": heartbeat\n\n"
                 await send({"type": "http.response.body", "body": beat, "more_body": True})
 
-    def _news(self) -> bytes:
+    def _next_batch(self) -> bytes:
         """Return the next batch of messages that this client has not received."""
         parts: list[bytes] = []
-        state = self._desk.state_of(self._live)
+        state = self._controller.state_of(self._live)
         # line_count changes with every event, so it alone does not trigger a message.
-        if self._is_news("live", json_io.compact({**state, "line_count": 0})):
+        if self._has_changed("live", json_io.compact({**state, "line_count": 0})):
             parts.append(message("live", json_io.compact(state)))
         lines, self._after = self._live.feed.read(self._after)
         if lines:
             parts.append(message("lines", lines.removesuffix(b"\n"), self._after))
         for name, content in self._live.judged.items():
-            if self._is_news(name, content):
+            if self._has_changed(name, content):
                 parts.append(message(name, content))
         return b"".join(parts)
 
-    def _is_news(self, name: str, content: bytes) -> bool:
-        before, self._told[name] = self._told.get(name), content
+    def _has_changed(self, name: str, content: bytes) -> bool:
+        before, self._sent[name] = self._sent.get(name), content
         return content != before
 
 
@@ -121,7 +121,7 @@ def message(event: str, data: bytes, cursor: int | None = None) -> bytes:
     return b"event: %s\n%sdata: %s\n\n" % (event.encode(), numbered, rows)
 
 
-async def _gone(receive: Receive) -> None:
+async def _wait_for_disconnect(receive: Receive) -> None:
     """Wait until the client disconnects."""
     while (await receive())["type"] != "http.disconnect":
         pass

@@ -53,7 +53,7 @@ class SharedWorld:
         self.address = (0, "")
         """The server's port and token."""
         self._noting = contextlib.ExitStack()
-        self._lender = plan.lender if plan else 0
+        self._owner_pid = plan.lender if plan else 0
 
     # --- called by the controller ---------------------------------------------
 
@@ -92,7 +92,7 @@ class SharedWorld:
 
     def look(self) -> bool:
         """Poll for changes. Stop a daemon whose discovery file or owning server is gone."""
-        if self.plan and (not self._note.exists() or self._lender not in {0, os.getppid()}):
+        if self.plan and (not self._note.exists() or self._owner_pid not in {0, os.getppid()}):
             self.desk.stop()
         return self._run.look()
 
@@ -114,7 +114,7 @@ class SharedWorld:
 
     def _let_go(self, _data: Mapping[str, Any]) -> Answer:
         """Handle the shutdown of the web UI's server that started this run."""
-        if self._lender:
+        if self._owner_pid:
             return self.desk.ask("end", {}).result()
         return {"sentence": "The CLI has used the live run, so it stays active until `make down`."}
 
@@ -124,7 +124,7 @@ class SharedWorld:
 
         def command() -> Answer:
             done = self.desk.command(data)
-            self._lender = 0
+            self._owner_pid = 0
             return {**done, "run": self._run, "name": self._run.last_wish}
 
         done = self.desk.do(command).result()
@@ -139,8 +139,8 @@ class SharedWorld:
         step = run.read_wait(data)
         match step.action:
             case do.Refuses(node):
-                told = self.desk.do(lambda: {"sentence": run.see_refusal(step, node)}).result()
-                return {**told, "exit_code": 0}
+                reply = self.desk.do(lambda: {"sentence": run.see_refusal(step, node)}).result()
+                return {**reply, "exit_code": 0}
             case do.Measure():
                 return self._measure(run, step.action)
             case _:
@@ -148,30 +148,30 @@ class SharedWorld:
 
     def _measure(self, run: "LiveRun", measure: do.Measure) -> Answer:
         """Send each request as its own command, so that another terminal can inject faults."""
-        wish = {"at": measure.at, "instance": "new", "timeout_ms": measure.timeout_ms}
+        request = {"at": measure.at, "instance": "new", "timeout_ms": measure.timeout_ms}
         names, began = [], time.monotonic()
         for number, value in enumerate(row_names(measure)):
             time.sleep(max(0, began + number * measure.every_ms / 1000 - time.monotonic()))
-            asked = self._order({"propose": {**wish, "value": value, "background": True}})
+            asked = self._order({"propose": {**request, "value": value, "background": True}})
             names.append(asked["name"])
             if not measure.every_ms:
                 _wait(run, {"await": names[-1], "limit_s": _LONGEST_WAIT_S})
         _wait(run, {"await": names, "limit_s": _LONGEST_WAIT_S})
         found = run.figures_of(names)
-        told = f"{measure.row}: {found['ok']} of {len(names)} values were chosen"
+        reply = f"{measure.row}: {found['ok']} of {len(names)} values were chosen"
         if found["ok"]:
-            told += f", with a median latency of {found['p50_ms']} ms"
-        return {"sentence": f"{told}.", "figures": found, "exit_code": 0}
+            reply += f", with a median latency of {found['p50_ms']} ms"
+        return {"sentence": f"{reply}.", "figures": found, "exit_code": 0}
 
 
 def _wait(run: "LiveRun", data: Mapping[str, Any]) -> Answer:
     try:
         action = run.wait(data)
-    except TimeoutError as in_vain:
+    except TimeoutError as timeout:
         if run.live.ended is not None:
-            raise Refusal(409, "The live run ended during the wait.") from in_vain
-        told = str(in_vain)
-        return {"sentence": sentence(told[0].upper() + told[1:]), "exit_code": 1}
+            raise Refusal(409, "The live run ended during the wait.") from timeout
+        reply = str(timeout)
+        return {"sentence": sentence(reply[0].upper() + reply[1:]), "exit_code": 1}
     match action:
         case do.Await(names):
             answers = [run.answer_to(name) for name in names]
@@ -182,12 +182,12 @@ def _wait(run: "LiveRun", data: Mapping[str, Any]) -> Answer:
             }
         case do.Learned(by=by, value=value, instance=instance):
             who = f"{', '.join(by) or 'Every node'} {'have' if len(by) > 1 else 'has'}"
-            told = f"{who} learned {repr(value) if value else 'a value'} in {instance}."
+            reply = f"{who} learned {repr(value) if value else 'a value'} in {instance}."
         case do.Exits(node=node, code=code):
-            told = f"{node} exited with code {code}."
+            reply = f"{node} exited with code {code}."
         case _:
-            told = "The expected events are in the log."
-    return {"sentence": told, "exit_code": 0}
+            reply = "The expected events are in the log."
+    return {"sentence": reply, "exit_code": 0}
 
 
 def _describe(answer: Answer) -> str:

@@ -139,7 +139,7 @@ class Waits:
         """
         had, self._had = self._had, seen
         yield from self._answers(had, seen)
-        yield from self._wishes(had, seen)
+        yield from self._requests(had, seen)
         yield from self._tries(seen)
         yield from _held(had, seen, steps)
         yield from self._learned(had, seen)
@@ -148,9 +148,9 @@ class Waits:
         """Record a proposal, so that the scenario waits for its timeouts before the next step."""
         self._last = None
         for step in steps:
-            wish = step.get("propose")
-            if wish is not None:
-                place = self._last = wish["at"], wish["instance"]
+            request = step.get("propose")
+            if request is not None:
+                place = self._last = request["at"], request["instance"]
                 self._tries_before = seen.tries.get(place, 0)
 
     def _answers(self, had: Seen, seen: Seen) -> Iterator[dict[str, Any]]:
@@ -158,9 +158,9 @@ class Waits:
         if fresh:
             names = list(fresh)
             step: dict[str, Any] = {"await": names if len(names) > 1 else names[0]}
-            yield _patient(step, is_slow=max(fresh.values()) > _SLOW_MS or seen.has_rules)
+            yield _with_limit(step, is_slow=max(fresh.values()) > _SLOW_MS or seen.has_rules)
 
-    def _wishes(self, had: Seen, seen: Seen) -> Iterator[dict[str, Any]]:
+    def _requests(self, had: Seen, seen: Seen) -> Iterator[dict[str, Any]]:
         """Wait for pending requests to arrive: killing the node earlier would change the run."""
         for place in dict.fromkeys(seen.waiting.values()):
             count = seen.received.get(place, 0)
@@ -174,14 +174,14 @@ class Waits:
         count = min(seen.tries.get(place, 0) - self._tries_before, _MOST_TRIES)
         if count > 0:
             sight = {"event": "timeout_fired", **_at(place), "timer": "patience"}
-            yield _patient({"wait": {**sight, **_counted(count)}, "new": True}, is_slow=True)
+            yield _with_limit({"wait": {**sight, **_counted(count)}, "new": True}, is_slow=True)
 
     def _learned(self, had: Seen, seen: Seen) -> Iterator[dict[str, Any]]:
         for instance, nodes in seen.learned.items():
             if nodes - had.learned.get(instance, frozenset()):
                 by = [node for node in self._members if node in nodes]
                 step = {"by": "all" if len(by) == len(self._members) else by, "instance": instance}
-                yield _patient({"learned": step}, is_slow=seen.has_rules)
+                yield _with_limit({"learned": step}, is_slow=seen.has_rules)
 
 
 def _held(had: Seen, seen: Seen, steps: Sequence[Mapping[str, Any]]) -> Iterator[dict[str, Any]]:
@@ -204,5 +204,5 @@ def _counted(count: int) -> dict[str, int]:
     return {"count": count} if count > 1 else {}
 
 
-def _patient(step: dict[str, Any], *, is_slow: bool) -> dict[str, Any]:
+def _with_limit(step: dict[str, Any], *, is_slow: bool) -> dict[str, Any]:
     return {**step, "limit_s": _LIMIT_S} if is_slow else step

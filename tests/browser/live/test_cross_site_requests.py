@@ -9,7 +9,7 @@ import pytest
 from playwright.sync_api import Browser
 from starlette.datastructures import Headers
 
-from orchestrator.web.security import _is_foreign
+from orchestrator.web.security import _is_cross_site
 from tests.support.web.recorded_commands import commands, served, site
 from tests.support.web.server import Page
 
@@ -74,14 +74,14 @@ def test_a_strangers_page_in_the_same_browser_can_do_nothing(
     more = threading.Condition()
 
     def is_foreign(headers: Headers, method: str) -> bool:
-        found = _is_foreign(headers, method)
+        found = _is_cross_site(headers, method)
         if found:
             with more:
                 came.append(method)
                 more.notify_all()
         return found
 
-    monkeypatch.setattr("orchestrator.web.security._is_foreign", is_foreign)
+    monkeypatch.setattr("orchestrator.web.security._is_cross_site", is_foreign)
 
     class Handler(_Strange):
         body = STRANGER.format(url=site.url).encode()
