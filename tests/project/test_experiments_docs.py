@@ -1,4 +1,4 @@
-"""docs/reference/scenario-format.md says what is so."""
+"""docs/tutorial/experiments.md matches the shipped scenarios."""
 
 import re
 from dataclasses import replace
@@ -21,15 +21,15 @@ INSIGHTS = (
     "Majorities intersect, and N ≥ 2F + 1",
     "A minority cannot decide, and loses nothing",
     "Persist before you reply",
-    "Numbers must be unique and rising",
-    "How numbers are made decides liveness",
+    "Ballots must be unique and increasing",
+    "The ballot scheme affects liveness",
     "Timeouts, retries, back-off",
     "Graceful degradation",
 )
 
 
 def section(heading: str) -> str:
-    """The text under a heading that begins so, up to the next heading."""
+    """Return the section whose heading starts with the given text."""
     found = re.search(rf"^### {re.escape(heading)}.*?(?=^##)", DOCUMENT, re.MULTILINE | re.DOTALL)
     assert found is not None, f"no section begins with {heading!r}"
     return found[0]
@@ -37,7 +37,7 @@ def section(heading: str) -> str:
 
 @pytest.mark.parametrize("insight", INSIGHTS)
 def test_every_insight_is_an_experiment(insight: str) -> None:
-    """Predict, run, see; and what is to be run exists."""
+    """Each section has Predict, Run and See, and its scenarios exist."""
     text = section(insight)
     for word in ("*Predict*", "*Run*", "*See*"):
         assert word in text
@@ -47,14 +47,14 @@ def test_every_insight_is_an_experiment(insight: str) -> None:
 
 
 def test_every_scenario_is_run_for_some_insight() -> None:
-    """None is left without a lesson."""
+    """Every scenario appears in an experiment."""
     run = set(re.findall(r"`make scenario-([a-z-]+)`", DOCUMENT))
     assert run == set(scenario_names())
 
 
 @pytest.mark.parametrize("name", scenario_names())
 def test_the_table_names_each_scenario_with_what_breaks_it(name: str) -> None:
-    """As the files say it."""
+    """The table matches each file's ``broken_by``."""
     row = re.search(rf"^\| `{name}` \|.*\| (.*) \|$", DOCUMENT, re.MULTILINE)
     assert row is not None
     assert (
@@ -71,8 +71,8 @@ def test_the_table_names_each_scenario_with_what_breaks_it(name: str) -> None:
         for variant in read_scenario(FOLDER / f"{name}.yaml").broken_by
     ],
 )
-def test_what_is_said_to_break_a_scenario_breaks_it(name: str, variant: str) -> None:
-    """With the first seeds, and by the rule that the variant is there for."""
+def test_each_broken_by_variant_violates_its_rule(name: str, variant: str) -> None:
+    """With seeds 1 and 2, the first violation is of the variant's own rule."""
     scenario = replace(read_scenario(FOLDER / f"{name}.yaml"), variant=variant)
     for seed in (1, 2):
         played = play(scenario, scenario.node_counts[0], seed, parts_of(variant))
@@ -82,8 +82,8 @@ def test_what_is_said_to_break_a_scenario_breaks_it(name: str, variant: str) -> 
 
 @pytest.mark.parametrize("name", broken_names())
 def test_every_broken_scenario_is_named_with_its_rule(name: str) -> None:
-    """So that a reader finds what breaks R3."""
+    """So that a reader can look up the scenarios that violate a rule."""
     rule = read_scenario(BROKEN / f"{name}.yaml").breaks
-    listed = re.search(rf"`{name}`(?: and `[a-z-]+`)? \((R[1-7])\)", DOCUMENT)
+    listed = re.search(rf"^\| (R[1-7]) .*`{name}`", DOCUMENT, re.MULTILINE)
     assert listed is not None
     assert listed[1] == rule
