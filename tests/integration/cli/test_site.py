@@ -1,4 +1,4 @@
-"""``paxos-lab site``: a folder that any web server can publish; and what goes into it."""
+"""``paxos-lab site`` and its contents: the core archive, Pyodide and the memory snapshot."""
 
 import hashlib
 import io
@@ -26,8 +26,8 @@ __all__ = ["made"]
 
 
 class TestFolder:
-    def test_it_holds_what_the_page_asks_for(self, made: Path) -> None:
-        """Each address of the page's own server that answers GET, as a file."""
+    def test_site_has_every_file_the_web_ui_requests(self, made: Path) -> None:
+        """Every GET route of the server is a file."""
         for name in (
             "index.html",
             "main.js",
@@ -47,8 +47,8 @@ class TestFolder:
         ):
             assert (made / name).is_file(), name
 
-    def test_only_chosen_runs_go_along(self, made: Path) -> None:
-        """A run may hold what is not meant for others."""
+    def test_only_selected_runs_are_included(self, made: Path) -> None:
+        """A run may contain private data."""
         runs = json.loads((made / "runs.json").read_bytes())["runs"]
         assert [entry["run"] for entry in runs] == ["20260101-a-run"]
         assert not (made / "runs" / "20260102-another").exists()
@@ -63,32 +63,32 @@ class TestFolder:
                 assert (made / "stories" / story["name"] / name).is_file(), (story["name"], name)
 
     def test_it_says_that_it_is_not_live(self, made: Path) -> None:
-        """In a sentence that says where a live one is to be had."""
+        """The message says how to get a live cluster."""
         live = json.loads((made / "live.json").read_bytes())
         assert live["available"] is False
         assert "make web" in live["why"]
 
     def test_it_says_how_to_publish_it(self, made: Path) -> None:
-        """A lecturer finds it in the folder itself."""
+        """The instructions are in the directory itself."""
         text = (made / "README.md").read_text("utf-8")
         assert "python3 -m http.server" in text
         assert "1 recorded run," in text
         assert "Mozilla Public" in text
 
-    def test_no_file_tells_where_it_was_made(self, made: Path) -> None:
-        """It is published: no path of this machine is in it."""
+    def test_no_file_reveals_a_local_path(self, made: Path) -> None:
+        """The site is meant to be published."""
         home = str(pyodide.FOLDER.parent.parent).encode()
         for path in made.rglob("*"):
             if path.is_file() and path.parent.name != "pyodide":
                 assert home not in path.read_bytes(), path
 
-    def test_every_address_in_it_is_relative(self, made: Path) -> None:
-        """So it works in any folder of any site."""
+    def test_every_url_is_relative(self, made: Path) -> None:
+        """So it works under any path of any site."""
         html = (made / "index.html").read_text("utf-8")
         assert not re.findall(r'(?:href|src)="(?:/|https?:)', html)
 
     def test_its_policy_allows_its_own_files_only(self, made: Path) -> None:
-        """In the page, for no server sends it as a header."""
+        """The policy is in the HTML, because a static server sends no header."""
         html = (made / "index.html").read_text("utf-8")
         policy = re.search(r'http-equiv="Content-Security-Policy" content="([^"]*)"', html)
         assert policy is not None
@@ -124,15 +124,15 @@ class TestMaking:
         assert made.core_byte_count == 0
 
     def test_making_it_again_replaces_it(self, bare: Path) -> None:
-        """What was left of the one before is gone."""
+        """Files from the previous site are removed."""
         static_site.make_site(bare, bare.parent / "logs")
         (bare / "old.js").write_text("old", "utf-8")
         static_site.make_site(bare, bare.parent / "logs")
         assert not (bare / "old.js").exists()
         assert (bare / "index.html").exists()
 
-    def test_another_folder_is_never_emptied(self, bare: Path) -> None:
-        """Only one that was made here; the command ends with a sentence."""
+    def test_other_directory_is_never_emptied(self, bare: Path) -> None:
+        """Only a generated site is emptied; otherwise the command reports an error."""
         bare.mkdir()
         (bare / "thesis.tex").write_text("years", "utf-8")
         with pytest.raises(LabError, match="is not a generated site"):
@@ -160,7 +160,7 @@ class TestMaking:
 
 class TestCore:
     def test_equal_sources_give_equal_bytes(self) -> None:
-        """Made in another process, with another hash of texts, at another time."""
+        """The archive is built in another process, with another hash seed, at another time."""
         code = "import sys; from orchestrator.web.assets.core_archive import core_zip; sys.stdout.buffer.write(core_zip())"
         env = {**os.environ, "PYTHONHASHSEED": "7", "TZ": "Asia/Tokyo"}
         done = subprocess.run(
@@ -170,7 +170,7 @@ class TestCore:
         assert hashlib.sha256(done.stdout).digest() == hashlib.sha256(here).digest()
 
     def test_it_holds_the_core_and_no_more(self) -> None:
-        """Nothing of node, orchestrator or numpy; nothing that was compiled."""
+        """It has no node, orchestrator, numpy or compiled files."""
         with zipfile.ZipFile(io.BytesIO(core_zip())) as archive:
             names = archive.namelist()
             assert {info.date_time for info in archive.infolist()} == {(1980, 1, 1, 0, 0, 0)}
@@ -182,7 +182,7 @@ class TestCore:
         assert "paxos/explorer/arrays.py" not in names
 
     def test_it_runs_from_the_archive_alone(self, tmp_path: Path) -> None:
-        """Without a single package beside the standard library."""
+        """It needs only the standard library."""
         with zipfile.ZipFile(io.BytesIO(core_zip())) as archive:
             archive.extractall(tmp_path)
         request = json.dumps({"do": "run", "recipe": MANY["fork of a scenario"]})
@@ -216,14 +216,14 @@ class TestPin:
         return folder
 
     def test_the_right_files_are_found(self, folder: Path) -> None:
-        """By name, as the worker asks for them."""
+        """By the names that the web worker requests."""
         found = pyodide.pyodide_files(folder)
         assert isinstance(found, dict)
         assert sorted(found) == ["pyodide.asm.wasm", "pyodide.mjs"]
         assert pyodide.sandbox_json(folder)["available"] is True
 
-    def test_a_file_with_one_other_byte_is_refused(self, folder: Path) -> None:
-        """It is named, and never served."""
+    def test_modified_file_is_refused(self, folder: Path) -> None:
+        """The error names the file, which is never served."""
         path = folder / "node_modules" / "pyodide" / "pyodide.asm.wasm"
         content = bytearray(path.read_bytes())
         content[3] ^= 1
@@ -237,23 +237,23 @@ class TestPin:
             "pyodide": "1.2.3",
         }
 
-    def test_a_missing_file_is_told_with_what_to_do(self, folder: Path) -> None:
+    def test_missing_file_is_reported_with_the_fix(self, folder: Path) -> None:
         """``make pyodide`` fetches it."""
         (folder / "node_modules" / "pyodide" / "pyodide.mjs").unlink()
         assert "make pyodide" in str(pyodide.pyodide_files(folder))
 
-    def test_without_npm_it_is_a_sentence(
+    def test_missing_npm_is_reported(
         self, folder: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """And all but the sandbox works."""
+        """Everything except the sandbox still works."""
         (folder / "node_modules" / "pyodide" / "pyodide.mjs").unlink()
         monkeypatch.setenv("PATH", "")
         assert "npm is not installed" in str(pyodide.fetch(folder))
 
-    def test_a_wrong_file_is_fetched_anew(
+    def test_modified_file_is_fetched_again(
         self, folder: Path, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
     ) -> None:
-        """Npm believes its own notes: what is there goes first."""
+        """The old files are removed first, because npm trusts its own metadata."""
         path = folder / "node_modules" / "pyodide" / "pyodide.mjs"
         right = path.read_bytes()
         path.write_bytes(b"wrong")
@@ -270,7 +270,7 @@ class TestPin:
         assert pyodide.fetch(folder) is None
 
     def test_the_pin_is_exact_and_names_no_registry(self) -> None:
-        """Where packages come from is the user's npm's affair."""
+        """The user's npm configuration decides where packages come from."""
         pinned = json.loads((pyodide.FOLDER / "package.json").read_text("utf-8"))
         lock = (pyodide.FOLDER / "package-lock.json").read_text("utf-8")
         version = pinned["dependencies"]["pyodide"]
@@ -282,7 +282,7 @@ class TestPin:
 
 
 class TestStartedAhead:
-    """The memory of a started Python, with a Node.js that only says what it was given."""
+    """The memory snapshot, tested with a fake Node.js that only records its arguments."""
 
     @pytest.fixture
     def folder(self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
@@ -297,10 +297,10 @@ class TestStartedAhead:
         monkeypatch.setenv("PATH", str(tmp_path))
         return folder
 
-    def test_it_is_made_once_for_each_core(
+    def test_snapshot_is_built_once_for_each_core(
         self, folder: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """A memory with yesterday's core in it would run yesterday's protocol."""
+        """A stale snapshot would run an old version of the protocol."""
         assert pyodide_snapshot.started_python(folder) is None
         pyodide.start_ahead(folder)
         first = pyodide_snapshot.started_python(folder)
@@ -312,10 +312,10 @@ class TestStartedAhead:
         assert list(first.parent.iterdir()) == [pyodide_snapshot.started_python(folder)]
 
     @pytest.mark.parametrize("node", [None, "#!/bin/sh\nexit 1\n"])
-    def test_without_a_node_that_can_there_is_none(
+    def test_no_snapshot_without_a_working_nodejs(
         self, folder: Path, tmp_path: Path, node: str | None
     ) -> None:
-        """Tabs start Python themselves, and nothing half made is left."""
+        """Tabs start Python themselves, and no partial file is left."""
         if node is None:
             (tmp_path / "node").unlink()
         else:

@@ -1,4 +1,4 @@
-"""The file is the queue, and a client is a cursor: no line is lost, and none comes twice."""
+"""The live run's feed and event stream deliver every log event exactly once."""
 
 import asyncio
 import contextlib
@@ -21,7 +21,7 @@ from tests.support.web.server import Listener
 
 LINES = [b'{"line":%d}\n' % number for number in range(1, 1001)]
 COUNT = 60_000 if THOROUGH else 20_000
-"""Of a long run: many batches, and more than a connection of this machine holds."""
+"""The size of a long run: many batches, and more than the socket buffers hold."""
 FULL_BYTES = (20 if THOROUGH else 12) * BATCH_BYTES
 
 
@@ -34,8 +34,8 @@ def feed(tmp_path: Path) -> Iterator[Feed]:
 
 
 class TestFeed:
-    def test_a_cursor_goes_on_where_it_was(self, feed: Feed) -> None:
-        """From any place, and behind the last line there is nothing."""
+    def test_read_resumes_at_the_cursor(self, feed: Feed) -> None:
+        """From any position; after the last line there is nothing to read."""
         feed.append(LINES[:3])
         feed.append(LINES[3:5])
         assert feed.read(0) == (b"".join(LINES[:5]), 5)
@@ -45,8 +45,8 @@ class TestFeed:
         assert feed.read(99) == (b"", 99)
 
     @pytest.mark.parametrize("limit", [1, 13, 14, 100, 1_000])
-    def test_a_batch_is_whole_lines_and_bounded(self, feed: Feed, limit: int) -> None:
-        """But for one line that is longer than the bound, which comes by itself."""
+    def test_batch_has_complete_lines_and_a_size_limit(self, feed: Feed, limit: int) -> None:
+        """A line that exceeds the limit is returned on its own."""
         feed.append(LINES)
         found, cursor = b"", 0
         while cursor < len(LINES):
@@ -57,13 +57,13 @@ class TestFeed:
             found, cursor = found + data, after
         assert found == b"".join(LINES)
 
-    def test_the_file_is_the_log(self, feed: Feed, tmp_path: Path) -> None:
-        """Whole lines, in their order, for whoever finds it after a crash."""
+    def test_feed_file_is_a_valid_log(self, feed: Feed, tmp_path: Path) -> None:
+        """It has complete lines in order, so it is usable after a crash."""
         feed.append(LINES)
         assert (tmp_path / "feed.jsonl").read_bytes() == b"".join(LINES)
 
-    def test_a_folder_that_is_renamed_takes_nothing_away(self, tmp_path: Path) -> None:
-        """The run's folder is made of the feed's while clients still read it."""
+    def test_renaming_the_directory_does_not_disturb_readers(self, tmp_path: Path) -> None:
+        """The feed's directory becomes the run directory while clients still read it."""
         folder = tmp_path / "run"
         folder.mkdir()
         feed = Feed(folder / "feed.jsonl", Bells())
@@ -76,7 +76,7 @@ class TestFeed:
     def test_a_line_that_cannot_be_written_is_never_published(
         self, feed: Feed, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """A full disk: half of a line may be in the file, and nothing behind it is told."""
+        """A full disk may leave half a line in the file, and nothing after it is published."""
         feed.append(LINES[:2])
         write = os.write
 
@@ -94,8 +94,8 @@ class TestFeed:
 
 class TestBell:
     @pytest.mark.parametrize("moments", range(5))
-    def test_who_is_cancelled_as_it_rings_does_not_go_on(self, moments: int) -> None:
-        """A reader that went on would keep the server from its end."""
+    def test_reader_cancelled_as_the_bell_rings_stops(self, moments: int) -> None:
+        """A reader that kept running would block the server's shutdown."""
 
         async def cancel() -> None:
             bell = Bell()
@@ -114,11 +114,11 @@ class TestBell:
 
 class TestMessage:
     def test_several_lines_are_one_message(self) -> None:
-        """Rows of one message, behind which a client's cursor stands."""
+        """Each line is a data field, and the ID is the cursor after the last one."""
         assert message("lines", b"one\ntwo", 7) == b"event: lines\nid: 7\ndata: one\ndata: two\n\n"
 
-    def test_what_is_no_line_moves_no_cursor(self) -> None:
-        """A browser keeps the last number that it was given."""
+    def test_message_without_log_lines_has_no_cursor(self) -> None:
+        """A browser keeps the last ID that it received."""
         assert message("verdict", b"{}") == b"event: verdict\ndata: {}\n\n"
 
 
@@ -129,8 +129,8 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 class TestStream:
-    def test_many_lines_over_cuts_come_each_once(self, folder: Path) -> None:
-        """A client that reads, is cut off anywhere, and goes on by ``Last-Event-ID``."""
+    def test_reconnecting_client_gets_each_line_once(self, folder: Path) -> None:
+        """The client is disconnected at arbitrary points, and resumes with ``Last-Event-ID``."""
         with serving_feed(folder, 0, COUNT) as (site, run):
             writer = threading.Thread(target=_bring_all, args=(run, COUNT))
             writer.start()
@@ -153,8 +153,8 @@ class TestStream:
         assert connections > 5
         assert got == written
 
-    def test_two_clients_have_the_same(self, folder: Path) -> None:
-        """One from the start, one that came late."""
+    def test_early_and_late_clients_get_the_same_lines(self, folder: Path) -> None:
+        """One connects at the start, and the other later."""
         with serving_feed(folder, 0, 100) as (site, run), Listener(site) as first:
             run.bring(40)
             with Listener(site, 10) as late:
@@ -164,8 +164,8 @@ class TestStream:
         assert late_lines == early_lines[10:]
 
     @pytest.mark.parametrize("after", ["-1", "x", "101", "1e3", "9" * 40, "٣"])
-    def test_a_cursor_that_is_none_of_this_run_is_refused(self, folder: Path, after: str) -> None:
-        """Nothing is guessed."""
+    def test_invalid_cursor_is_refused(self, folder: Path, after: str) -> None:
+        """The server does not guess a position."""
         with serving_feed(folder, 0, 100) as (site, run):
             run.bring(100)
             quoted = after.encode().hex()
@@ -175,17 +175,15 @@ class TestStream:
             assert site.get(path)[0] == 409
 
     def test_a_cursor_of_another_run_is_refused(self, folder: Path) -> None:
-        """Its number would mean other lines here."""
+        """The same number would refer to different events in this run."""
         with serving_feed(folder, 0, 100) as (site, run):
             epoch = run.live.feed.epoch
             with Listener(site) as listener:
                 assert listener.message("live").content["epoch"] == epoch
             assert site.get("live/events?after=0&epoch=another")[0] == 409
 
-    def test_a_client_that_was_cut_off_just_before_the_end_misses_nothing(
-        self, folder: Path
-    ) -> None:
-        """The last run is told to its end until another one begins."""
+    def test_client_disconnected_just_before_the_end_misses_nothing(self, folder: Path) -> None:
+        """The last run can be streamed to its end until another one starts."""
         with serving_feed(folder, 0, 100) as (site, run):
             run.bring(100)
             with Listener(site) as listener:
@@ -198,8 +196,8 @@ class TestStream:
             assert messages[-1].event == "ended"
             assert messages[-1].content["sentence"] == "The simulated run has ended."
 
-    def test_verdict_and_whys_come_when_they_changed(self, folder: Path) -> None:
-        """Also to who comes later, and not twice to who had them."""
+    def test_verdict_and_explanations_are_sent_when_they_change(self, folder: Path) -> None:
+        """A late client gets them too, and no client gets them twice."""
         with serving_feed(folder, 0, 100) as (site, run), Listener(site) as listener:
             run.live.judged["verdict"] = b'{"verdict":"ok"}'
             run.bring(10)
@@ -214,8 +212,8 @@ class TestStream:
             with Listener(site) as late:
                 assert late.message("verdict").content == {"verdict": "ok"}
 
-    def test_the_state_of_the_run_comes_first_and_whenever_it_changed(self, folder: Path) -> None:
-        """What ``live.json`` says, without asking again and again."""
+    def test_run_state_is_sent_first_and_on_every_change(self, folder: Path) -> None:
+        """So a client need not poll ``live.json``."""
         with serving_feed(folder, 0, 100) as (site, _), Listener(site) as listener:
             first = listener.next()
             assert first is not None
@@ -224,8 +222,8 @@ class TestStream:
             site.post("live/end", {})
             assert listener.message("ended").content["run"] is None
 
-    def test_the_server_ends_though_somebody_listens(self, folder: Path) -> None:
-        """Nobody's stream keeps it up; ``serving`` fails when the server does not end."""
+    def test_server_stops_while_a_stream_is_open(self, folder: Path) -> None:
+        """``serving`` fails if the server does not stop."""
         with contextlib.ExitStack() as left_open:
             with serving_feed(folder, 0, 100) as (site, run):
                 run.bring(10)
@@ -233,8 +231,8 @@ class TestStream:
                 _read(listener, 10)
             assert list(listener) == []
 
-    def test_a_stream_ends_with_its_client_though_nothing_happens(self, tmp_path: Path) -> None:
-        """A generator that waits for lines alone would wait for ever."""
+    def test_idle_stream_ends_when_its_client_disconnects(self, tmp_path: Path) -> None:
+        """A generator that waited only for events would wait forever."""
         desk = LiveController(SimulatedWorld(tmp_path, [], 0))
 
         async def listen() -> list[str]:
@@ -264,10 +262,10 @@ class TestStream:
             assert told[0] == "http.response.start"
             assert len(desk.bells) == 0
 
-    def test_a_look_that_breaks_off_ends_nothing(
+    def test_failed_poll_does_not_stop_the_controller(
         self, folder: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
     ) -> None:
-        """Our own fault is printed, and the desk goes on: the run must still be ended by it."""
+        """The error is printed, and the controller keeps running so that it can end the run."""
         looked = threading.Event()
 
         def look(_run: Simulated) -> bool:
@@ -285,7 +283,7 @@ class TestStream:
     def test_an_interrupt_waits_for_the_end_of_a_run(
         self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """Once the desk has let go of the run nobody else would end it."""
+        """Once the controller has detached the run, nothing else would end it."""
         real = Simulated.end
 
         def end(run: Simulated) -> dict[str, object]:
@@ -306,10 +304,10 @@ class TestStream:
         }
         desk.close()
 
-    def test_a_run_that_cannot_be_ended_is_told_by_whoever_closes_the_desk(
+    def test_close_reports_a_run_that_cannot_be_ended(
         self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
     ) -> None:
-        """Also when it is our own fault: the command must end with a sentence, and no success."""
+        """Even after a bug of ours, the command must fail with a message."""
 
         def end(_run: Simulated) -> dict[str, object]:
             raise RuntimeError("unforeseen")
@@ -323,10 +321,8 @@ class TestStream:
             desk.close()
         assert "RuntimeError: unforeseen" in capsys.readouterr().err
 
-    def test_a_client_that_reads_nothing_costs_nothing_and_delays_nobody(
-        self, folder: Path
-    ) -> None:
-        """Its cursor stands still; whoever reads has every line meanwhile."""
+    def test_stalled_client_uses_no_memory_and_delays_no_other(self, folder: Path) -> None:
+        """Its cursor stays put, while another client receives every event."""
         with serving_feed(folder, 0, COUNT) as (site, run), Listener(site):
             with Listener(site) as reader:
                 _bring_all(run, COUNT)

@@ -1,4 +1,4 @@
-"""Logs and tables that somebody else wrote: read alike everywhere, or refused with a sentence."""
+"""Logs and metadata from other programs: every reader accepts them, or reports an error."""
 
 import asyncio
 import json
@@ -156,8 +156,8 @@ BAD: list[Line] = [
 
 
 class TestTheFormat:
-    def test_what_readers_rely_on_is_checked_alike_in_both_languages(self) -> None:
-        """Faults, rules of a gate, numbers of instances, and how large an integer may be."""
+    def test_python_and_javascript_validate_events_alike(self) -> None:
+        """This covers faults, filter rules, instance numbers and the range of integers."""
         told = ask_node("fold.mjs", {"ask": "problem", "lines": [*GOOD, *BAD]})
         assert [problems(line) for line in GOOD] == [[] for _ in GOOD]
         assert told[: len(GOOD)] == [None for _ in GOOD]
@@ -169,8 +169,8 @@ class TestTheFormat:
             assert theirs_ is not None, line
             assert ours.startswith(theirs_), "the same field, for the same reason"
 
-    def test_what_passes_folds_alike(self) -> None:
-        """So no reader of the fold needs to guess."""
+    def test_valid_events_give_the_same_state_in_both_languages(self) -> None:
+        """So code that reads the state never has to guess."""
         state = empty(["n1", "n2", "n3"])
         states = []
         for line in GOOD:
@@ -180,21 +180,21 @@ class TestTheFormat:
         # The page's integers are doubles.
         assert json.loads(json.dumps(states)) == ask_node("fold.mjs", request)
 
-    def test_a_member_that_is_no_node_of_a_cluster_folds(self) -> None:
-        """A list of nodes may name the runner, which no rule of a gate is about."""
+    def test_member_that_is_not_a_cluster_node_is_accepted(self) -> None:
+        """A list of nodes may name the orchestrator, to which no filter rule applies."""
         state = fold(empty(["orchestrator", "n1", "n2"]), gate({"action": "cut", "source": 2}))
         assert state["cuts"] == ["n2>n1"]
 
     @pytest.mark.parametrize("depth", [900, 3_000, 100_000])
-    def test_what_is_nested_deeply_gets_a_sentence(self, depth: int) -> None:
-        """Of rules that nobody could look into."""
+    def test_deeply_nested_event_is_rejected(self, depth: int) -> None:
+        """Its filter rules are nested too deeply to inspect."""
         row = json.dumps(gate()).replace("[]", "[" * depth + "]" * depth)
         with pytest.raises(LogFormatError) as refused:
             decode(row)
         assert len(str(refused.value)) < 200
 
-    def test_a_blank_line_is_passed_over(self, tmp_path: Path) -> None:
-        """By the command line, the judge in the tab, the page and the server's index."""
+    def test_blank_line_is_skipped(self, tmp_path: Path) -> None:
+        """By the CLI, the sandbox's checker, the web UI and the server's index."""
         rows = written(recorded()).splitlines(keepends=True)
         text = "".join([*rows[:3], "\n", *rows[3:]])
         log = tmp_path / "events.jsonl"
@@ -209,16 +209,16 @@ class TestTheFormat:
         index = encode_columns(text.encode(), [], "events.jsonl")
         assert theirs(text.encode(), tmp_path) == index
 
-    def test_a_time_that_no_clock_tells_is_refused_in_every_line(self, tmp_path: Path) -> None:
-        """Also in one that no rule looks at."""
+    def test_impossible_timestamp_is_rejected_in_any_event(self, tmp_path: Path) -> None:
+        """Even in an event that no rule reads."""
         (tmp_path / "events.jsonl").write_text(written(changed("gate_changed", at_ns=10**300)))
         with pytest.raises(LogFormatError, match=r"gate_changed\.at_ns is not a valid int"):
             check_path(tmp_path)
 
 
 class TestWhatIf:
-    def test_a_record_may_leave_out_that_nothing_was_promised(self) -> None:
-        """As the fold has it: that is a log of another program, and a right one."""
+    def test_record_may_omit_an_empty_promise(self) -> None:
+        """Such a log from another program is valid, as it is for the state reducer."""
         lines, run = story("late-proposer")
         place = next(n for n, line in enumerate(lines) if line.get("record") == "acceptor")
         promised = lines[place].pop("promised")
@@ -234,8 +234,8 @@ class TestWhatIf:
             in whatif(lines, place + 1, run=run, limit=50)["sentence"]
         )
 
-    def test_a_record_without_its_round_says_nothing(self) -> None:
-        """The replay finds that it is not the core's, and says so."""
+    def test_record_without_its_round_is_ignored(self) -> None:
+        """The replay reports that the log does not match the core."""
         lines, run = story("late-proposer")
         place = next(n for n, line in enumerate(lines) if line.get("record") == "round")
         del lines[place]["round"]
@@ -244,7 +244,7 @@ class TestWhatIf:
         assert "deviates from the protocol core" in answer["sentence"]
 
     def test_a_record_of_another_kind_changes_no_disk(self) -> None:
-        """Only an acceptor's and a round are known."""
+        """Only acceptor records and round records are known."""
         lines, run = story("late-proposer")
         place = next(n for n, line in enumerate(lines) if line.get("record") == "acceptor")
         lines[place]["record"] = "x"
@@ -254,13 +254,13 @@ class TestWhatIf:
         assert str(now.start.local.disk.durable.promised) == NO_BALLOT
 
     @pytest.mark.parametrize("detail", [{"sides": [["n1"], 5]}, [], {"fault": {}}])
-    def test_a_garbled_fault_is_told(self, detail: Any) -> None:
-        """Where lines are handed over that nobody has checked."""
+    def test_malformed_fault_is_reported(self, detail: Any) -> None:
+        """The caller may pass events that were never validated."""
         with pytest.raises(WhatIfError, match=r"fault_applied\.detail is not a valid fault"):
             whatif(changed("fault_applied", detail=detail), "end", instance=1)
 
-    def test_a_disk_fault_that_says_nothing_is_not_played_by_hand(self) -> None:
-        """It hurts no disk that the explorer knows, and no world could repeat it."""
+    def test_disk_fault_without_details_is_not_replayed(self) -> None:
+        """It changes no disk in the model, and no world could repeat it."""
         lines = changed("fault_applied", fault="disk_fault", detail={}, mechanism="disk")
         moment = find_moment(lines, "end", instance=1)
         now = reconstruct(moment, Accused())
@@ -270,10 +270,10 @@ class TestWhatIf:
     @pytest.mark.parametrize(
         ("name", "at"), [("late-proposer", 15), ("broken--number-reused-shortest", 20)]
     )
-    def test_a_table_of_fewer_members_than_the_nodes_know_is_doubted(
+    def test_metadata_with_too_few_members_is_questioned(
         self, name: str, at: int
     ) -> None:
-        """Of one member it would be safe; and a model of one has nobody to send to."""
+        """A cluster of one would look safe, and its model would have no peers to send to."""
         lines, run = story(name)
         everybody = ", ".join(run["members"])
         accused = accused_of(run.get("variant"))
@@ -283,16 +283,16 @@ class TestWhatIf:
 
 
 class TestTables:
-    def test_members_that_are_no_list_are_refused(self) -> None:
-        """An object is none, whatever its names."""
+    def test_members_must_be_a_list(self) -> None:
+        """An object is rejected, whatever its keys."""
         run = {"members": {"n1": 1}, "instances": {"fruit": 1}, "pieces": {}}
         with pytest.raises(LogFormatError, match="'members' is not a list"):
             check_lines(recorded(), run)
         with pytest.raises(WhatIfError, match=r"^run\.json is not a valid run description"):
             whatif(recorded(), "end", run=run)
 
-    def test_a_table_that_is_nested_deeply_gets_a_sentence(self, tmp_path: Path) -> None:
-        """From `check` and from `whatif`; both end with 2."""
+    def test_deeply_nested_metadata_is_rejected(self, tmp_path: Path) -> None:
+        """By `check` and by `whatif`, both with exit code 2."""
         (tmp_path / "events.jsonl").write_text(written(recorded()))
         (tmp_path / "run.json").write_text('{"members":' + "[" * 100_000 + "]" * 100_000 + "}")
         with pytest.raises(LogFormatError, match=r"run\.json is not .*: it is nested too deeply"):
@@ -300,8 +300,8 @@ class TestTables:
         with pytest.raises(LabError, match=r"run\.json is not .*: it is nested too deeply"):
             run_whatif(str(tmp_path), "end", {}, as_json=True)
 
-    def test_instances_that_are_no_numbers_get_a_sentence(self, tmp_path: Path) -> None:
-        """A name's number cannot be an object."""
+    def test_instance_numbers_must_be_numbers(self, tmp_path: Path) -> None:
+        """An object is rejected."""
         lines = changed("run_started", instances={"a": {}})
         (tmp_path / "events.jsonl").write_text(written(lines))
         told = CliRunner().invoke(command_line, ["check", str(tmp_path)])
@@ -310,8 +310,8 @@ class TestTables:
             check_lines(lines)
 
 
-def test_a_handler_of_which_python_names_no_line_gets_a_sentence() -> None:
-    """As of one that holds a NUL."""
+def test_syntax_error_without_a_line_number_is_reported() -> None:
+    """For example, a handler that contains a NUL byte."""
     with pytest.raises(SandboxError, match=r"^this is not valid Python: .*null"):
         repaired_parts(load("promise-not-raised"), "\0")
 
@@ -376,8 +376,8 @@ class TestServer:
                 (tmp_path / "logs" / run / file).write_text(text)
         return tmp_path / "logs"
 
-    def test_what_cannot_be_made_gets_a_sentence_without_a_path(self, logs: Path) -> None:
-        """422, never 500; where on this machine the logs lie is nobody's business."""
+    def test_derived_file_error_does_not_reveal_the_path(self, logs: Path) -> None:
+        """The status is 422, never 500."""
         app = create_app(logs)
         for run, file, words in (
             ("clock", "columns.bin", "gate_changed.at_ns is not a valid int"),
@@ -400,17 +400,17 @@ class TestServer:
             assert str(logs) not in body.decode()
             assert headers["content-security-policy"].startswith("default-src 'none'")
 
-    def test_an_odd_table_does_not_keep_a_log_from_its_index(self, logs: Path) -> None:
-        """It is made of the log's own lines."""
+    def test_malformed_metadata_does_not_prevent_indexing(self, logs: Path) -> None:
+        """The index is built from the log alone."""
         status, _, body = answered(create_app(logs), "/runs/members/columns.bin")
         assert (status, body[:8]) == (200, b"PXLCOL01")
         alone = encode_columns((logs / "members" / "events.jsonl").read_bytes(), [], "x")
         assert body == alone
 
-    def test_a_failure_carries_the_safe_headers_too(
+    def test_internal_error_has_the_security_headers(
         self, logs: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """Its answer comes from outside of every layer, and says nothing of its cause."""
+        """The response is built outside all middleware, and does not reveal the cause."""
 
         def fails(_logs: Path) -> list[Any]:
             raise RuntimeError("a secret")
@@ -426,10 +426,10 @@ class TestServer:
         assert "content-security-policy" in safe
         assert {name: headers[name] for name in safe} == {name: right[name] for name in safe}
 
-    def test_the_last_words_carry_them_too(
+    def test_shutdown_response_has_the_security_headers(
         self, logs: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """Who still waits when the server ends is answered like everybody."""
+        """A request that is pending at shutdown gets the same headers as any other."""
         desk = LiveController(NoWorld("This server has no cluster to show."))
         app = create_app(logs, desk)
 

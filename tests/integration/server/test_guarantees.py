@@ -1,4 +1,4 @@
-"""What the server promises beside its answers: what a GET leaves behind, tokens, its pace, its offers."""
+"""Server guarantees: the side effects of GET, tokens, event batching and accepted commands."""
 
 import asyncio
 import selectors
@@ -47,17 +47,17 @@ class TestGet:
         ],
     )
     @pytest.mark.parametrize("name", MADE)
-    def test_what_is_refused_makes_nothing(
+    def test_rejected_get_creates_no_file(
         self, kept: tuple[Page, Path], name: str, status: int, headers: dict[str, str]
     ) -> None:
-        """A stranger's picture costs no minute of this machine, and leaves no file in a run."""
+        """A cross-site request costs no computation, and leaves no file in a run."""
         site, folder = kept
         before = contents(folder)
         assert site.get(f"runs/{RUN}/{name}", **headers)[0] == status
         assert contents(folder) == before
 
-    def test_nothing_that_was_there_is_changed(self, kept: tuple[Page, Path]) -> None:
-        """All that a GET leaves behind is what was made of the log, beside it."""
+    def test_get_changes_no_existing_file(self, kept: tuple[Page, Path]) -> None:
+        """A GET only adds files that are derived from the log."""
         site, folder = kept
         before = contents(folder)
         for name in (*before, *MADE):
@@ -75,10 +75,10 @@ def contents(folder: Path) -> dict[str, bytes]:
 
 
 class TestToken:
-    def test_each_start_has_one_of_its_own(
+    def test_each_start_has_a_new_token(
         self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """Of 24 bytes that nobody can guess; that of an earlier start commands nothing."""
+        """It has 24 random bytes, and the token of an earlier start is rejected."""
         printed: list[str] = []
         monkeypatch.setattr(LiveController, "work", lambda _: None)
         monkeypatch.setattr(Made, "warm", lambda _: None)
@@ -90,10 +90,10 @@ class TestToken:
         assert all(len(token) * 6 >= 24 * 8 for token in (first, second))
 
     @pytest.mark.parametrize("token", ["", None])
-    def test_an_application_that_is_given_none_makes_one_up(
+    def test_application_without_a_token_generates_one(
         self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, token: str | None
     ) -> None:
-        """So an empty header, or none, never fits."""
+        """So an empty or missing header never matches."""
         monkeypatch.setattr("tests.support.web.server.TOKEN", "")
         with serving(tmp_path) as url:
             status, told = Page(url).post("live/begin", {}, X_Paxos_Lab_Token=token)
@@ -126,8 +126,8 @@ class _Loop(asyncio.SelectorEventLoop):
 
 
 class TestPace:
-    def test_lines_that_come_one_by_one_go_in_a_batch_every_16_ms(self, tmp_path: Path) -> None:
-        """The first at once; then what came in 16 ms, together; every line once, in order."""
+    def test_events_are_batched_every_16_ms(self, tmp_path: Path) -> None:
+        """The first is sent at once. Every event arrives once, in order."""
         lines = [b'{"line":%d}\n' % number for number in range(100)]
         sent = stream(tmp_path, lines, every_s=0.001)
         moments = [at for at, _ in sent]
@@ -139,8 +139,8 @@ class TestPace:
         assert 100 / 16 <= len(sent) <= 100 / 16 + 2
         assert b"".join(rows for _, rows in sent) == b"".join(lines)
 
-    def test_a_line_after_a_silence_goes_at_once(self, tmp_path: Path) -> None:
-        """Nobody waits for a batch that is not full."""
+    def test_event_after_a_pause_is_sent_at_once(self, tmp_path: Path) -> None:
+        """The server does not wait for a batch to fill."""
         lines = [b'{"line":%d}\n' % number for number in range(5)]
         sent = stream(tmp_path, lines, every_s=0.5)
         assert [rows for _, rows in sent] == lines
@@ -192,8 +192,8 @@ def stream(folder: Path, lines: list[bytes], every_s: float) -> list[tuple[float
 
 
 @pytest.mark.timeout(300)
-def test_a_live_run_waits_for_nothing(tmp_path: Path) -> None:
-    """Each verb that waits is refused by its name, whatever it says; the run goes on untouched."""
+def test_live_run_rejects_steps_that_wait(tmp_path: Path) -> None:
+    """Each is rejected by name, whatever its arguments, and the run is unaffected."""
     waits: dict[str, Any] = {
         "wait": {"event": "nack_sent"},
         "await": ["a proposal"],
@@ -217,12 +217,12 @@ def test_a_live_run_waits_for_nothing(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(("count", "sized"), [(5, "make web "), (3, "make web NODES=3 ")])
-def test_up_offers_the_page(monkeypatch: pytest.MonkeyPatch, count: int, sized: str) -> None:
-    """Whoever has a cluster is told how to see it, at its size."""
+def test_up_suggests_the_web_ui(monkeypatch: pytest.MonkeyPatch, count: int, sized: str) -> None:
+    """The suggested command has the cluster's size."""
     roster = Membership("docker", tuple(f"n{number}" for number in Layout(count).node_ids))
     monkeypatch.setattr("orchestrator.backends.docker.provision.start_majority", lambda *_: roster)
     done = CliRunner().invoke(app, ["up", "--nodes", str(count)])
     assert done.exit_code == 0, done.output
     (row,) = [row for row in done.output.splitlines() if "make web" in row]
     assert sized in row
-    assert "a page" in row
+    assert "web UI" in row

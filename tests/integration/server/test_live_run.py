@@ -1,4 +1,4 @@
-"""A live run on local processes, as the page drives it: real gRPC, real signals, real disks."""
+"""A live run on local processes through the HTTP API, with real gRPC, signals and disks."""
 
 import json
 import os
@@ -67,8 +67,8 @@ def refused(site: Page, **step: Any) -> str:
     return str(told["sentence"])
 
 
-def test_a_live_run_from_its_beginning_to_its_folder(site: Page, home: Path, run: str) -> None:
-    """Begin, propose, kill, cut the connection and resume, end: an ordinary run, judged ok."""
+def test_live_run_from_start_to_run_directory(site: Page, home: Path, run: str) -> None:
+    """Start, propose, kill, reconnect and end. The result is a normal run in which safety held."""
     rows: list[str] = []
 
     def read(listener: Listener, event: str, **fields: Any) -> Line:
@@ -116,10 +116,8 @@ def test_a_live_run_from_its_beginning_to_its_folder(site: Page, home: Path, run
     assert run in json.loads(site.get("runs.json")[2])["runs"][0]["run"]
 
 
-def test_what_was_commanded_is_a_scenario_that_can_be_played(
-    site: Page, home: Path, run: str
-) -> None:
-    """The page's buttons wrote it: steps, and the answers that had come before each."""
+def test_commands_are_exported_as_a_runnable_scenario(site: Page, home: Path, run: str) -> None:
+    """It has the steps, and waits for the replies that preceded each."""
     with Listener(site) as listener:
         site.command(propose={"at": "n1", "value": "apple"})
         listener.until("propose_completed")
@@ -177,10 +175,10 @@ def played_again(folder: Path, home: Path, world: str, *words: str) -> dict[str,
 
 
 @pytest.mark.parametrize("world", ["sim", "local"])
-def test_a_run_that_ends_with_a_wish_comes_to_its_decision_again(
+def test_export_of_a_run_ending_in_a_proposal_reaches_the_same_decision(
     site: Page, home: Path, run: str, world: str
 ) -> None:
-    """Nothing was commanded behind it: the end of the run is what the file waits for."""
+    """No command follows the proposal, so the file waits for the run's final state."""
     assert run
     with Listener(site) as listener:
         site.command(propose={"at": "n1", "value": "apple"})
@@ -193,8 +191,8 @@ def test_a_run_that_ends_with_a_wish_comes_to_its_decision_again(
     assert lines.count('"event":"value_learned"') == 5
 
 
-def test_what_was_seen_between_two_commands_is_waited_for(site: Page, home: Path, run: str) -> None:
-    """A minority's tries in vain, a wish that arrived, and the answer that the heal brought."""
+def test_export_waits_for_the_progress_between_commands(site: Page, home: Path, run: str) -> None:
+    """It waits for a minority's timeouts, a request's arrival, and the reply after the heal."""
     assert run
     with Listener(site) as listener:
         site.command(partition=[["n1", "n2"], ["n3", "n4", "n5"]])
@@ -216,8 +214,8 @@ def test_what_was_seen_between_two_commands_is_waited_for(site: Page, home: Path
     assert played_again(folder, home, "sim", "--seed", "7") == {"live-1": "kiwi"}
 
 
-def test_instances_are_made_as_wishes_name_them(site: Page, run: str) -> None:
-    """The first is there, ``new`` begins another, and a wish that names none goes to the last."""
+def test_proposals_create_the_instances_they_name(site: Page, run: str) -> None:
+    """The first exists already, ``new`` starts another, and the default is the latest."""
     assert run
     assert site.live()["instances"] == {"live-1": 1}
     with Listener(site) as listener:
@@ -234,13 +232,15 @@ def test_instances_are_made_as_wishes_name_them(site: Page, run: str) -> None:
     live = site.live()
     assert live["instances"] == {"live-1": 1, "live-2": 2, "fruit": 3, "live-4": 4}
     assert live["instance"] == "live-4"
-    assert "small letters" in refused(site, propose={"at": "n1", "value": "x", "instance": "A B"})
+    assert "lower-case letters" in refused(
+        site, propose={"at": "n1", "value": "x", "instance": "A B"}
+    )
 
 
 def test_a_value_is_chosen_in_an_instance_that_began_later(
     site: Page, home: Path, run: str
 ) -> None:
-    """And the checker judges it as one of the run's own."""
+    """The checker treats it as one of the run's instances."""
     assert run
     with Listener(site) as listener:
         site.command(propose={"at": "n3", "value": "kiwi", "instance": "new"})
@@ -284,8 +284,8 @@ IMPOSSIBLE: Final[list[tuple[dict[str, Any], str]]] = [
 ]
 
 
-def test_what_is_not_possible_is_refused_in_a_sentence(site: Page, run: str) -> None:
-    """The reader's own, or what is so now; nothing is done."""
+def test_impossible_command_is_rejected_with_a_reason(site: Page, run: str) -> None:
+    """The reason comes from the parser or the current state, and nothing is done."""
     assert run
     before = site.live()
     for step, why in IMPOSSIBLE:
@@ -294,8 +294,8 @@ def test_what_is_not_possible_is_refused_in_a_sentence(site: Page, run: str) -> 
     assert {**site.live(), "line_count": before["line_count"]} == before
 
 
-def test_a_node_that_is_down_or_paused(site: Page, run: str) -> None:
-    """A pause is no crash: what stands still is not killed by mistake."""
+def test_commands_to_a_node_that_is_down_or_paused(site: Page, run: str) -> None:
+    """A pause is not a crash, so a paused node must not be killed by mistake."""
     assert run
     site.command(pause="n2")
     assert refused(site, kill="n2") == "Cannot kill n2: it is paused: resume it first."
@@ -311,10 +311,8 @@ def test_a_node_that_is_down_or_paused(site: Page, run: str) -> None:
     assert site.live()["down"] == []
 
 
-def test_several_cuts_stand_at_once_and_a_new_wall_takes_the_place_of_the_old(
-    site: Page, run: str
-) -> None:
-    """Each under a name of its own, by which it is healed."""
+def test_cuts_accumulate_and_a_new_partition_replaces_the_old(site: Page, run: str) -> None:
+    """Each cut has its own name, by which it is healed."""
     assert run
     site.command(cut=["n1", "n2"])
     site.command(cut=["n3", "n4"])
@@ -334,8 +332,8 @@ def test_several_cuts_stand_at_once_and_a_new_wall_takes_the_place_of_the_old(
     assert site.command(heal="all")["live"]["faults"] == []
 
 
-def test_a_node_that_ends_by_itself_is_noticed(site: Page, home: Path, run: str) -> None:
-    """By a failpoint: the log says how it ended, and what its disk then held."""
+def test_node_that_exits_by_itself_is_noticed(site: Page, home: Path, run: str) -> None:
+    """After a failpoint, the log has the exit and the contents of the disk."""
     assert run
     with Listener(site) as listener:
         site.command(failpoint={"node": "n4", "point": "after_sync"})
@@ -351,10 +349,10 @@ def test_a_node_that_ends_by_itself_is_noticed(site: Page, home: Path, run: str)
     assert judge_path(folder).verdict == OK
 
 
-def test_a_disk_of_a_live_run_may_be_hurt_and_the_next_run_has_another(
+def test_disk_faults_are_allowed_and_the_next_run_has_new_disks(
     site: Page, home: Path, run: str
 ) -> None:
-    """The disks are made for the run; a node whose disk changed refuses to come back."""
+    """The disks are temporary. A node whose disk was changed refuses to restart."""
     assert run
     with Listener(site) as listener:
         site.command(propose={"at": "n3", "value": "fig"})
@@ -372,8 +370,8 @@ def test_a_disk_of_a_live_run_may_be_hurt_and_the_next_run_has_another(
     assert site.live()["down"] == []
 
 
-def test_the_verdict_is_told_while_the_run_goes_on(site: Page, run: str) -> None:
-    """Of lines that fit together: no late line makes a breach."""
+def test_verdict_is_streamed_during_the_run(site: Page, run: str) -> None:
+    """It covers a consistent cut of the log, so a late event causes no false violation."""
     assert run
     with Listener(site) as listener:
         site.command(propose={"at": "n1", "value": "fig"})
@@ -390,14 +388,14 @@ def test_the_verdict_is_told_while_the_run_goes_on(site: Page, run: str) -> None
 
 
 def test_one_run_at_a_time_and_every_tab_sees_it(site: Page, run: str) -> None:
-    """The second to begin is told which one to attach to."""
+    """A second ``begin`` is told which run to attach to."""
     status, told = site.post("live/begin", {})
     assert (status, told["run"]) == (409, run)
     assert site.live()["run"] == run
 
 
 def test_commands_are_carried_out_one_after_another(site: Page, run: str) -> None:
-    """Two tabs at once: each is answered, and neither finds the other half-way."""
+    """Two tabs send commands at once, and neither sees the other's command half done."""
     assert run
 
     def toggle(node: str) -> list[int]:
@@ -408,18 +406,18 @@ def test_commands_are_carried_out_one_after_another(site: Page, run: str) -> Non
         assert list(pool.map(toggle, ["n1", "n2", "n3"])) == [[200] * 4] * 3
 
 
-class TestOwnFaults:
-    """What nobody foresaw costs no more than it must."""
+class TestInternalErrors:
+    """Unexpected errors do as little damage as possible."""
 
     @pytest.fixture
     def at_work(self, tmp_path: Path) -> AtWork:
         """A live run of three nodes in this process; each test ends it."""
         return LabWorld(Places(tmp_path), "local", 3).begin(Bells())
 
-    def test_a_fault_that_may_be_in_force_in_part_is_taken_back(
+    def test_partly_applied_fault_is_undone(
         self, at_work: AtWork, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """After any exception; and a run whose faults can't be undone is a run all the same."""
+        """After any exception. A run is saved even if its faults cannot be undone."""
 
         def broken(*_: object, **__: object) -> str:
             raise RuntimeError("unforeseen")
@@ -444,7 +442,7 @@ class TestOwnFaults:
         ("broken", "is_collected"),
         [("results.writer.judge_and_explain", False), ("web.live.run.as_yaml", True)],
     )
-    def test_a_folder_is_a_whole_run_or_what_had_come(
+    def test_run_directory_is_complete_or_has_the_events_so_far(
         self,
         at_work: AtWork,
         tmp_path: Path,
@@ -453,7 +451,7 @@ class TestOwnFaults:
         *,
         is_collected: bool,
     ) -> None:
-        """A full disk, say: no half-made run, and nothing hidden beside it."""
+        """For example, a full disk leaves no half-written run and no hidden directory."""
 
         def full(*_: object, **__: object) -> str:
             raise OSError(28, "No space left on device")
@@ -468,10 +466,10 @@ class TestOwnFaults:
         assert "events.jsonl" in files
         assert ("verdict.json" in files) is ("n1.jsonl" in files) is is_collected
 
-    def test_a_run_that_broke_off_is_no_success_of_the_command(
+    def test_aborted_run_fails_the_web_command(
         self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """Whoever ended it: the exit code must say so."""
+        """The exit code reports it, whichever client ended the run."""
 
         def broke_off(
             _logs: Path, _port: int, desk: LiveController, *_: object, **__: object
@@ -484,10 +482,10 @@ class TestOwnFaults:
         with pytest.raises(LabError, match="The run broke off"):
             run_web(Places(tmp_path), 0, "local", 3)
 
-    def test_a_fault_that_stays_in_force_is_no_success_of_the_command(
+    def test_fault_that_cannot_be_undone_fails_the_web_command(
         self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """The run was collected, and something is still broken: that takes a person."""
+        """The run was saved, but the remaining fault needs the user's attention."""
 
         def served(_logs: Path, _port: int, desk: LiveController, *_: object, **__: object) -> None:
             desk._begin()
@@ -504,10 +502,10 @@ class TestOwnFaults:
         (run,) = (path for path in (tmp_path / "logs").glob("*-live"))
         assert json.loads((run / "verdict.json").read_bytes())["verdict"] == "unknown"
 
-    def test_what_a_killed_lab_left_is_cleared_at_the_next_start(
+    def test_leftovers_of_a_killed_server_are_cleared_at_the_next_start(
         self, home: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """Killed in the middle of collecting: the run has its lines again, and nothing is hidden."""
+        """After a kill during collection, the events are restored and nothing stays hidden."""
         place = home / "killed"
         with lab_web(place, "--world", "local", "--nodes", "3") as (site, process):
             run = site.post("live/begin", {})[1]["run"]
@@ -539,8 +537,8 @@ def until(last: str, rows: Iterable[str]) -> Iterator[str]:
 
 
 class TestCommand:
-    def test_it_tells_in_a_few_rows_what_there_is(self, home: Path) -> None:
-        """The address first, then runs, live and sandbox, at 80 columns and without colour."""
+    def test_web_command_prints_a_short_summary(self, home: Path) -> None:
+        """The URL comes first, then runs, live run and sandbox, in 80 columns without colour."""
         with lab_web(home / "rows", "--world", "local", "--nodes", "7") as (site, process):
             assert site.live()["members"] == [f"n{number}" for number in range(1, 8)]
             assert process.stdout is not None
@@ -557,10 +555,10 @@ class TestCommand:
         assert "starts 7 local processes" in printed
         assert "\x1b" not in printed
 
-    def test_without_an_engine_it_says_what_to_do(
+    def test_without_docker_it_says_what_to_do(
         self, home: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """All but the live mode works."""
+        """Everything except live runs works."""
         monkeypatch.setenv("DOCKER_HOST", f"unix://{home}/no-engine.sock")
         places = Places(home / "engine")
         with serving_desk(places.logs, LiveController(LabWorld(places, None, None))) as site:
@@ -573,8 +571,8 @@ class TestCommand:
 
 
 class TestEnd:
-    def test_an_interrupt_ends_the_run_as_it_should(self, site: Page, home: Path) -> None:
-        """Ctrl-C of the server: faults undone, run collected, its listeners told.
+    def test_interrupt_ends_the_run_cleanly(self, site: Page, home: Path) -> None:
+        """Ctrl-C undoes the faults, collects the run and notifies the event streams.
 
         SIGTERM and another Ctrl-C while it ends do not drop the run.
         It is a second server, whose run is refused while the first one's goes on: they
@@ -615,7 +613,7 @@ class TestEnd:
         undone = [line for line in events if line["event"] == "fault_undone"]
         assert [line["fault"] for line in undone] == ["isolate"]
 
-    def test_an_interrupt_in_the_middle_of_a_command(self, home: Path) -> None:
+    def test_interrupt_during_a_command_ends_the_run(self, home: Path) -> None:
         """The command is not waited for: faults are undone, and the run is collected."""
         with (
             ThreadPoolExecutor(1) as pool,

@@ -1,4 +1,4 @@
-"""What the end of a live run leaves behind, and that what is said of it is so."""
+"""The state that a live run leaves behind when it ends, and how that is reported."""
 
 import json
 from collections.abc import Iterator
@@ -83,8 +83,8 @@ def still_down(lines: list[Line]) -> set[str]:
     return down
 
 
-def test_a_node_that_was_killed_is_started_in_the_end(site: Page, home: Path, run: str) -> None:
-    """In the log, and in the scenario that does it again: 'every fault was undone' is so."""
+def test_killed_node_is_restarted_at_the_end(site: Page, home: Path, run: str) -> None:
+    """Both the log and the exported scenario show the restart."""
     assert run
     begin_and_learn(site)
     site.command(kill="n2")
@@ -104,10 +104,10 @@ def test_a_node_that_was_killed_is_started_in_the_end(site: Page, home: Path, ru
     assert (steps[-1].verb, steps[-1].nodes) == ("start", ("n2",))
 
 
-def test_a_run_is_kept_on_a_disk_of_windows(
+def test_run_is_saved_on_a_windows_drive(
     site: Page, home: Path, run: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Its lines are in a folder that is renamed, and who listens hears the end all the same."""
+    """The feed's directory is renamed, and the event stream still reports the end."""
     begin_and_learn(site)
     pretend_disk_of_windows(monkeypatch)
     with Listener(site) as listener:
@@ -118,10 +118,10 @@ def test_a_run_is_kept_on_a_disk_of_windows(
     assert not list(folder.parent.glob(".*"))
 
 
-def test_a_node_whose_disk_was_damaged_stays_down_and_that_is_said(
+def test_node_with_a_corrupt_disk_stays_down_and_is_reported(
     site: Page, home: Path, run: str
 ) -> None:
-    """It would refuse to start: not every fault was undone, and no sentence says so."""
+    """It would refuse to start, so the result must not claim that every fault was undone."""
     assert run
     begin_and_learn(site)
     site.command(kill="n2")
@@ -135,7 +135,7 @@ def test_a_node_whose_disk_was_damaged_stays_down_and_that_is_said(
 
 
 def test_a_start_that_was_refused_is_not_tried_again(site: Page, home: Path, run: str) -> None:
-    """Its disk is lost: it stays down, whoever asks, and the folder says so."""
+    """The node's disk is lost, so it stays down, and the run directory says so."""
     assert run
     begin_and_learn(site)
     site.command(kill="n3")
@@ -146,8 +146,8 @@ def test_a_start_that_was_refused_is_not_tried_again(site: Page, home: Path, run
     assert still_down(lines_of(folder)) == {"n3"}
 
 
-def test_a_disk_that_is_still_to_fail_is_no_fault_undone(site: Page, home: Path, run: str) -> None:
-    """It was armed and did not strike."""
+def test_armed_disk_fault_is_reported_as_not_undone(site: Page, home: Path, run: str) -> None:
+    """It was armed but never triggered."""
     assert run
     begin_and_learn(site)
     site.command(disk_fault={"node": "n3", "fault": "fail_sync"})
@@ -155,8 +155,8 @@ def test_a_disk_that_is_still_to_fail_is_no_fault_undone(site: Page, home: Path,
     assert expectation(folder) == (False, "n3 is running, but its next sync still fails")
 
 
-def test_a_disk_that_has_failed_lets_its_node_come_back(site: Page, home: Path, run: str) -> None:
-    """The node ended by its own decision, and its disk holds what it had synced."""
+def test_node_restarts_after_a_failed_sync(site: Page, home: Path, run: str) -> None:
+    """The node exited on its own, and its disk has everything that it had synced."""
     assert run
     begin_and_learn(site)
     site.command(disk_fault={"node": "n3", "fault": "fail_sync"})

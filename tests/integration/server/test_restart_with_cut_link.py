@@ -10,8 +10,8 @@ __all__ = ["site"]
 pytestmark = [pytest.mark.timeout(600)]
 
 
-def test_a_way_that_is_cut_once_keeps_nobody_from_coming_back(site: Site) -> None:
-    """Its link is ready at neither end, which nobody who starts, resumes or heals may wait for."""
+def test_one_way_cut_does_not_block_a_restart(site: Site) -> None:
+    """The link is ready at neither end, so start, resume and heal must not wait for it."""
     cut = {"name": "one-way", "from": ["n1"], "to": ["n3"]}
     site.command(cut_one_way=cut)
     site.command(isolate="n3")

@@ -1,4 +1,4 @@
-"""The page's server shows runs to this machine, and nothing else to anybody."""
+"""The server's routes: they serve the web UI and runs to this machine, and nothing else."""
 
 import gzip
 import http.client
@@ -74,19 +74,19 @@ class TestWhatIsServed:
             ("/vendor/lit-html/lit-html.js", "text/javascript"),
         ],
     )
-    def test_the_page_and_its_parts(self, address: str, path: str, kind: str) -> None:
-        """Each with the type that a browser insists on."""
+    def test_static_files_are_served(self, address: str, path: str, kind: str) -> None:
+        """Each has the content type that a browser requires."""
         status, headers, body = ask(address, path)
         assert (status, headers.get_content_type()) == (200, kind)
         assert body
 
-    def test_the_catalogue_that_python_reads(self, address: str) -> None:
-        """The page's sentences are the terminal's."""
+    def test_catalogue_is_the_one_python_uses(self, address: str) -> None:
+        """So the web UI and the terminal describe events in the same words."""
         _, _, body = ask(address, "/catalogue.json")
         assert json.loads(body) == CATALOGUE
 
-    def test_the_list_of_runs(self, address: str) -> None:
-        """A run is listed once, with what it says of itself and its files."""
+    def test_runs_are_listed(self, address: str) -> None:
+        """A run is listed once, with its metadata and its files."""
         _, _, body = ask(address, "/runs.json")
         (entry,) = json.loads(body)["runs"]
         assert entry["run"] == "20260101-partition"
@@ -96,7 +96,7 @@ class TestWhatIsServed:
         assert entry["files"] == [*logs, "run.json", "verdict.json"]
         assert entry["bytes"] > 10_000
 
-    def test_a_log_byte_for_byte_and_compressed_where_that_is_understood(
+    def test_log_is_served_exactly_and_compressed_if_accepted(
         self, address: str, logs: Path
     ) -> None:
         """Logs are long, and repeat themselves."""
@@ -110,8 +110,8 @@ class TestWhatIsServed:
         assert gzip.decompress(packed) == original
         assert len(packed) * 5 < len(plain)
 
-    def test_a_part_of_a_log_is_never_compressed(self, address: str, logs: Path) -> None:
-        """Bytes 100 to 299 of the file, and not of what a packer makes of it."""
+    def test_range_of_a_log_is_never_compressed(self, address: str, logs: Path) -> None:
+        """The range refers to the file, not to its compressed form."""
         original = (logs / "20260101-partition" / "events.jsonl").read_bytes()
         status, headers, body = ask(
             address,
@@ -136,14 +136,14 @@ class TestWhatIsServed:
         assert (status, body) == (206, original[first:last])
 
     def test_a_range_beyond_the_end_is_refused(self, address: str) -> None:
-        """With the length, so that the page knows better."""
+        """The response has the file's length, so that the client can correct its request."""
         path = "/runs/20260101-partition/events.jsonl"
         status, headers, _ = ask(address, path, Range="bytes=99999999-")
         assert status == 416
         assert headers["Content-Range"].startswith("bytes */")
 
     def test_the_newest_run_comes_first(self, tmp_path: Path) -> None:
-        """And a run whose table is damaged is listed by its name."""
+        """A run with damaged metadata is listed by its name."""
         for number, run in enumerate(("b", "c", "a")):
             folder = write_run(tmp_path, run, scripted("legal-resent-accept"), title=run)
             for path in folder.iterdir():
@@ -155,8 +155,8 @@ class TestWhatIsServed:
         assert [entry["run"] for entry in entries] == ["a", "c", "b"]
         assert [entry["title"] for entry in entries] == ["", "c", ""]
 
-    def test_a_run_that_says_nonsense_of_itself_hides_no_other(self, tmp_path: Path) -> None:
-        """A verdict that is a list, and half of a surrogate pair, which no answer can carry."""
+    def test_invalid_metadata_does_not_hide_other_runs(self, tmp_path: Path) -> None:
+        """The verdict is a list, and a string has a lone surrogate that cannot be sent."""
         for run in ("a", "b"):
             write_run(tmp_path, run, scripted("legal-resent-accept"), title=run)
         (tmp_path / "a" / "verdict.json").write_text('{"verdict": []}', encoding="utf-8")
@@ -166,8 +166,8 @@ class TestWhatIsServed:
         assert entries["a"]["title"] == "?"
         assert entries["b"]["title"] == "b"
 
-    def test_a_folder_that_does_not_exist_yet_holds_no_runs(self, tmp_path: Path) -> None:
-        """The page can be opened before the first run."""
+    def test_missing_logs_directory_has_no_runs(self, tmp_path: Path) -> None:
+        """The web UI can be opened before the first run."""
         assert list_runs(tmp_path / "logs") == []
 
 
@@ -181,10 +181,8 @@ class TestWhatIsMadeOnDemand:
         with serving(tmp_path / "logs") as url:
             yield urllib.parse.urlsplit(url).netloc, folder
 
-    def test_the_whys_of_a_run_that_has_none_are_made_and_kept(
-        self, made: tuple[str, Path]
-    ) -> None:
-        """A recorded run of an older lab; written beside and renamed, so nothing else is left."""
+    def test_missing_explanations_are_computed_and_cached(self, made: tuple[str, Path]) -> None:
+        """For a run from an older version. The write is atomic and leaves no other file."""
         address, folder = made
         before = {path.name for path in folder.iterdir()}
         status, _, body = ask(address, "/runs/one/why.json")
@@ -193,18 +191,18 @@ class TestWhatIsMadeOnDemand:
         assert (folder / "why.json").read_bytes() == body
         assert {path.name for path in folder.iterdir()} == before | {"why.json"}
 
-    def test_they_are_made_once_and_again_when_the_log_is_newer(
+    def test_explanations_are_recomputed_only_when_the_log_is_newer(
         self, made: tuple[str, Path]
     ) -> None:
-        """What is there and newer than the log is believed; what is older is not."""
+        """A file that is newer than the log is reused, and an older one is not."""
         address, folder = made
         (folder / "why.json").write_text('{"v": 1, "whys": []}', encoding="utf-8")
         assert ask(address, "/runs/one/why.json")[2] == b'{"v": 1, "whys": []}'
         os.utime(folder / "why.json", (1, 1))
         assert json.loads(ask(address, "/runs/one/why.json")[2])["whys"]
 
-    def test_a_log_that_is_none_is_answered_with_a_sentence(self, made: tuple[str, Path]) -> None:
-        """And nothing is kept of it."""
+    def test_malformed_log_gets_an_error_message(self, made: tuple[str, Path]) -> None:
+        """Nothing is cached for it."""
         address, folder = made
         (folder / "events.jsonl").write_text("no log\n", encoding="utf-8")
         status, headers, body = ask(address, "/runs/one/why.json")
@@ -212,10 +210,8 @@ class TestWhatIsMadeOnDemand:
         assert b"events.jsonl" in body
         assert not (folder / "why.json").exists()
 
-    def test_the_columns_of_a_log_are_made_and_sent_as_they_are(
-        self, made: tuple[str, Path]
-    ) -> None:
-        """Whole or in part, and never packed: there may be 60 MB of them."""
+    def test_index_is_built_and_sent_uncompressed(self, made: tuple[str, Path]) -> None:
+        """In full or as a range. It is never compressed, because it may be 60 MB."""
         address, folder = made
         gzip_too = {"Accept-Encoding": "gzip"}
         status, headers, body = ask(address, "/runs/one/columns.bin", **gzip_too)
@@ -229,10 +225,10 @@ class TestWhatIsMadeOnDemand:
         status, _, sentence = ask(address, "/runs/one/columns.bin")
         assert (status, sentence[-2:]) == (422, b".\n")
 
-    def test_a_link_in_its_place_is_not_followed(
+    def test_symlink_in_place_of_a_derived_file_is_not_followed(
         self, made: tuple[str, Path], tmp_path: Path
     ) -> None:
-        """Nor written through."""
+        """It is not written through either."""
         address, folder = made
         secret = tmp_path / "secret.json"
         secret.write_text('{"secret": 1}', encoding="utf-8")
@@ -244,17 +240,17 @@ class TestWhatIsMadeOnDemand:
 
     @pytest.mark.parametrize("name", ["why.json", "columns.bin"])
     @pytest.mark.parametrize("log", ["events.jsonl", "n1.jsonl", "run.json"])
-    def test_nothing_is_made_of_a_link_or_a_pipe(
+    def test_nothing_is_derived_from_a_symlink_or_a_pipe(
         self, made: tuple[str, Path], tmp_path: Path, log: str, name: str
     ) -> None:
-        """A link leads out of the folder, and whoever opens a pipe waits for ever."""
+        """A link could lead out of the directory, and opening a pipe would block forever."""
         address, folder = made
         secret = tmp_path / "secret.jsonl"
         secret.write_text('{"secret": 1}\n', encoding="utf-8")
         (folder / log).unlink(missing_ok=True)
         (folder / log).symlink_to(secret)
         status, _, body = ask(address, f"/runs/one/{name}")
-        assert (status, b"a link" in body) == (422, True)
+        assert (status, b"a symbolic link" in body) == (422, True)
         (folder / log).unlink()
         os.mkfifo(folder / log)
         status, _, body = ask(address, f"/runs/one/{name}")
@@ -263,20 +259,20 @@ class TestWhatIsMadeOnDemand:
     def test_no_index_is_made_of_a_log_that_is_too_long(
         self, made: tuple[str, Path], monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """It is made in memory; one that is there is sent."""
+        """The index is built in memory. An existing one is still served."""
         address, folder = made
         monkeypatch.setattr("orchestrator.web.derived._COLUMNS_LIMIT_BYTES", 1_000)
         status, _, body = ask(address, "/runs/one/columns.bin")
-        assert (status, b"up to 0 MB" in body) == (422, True)
+        assert (status, b"the limit is 0 MB" in body) == (422, True)
         assert not (folder / "columns.bin").exists()
 
     @pytest.mark.parametrize("run", ["latest", "..", "no-such-run"])
-    def test_nothing_is_made_outside_of_the_runs(self, address: str, run: str) -> None:
-        """A folder that is no plain one of ``logs`` is none."""
+    def test_nothing_is_derived_outside_the_logs_directory(self, address: str, run: str) -> None:
+        """Only a real directory in ``logs`` is a run."""
         assert ask(address, f"/runs/{run}/why.json")[0] == 404
 
-    def test_a_story_in_virtual_time(self, address: str) -> None:
-        """The list, and each file of one; the same bytes whenever it is asked for."""
+    def test_stories_are_served(self, address: str) -> None:
+        """The list and each file of a story, with the same bytes every time."""
         stories = json.loads(ask(address, "/stories.json")[2])["stories"]
         entry = next(story for story in stories if story["name"] == "late-proposer")
         assert {"events.jsonl", "why.json", "run.json"} <= set(entry["files"])
@@ -286,10 +282,10 @@ class TestWhatIsMadeOnDemand:
         log = ask(address, "/stories/late-proposer/events.jsonl")[2].splitlines()
         assert json.loads(log[0])["event"] == "run_started"
 
-    def test_who_waits_when_the_server_ends_is_told_so(
+    def test_pending_request_gets_503_at_shutdown(
         self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
     ) -> None:
-        """Stories take seconds: that is no error, and holds nobody up."""
+        """Stories take seconds to generate. That is not an error, and must not delay the exit."""
         asked, never = threading.Event(), threading.Event()
 
         def endless() -> None:
@@ -306,8 +302,8 @@ class TestWhatIsMadeOnDemand:
         assert (status, body) == (503, b"The server is shutting down.\n")
         assert not [record for record in caplog.records if record.exc_info]
 
-    def test_what_could_not_be_made_is_tried_again(self) -> None:
-        """And what was made is kept."""
+    def test_failed_generation_is_retried(self) -> None:
+        """A successful result is cached."""
         tries: list[int] = []
 
         def make() -> int:
@@ -332,17 +328,17 @@ class TestWhatIsMadeOnDemand:
             "/pyodide/..%2fpackage.json",
         ],
     )
-    def test_what_is_no_story_and_no_part_of_the_sandbox(self, address: str, path: str) -> None:
-        """Nothing else of this machine."""
+    def test_unknown_story_or_sandbox_file_is_not_found(self, address: str, path: str) -> None:
+        """No other file on this machine is reachable."""
         assert ask(address, path)[0] == 404
 
-    def test_the_variants_with_their_handlers(self, address: str) -> None:
+    def test_variants_are_served_with_their_handlers(self, address: str) -> None:
         """As plain data."""
         variants = json.loads(ask(address, "/variants.json")[2])["variants"]
         assert {"ignore-accepted", "small-quorum"} <= {variant["name"] for variant in variants}
 
-    def test_the_sandbox_says_whether_it_can_be_had(self, address: str) -> None:
-        """And what it loads is the core's archive."""
+    def test_sandbox_reports_whether_it_is_available(self, address: str) -> None:
+        """It loads the core archive."""
         state = json.loads(ask(address, "/sandbox.json")[2])
         assert isinstance(state["available"], bool)
         assert state["why"].endswith(".")
@@ -351,7 +347,7 @@ class TestWhatIsMadeOnDemand:
         assert "Content-Encoding" not in headers
 
 
-class TestWhatIsNot:
+class TestWhatIsNotServed:
     @pytest.mark.parametrize(
         "path",
         [
@@ -380,14 +376,14 @@ class TestWhatIsNot:
             "//etc/passwd",
         ],
     )
-    def test_nothing_else_of_this_machine(self, address: str, path: str) -> None:
-        """No path leads out of the runs and the page."""
+    def test_other_files_are_not_served(self, address: str, path: str) -> None:
+        """No path leads out of the runs and the static files."""
         status, _, body = ask(address, path)
         assert status == 404
         assert b"secret" not in body
 
-    def test_no_name_of_a_file_leads_elsewhere(self, logs: Path) -> None:
-        """The check itself, below any router's tidying."""
+    def test_file_name_cannot_escape_the_run_directory(self, logs: Path) -> None:
+        """This tests the check itself, without the router's path normalisation."""
         assert find_file(logs, "20260101-partition", "events.jsonl") is not None
         for run, file in (
             ("..", "secret.json"),
@@ -405,20 +401,20 @@ class TestWhatIsNot:
         "path",
         ["/", "/runs.json", "/runs/20260101-partition/events.jsonl", "/live.json", "/live/events"],
     )
-    def test_no_method_but_get(self, address: str, path: str, method: str) -> None:
-        """What is read is read-only."""
+    def test_read_routes_accept_only_get(self, address: str, path: str, method: str) -> None:
+        """The files are read-only."""
         status, _, _ = ask(address, path, method)
         assert status == 405
 
     @pytest.mark.parametrize("host", ["evil.example", "127.0.0.1.evil.example", "10.0.0.1", ""])
-    def test_nobody_under_another_name(self, address: str, host: str) -> None:
-        """A foreign site whose name leads here is refused, runs and all."""
+    def test_unknown_host_is_rejected(self, address: str, host: str) -> None:
+        """This prevents DNS rebinding, for runs as well as for commands."""
         status, _, body = ask(address, "/runs.json", Host=host)
         assert status == 400
         assert b"partition" not in body
 
-    def test_localhost_is_this_machine(self, address: str) -> None:
-        """With any port, for a tunnel may change it."""
+    def test_localhost_is_accepted(self, address: str) -> None:
+        """With any port, because a tunnel may change it."""
         status, _, _ = ask(address, "/runs.json", Host="localhost:9999")
         assert status == 200
 
@@ -426,7 +422,7 @@ class TestWhatIsNot:
         ("path", "host", "expected"),
         [("/", "localhost", 200), ("/nothing", "localhost", 404), ("/", "evil.example", 400)],
     )
-    def test_every_answer_carries_the_policy(
+    def test_every_response_has_the_content_security_policy(
         self, address: str, path: str, host: str, expected: int
     ) -> None:
         """Nothing but the page's own files runs in it, and no text becomes markup."""
@@ -443,8 +439,8 @@ class TestWhatIsNot:
 
 
 class TestServe:
-    def test_it_prints_its_address_answers_there_and_ends_with_ctrl_c(self, logs: Path) -> None:
-        """What ``make web`` runs, as a process."""
+    def test_server_prints_its_url_responds_and_stops_on_ctrl_c(self, logs: Path) -> None:
+        """This runs the process that ``make web`` starts."""
         command = (
             "import sys; from pathlib import Path; from orchestrator.web import serve;"
             " serve(Path(sys.argv[1]), 0)"
@@ -459,7 +455,7 @@ class TestServe:
             try:
                 assert process.stdout is not None
                 first = process.stdout.readline()
-                url = first.split()[4]
+                url = first.split()[5]
                 assert url.startswith("http://127.0.0.1:"), first
                 status, _, _ = ask(urllib.parse.urlsplit(url).netloc, "/runs.json")
                 assert status == 200
@@ -469,8 +465,8 @@ class TestServe:
                 process.kill()
         assert (process.returncode, errors) == (0, "")
 
-    def test_an_answer_that_takes_long_does_not_keep_the_process(self, logs: Path) -> None:
-        """Ctrl-C ends it though a thread is still making the whys."""
+    def test_slow_response_does_not_delay_the_exit(self, logs: Path) -> None:
+        """Ctrl-C stops the server while a thread is still computing ``why.json``."""
         command = (
             "import sys, threading; from pathlib import Path;"
             " from orchestrator.web import serve; import orchestrator.web.serve as module;"
@@ -490,7 +486,7 @@ class TestServe:
         ):
             try:
                 assert process.stdout is not None
-                netloc = urllib.parse.urlsplit(process.stdout.readline().split()[4]).netloc
+                netloc = urllib.parse.urlsplit(process.stdout.readline().split()[5]).netloc
                 # Whether it is still answered is a matter of luck.
                 pool.submit(ask, netloc, "/runs/20260101-partition/why.json")
                 assert process.stdout.readline() == "begun\n"
@@ -500,16 +496,16 @@ class TestServe:
                 process.kill()
 
     def test_a_port_in_use_is_named(self, logs: Path) -> None:
-        """With what to do about it."""
+        """The error says what to do."""
         with socket.create_server(("127.0.0.1", 0)) as taken:
             port = taken.getsockname()[1]
-            with pytest.raises(PageError, match=rf"port {port} .*--port"):
+            with pytest.raises(PageError, match=rf"127.0.0.1:{port} .*--port"):
                 serve(logs, port)
 
 
 class TestFiles:
-    def test_a_recipe_in_a_link_is_nested_a_few_deep_or_refused(self) -> None:
-        """What is deeper would break whoever walks it; a command's fields are not deep."""
+    def test_deeply_nested_recipe_in_a_link_is_refused(self) -> None:
+        """Deep nesting would overflow the stack, and real commands are shallow."""
         script = (
             "import { packRecipe, unpackRecipe } from './sandbox/recipe.js';"
             "const nested = (n) => (n ? [nested(n - 1)] : []);"
@@ -532,7 +528,7 @@ class TestFiles:
         assert deeper == deep
 
     def test_the_vendored_library_is_the_one_that_the_lock_names(self) -> None:
-        """Unchanged, with its licence, and of the version that types are checked with."""
+        """It is unmodified, has its licence, and is the version used for type checking."""
         lock = json.loads((PAGE / "package-lock.json").read_text("utf-8"))
         package = json.loads((PAGE / "package.json").read_text("utf-8"))
         version = package["devDependencies"]["lit-html"]
@@ -545,11 +541,11 @@ class TestFiles:
                 assert (vendored / name).read_bytes() == (installed / name).read_bytes()
 
     def test_the_lock_names_no_registry(self) -> None:
-        """It is installed from wherever the machine's npm is set up to look."""
+        """So npm uses whichever registry the machine is configured for."""
         assert '"resolved"' not in (PAGE / "package-lock.json").read_text("utf-8")
 
-    def test_the_page_loads_nothing_from_elsewhere(self) -> None:
-        """Every import and every link of each of its files is relative: it works offline."""
+    def test_web_ui_loads_nothing_from_other_hosts(self) -> None:
+        """Every import and link is relative, so it works offline."""
         own = [path for path in page_files().values() if "vendor" not in path.parts]
         assert len(own) > 100
         for path in own:

@@ -1,4 +1,4 @@
-"""A page of another site can do nothing to a live cluster, and learn nothing of it."""
+"""Another site in the same browser can neither control nor read a live cluster."""
 
 import contextlib
 import http.client
@@ -21,8 +21,8 @@ __all__ = ["commands", "served", "site"]
 KILL = {"kill": "n1"}
 
 
-def test_the_page_itself_may_command(site: Page, commands: list[Any]) -> None:
-    """So that the refusals below refuse something."""
+def test_web_ui_may_send_commands(site: Page, commands: list[Any]) -> None:
+    """This shows that the rejections below are meaningful."""
     status, told = site.post("live/commands", KILL)
     assert (status, told["ok"]) == (200, True)
     assert commands == [KILL]
@@ -51,14 +51,14 @@ def test_the_page_itself_may_command(site: Page, commands: list[Any]) -> None:
         pytest.param(400, {"Host": "evil.example"}, id="a stranger's name that leads here"),
     ],
 )
-def test_a_command_that_is_not_the_pages_has_no_effect(
+def test_unauthorised_command_has_no_effect(
     site: Page,
     commands: list[Any],
     verb: str,
     status: int,
     headers: dict[str, str | None],
 ) -> None:
-    """Refused with a sentence, and the live run goes on untouched."""
+    """It is rejected with a message, and the live run is unaffected."""
     before = site.live()
     found, told = site.post(f"live/{verb}", KILL, **headers)
     assert found == status
@@ -68,16 +68,14 @@ def test_a_command_that_is_not_the_pages_has_no_effect(
     assert site.live()["state"] == "running"
 
 
-def test_a_name_and_an_origin_that_agree_on_a_stranger_are_refused(
-    site: Page, commands: list[Any]
-) -> None:
-    """A name of the stranger's that leads to this machine: all that the browser says is his."""
+def test_matching_foreign_host_and_origin_are_rejected(site: Page, commands: list[Any]) -> None:
+    """With DNS rebinding, Host and Origin agree, but both are the other site's."""
     status, _ = site.post("live/commands", KILL, Host="evil.example", Origin="http://evil.example")
     assert (status, commands) == (400, [])
 
 
-def test_who_asks_by_another_name_is_told_what_helps(site: Page) -> None:
-    """Behind a tunnel, or under a lab's host name."""
+def test_unknown_host_error_lists_the_alternatives(site: Page) -> None:
+    """For example, behind a tunnel or under a shared machine's name."""
     status, _, body = site.get("", Host="lab.example:8642")
     port = site.host.partition(":")[2]
     assert status == 400
@@ -85,15 +83,15 @@ def test_who_asks_by_another_name_is_told_what_helps(site: Page) -> None:
         assert help_ in body.decode()
 
 
-def test_a_page_in_a_frame_is_told_to_take_a_tab(site: Page) -> None:
-    """As the browser that is built into VS Code shows it."""
+def test_framed_web_ui_is_told_to_use_a_tab(site: Page) -> None:
+    """The browser that is built into VS Code uses a frame."""
     frame = {"Sec-Fetch-Mode": "navigate", "Sec-Fetch-Dest": "iframe"}
     status, _, body = site.get("", **{"Sec-Fetch-Site": "cross-site", **frame})
     assert status == 403
     assert "in a normal browser tab" in body.decode()
 
 
-def test_a_name_that_was_given_is_answered_to_and_all_else_is_asked_as_before(
+def test_configured_host_name_is_accepted_and_other_checks_remain(
     tmp_path: Path,
 ) -> None:
     """Only that name; and a command needs its Origin and the token there, too.
@@ -120,21 +118,21 @@ def test_a_name_that_was_given_is_answered_to_and_all_else_is_asked_as_before(
 
 
 @pytest.mark.parametrize("name", ["*", "*.example", "", "http://lab.example", "lab.example:80"])
-def test_what_is_no_name_is_refused_before_anything_is_served(name: str) -> None:
-    """A pattern would let strangers in."""
+def test_invalid_host_name_is_rejected_at_start_up(name: str) -> None:
+    """A wildcard would admit untrusted sites."""
     with pytest.raises(PageError, match="--host-name takes a name"):
         host_name(name)
 
 
-def test_an_answer_names_commands_that_one_can_type(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Whatever could not be done: there is no make without a clone."""
+def test_error_names_commands_that_exist(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Without a clone, ``make`` is not available."""
     monkeypatch.setitem(typed.__kwdefaults__, "installed", True)
     answer = said(503, sentence="No live run can be begun: `make clean` removes all of them.")
     assert "`paxos-lab clean` removes" in json.loads(answer.body)["sentence"]
 
 
-def test_localhost_is_the_page_too(site: Page, commands: list[Any]) -> None:
-    """Under whatever port a tunnel gives it."""
+def test_localhost_is_a_valid_origin(site: Page, commands: list[Any]) -> None:
+    """With any port that a tunnel gives it."""
     name = "localhost:9999"
     status, _ = site.post("live/commands", KILL, Host=name, Origin=f"http://{name}")
     assert (status, commands) == (200, [KILL])
@@ -152,7 +150,7 @@ def test_localhost_is_the_page_too(site: Page, commands: list[Any]) -> None:
         (413, b" " * (BODY_LIMIT_BYTES + 1)),
     ],
 )
-def test_a_body_that_is_no_small_object(
+def test_invalid_or_oversized_body_is_rejected(
     site: Page, commands: list[Any], status: int, body: bytes
 ) -> None:
     """Refused before anything is done."""
@@ -161,7 +159,7 @@ def test_a_body_that_is_no_small_object(
 
 
 def test_a_body_of_the_largest_size_is_read(site: Page, commands: list[Any]) -> None:
-    """The limit refuses nothing below it."""
+    """The limit itself is allowed."""
     body = json.dumps(KILL).encode().ljust(BODY_LIMIT_BYTES)
     assert site.post("live/commands", body)[0] == 200
     assert commands == [KILL]
@@ -169,7 +167,7 @@ def test_a_body_of_the_largest_size_is_read(site: Page, commands: list[Any]) -> 
 
 @pytest.mark.parametrize("method", ["GET", "HEAD", "PUT", "DELETE", "OPTIONS"])
 def test_no_method_but_post_has_an_effect(site: Page, commands: list[Any], method: str) -> None:
-    """No link and no picture commands anything, nor does a preflight allow it."""
+    """A link or an image cannot send a command, and a preflight allows nothing."""
     for verb in ("begin", "commands", "end"):
         connection = http.client.HTTPConnection(site.host, timeout=20)
         with contextlib.closing(connection):
@@ -186,8 +184,8 @@ def test_no_method_but_post_has_an_effect(site: Page, commands: list[Any], metho
 
 @pytest.mark.parametrize("path", ["live.json", "live/events", "runs.json", "sandbox.json", ""])
 @pytest.mark.parametrize("asked_by", ["cross-site", "same-site"])
-def test_another_site_is_told_nothing(site: Page, path: str, asked_by: str) -> None:
-    """No picture, script or stream of this server on a stranger's page: it would hold places."""
+def test_cross_site_requests_are_rejected(site: Page, path: str, asked_by: str) -> None:
+    """Another site could otherwise load scripts or images, or use up the event streams."""
     status, _, body = site.get(path, **{"Sec-Fetch-Site": asked_by, "Sec-Fetch-Mode": "no-cors"})
     assert status == 403
     assert b"live-1" not in body
@@ -206,23 +204,23 @@ def test_a_link_from_elsewhere_is_followed_and_a_frame_is_not(
     assert site.get("", **headers)[0] == expected
 
 
-def test_no_answer_lets_another_origin_read_it(site: Page) -> None:
-    """Not even when it asks politely."""
+def test_no_response_has_cors_headers(site: Page) -> None:
+    """Not even for a valid CORS request."""
     for path in ("", "live.json", "runs.json", "no-such-file"):
         _, headers, _ = site.get(path, Origin="https://evil.example")
         assert not [name for name in headers if name.lower().startswith("access-control")]
         assert headers["Cross-Origin-Resource-Policy"] == "same-origin"
 
 
-def test_the_token_is_on_no_page_and_in_no_answer(site: Page) -> None:
-    """It is in the address that was printed, and nowhere that can be fetched."""
+def test_token_is_in_no_response(site: Page) -> None:
+    """It appears only in the printed URL."""
     for path in ("", "main.js", "live.json", "runs.json", "sandbox.json"):
         _, headers, body = site.get(path)
         assert site.token.encode() not in body
         assert site.token not in str(headers)
 
 
-def test_the_page_runs_its_own_scripts_and_makes_no_markup_of_text() -> None:
+def test_policy_allows_only_own_scripts_and_requires_trusted_types() -> None:
     """Only the worker, which has no document, may compile WebAssembly."""
     policy = policy_of("/")
     assert "script-src 'self';" in policy
@@ -236,7 +234,7 @@ def test_the_page_runs_its_own_scripts_and_makes_no_markup_of_text() -> None:
 
 
 def test_streams_are_bounded(site: Page) -> None:
-    """The thirteenth listener is refused, and has a place as soon as another has gone."""
+    """The thirteenth stream is refused until another one closes."""
     with contextlib.ExitStack() as open_ones:
         listeners = [open_ones.enter_context(Listener(site)) for _ in range(12)]
         for listener in listeners:
@@ -255,8 +253,8 @@ def _has_place(site: Page) -> bool:
         return False
 
 
-def test_without_a_world_nothing_can_be_begun(tmp_path: Path) -> None:
-    """The page says why, and everything else works."""
+def test_live_run_cannot_start_without_a_cluster(tmp_path: Path) -> None:
+    """The response says why, and everything else works."""
     from orchestrator.web.live.controller import NoWorld  # noqa: PLC0415
     from tests.benchmarks.feed_load import serving_desk  # noqa: PLC0415
 

@@ -1,4 +1,4 @@
-"""What a live run's scenario waits for: only what is bound to come again, and each thing once."""
+"""A live run's exported scenario waits only for what is certain to recur, and only once."""
 
 from typing import Any
 
@@ -33,15 +33,15 @@ def waits(*moments: tuple[dict[str, Any] | None, Seen]) -> list[dict[str, Any]]:
 
 class TestWaits:
     def test_an_answer_is_awaited_once_and_longer_if_it_was_slow(self) -> None:
-        """A client may be told only after half a minute that it failed."""
+        """A client may get its failure only after half a minute."""
         slow = Seen(answered={"fig": 1.0, "pear": 30_000.0})
         steps = waits(
             ({"kill": ["n1"]}, Seen(answered={"fig": 1.0})), ({"heal": "all"}, slow), (None, slow)
         )
         assert steps == [{"await": "fig"}, {"await": "pear", "limit_s": 60}]
 
-    def test_who_has_learned_is_waited_for_when_it_is_somebody_new(self) -> None:
-        """In the order of the nodes; ``all`` where it is all."""
+    def test_new_learners_are_waited_for(self) -> None:
+        """They are listed in node order, or as ``all``."""
         two = Seen(learned={"live-1": frozenset({"n3", "n1"})})
         every = Seen(learned={"live-1": frozenset(FIVE)})
         assert waits(({"kill": ["n4"]}, two), ({"kill": ["n5"]}, two), (None, every)) == [
@@ -49,18 +49,18 @@ class TestWaits:
             {"learned": {"by": "all", "instance": "live-1"}},
         ]
 
-    def test_a_wish_that_has_arrived_has_arrived_again(self) -> None:
-        """Its node is killed next: killed before, it would be another story."""
+    def test_arrival_of_a_request_is_waited_for(self) -> None:
+        """Its node is killed next, and killing it earlier would change the run."""
         arrived = Seen(waiting={"fig": PLACE}, received={PLACE: 2})
         assert waits((WISH, Seen()), ({"kill": ["n1"]}, arrived)) == [
             {"wait": {"event": "propose_received", "node": "n1", "instance": "live-1", "count": 2}}
         ]
 
     @pytest.mark.parametrize(("seen_count", "count"), [(1, None), (2, 2), (40, 3)])
-    def test_tries_in_vain_are_waited_for_up_to_three(
+    def test_up_to_three_timeouts_are_waited_for(
         self, seen_count: int, count: int | None
     ) -> None:
-        """Of a proposer that reaches no majority: nothing else can have become of them."""
+        """A proposer that cannot reach a majority is certain to time out."""
         vain = Seen(
             waiting={"fig": PLACE}, tries={PLACE: 5 + seen_count}, cut_off=frozenset({"n1"})
         )
@@ -68,15 +68,15 @@ class TestWaits:
         assert step["wait"].get("count") == count
         assert (step["wait"]["timer"], step["new"]) == ("patience", True)
 
-    def test_what_chance_decides_is_not_waited_for(self) -> None:
-        """A duel's next try may never come; nor is a wish before the last command looked at."""
+    def test_random_outcomes_are_not_waited_for(self) -> None:
+        """A duel's next retry may never come, and earlier requests are ignored."""
         tries = Seen(waiting={"fig": PLACE}, tries={PLACE: 2})
         assert waits((WISH, Seen()), (None, tries)) == []
         alone = Seen(waiting={"fig": PLACE}, tries={PLACE: 2}, cut_off=frozenset({"n1"}))
         assert waits((WISH, Seen()), ({"pause": ["n5"]}, Seen()), (None, alone)) == []
 
-    def test_messages_that_a_rule_holds(self) -> None:
-        """Once a rule holds something; all that is held where some of it is let go."""
+    def test_held_messages_are_waited_for(self) -> None:
+        """For a rule's first message, or for all of them before a partial release."""
         held = Seen(held={"slow": 4})
         first = {"release": {"name": "slow", "first": 2}}
         assert waits(({"kill": ["n5"]}, held), (None, held)) == [
@@ -86,15 +86,15 @@ class TestWaits:
 
 
 class TestCutOff:
-    def test_a_smaller_side_reaches_no_majority(self) -> None:
-        """A node that sees both sides does."""
+    def test_minority_side_reaches_no_majority(self) -> None:
+        """A node that reaches both sides does."""
         wall = do.Cut("partition", "partition", (("n1", "n2"), ("n3", "n4", "n5")))
         bridge = do.Cut("partition", "partition", (("n1", "n2", "n3"), ("n3", "n4", "n5")))
         assert cut_off(FIVE, UP, [wall]) == {"n1", "n2"}
         assert cut_off(FIVE, UP, [bridge]) == frozenset()
 
     def test_nodes_that_are_down_or_paused_are_not_reached(self) -> None:
-        """Nor is one beyond a single cut, when only three are left."""
+        """If only three are left, a single cut is enough to lose the majority."""
         three = {**UP, "n4": Condition.EXITED, "n5": Condition.PAUSED}
         cut = do.Cut.link("cut n1-n2", "n1", "n2", FIVE)
         assert cut_off(FIVE, three, []) == frozenset()
@@ -102,8 +102,8 @@ class TestCutOff:
         assert cut_off(FIVE, {**three, "n3": Condition.EXITED}, []) == set(FIVE)
 
 
-def test_what_is_seen_of_a_log() -> None:
-    """Who has learned is what the scenario's own step would find."""
+def test_progress_is_read_from_the_log() -> None:
+    """The learners are those that a ``learned`` step would find."""
     lines = recorded("local-partition")
     numbers = sorted({line["instance"] for line in lines if "instance" in line})
     found = Lines({f"i{number}": number for number in numbers})
@@ -127,7 +127,7 @@ def test_what_is_seen_of_a_log() -> None:
 
 class TestTitle:
     def test_it_names_the_first_commands(self) -> None:
-        """As they were given, also where a file says one by several steps."""
+        """As they were given, even if the file needs several steps for one."""
         notes = Notes(FIVE)
         assert notes.title == "A live run"
         for command in (
@@ -159,6 +159,6 @@ class TestYaml:
     @example(text="word " * 100)
     @example(text="no")
     def test_every_text_is_read_as_it_was_written(self, kind: str, text: str) -> None:
-        """A wish may hold what YAML takes for the end of a line."""
+        """A value may contain characters that YAML treats as line breaks."""
         data = {"title": f"Live: propose {text} at n1", "steps": [{"propose": {"value": text}}]}
         assert YAML(typ=kind, pure=True).load(as_yaml(data)) == data

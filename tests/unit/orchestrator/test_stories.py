@@ -1,4 +1,4 @@
-"""Stories: what the page's list holds, and that each story is what it says it is."""
+"""Stories: the list in ``stories.json``, and that each story matches its entry."""
 
 import json
 import re
@@ -38,13 +38,13 @@ def lines_of(name: str) -> list[dict[str, Any]]:
 
 
 def test_every_scenario_is_a_story(stories: dict[str, dict[str, Any]]) -> None:
-    """None is left out, and names can stand in an address."""
+    """None is missing, and every name is valid in a URL."""
     assert stories.keys() >= {*scenario_names(), *(f"broken--{name}" for name in broken_names())}
     assert all(_NAME.fullmatch(name) for name in stories)
 
 
-def test_the_list_says_what_the_files_hold(stories: dict[str, dict[str, Any]]) -> None:
-    """Nothing was played for the list; its verdicts are the checker's, and files are all there."""
+def test_list_matches_the_story_files(stories: dict[str, dict[str, Any]]) -> None:
+    """The list is built without running anything, yet its verdicts match the checker's."""
     for name, entry in stories.items():
         files = story_files(name)
         assert sorted(files) == sorted(FILES) == sorted(entry["files"])
@@ -55,7 +55,7 @@ def test_the_list_says_what_the_files_hold(stories: dict[str, dict[str, Any]]) -
         ]
 
 
-def test_a_story_of_the_correct_protocol_shows_what_it_is_to_show(
+def test_story_of_the_correct_protocol_meets_its_expectations(
     stories: dict[str, dict[str, Any]],
 ) -> None:
     """With this very seed: nothing is violated, and every expectation is met."""
@@ -67,8 +67,8 @@ def test_a_story_of_the_correct_protocol_shows_what_it_is_to_show(
         assert verdict["conformance"]["verdict"] == "ok", name
 
 
-def test_a_broken_story_breaks_what_it_says_first(stories: dict[str, dict[str, Any]]) -> None:
-    """Those that break liveness violate no rule, and somebody's wish stays open or fails."""
+def test_broken_story_first_violates_its_declared_rule(stories: dict[str, dict[str, Any]]) -> None:
+    """A liveness bug violates no rule, but a client request fails or stays pending."""
     broken = [entry for entry in stories.values() if entry["variant"] is not None]
     assert len(broken) > len(broken_names())
     for entry in broken:
@@ -80,14 +80,14 @@ def test_a_broken_story_breaks_what_it_says_first(stories: dict[str, dict[str, A
             assert verdict["violations"][0]["rule"] == entry["breaks"], entry["name"]
 
 
-def test_a_story_is_the_same_bytes_whenever_it_is_played() -> None:
-    """What was kept is what is made anew."""
+def test_story_is_reproducible() -> None:
+    """The cached files equal those of a fresh run."""
     for name in ("lossy", "broken--number-reused"):
         assert _played.__wrapped__(name) == story_files(name)
 
 
 def test_a_story_can_be_played_from_its_scenario(stories: dict[str, dict[str, Any]]) -> None:
-    """The file holds what the scenario's reader takes, and says which variant ran."""
+    """The scenario parser accepts the file, which names the variant that ran."""
     for name, entry in stories.items():
         scenario = parse(name, json.loads(story_files(name)["scenario.json"]))
         assert (scenario.title, scenario.variant) == (entry["title"], entry["variant"])
@@ -95,14 +95,14 @@ def test_a_story_can_be_played_from_its_scenario(stories: dict[str, dict[str, An
 
 
 @pytest.mark.parametrize("name", ["", "nothing", "../basic", "basic/../basic", "broken/ignore"])
-def test_another_name_is_refused_in_a_sentence(name: str) -> None:
-    """And nothing is read for it."""
+def test_unknown_story_is_rejected(name: str) -> None:
+    """No file is read for it."""
     with pytest.raises(UnknownStory, match=r"^there is no story '"):
         story_files(name)
 
 
 def test_scenarios_as_plain_data_are_those_of_the_files() -> None:
-    """Two readers of YAML, one scenario."""
+    """Both ways of reading the YAML give the same scenario."""
     plain = scenarios_json()["scenarios"]
     paths = {name: FOLDER / f"{name}.yaml" for name in scenario_names()}
     paths |= {f"broken/{name}": BROKEN / f"{name}.yaml" for name in broken_names()}
@@ -113,22 +113,22 @@ def test_scenarios_as_plain_data_are_those_of_the_files() -> None:
 
 
 class TestVariants:
-    def test_all_of_the_gallery(self) -> None:
-        """In its order, as JSON."""
+    def test_every_variant_is_listed(self) -> None:
+        """In teaching order, as JSON."""
         found = variants_json()
         assert [one["name"] for one in found["variants"]] == list(VARIANTS)
         assert json.loads(json.dumps(found)) == found
 
-    def test_the_change_is_the_one_that_the_command_line_shows(self) -> None:
-        """Row by row."""
+    def test_diff_matches_the_command_line(self) -> None:
+        """Line by line."""
         signs = {"add": "+", "del": "-", "same": " "}
         for one in variants_json()["variants"]:
             rows = [signs[kind] + text for kind, text in one["diff"]]
             assert rows == diff(VARIANTS[one["name"]])
             assert any(kind != "same" for kind, _ in one["diff"]), one["name"]
 
-    def test_handlers_stand_in_the_files_that_are_named(self) -> None:
-        """Broken and correct ones, whatever their indentation there."""
+    def test_handlers_are_in_the_named_files(self) -> None:
+        """Both broken and correct handlers, ignoring indentation."""
         for one in variants_json()["variants"]:
             assert one["handler"], one["name"]
             for handler in one["handlers"]:
@@ -142,26 +142,26 @@ class TestVariants:
                         assert re.search(rf"^class {side['class']}\b", source, re.MULTILINE)
 
     def test_a_broken_handler_is_valid_source(self) -> None:
-        """An editor can begin with it."""
+        """So the editor can start with it."""
         for one in variants_json()["variants"]:
             for handler in one["handlers"]:
                 compile(handler["source"], handler["where"], "exec")
 
     def test_stories_of_a_variant_run_it(self, stories: dict[str, dict[str, Any]]) -> None:
-        """Or set what it is made of."""
+        """Or they use the same settings as the variant."""
         for one in variants_json()["variants"]:
             for name in one["stories"]:
                 shown = stories[name]
                 assert shown["variant"] == one["name"] or one["settings"], (one["name"], name)
 
     def test_all_but_one_have_a_story(self) -> None:
-        """A stale refusal that is heeded shows in rare seeds only."""
+        """Acting on a stale Nack shows only with rare seeds."""
         without = [one["name"] for one in variants_json()["variants"] if not one["stories"]]
         assert without == ["stale-nack"]
 
 
-def test_a_story_judged_anew_gets_the_same_verdict() -> None:
-    """The files are enough: lines and the runner's table."""
+def test_story_checked_again_gets_the_same_verdict() -> None:
+    """The log and ``run.json`` are enough."""
     files = story_files("broken--ignore-accepted")
     verdict = check_lines(lines_of("broken--ignore-accepted"), json.loads(files["run.json"]))
     assert verdict.verdict == "violated"

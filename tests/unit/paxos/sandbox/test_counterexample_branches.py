@@ -1,4 +1,4 @@
-"""From a moment on by hand, and the shortest way to a violation as a branch of a run."""
+"""Switching a run to manual delivery, and counterexamples as branches of a run."""
 
 import json
 from collections.abc import Iterator
@@ -30,14 +30,14 @@ NOT_IN_A_TAB = {
     # They break no rule: a cluster only does not come to an end.
     *("strict-accept", "accepts-once", "never-retries", "no-backoff", "ranges-starve"),
 }
-"""Variants without a way to a violation from the moments that are asked about here."""
+"""Variants with no counterexample from the events that these tests start at."""
 ONLY_EXPLORED = {
     # Worlds damage records of a promise only, and there is none yet.
     ("corrupt-skipped", 4): "the disk of n1 has no intact record to corrupt",
     # The explorer copies any promise that was ever sent; all peers hold a higher one by then.
     ("promises-copied", 40): "copy any promise that was ever sent",
 }
-"""Ways that the explorer finds and a world cannot go; part of the sentence that says why."""
+"""Counterexamples that the simulator cannot run, with part of the expected explanation."""
 
 
 def shared(a: dict[str, Any], b: dict[str, Any]) -> int:
@@ -77,8 +77,8 @@ def broken(result: dict[str, Any]) -> set[str]:
 class TestTakingOver:
     @pytest.mark.parametrize("part", [1, 4, 7, 9])
     @pytest.mark.parametrize("name", TIMED)
-    def test_a_run_stays_as_it_was_and_then_only_waits(self, name: str, part: int) -> None:
-        """The lines before are the same bytes, and what comes behind is still the core's."""
+    def test_switch_keeps_the_prefix_and_then_waits(self, name: str, part: int) -> None:
+        """The earlier events are unchanged, and the later ones still match the core."""
         parent = parent_of(name)
         at = (parent["line_count"] - parent["closing"]) * part // 10
         result = run(fork(TIMED[name], at, TAKE_OVER), scenario_data())
@@ -94,8 +94,8 @@ class TestTakingOver:
         assert not any(line["event"].endswith("_received") for line in behind)
         assert not any(line["event"] == "timeout_fired" for line in behind)
 
-    def test_what_was_under_way_can_be_delivered(self) -> None:
-        """Each message that had not arrived waits, ready as a step."""
+    def test_message_in_flight_can_be_delivered(self) -> None:
+        """Each message that had not arrived is listed with its step."""
         made = fork(recipe((6, PEAR)), 24, TAKE_OVER)
         before = run(made, scenario_data())
         message = next(one for one in before["held"] if one["what"] == "message")
@@ -104,15 +104,15 @@ class TestTakingOver:
         arrived = [line.get("cause") for line in told(after) if line["event"].endswith("_received")]
         assert arrived.count(message["line"]) == 1
 
-    def test_what_was_lost_can_be_delivered_too(self) -> None:
-        """By hand no message is ever lost."""
+    def test_lost_message_can_be_delivered(self) -> None:
+        """With manual delivery, no message is lost for good."""
         made = recipe((6, {"drop": {"name": "loss", "percent": 100}}), (8, PEAR))
         result = run(fork(made, 60, TAKE_OVER), scenario_data())
         lost = {line["message"] for line in told(result) if line["event"] == "message_dropped"}
         assert lost
         assert lost <= {one["line"] for one in result["held"] if one["what"] == "message"}
 
-    def test_what_has_arrived_can_arrive_again(self) -> None:
+    def test_delivered_message_can_be_delivered_again(self) -> None:
         """The core must answer a repeated message as if it were the first."""
         made = fork(recipe((6, PEAR)), 60, TAKE_OVER)
         lines = told(run(made, scenario_data()))
@@ -124,16 +124,16 @@ class TestTakingOver:
         causes = [line.get("cause") for line in told(again) if line["event"] == "prepare_received"]
         assert causes.count(prepare["cause"]) == 2
 
-    def test_a_timer_that_was_set_can_run_out(self) -> None:
-        """Of each node, as it stood."""
+    def test_pending_timer_can_be_fired(self) -> None:
+        """Every node keeps its timers."""
         made = fork(recipe((6, PEAR)), 30, TAKE_OVER)
         timer = next(o for o in run(made, scenario_data())["held"] if o["what"] == "timer")
         after = run(fork(made, 10_000, timer["step"]), scenario_data())
         assert after["refused"] == []
         assert any(line["event"] == "timeout_fired" for line in told(after))
 
-    def test_a_paused_node_stays_paused_and_goes_on_empty_handed(self) -> None:
-        """What had come to it waits for a hand, too."""
+    def test_paused_node_stays_paused_and_resumes_with_an_empty_inbox(self) -> None:
+        """Its queued messages wait for manual delivery too."""
         made = recipe((6, {"pause": "n3"}), (8, PEAR))
         taken = fork(made, 60, TAKE_OVER)
         assert run(taken, scenario_data())["paused"] == ["n3"]
@@ -143,8 +143,8 @@ class TestTakingOver:
             line["event"].endswith("_received") for line in told(result) if line["node"] == "n3"
         )
 
-    def test_such_a_recipe_is_a_link_only(self) -> None:
-        """A scenario is by hand from its first step."""
+    def test_switched_recipe_cannot_be_exported(self) -> None:
+        """A scenario uses manual delivery from its first step or not at all."""
         result = run(fork(recipe((6, PEAR)), 30, TAKE_OVER), scenario_data())
         assert result["scenario"] is None
         assert "cannot switch to manual delivery" in result["scenario_why"]
@@ -156,15 +156,18 @@ class TestTakingOver:
             (recipe((6, TAKE_OVER), (9, TAKE_OVER)), "already uses manual delivery"),
             (recipe((6, {"by_hand": False})), "write it as `by_hand: true`"),
             (recipe((6, TAKE_OVER), (9, {"partition": [["n1"], ["n2"]]})), "cannot be used with"),
-            (recipe((6, {"fire": {"node": "n1", "timer": "patience"}}), (9, TAKE_OVER)), "by hand"),
+            (
+                recipe((6, {"fire": {"node": "n1", "timer": "patience"}}), (9, TAKE_OVER)),
+                "`manual: true`",
+            ),
             (
                 recipe((6, TAKE_OVER), (9, {"drop_message": "n1/1/20"})),
                 "not available with manual delivery",
             ),
         ],
     )
-    def test_what_makes_no_sense_gets_a_sentence(self, made: Any, sentence: str) -> None:
-        """Before anything runs."""
+    def test_invalid_switch_is_rejected(self, made: Any, sentence: str) -> None:
+        """The recipe is rejected before anything runs."""
         with pytest.raises(SandboxError, match=sentence):
             run(made, scenario_data())
 
@@ -182,8 +185,8 @@ def ways(
 
 class TestBranches:
     @pytest.mark.parametrize("name", sorted(set(VARIANTS) - NOT_IN_A_TAB))
-    def test_the_way_is_a_branch_that_breaks_what_was_promised(self, name: str) -> None:
-        """In a run in which every message moves by itself, for each variant."""
+    def test_branch_reaches_the_predicted_violation(self, name: str) -> None:
+        """For each variant, in a run with automatic delivery."""
         count = 0
         parent: dict[str, Any] | None = None
         # Each variant has a way within so many states from one of the moments at least.
@@ -207,8 +210,8 @@ class TestBranches:
         assert count
 
     @pytest.mark.parametrize("name", sorted(NOT_IN_A_TAB))
-    def test_those_left_out_have_none_nearby(self, name: str) -> None:
-        """A node that was rebuilt wrongly from the log would break a rule in a few steps."""
+    def test_excluded_variants_have_no_short_counterexample(self, name: str) -> None:
+        """A node that was reconstructed wrongly from the log would violate a rule quickly."""
         found = ways(60_000, variant=name) if THOROUGH else ways(2_000, (20, 60), variant=name)
         assert list(found) == []
 
@@ -223,21 +226,21 @@ class TestBranches:
         ],
         ids=lambda fault: next(iter(fault)),
     )
-    def test_whatever_is_in_force(self, fault: dict[str, Any]) -> None:
-        """The way begins with what brings a paused node back, and no cut stands in it."""
+    def test_branch_works_under_any_active_fault(self, fault: dict[str, Any]) -> None:
+        """The counterexample first resumes paused nodes, and no cut blocks it."""
         made = recipe((4, fault), (6, FIG), (14, KIWI), nodes=3, variant="small-quorum")
         found = whatif({"recipe": made, "at": 30}, scenario_data())
         assert promised(found) in broken(gone(found))
 
-    def test_by_hand_it_goes_on_by_hand(self) -> None:
-        """Such a run has nothing to be taken over."""
+    def test_manual_run_continues_manually(self) -> None:
+        """Such a run needs no switch."""
         made = recipe((4, FIG), nodes=3, manual=True, variant="small-quorum")
         found = whatif({"recipe": made, "at": 10}, scenario_data())
         commands = found["branch"]["recipe"]["commands"]
         assert not any("by_hand" in command["do"] for command in commands)
         assert promised(found) in broken(gone(found))
 
-    def test_a_scenario_is_cut_there(self) -> None:
+    def test_scenario_is_interrupted_at_the_branch(self) -> None:
         """A fork of a story is a branch as well."""
         made = recipe(nodes=5, scenario="partition", variant="small-quorum")
         found = whatif({"recipe": made, "at": 70}, scenario_data())
@@ -246,7 +249,7 @@ class TestBranches:
         assert shared(run(made, scenario_data()), result) >= 70
 
     def test_a_log_without_a_recipe_becomes_one(self) -> None:
-        """Handed over message by message from its beginning: so does a run of containers."""
+        """It is replayed with manual delivery from its start, as a run on containers would be."""
         files = story_files("broken--ignore-accepted-shortest")
         lines, table = files["events.jsonl"].decode(), json.loads(files["run.json"])
         for known in (table, None):
@@ -256,8 +259,8 @@ class TestBranches:
             assert result["refused"] == []
             assert promised(found) in broken(result)
 
-    def test_the_second_of_two_instances_is_the_one_that_breaks(self) -> None:
-        """Steps of a way are of the instance that was asked about."""
+    def test_branch_violates_the_rule_in_the_requested_instance(self) -> None:
+        """Its steps belong to the instance that was explored."""
         first = {"propose": {"at": "n1", "value": "fig", "instance": "fruit"}}
         second = {"propose": {"at": "n3", "value": "leek", "instance": "herb"}}
         made = recipe(
@@ -268,23 +271,23 @@ class TestBranches:
         violations = gone(found)["verdict"]["violations"]
         assert {"rule": promised(found), "instance": 2}.items() <= violations[0].items()
 
-    def test_what_is_safe_has_none(self) -> None:
-        """The correct protocol promises nothing that could be shown."""
+    def test_safe_run_has_no_branch(self) -> None:
+        """The correct protocol has no counterexample."""
         found = whatif({"recipe": recipe((6, APPLE)), "at": 40, "ballots": 1}, scenario_data())
         assert found["verdict"] == "safe within bounds"
         assert "branch" not in found
 
     @pytest.mark.parametrize("after", [4, 200_000])
-    def test_a_command_that_came_early_stands_where_it_came(self, after: int) -> None:
-        """Its recipe may wish it behind more lines than there were."""
+    def test_early_command_keeps_its_actual_position(self, after: int) -> None:
+        """Its ``after`` may be higher than the number of events."""
         pear = {"propose": {"at": "n1", "value": "pear"}}
         made = recipe((after, pear), variant="ignore-accepted", nodes=3)
         found = whatif({"recipe": made, "at": 30, "ballots": 2}, scenario_data())
         assert promised(found) in broken(gone(found))
 
     @pytest.mark.parametrize("at", range(7, 27))
-    def test_a_story_by_hand_is_cut_exactly_there(self, at: int) -> None:
-        """From each moment of it there is a way, also from that of the exit of n1."""
+    def test_manual_story_is_interrupted_at_the_exact_event(self, at: int) -> None:
+        """Every event of it has a branch, including the exit of n1."""
         made = recipe(scenario="broken/number-reused-shortest", nodes=3)
         found = whatif({"recipe": made, "at": at}, scenario_data())
         assert found["verdict"] == "can go wrong"
@@ -297,8 +300,8 @@ class TestBranches:
         wishes = [line["event"] for line in told(result)[at:]].count("propose_invoked")
         assert wishes == len([step for step in found["steps"] if "propose" in step])
 
-    def test_a_command_that_was_not_possible_in_the_run_is_none_of_the_way(self) -> None:
-        """What was refused before the moment says nothing of the steps behind it."""
+    def test_refused_command_of_the_run_does_not_affect_the_branch(self) -> None:
+        """A refusal before the branch says nothing about the steps after it."""
         made = recipe((4, {"start": "n1"}), (6, FIG), nodes=3, variant="small-quorum")
         assert run(made, scenario_data())["refused"]
         found = whatif({"recipe": made, "at": 30}, scenario_data())
@@ -312,10 +315,10 @@ class TestBranches:
             ("promise-forgotten", 3, (44, {"power_loss": "all"}), 49),
         ],
     )
-    def test_where_a_command_is_under_way_the_way_begins_behind_it(
+    def test_branch_starts_after_a_command_in_progress(
         self, variant: str, seed: int, command: tuple[int, dict[str, Any]], at: int
     ) -> None:
-        """The steps that are told are those that the branch goes."""
+        """The reported steps are those that the branch takes."""
         made = recipe((6, FIG), command, nodes=3, variant=variant, seed=seed)
         found = whatif({"recipe": made, "at": at, "limit": 30_000}, scenario_data())
         assert found["way"][0] == SETTLES
@@ -328,7 +331,7 @@ class TestBranches:
             ("ignore-accepted", 8, (19, {"power_loss": "all"}), 20, UNDER_WAY),
         ],
     )
-    def test_where_that_leaves_no_way_a_sentence_says_so(
+    def test_unreachable_branch_is_explained(
         self, variant: str, seed: int, command: tuple[int, Any], at: int, sentence: str
     ) -> None:
         """What it means, and what to do."""
@@ -337,8 +340,8 @@ class TestBranches:
         assert (found["branch"], found["no_branch"]) == (None, sentence)
 
     @pytest.mark.parametrize("story", ["sizes", *(["degrade"] if THOROUGH else [])])
-    def test_a_row_that_is_measured_can_be_played_on_by_hand(self, story: str) -> None:
-        """Whatever waits can be given, and a way is of the instance that was asked about."""
+    def test_measure_step_can_be_continued_manually(self, story: str) -> None:
+        """Every waiting message can be delivered, and the branch uses the explored instance."""
         made = recipe(scenario=story, variant="ignore-accepted", nodes=5)
         taken = fork(made, 150, TAKE_OVER)
         result = run(taken, scenario_data())

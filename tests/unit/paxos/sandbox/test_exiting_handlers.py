@@ -12,8 +12,8 @@ REFUSES = "def on_accept(self, source, message):\n    return self, []\n"
     "ends", ["SystemExit(3)", "KeyboardInterrupt", "type('E', (BaseException,), {})"]
 )
 @pytest.mark.parametrize("is_called", [True, False])
-def test_what_ends_a_program_is_told_with_its_line(ends: str, *, is_called: bool) -> None:
-    """In a tab it would end Python itself."""
+def test_exiting_exception_is_reported_with_its_line(ends: str, *, is_called: bool) -> None:
+    """In a browser tab, it would stop Python itself."""
     source = (
         f"def on_accept(self, source, message):\n    raise {ends}\n"
         if is_called

@@ -1,4 +1,4 @@
-"""Forks at every line: the log up to there stays, and nothing of the parent happens behind it."""
+"""A fork at any event keeps the log up to there, and drops the parent's later commands."""
 
 import json
 from collections.abc import Iterator, Mapping
@@ -87,8 +87,8 @@ def between(fork: Mapping[str, Any], at: int) -> Iterator[dict[str, Any]]:
 
 class TestEveryLine:
     @pytest.mark.parametrize("name", RECIPES)
-    def test_a_fork_of_a_recipe_begins_with_its_bytes(self, name: str) -> None:
-        """A command that shows behind the line is not given, and one that shows is."""
+    def test_fork_of_a_recipe_has_the_same_prefix(self, name: str) -> None:
+        """A command is kept only if it has an event in the prefix."""
         told = whole(name)
         end = length(told)
         near = {at + more for at in (*told["given"], *told["stood"]) for more in (-1, 0, 1, 2)}
@@ -99,8 +99,8 @@ class TestEveryLine:
             assert fork["lines"].splitlines()[:at] == before, f"at {at}"
 
     @pytest.mark.parametrize("name", sorted(set(STORIES) - {"story degrade"}))
-    def test_a_fork_of_a_story_begins_with_its_bytes(self, name: str) -> None:
-        """At both of its ends, and in the middle; the test below cuts them anywhere."""
+    def test_fork_of_a_story_has_the_same_prefix(self, name: str) -> None:
+        """At both ends and in the middle; the next test covers every event."""
         end = length(whole(name))
         for at in (1, end // 2, end):
             before, fork = cut(name, at)
@@ -111,8 +111,8 @@ class TestEveryLine:
         name=st.sampled_from(sorted(STORIES)),
         part=st.integers(1, 9_999),
     )
-    def test_no_step_of_a_story_begins_behind_the_line(self, name: str, part: int) -> None:
-        """At any line of any story: what comes before the command was under way, or due."""
+    def test_no_story_step_starts_after_the_fork(self, name: str, part: int) -> None:
+        """Whatever precedes the new command was already in progress or due."""
         at = max(1, length(whole(name)) * part // 10_000)
         before, fork = cut(name, at)
         assert fork["lines"].splitlines()[:at] == before
@@ -121,8 +121,8 @@ class TestEveryLine:
         late = [x for x in between(fork, at) if x["at_ns"] > moment and x["event"] in OF_A_STORY]
         assert late == []
 
-    def test_a_step_of_a_story_begins_in_the_moment_of_the_line_and_not_later(self) -> None:
-        """A client comes in the very microsecond in which the one before it gives up."""
+    def test_story_step_with_the_same_timestamp_still_starts(self) -> None:
+        """A client request starts in the same microsecond in which the previous one times out."""
         lines = [json.loads(line) for line in whole("story degrade")["lines"].splitlines()]
         moments = {x["at_ns"] for x in lines if x["event"] == "timeout_fired"}
         asked = {n: x for n, x in enumerate(lines) if x["event"] == "propose_invoked"}
@@ -132,8 +132,8 @@ class TestEveryLine:
             before, fork = cut("story degrade", count)
             assert fork["lines"].splitlines()[:count] == before, f"at {count}"
 
-    def test_of_several_nodes_those_whose_turn_has_not_come_are_spared(self) -> None:
-        """A story that kills all is cut between them."""
+    def test_fork_interrupts_a_step_between_nodes(self) -> None:
+        """A step that kills all nodes spares those that it has not reached."""
         name = "story restart-all"
         lines = [json.loads(line) for line in whole(name)["lines"].splitlines()]
         exits = [n for n, x in enumerate(lines) if x["event"] == "node_exited"]
@@ -141,8 +141,8 @@ class TestEveryLine:
         ended = [json.loads(x)["of"] for x in fork["lines"].splitlines() if '"node_exited"' in x]
         assert ended == [lines[exits[0]]["of"]]
 
-    def test_a_story_that_was_over_is_put_right_up_to_the_line(self) -> None:
-        """Behind its last step, each line of its end is a moment as well."""
+    def test_finished_story_undoes_faults_up_to_the_fork(self) -> None:
+        """The events after its last step can be forked too."""
         name = "story partition"
         end = length(whole(name))
         for at in range(end - 12, end + 1):
@@ -152,8 +152,8 @@ class TestEveryLine:
 
 
 class TestKeptCommands:
-    def test_one_that_does_not_show_yet_is_dropped(self) -> None:
-        """It was given behind the cursor, whatever line it had waited for."""
+    def test_command_without_events_in_the_prefix_is_dropped(self) -> None:
+        """It was given after the fork, whatever its ``after`` was."""
         made = recipe((6, PEAR), (20, {"kill": "n3"}))
         parent = run(made, scenario_data())
         shows = parent["stood"][1]
@@ -161,8 +161,8 @@ class TestKeptCommands:
         kept = [len(forked(made, parent, at, APPLE)["commands"]) for at in (shows, shows + 1)]
         assert kept == [2, 3]
 
-    def test_one_that_came_early_is_kept_where_it_came(self) -> None:
-        """It wanted more lines than there were."""
+    def test_early_command_keeps_its_actual_position(self) -> None:
+        """Its ``after`` was higher than the number of events."""
         parent = whole("early")
         fork = forked(EARLY, parent, length(parent), APPLE)
         assert [one["after"] for one in fork["commands"]][1:3] == parent["given"][1:]
@@ -170,8 +170,8 @@ class TestKeptCommands:
         again = run({**fork, "commands": fork["commands"][:-1]}, scenario_data())
         assert again["lines"] == parent["lines"]
 
-    def test_a_story_by_hand_can_be_wound_back(self) -> None:
-        """Its first command ends it, also one that does nothing else and leaves no line."""
+    def test_manual_story_can_be_rewound(self) -> None:
+        """The first command ends the story, even if that command logs no event."""
         made, parent = STORIES[COUNTEREXAMPLE], whole(COUNTEREXAMPLE)
         back = rewound(made, parent, 16, is_manual=True)
         result = run(back, scenario_data())
@@ -180,8 +180,8 @@ class TestKeptCommands:
         assert lines[:16] == parent["lines"].splitlines()[:16]
         assert not any("node_started" in line for line in lines[16:])
 
-    def test_the_page_keeps_the_same_commands(self) -> None:
-        """Forks and windings back of every recipe at many lines, made by the page and here."""
+    def test_web_ui_keeps_the_same_commands(self) -> None:
+        """JavaScript and Python fork and rewind every recipe alike, at many events."""
         asked: list[dict[str, Any]] = []
         expected: list[list[dict[str, Any]]] = []
         for name in (*RECIPES, "story partition", COUNTEREXAMPLE):

@@ -19,7 +19,7 @@ from tests.support.core.sandbox_recipes import APPLE, MANY, PEAR, fork, played, 
 from tests.support.thorough import THOROUGH
 
 LINK_ONLY = {"one message", "one", "by hand from there"}
-"""Recipes that no scenario can tell."""
+"""Recipes that no scenario can express."""
 
 
 def told(result: dict[str, Any]) -> list[dict[str, Any]]:
@@ -44,17 +44,17 @@ def shared(a: dict[str, Any], b: dict[str, Any]) -> int:
 class TestRuns:
     @pytest.mark.parametrize("name", MANY)
     def test_the_same_recipe_gives_the_same_bytes(self, name: str) -> None:
-        """A link shows to everybody what its sender saw."""
+        """So a link shows everyone the run that its sender saw."""
         first, second = (run(MANY[name], scenario_data()) for _ in range(2))
         assert first == second
         assert first["line_count"] == first["lines"].count("\n")
 
     def test_another_seed_gives_other_bytes(self) -> None:
-        """Else the test above would hold for a sandbox that does nothing."""
+        """Otherwise the previous test would pass for a sandbox that does nothing."""
         assert played((6, PEAR), seed=1)["sha256"] != played((6, PEAR), seed=2)["sha256"]
 
-    def test_without_commands_the_cluster_rests(self) -> None:
-        """Nodes serve, and nothing is left to happen."""
+    def test_cluster_is_idle_without_commands(self) -> None:
+        """The nodes start, and nothing is left to happen."""
         result = played()
         assert result["stopped"] == "rest"
         assert result["closing"] == 1
@@ -62,25 +62,25 @@ class TestRuns:
         assert events == {"run_started", "gate_changed"}
 
     def test_a_proposal_is_chosen_and_every_rule_holds(self) -> None:
-        """The *sometimes* to every *always* below."""
+        """This shows that the safety checks below are not vacuous."""
         result = played((6, PEAR))
         assert result["verdict"]["verdict"] == "ok"
         assert result["verdict"]["conformance"]["verdict"] == "ok"
         assert result["verdict"]["chosen"]["1"]["value"] == "pear"
         assert len(names(result, "value_learned")) == 5
 
-    def test_why_is_told(self) -> None:
-        """The reasons come with the run, in the form of ``why.json``."""
+    def test_result_includes_explanations(self) -> None:
+        """They have the format of ``why.json``."""
         assert played((6, PEAR))["why"]["v"] == 1
 
-    def test_a_scenario_gives_the_bytes_of_its_player(self) -> None:
-        """What ``paxos-lab scenario --world sim`` plays is what the tab shows."""
+    def test_scenario_gives_the_same_log_as_the_simulator(self) -> None:
+        """The sandbox shows what ``paxos-lab scenario --world sim`` runs."""
         data = scenario_data()["partition"]
         lines = merge(play(parse("partition", data), 5, 7).lines)
         assert played(scenario="partition")["lines"].encode() == b"".join(map(encode, lines))
 
-    def test_the_table_judges_the_log_to_the_end(self) -> None:
-        """A node that stays down makes nothing unknown: its disk is read in closing."""
+    def test_log_is_checked_to_its_end(self) -> None:
+        """The disk of a node that stays down is read at the end, so nothing is unknown."""
         result = played((6, PEAR), (60, {"kill": ["n3", "n4"]}))
         assert result["verdict"]["verdict"] == "ok"
         assert result["closing"] == 3
@@ -89,8 +89,8 @@ class TestRuns:
         assert result["down"] == ["n3", "n4"]
 
     @pytest.mark.parametrize("lines", [20, 30, 40, 50, 60])
-    def test_what_closes_a_log_stands_at_its_end(self, lines: int) -> None:
-        """Also where the last lines were written at the same moment."""
+    def test_closing_events_come_last(self, lines: int) -> None:
+        """Even if the previous events have the same timestamp."""
         result = played((6, {"kill": "n1"}), (15, PEAR), limits={"lines": lines})
         assert result["closing"] == 2
         events = [line["event"] for line in told(result)]
@@ -101,7 +101,7 @@ class TestRuns:
 class TestForks:
     @pytest.mark.parametrize("at", [0, 6, 7, 31, 64, 100, 109])
     def test_a_fork_begins_with_the_bytes_of_its_parent(self, at: int) -> None:
-        """What was seen before the fork stays as it was."""
+        """The events before the fork are unchanged."""
         parent = recipe((6, PEAR))
         forked = fork(parent, at, {"kill": "n3"})
         a, b = (run(one, scenario_data()) for one in (parent, forked))
@@ -111,7 +111,7 @@ class TestForks:
 
     @pytest.mark.parametrize("at", [1, 50, 117, 200])
     def test_a_fork_of_a_scenario_begins_with_its_bytes(self, at: int) -> None:
-        """The first command cuts the scenario off where the page was."""
+        """The first command interrupts the scenario at that event."""
         parent = recipe(scenario="partition")
         a, b = (run(one, scenario_data()) for one in (parent, fork(parent, at, {"kill": "n5"})))
         assert shared(a, b) >= at
@@ -120,42 +120,42 @@ class TestForks:
         assert at <= b["given"][0] < at + 30
 
     def test_a_fork_drops_what_was_done_later(self) -> None:
-        """A command behind the fork belongs to the other branch."""
+        """A command after the fork belongs to the other branch."""
         forked = fork(recipe((6, PEAR), (40, {"kill": "n1"})), 20, APPLE)
         assert [command["after"] for command in forked["commands"]] == [6, 20]
 
-    def test_a_fork_behind_the_closing_lines_comes_when_nothing_is_left(self) -> None:
-        """The lines that only close a log are no moment of the run."""
+    def test_fork_after_the_closing_events_comes_when_idle(self) -> None:
+        """Events that only close the log are not part of the run."""
         parent = recipe((6, PEAR), (60, {"kill": "n3"}))
         a = run(parent, scenario_data())
         b = run(fork(parent, a["line_count"], {"start": "n3"}), scenario_data())
         assert shared(a, b) == a["line_count"] - a["closing"]
         assert b["given"][-1] == a["line_count"] - a["closing"]
 
-    def test_time_stands_still_while_a_person_thinks(self) -> None:
-        """A command at rest comes right behind the last line, not when the last timer was over."""
+    def test_time_does_not_pass_while_the_cluster_is_idle(self) -> None:
+        """The command follows the last event, not the expiry of the last timer."""
         result = played((6, PEAR), (10_000, APPLE))
         asked = [line["at_ns"] for line in told(result) if line["event"] == "propose_invoked"]
         assert asked[1] < 1_000_000_000
 
 
 class TestFaults:
-    def test_a_power_loss_convicts_a_lying_disk(self) -> None:
-        """A sync that lies loses an acknowledged promise; the same run on honest disks does not."""
+    def test_power_loss_exposes_a_lying_sync(self) -> None:
+        """A sync that does nothing loses an acknowledged promise, and a real sync does not."""
         moments = (6, PEAR), (60, {"power_loss": "all"}), (60, {"start": "all"})
         assert played(*moments, variant="sync-lies")["verdict"]["violations"][0]["rule"] == "R6"
         assert played(*moments)["verdict"]["verdict"] == "ok"
 
     def test_power_is_lost_between_a_write_and_its_sync(self) -> None:
-        """At any moment, that one included: what was not synced is gone, and no rule broken."""
+        """The unsynced write is lost, and no rule is violated."""
         armed = {"failpoint": {"node": "n1", "point": "before_sync", "power": True}}
         result = played((6, armed), (6, PEAR), (80, {"start": "n1"}))
         assert names(result, "failpoint_hit")
         assert any(line.get("exit_code") == 137 for line in told(result))
         assert result["verdict"]["verdict"] == "ok"
 
-    def test_a_node_that_ends_by_itself_is_told_each_time(self) -> None:
-        """Also one that was killed and started before."""
+    def test_every_spontaneous_exit_is_logged(self) -> None:
+        """Even for a node that was killed and restarted before."""
         armed = {"failpoint": {"node": "n1", "point": "before_sync"}}
         result = played(
             (6, {"restart": "n1"}),
@@ -170,34 +170,34 @@ class TestFaults:
         assert len(names(result, "failpoint_hit")) == 2
         assert [line["of"] for line in told(result) if line["event"] == "node_exited"] == ["n1"] * 3
 
-    def test_a_hurt_disk_is_refused_at_the_start(self) -> None:
-        """It is told as a refusal with its reason, and the node stays down."""
+    def test_damaged_disk_is_refused_at_start_up(self) -> None:
+        """The refusal is reported with its reason, and the node stays down."""
         hurt = {"disk_fault": {"node": "n2", "fault": "corrupt"}}
         result = played((6, PEAR), (70, {"kill": "n2"}), (70, hurt), (70, {"start": "n2"}))
         assert [one["command"] for one in result["refused"]] == [3]
         assert "n2 did not start" in result["refused"][0]["sentence"]
         assert result["down"] == ["n2"]
 
-    def test_a_command_to_several_nodes_is_whole_or_nothing(self) -> None:
-        """Were one of them killed before another is found to be down, half would be done."""
+    def test_command_to_several_nodes_is_atomic(self) -> None:
+        """No node is killed if another one turns out to be down."""
         result = played((6, {"kill": "n3"}), (6, {"kill": ["n1", "n3"]}))
         assert result["down"] == ["n3"]
         assert result["refused"][0]["sentence"] == "n3 is down."
 
-    def test_faults_in_force_are_named_for_healing(self) -> None:
-        """Two isolations hold at once, and each can be healed by its name."""
+    def test_active_faults_have_names_for_healing(self) -> None:
+        """Two isolations are active at once, and each can be healed by its name."""
         walls = (6, {"isolate": "n1"}), (6, {"isolate": "n2"})
         assert [fault["name"] for fault in played(*walls)["faults"]] == ["isolate", "isolate-2"]
         healed = played(*walls, (20, {"heal": ["isolate"]}))
         assert [fault["name"] for fault in healed["faults"]] == ["isolate-2"]
 
-    def test_a_cable_in_force_is_told_by_its_two_ends(self) -> None:
-        """And not by all whom they still reach."""
+    def test_cut_link_is_described_by_its_two_ends(self) -> None:
+        """It does not list the nodes that they still reach."""
         cable = played((6, {"cut": ["n4", "n2"]}))["faults"]
         assert cable == [{"name": "cut", "verb": "cut", "text": "n4-n2"}]
 
-    def test_a_new_wall_replaces_the_one_before_it(self) -> None:
-        """A line drawn across the ring is the wall that holds."""
+    def test_new_partition_replaces_the_old(self) -> None:
+        """The partition that was drawn last is the active one."""
         walls = [[["n1"], ["n2", "n3", "n4", "n5"]], [["n1", "n2"], ["n3", "n4", "n5"]]]
         result = played(*((6, {"partition": wall}) for wall in walls))
         assert [fault["text"] for fault in result["faults"]] == ["n1, n2 | n3, n4, n5"]
@@ -215,7 +215,7 @@ class TestFaults:
             ({"resume": "all"}, "there is no node to resume."),
         ],
     )
-    def test_what_is_not_possible_is_told_and_leaves_no_line(
+    def test_impossible_command_is_reported_and_logs_nothing(
         self, do: dict[str, Any], sentence: str
     ) -> None:
         """A fork may take away what a later command relied on: that is no error."""
@@ -240,24 +240,24 @@ class TestOneMessage:
         assert not result["refused"]
         assert result["verdict"]["verdict"] == "ok"
         assert result["scenario"] is None
-        assert "one message in flight" in result["scenario_why"]
+        assert "a single message in flight" in result["scenario_why"]
         return name, told(result)
 
     @pytest.mark.parametrize("event", ["prepare_sent", "promise_sent", "accept_sent"])
-    def test_a_dropped_one_never_arrives(self, event: str) -> None:
-        """Its line says what became of it, and no line has it for a cause."""
+    def test_dropped_message_never_arrives(self, event: str) -> None:
+        """The drop is logged, and no event has the message as its cause."""
         name, lines = self.after(event, lambda name: {"drop_message": name})
         assert [x["rule"] for x in lines if x["event"] == "message_dropped"] == ["by hand"]
         assert not [x for x in lines if x.get("cause") == name]
 
-    def test_a_duplicated_one_arrives_twice(self) -> None:
-        """And the protocol bears it."""
+    def test_duplicated_message_arrives_twice(self) -> None:
+        """The protocol tolerates that."""
         name, lines = self.after("promise_sent", lambda name: {"duplicate_message": name})
         assert len([x for x in lines if x.get("cause") == name]) == 2
         assert [x["message"] for x in lines if x["event"] == "message_duplicated"] == [name]
 
-    def test_a_delayed_one_arrives_so_much_later(self) -> None:
-        """By exactly so many milliseconds of virtual time."""
+    def test_delayed_message_arrives_later(self) -> None:
+        """By exactly the given virtual time."""
         name, at = self.moment("promise_sent")
         plain = told(played((6, PEAR)))
         delay = {"delay_message": {"message": name, "delay_ms": 250}}
@@ -265,16 +265,16 @@ class TestOneMessage:
         times = [next(x["at_ns"] for x in run if x.get("cause") == name) for run in (plain, late)]
         assert times[1] - times[0] == 250_000_000
 
-    def test_one_that_is_delivered_now_arrives_at_once(self) -> None:
-        """Before whatever was to come before it."""
+    def test_delivered_message_arrives_at_once(self) -> None:
+        """It overtakes the messages that were due earlier."""
         name, at = self.moment("promise_sent")
         lines = told(played((6, PEAR), (at, {"deliver_message": name})))
         assert any(line.get("cause") == name for line in lines[at : at + 4])
 
 
 class TestByHand:
-    def test_what_waits_is_ready_as_a_step(self) -> None:
-        """Delivering what is listed, again and again, gets a value chosen."""
+    def test_waiting_items_come_with_their_steps(self) -> None:
+        """Repeatedly delivering what is listed gets a value chosen."""
         made = recipe((6, PEAR), manual=True)
         result: dict[str, Any] = {}
         for _ in range(200):
@@ -287,8 +287,8 @@ class TestByHand:
         assert result["verdict"]["chosen"]["1"]["value"] == "pear"
         assert result["verdict"]["verdict"] == "ok"
 
-    def test_a_message_is_listed_with_what_it_carries(self) -> None:
-        """Kind, ends, ballot; and a timer that is set beside it."""
+    def test_waiting_message_is_listed_with_its_fields(self) -> None:
+        """Kind, sender, recipient and ballot. A pending timer is listed too."""
         result = played((6, PEAR), manual=True)
         assert result["stopped"] == "waits"
         first = result["held"][0]
@@ -298,15 +298,15 @@ class TestByHand:
             one["step"] for one in result["held"]
         ]
 
-    def test_what_is_not_there_cannot_be_delivered(self) -> None:
-        """And no time passes in looking for it."""
+    def test_unsent_message_cannot_be_delivered(self) -> None:
+        """The command does not wait for it."""
         ghost = {"kind": "accept", "from": "n1", "to": "n2", "ballot": "9.n1"}
         result = played((6, PEAR), (17, {"deliver": ghost}), manual=True)
         assert "no accept at 9.n1 from n1 to n2" in result["refused"][0]["sentence"]
         assert told(result)[-1]["at_ns"] < 1_000_000_000
 
-    def test_what_a_gate_holds_is_listed_with_its_release(self) -> None:
-        """In a run that moves by itself, a rule that holds is what makes messages wait."""
+    def test_held_message_is_listed_with_its_release(self) -> None:
+        """With automatic delivery, only a hold rule makes messages wait."""
         hold = {"hold": {"name": "wait", "kinds": ["accept"], "to": ["n1", "n3"]}}
         made = recipe((6, hold), (11, PEAR))
         result = run(made, scenario_data())
@@ -320,15 +320,15 @@ class TestByHand:
 
 
 class TestLimits:
-    def test_a_run_stops_at_its_lines(self) -> None:
-        """A duel without an end has one in a tab."""
+    def test_run_stops_at_its_event_limit(self) -> None:
+        """So an endless duel does not hang the tab."""
         result = played((6, PEAR), (6, APPLE), limits={"lines": 50})
         assert result["stopped"] == "lines"
         assert result["stopped_why"] == "The log has reached its limit of 50 events."
         assert 50 <= result["line_count"] < 80
 
-    def test_a_run_stops_at_its_time(self) -> None:
-        """A minority asks for ever."""
+    def test_run_stops_at_its_time_limit(self) -> None:
+        """A minority retries forever."""
         wall = {"partition": [["n1", "n2"], ["n3", "n4", "n5"]]}
         result = played((6, wall), (20, PEAR), limits={"ms": 5_000})
         assert result["stopped"] == "time"
@@ -339,8 +339,8 @@ class TestLimits:
         result = played((6, PEAR), (60, {"kill": "n1"}), limits={"lines": 30})
         assert result["given"] == [6]
 
-    def test_what_writes_no_line_has_an_end_too(self) -> None:
-        """Lines are the measure of time, and an event without one is a part of a line."""
+    def test_steps_that_log_nothing_count_towards_the_limit(self) -> None:
+        """Each simulator step counts as a fraction of an event."""
         world = SandboxWorld(read_recipe(recipe(limits={"lines": 50}), {}))
 
         def again() -> None:
@@ -398,14 +398,14 @@ BAD.append((recipe((6, {"heal": _DEEP})), "nested more than 12 levels deep"))
 
 class TestBadRecipes:
     @pytest.mark.parametrize(("bad", "sentence"), BAD)
-    def test_each_is_refused_in_a_sentence(self, bad: Any, sentence: str) -> None:
-        """A link comes from a stranger: nothing runs before all of it was read."""
+    def test_invalid_recipe_is_rejected(self, bad: Any, sentence: str) -> None:
+        """A link is untrusted, so nothing runs before the whole recipe is validated."""
         with pytest.raises(SandboxError) as refused:
             run(bad, scenario_data())
         assert sentence in str(refused.value)
 
-    def test_a_link_with_every_bound_met_ends(self) -> None:
-        """500 commands on nine nodes that lose, repeat and re-order, in bounded time."""
+    def test_largest_recipe_terminates(self) -> None:
+        """500 commands on nine nodes with loss, duplication and reordering, in bounded time."""
         rules: list[dict[str, Any]] = [
             {"duplicate": {"name": "echo", "percent": 100, "copies": 9}},
             {"reorder": {"name": "mix", "percent": 100, "delay_most_ms": 600_000}},
@@ -416,8 +416,8 @@ class TestBadRecipes:
         result = played(*((20, do) for do in [*rules, *asked]), nodes=9, limits={"lines": 3_000})
         assert result["stopped"] == "lines"
 
-    def test_the_border_answers_with_sentences(self) -> None:
-        """Whatever is asked, JSON comes back."""
+    def test_json_interface_returns_errors_as_json(self) -> None:
+        """Every request gets a JSON response."""
         for request in ("[]", '{"do":"dance"}', '{"do":"judge"}', '{"do":"run"}', "[" * 5_000):
             text, lines = answer(request, scenario_data())
             told = json.loads(text)
@@ -441,33 +441,33 @@ class TestExport:
         assert lines[1:end] == mine[1:end]
 
     @pytest.mark.parametrize("name", sorted(MANY.keys() - LINK_ONLY))
-    def test_a_recipe_is_a_scenario_that_gives_the_same_bytes(self, name: str) -> None:
-        """A branch that was played by clicking is a file that anybody can play."""
+    def test_exported_scenario_gives_the_same_log(self, name: str) -> None:
+        """So a branch from the web UI can be shared as a file."""
         self.exact(MANY[name])
 
     @pytest.mark.parametrize("name", ["basic", "partition", "crash-after-promise", "disk-faults"])
-    def test_a_fork_of_a_scenario_is_one_wherever_it_is_cut(self, name: str) -> None:
-        """Before a step, in its wait, or behind it."""
+    def test_fork_of_a_scenario_can_be_exported_at_any_event(self, name: str) -> None:
+        """Before a step, during its wait, or after it."""
         for at in range(1, 90, 4 if THOROUGH else 11):
             self.exact(recipe((at, {"kill": "n4"}), (at + 20, {"start": "n4"}), scenario=name))
 
     @pytest.mark.parametrize("verb", ["deliver_message", "drop_message", "duplicate_message"])
-    def test_a_message_that_is_not_there_costs_a_scenario_no_time(self, verb: str) -> None:
-        """A refused command lets a microsecond pass, and its scenario does, too."""
+    def test_refused_message_command_keeps_the_export_exact(self, verb: str) -> None:
+        """A refused command takes a microsecond, in the exported scenario too."""
         made = recipe((6, PEAR), (20, {verb: "n1/1/999"}), (20, {"kill": "n3"}))
         assert "in flight" in run(made, scenario_data())["refused"][0]["sentence"]
         self.exact(made)
 
-    def test_where_there_is_no_scenario_it_says_why(self) -> None:
-        """A recipe of one node, or with a message taken out, is a link only."""
+    def test_unexportable_recipe_says_why(self) -> None:
+        """A recipe with one node, or with a dropped message, can only be shared as a link."""
         assert run(MANY["one"], scenario_data())["scenario"] is None
         assert "not 1" in run(MANY["one"], scenario_data())["scenario_why"]
         twice = played((6, {"isolate": "n1"}), (6, {"isolate": "n2"}))
         assert twice["scenario"] is None
         assert "second isolate" in twice["scenario_why"]
 
-    def test_a_recipe_behind_the_end_of_its_scenario_is_not_exact(self) -> None:
-        """It says so, and is playable all the same."""
+    def test_export_after_the_scenario_ended_is_inexact(self) -> None:
+        """The result says so, and the scenario still runs."""
         whole = played(scenario="basic")
         result = played((whole["line_count"], {"kill": "n1"}), scenario="basic")
         assert result["scenario_why"].startswith("The export is not exact")
@@ -475,22 +475,22 @@ class TestExport:
 
 
 class TestJudge:
-    def test_a_dropped_log_gets_the_verdict_of_its_run(self) -> None:
-        """With its table, word for word that of the run."""
+    def test_opened_log_gets_the_verdict_of_its_run(self) -> None:
+        """With its metadata, the verdict is identical."""
         result = played((6, PEAR), (60, {"kill": "n3"}))
         found = judge(result["lines"], result["run"])
         assert found["verdict"] == result["verdict"]
         assert found["line_count"] == result["line_count"]
 
     def test_a_violation_is_found(self) -> None:
-        """In a log of a broken variant, as in any."""
+        """The log comes from a broken variant."""
         result = run(MANY["counterexample"], scenario_data())
         assert judge(result["lines"])["verdict"]["violations"][0]["rule"] == "R3"
 
     @pytest.mark.parametrize("bad", ["hello", '{"v":1}', '\n\n{"v":1,"event":5}'])
-    def test_what_is_no_log_gets_a_sentence_with_the_line(self, bad: str) -> None:
-        """The page shows it in place of a run."""
-        with pytest.raises(SandboxError, match=r"line \d+ is no line of a log"):
+    def test_malformed_log_is_rejected_with_the_line_number(self, bad: str) -> None:
+        """The web UI shows the error instead of a run."""
+        with pytest.raises(SandboxError, match=r"line \d+ is not a log event"):
             judge(bad)
 
 
@@ -502,14 +502,14 @@ class TestWhatIf:
         return told
 
     def test_a_broken_variant_can_go_wrong_from_here(self) -> None:
-        """The variant of the recipe is the one that goes on."""
+        """The model checker uses the recipe's variant."""
         made = recipe((6, PEAR), variant="accept-below-promise", nodes=3)
         found = self.asked(recipe=made, at=30)["result"]
         assert found["verdict"] == "can go wrong"
         assert found["way"]
 
-    def test_a_log_is_asked_as_its_recipe_is(self) -> None:
-        """A dropped run with its table, and the recipe that made it."""
+    def test_log_and_recipe_give_the_same_result(self) -> None:
+        """An opened log with its metadata is compared with the recipe that produced it."""
         made = recipe((6, PEAR), nodes=3)
         played = run(made, scenario_data())
         bounds = {"at": 40, "ballots": 1, "limit": 3_000}
@@ -522,9 +522,9 @@ class TestWhatIf:
         [
             ({"recipe": recipe(), "at": 1, "ballots": 99}, "from 0 to 4, not 99"),
             ({"recipe": recipe(), "at": "n1/9/9"}, "There is no event 'n1/9/9'"),
-            ({"at": 1}, "Give a recipe, or the lines of a log"),
+            ({"at": 1}, "Give either a recipe or a log"),
             ({"recipe": 5}, "must be a mapping"),
-            ({"jsonl": "hello", "at": 1}, "Line 1 is no line of a log"),
+            ({"jsonl": "hello", "at": 1}, "Line 1 is not a log event"),
             ({"recipe": recipe(), "at": [1]}, "At must be an event ID or number, not [1]"),
             ({"recipe": recipe(), "at": True}, "At must be an event ID or number, not True"),
             ({"recipe": recipe(), "at": "9" * 5000}, "There is no event '999"),
@@ -532,31 +532,29 @@ class TestWhatIf:
             ({"recipe": recipe(), "at": 1, "limit": 0}, "from 1 to 500,000, not 0"),
             ({"recipe": recipe(), "at": 1, "instance": {}}, "a name or a number, not {}"),
             ({"recipe": recipe(), "at": 1, "instance": "9" * 5000}, "There is no instance 999"),
-            ({"jsonl": "", "at": 1, "run": [1]}, "Run is the content of a run.json, not [1]"),
+            ({"jsonl": "", "at": 1, "run": [1]}, "Run must be the content of a run.json, not [1]"),
         ],
     )
-    def test_what_cannot_be_asked_gets_a_sentence(
-        self, request_: dict[str, Any], sentence: str
-    ) -> None:
+    def test_invalid_request_is_rejected(self, request_: dict[str, Any], sentence: str) -> None:
         """Bounds, places and logs are looked at before anything is explored."""
         assert sentence in self.asked(**request_)["error"]
 
-    def test_half_of_a_character_is_in_no_log(self) -> None:
-        """No UTF-8 holds it, so no node has written it."""
+    def test_lone_surrogate_is_rejected(self) -> None:
+        """UTF-8 cannot encode it, so no node can have written it."""
         lines = played((6, PEAR), nodes=3)["lines"]
         hurt = lines.replace('"pear"', '"\\ud800"', 1)
-        assert "is no line of a log" in self.asked(jsonl=hurt, at="end")["error"]
-        with pytest.raises(SandboxError, match="is no line of a log"):
+        assert "is not a log event" in self.asked(jsonl=hurt, at="end")["error"]
+        with pytest.raises(SandboxError, match="is not a log event"):
             judge(hurt)
 
-    def test_what_a_state_holds_may_be_anything(self) -> None:
-        """No schema reaches that deep: the judge still says something."""
+    def test_malformed_state_does_not_crash_the_checker(self) -> None:
+        """The schema does not validate that deep, and the checker must still answer."""
         lines = played((6, PEAR), nodes=3)["lines"]
         assert judge(lines.replace('"learned":null', '"learned":{"ballot":"1.n1","value":7}'))
 
     @pytest.mark.parametrize("member", ["orchestrator", "", None, 7])
-    def test_who_cannot_be_a_member_gets_a_sentence(self, member: object) -> None:
-        """In a table that somebody brought."""
+    def test_invalid_member_is_rejected(self, member: object) -> None:
+        """The member comes from the metadata of an opened log."""
         result = played((6, PEAR), nodes=3)
         with pytest.raises(SandboxError, match="not a valid run description"):
             judge(result["lines"], {**result["run"], "members": ["n1", member, "n3"]})

@@ -1,4 +1,4 @@
-"""A broken variant with an edited handler: repaired, still broken, or refused in a sentence."""
+"""Editing a broken variant's handler: the result is repaired, still broken, or an error."""
 
 import importlib
 import inspect
@@ -51,7 +51,7 @@ def tried(variant: str, source: str) -> dict[str, Any]:
 
 class TestRepaired:
     def test_the_correct_handler_is_a_repair(self) -> None:
-        """Every judge was asked, and a value is still chosen."""
+        """All three checks ran, and a value is still chosen."""
         found = tried("promise-omits-accepted", GALLERY["promise-omits-accepted"]["repair"])
         assert found["repaired"], found["sentence"]
         assert found["violation"] is None
@@ -63,10 +63,10 @@ class TestRepaired:
         assert found["counterexample"]["verdict"]["verdict"] == "ok"
 
     @pytest.mark.parametrize("name", VARIANTS if THOROUGH else list(VARIANTS)[::4])
-    def test_the_correct_handler_in_the_editor_is_a_repair_and_the_broken_one_is_none(
+    def test_correct_source_is_a_repair_and_broken_source_is_not(
         self, name: str, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """For every variant, whatever the correct one is called where it stands."""
+        """For every variant, whatever the correct function is called in its own file."""
         broken = tried(name, GALLERY[name]["handler"])
         assert not broken["repaired"], broken["sentence"]
         # Where no judge before the seeds convicts it, the same seed is to acquit the repair.
@@ -119,15 +119,15 @@ class TestRepaired:
 
 class TestStillBroken:
     def test_the_counterexample_quotes_its_violation(self) -> None:
-        """And no other judge is asked: the answer is there at once."""
+        """No other check runs, so the answer is immediate."""
         found = tried("accept-below-promise", GALLERY["accept-below-promise"]["handler"])
         assert found["violation"]["rule"] == "R1"
         assert found["sentence"].startswith("The counterexample still violates R1 (promise kept): ")
         assert found["model"] is None
         assert found["can_choose"] is None
 
-    def test_a_handler_that_refuses_everything_is_no_repair(self) -> None:
-        """It breaks no rule: the *sometimes* beside every *always* catches it."""
+    def test_handler_that_rejects_everything_is_not_a_repair(self) -> None:
+        """It violates no rule, but no value can be chosen."""
         found = tried("promise-omits-accepted", REFUSES)
         assert not found["repaired"]
         assert found["violation"] is None
@@ -135,10 +135,10 @@ class TestStillBroken:
         assert found["can_choose"] is False
         assert "no value can be chosen any more" in found["sentence"]
 
-    def test_a_repair_for_one_schedule_only_is_caught_by_the_model(
+    def test_repair_for_one_interleaving_is_caught_by_the_model_checker(
         self, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """The recorded schedule is one of many."""
+        """The recorded interleaving is one of many."""
         look_at(monkeypatch)
         source = ACCEPT.replace(
             "message.ballot < self.promised",
@@ -185,8 +185,8 @@ class TestRefused:
             ("def on_accept(self, source, message):\n    return '\0'", "this is not valid Python"),
         ],
     )
-    def test_what_cannot_be_used_is_told_with_its_line(self, source: str, sentence: str) -> None:
-        """The person's own mistake, in the person's own lines."""
+    def test_unusable_source_is_reported_with_its_line(self, source: str, sentence: str) -> None:
+        """The line number refers to the user's own code."""
         with pytest.raises(SandboxError) as refused:
             tried("accept-below-promise", source)
         assert sentence in str(refused.value)
@@ -195,7 +195,7 @@ class TestRefused:
     def test_a_function_that_nothing_calls_is_refused_with_the_name_to_keep(
         self, name: str
     ) -> None:
-        """It would leave the broken one in force, and be judged for what that does."""
+        """Otherwise the broken function would stay in place and be checked instead."""
         with pytest.raises(
             SandboxError, match=r"line 1: nothing calls 'x'.*: keep that name"
         ) as refused:
@@ -207,11 +207,11 @@ class TestRefused:
         ("name", "source", "sentence"),
         [
             ("no-backoff", REFUSES, "line 1: no-backoff changes only backoff"),
-            ("no-backoff", "attempt_limit = 3\n", "line 1: no-backoff changes backoff"),
+            ("no-backoff", "attempt_limit = 3\n", "line 1: no-backoff changes only backoff"),
             ("no-backoff", "backoff = 1\n", "line 1: backoff must be a value like True"),
-            ("no-backoff", "backoff = print()\n", "line 1: no-backoff changes backoff"),
+            ("no-backoff", "backoff = print()\n", "line 1: no-backoff changes only backoff"),
             ("no-backoff", "backoff = True please", "write backoff as `name = value`"),
-            ("ranges-starve", "\nscheme = names\n", "line 2: scheme is rounds or"),
+            ("ranges-starve", "\nscheme = names\n", "line 2: scheme must be rounds or"),
         ],
     )
     def test_a_setting_is_repaired_by_its_value_alone(
@@ -223,17 +223,17 @@ class TestRefused:
         assert sentence in str(refused.value)
 
     def test_the_correct_function_under_its_own_name_is_refused(self) -> None:
-        """It stands in the variant's file, and yet nothing calls it."""
+        """It is defined in the variant's file, but nothing calls it."""
         with pytest.raises(SandboxError, match="the bug is in forget_round"):
             tried("number-reused", "def keep_round(stored):\n    return stored\n")
 
-    def test_there_is_no_such_variant(self) -> None:
-        """The nearest names are told."""
+    def test_unknown_variant_is_rejected(self) -> None:
+        """The error suggests similar names."""
         with pytest.raises(SandboxError, match="unknown variant 'nonsense'; the closest names"):
             tried("nonsense", REFUSES)
 
     def test_an_edit_leaves_the_variant_as_it_was(self, monkeypatch: pytest.MonkeyPatch) -> None:
-        """The next run of the variant is broken again: nothing in its module was changed."""
+        """The variant's module is unchanged, so its next run is broken again."""
         look_at(monkeypatch, *FEW)
         module, owner = _home(VARIANTS["accept-below-promise"])
         before = dict(vars(module)), dict(vars(getattr(module, owner)))
