@@ -214,7 +214,7 @@ def _need_possible(action: do.Action, roster: Membership | None) -> None:
         return
     for node in commanded(action):
         if node in roster.out:
-            raise Refusal(409, typed(f"{roster.listed(node)} End the live run first."))
+            raise Refusal(409, typed(f"{roster.told(node)} End the live run first."))
     if isinstance(action, do.Propose) and not roster.can_choose:
         raise Refusal(409, typed(f"{roster.margin()} {roster.way_to_whole()}"))
 

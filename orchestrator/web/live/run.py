@@ -276,8 +276,8 @@ class LiveRun(Runner):
     @property
     def last_wish(self) -> str:
         """The name of the latest client request, or empty if there is none."""
-        wishes = self._played.operations.all
-        return wishes[-1].name if wishes else ""
+        requests = self._played.operations.all
+        return requests[-1].name if requests else ""
 
     def answer_to(self, name: str) -> dict[str, Any]:
         """Return the reply to a client request that has completed."""
