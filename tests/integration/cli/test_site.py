@@ -242,9 +242,7 @@ class TestPin:
         (folder / "node_modules" / "pyodide" / "pyodide.mjs").unlink()
         assert "make pyodide" in str(pyodide.pyodide_files(folder))
 
-    def test_missing_npm_is_reported(
-        self, folder: Path, monkeypatch: pytest.MonkeyPatch
-    ) -> None:
+    def test_missing_npm_is_reported(self, folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         """Everything except the sandbox still works."""
         (folder / "node_modules" / "pyodide" / "pyodide.mjs").unlink()
         monkeypatch.setenv("PATH", "")

@@ -66,7 +66,7 @@ def changed(event: str, **fields: Any) -> list[Line]:
 
 
 def fault(**detail: Any) -> Line:
-    """A wall, told as somebody tells it."""
+    """Return a partition event with the given content."""
     return {
         "v": 1,
         "node": "orchestrator",
@@ -270,9 +270,7 @@ class TestWhatIf:
     @pytest.mark.parametrize(
         ("name", "at"), [("late-proposer", 15), ("broken--number-reused-shortest", 20)]
     )
-    def test_metadata_with_too_few_members_is_questioned(
-        self, name: str, at: int
-    ) -> None:
+    def test_metadata_with_too_few_members_is_questioned(self, name: str, at: int) -> None:
         """A cluster of one would look safe, and its model would have no peers to send to."""
         lines, run = story(name)
         everybody = ", ".join(run["members"])
@@ -361,7 +359,7 @@ def answered(app: ASGIApp, path: str) -> tuple[int, dict[str, str], bytes]:
 class TestServer:
     @pytest.fixture
     def logs(self, tmp_path: Path) -> Path:
-        """Runs of strangers: a time of 400 digits, members of any kind, a line of text."""
+        """Malformed runs: a 400-digit timestamp, invalid members, a line of plain text."""
         rows = written(recorded())
         runs = {
             "clock": {"events.jsonl": written(changed("gate_changed", at_ns=10**300))},

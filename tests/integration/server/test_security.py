@@ -34,7 +34,7 @@ def test_web_ui_may_send_commands(site: Page, commands: list[Any]) -> None:
     [
         pytest.param(403, {"Origin": None}, id="no origin"),
         pytest.param(403, {"Origin": "null"}, id="an opaque origin"),
-        pytest.param(403, {"Origin": "https://evil.example"}, id="a stranger's origin"),
+        pytest.param(403, {"Origin": "https://evil.example"}, id="another origin"),
         pytest.param(403, {"Origin": "http://127.0.0.1:1"}, id="another port of this machine"),
         pytest.param(403, {"Origin": "http://127.0.0.1"}, id="no port"),
         pytest.param(403, {"Sec_Fetch_Site": "cross-site"}, id="the browser says another site"),
@@ -48,7 +48,7 @@ def test_web_ui_may_send_commands(site: Page, commands: list[Any]) -> None:
             415, {"Content_Type": "application/x-www-form-urlencoded"}, id="what a form does send"
         ),
         pytest.param(415, {"Content_Type": None}, id="no type"),
-        pytest.param(400, {"Host": "evil.example"}, id="a stranger's name that leads here"),
+        pytest.param(400, {"Host": "evil.example"}, id="DNS rebinding"),
     ],
 )
 def test_unauthorised_command_has_no_effect(
@@ -105,7 +105,7 @@ def test_configured_host_name_is_accepted_and_other_checks_remain(
         for other in ("example", "x.lab.example", "evil.example", "*"):
             assert site.get("", Host=other)[0] == 400
         own = {"Host": "lab.example", "Origin": "http://lab.example"}
-        # No live run goes on: it is asked about only once all guards are passed.
+        # No live run is active, which is checked only after all the security checks.
         assert site.post("live/commands", KILL, **own)[0] == 409
         assert site.post("live/commands", KILL, **own, X_Paxos_Lab_Token=None)[0] == 403
         assert site.post("live/commands", KILL, **{**own, "Origin": "http://x.example"})[0] == 403

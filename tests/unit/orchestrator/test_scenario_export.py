@@ -57,9 +57,7 @@ class TestWaits:
         ]
 
     @pytest.mark.parametrize(("seen_count", "count"), [(1, None), (2, 2), (40, 3)])
-    def test_up_to_three_timeouts_are_waited_for(
-        self, seen_count: int, count: int | None
-    ) -> None:
+    def test_up_to_three_timeouts_are_waited_for(self, seen_count: int, count: int | None) -> None:
         """A proposer that cannot reach a majority is certain to time out."""
         vain = Seen(
             waiting={"fig": PLACE}, tries={PLACE: 5 + seen_count}, cut_off=frozenset({"n1"})
