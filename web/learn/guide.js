@@ -11,6 +11,7 @@ import { durable } from "./figure.js";
 import { exhibitAfter, placesOf } from "./guides.js";
 import { openVariant } from "./list.js";
 import { guided, learned, left, mayGoOn, placeOf, predicted, sceneOf, turned, wentOn } from "./state.js";
+import { withTerms } from "./terms.js";
 import { TOUR } from "./tour.js";
 import { words } from "./words.js";
 
@@ -25,6 +26,9 @@ export function guide(app, acts) {
   const text = wordsOf(room, here);
   // Once it has been answered, what was asked about is no longer so.
   const [headline, caption] = saidOf(answered === undefined ? text.beats[here.beatNumber - 1] : (text.question?.then ?? ""));
+  // A term that occurs in both is marked in the body, where an underline is less intrusive.
+  const marked = new Set();
+  const body = withTerms(caption, marked);
   return html`
     <section class="stage guide" aria-labelledby="guide-title" data-place=${here.key} ?data-arrived=${app.learn.arrived === sceneOf(app)?.key}>
       <div class="guide-head">
@@ -33,9 +37,9 @@ export function guide(app, acts) {
         ${here.beatCount > 1 ? html`<span class="muted small">${words.beat(here.beatNumber, here.beatCount)}</span>` : nothing}
         <button class="guide-close" aria-label=${room === "tour" ? words.leaveTour : words.leaveExhibit} title=${words.leaveTitle} @click=${() => acts.update(left)}>✕</button>
       </div>
-      <h2 id="guide-title" class="say" tabindex="-1" aria-live="polite">${headline}</h2>
+      <h2 id="guide-title" class="say" tabindex="-1" aria-live="polite">${withTerms(headline, marked)}</h2>
       <div class="guide-text" id="guide-text">
-        ${caption === "" ? nothing : html`<p class="caption" aria-live="polite">${caption}</p>`} ${here.beat.figure === "durable" ? durable() : nothing}
+        ${caption === "" ? nothing : html`<p class="caption" aria-live="polite">${body}</p>`} ${here.beat.figure === "durable" ? durable() : nothing}
         ${here.beat.question === undefined || text.question === undefined ? nothing : question(app, acts, here, text.question)}
         <div role="status">
           ${answered === undefined ? nothing : revealed(here, text, answered)} ${trouble(app)} ${brokenSoFar(app)}
@@ -104,7 +108,7 @@ function question(app, acts, here, asked) {
           ${mark === "right" ? html`<span class="muted small">${words.rightAnswer}</span>` : nothing}
           ${answer === index ? html`<span class="muted small">${words.chosenAnswer}</span>` : nothing}
         </button>
-        ${answer === undefined ? nothing : html`<p class="reason">${asked.why[index]}</p>`}`;
+        ${answer === undefined ? nothing : html`<p class="reason">${withTerms(asked.why[index])}</p>`}`;
       })}
     </fieldset>
   `;

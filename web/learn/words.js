@@ -46,6 +46,8 @@ export const words = {
   rightAnswer: "the answer",
   show: "Show me the answer",
   paper: "Paxos Made Simple,",
+  /** @param {string} term */
+  inThePaper: (term) => `In “Paxos Made Simple”: ${term}`,
   challenge: "Your turn",
   openSandbox: "Open it in the sandbox",
   backToExhibit: "Back to the exhibit",

@@ -6,6 +6,7 @@
 /** @import {Violation} from "../log/verdict.js" */
 /** @import {Part, Turn} from "./turns.js" */
 
+import { withTerms } from "../learn/terms.js";
 import { narrate } from "../log/narration.js";
 import { shortText, styleOf } from "../log/values.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
@@ -100,7 +101,8 @@ function parting({ command: { line }, picked }, members) {
 
 /** @param {Timeline} timeline @param {Part[]} parts */
 function parts(timeline, parts) {
-  return parts.map((part) => (typeof part === "string" ? part : html`<span class="value uv${styleOf(timeline.values, part.value).index}">${shortText(part.value, VALUE_LETTERS)}</span>`));
+  const marked = new Set();
+  return parts.map((part) => (typeof part === "string" ? withTerms(part, marked) : html`<span class="value uv${styleOf(timeline.values, part.value).index}">${shortText(part.value, VALUE_LETTERS)}</span>`));
 }
 
 /** @param {Timeline} timeline @param {Violation} breach @param {StageActs} act */

@@ -1,0 +1,44 @@
+"""The web UI's glossary agrees with the docs, and its terms are found in captions."""
+
+import pytest
+
+from orchestrator.web import PAGE
+from orchestrator.web.assets._glossary import module_text
+from tests.support.paths import ROOT
+from tests.support.web.nodejs import ask_node
+
+DOCUMENT = (ROOT / "docs/reference/glossary.md").read_text("utf-8")
+
+
+def test_the_generated_module_is_up_to_date() -> None:
+    """Run ``make glossary`` if this fails."""
+    generated = (PAGE / "learn/glossary_words.js").read_text("utf-8")
+    assert generated == module_text(DOCUMENT)
+
+
+def test_every_entry_is_a_row_of_the_docs() -> None:
+    """This does not rely on the generator."""
+    entries = ask_node("terms.mjs", [])["glossary"]
+    assert {"consensus", "ballot", "Prepare", "partition"} <= {one["term"] for one in entries}
+    for entry in entries:
+        assert f"| {' | '.join(entry.values())} |" in DOCUMENT.splitlines()
+
+
+@pytest.mark.parametrize(
+    ("text", "marked"),
+    [
+        ("Acceptors form majorities.", {"Acceptors": "acceptor", "majorities": "majority"}),
+        ("Accepted answers Accept(1.n1, apple).", {"Accepted": "Accepted", "Accept": "Accept"}),
+        ("n1 accepted it, as its promise allows.", {}),
+        ("A ballot beats lower ballots.", {"ballot": "ballot"}),
+        ("n3's Promise survives a power loss.", {"Promise": "Promise", "power loss": "power loss"}),
+        ("The node runs small-quorum.", {}),
+        ("", {}),
+    ],
+)
+def test_each_term_is_marked_once_and_the_text_is_kept(text: str, marked: dict[str, str]) -> None:
+    """Plurals match, and a message's name needs its capital."""
+    (pieces,) = ask_node("terms.mjs", [text])["pieces"]
+    assert "".join(piece["text"] for piece in pieces) == text
+    found = [(piece["text"], piece["entry"]["term"]) for piece in pieces if "entry" in piece]
+    assert found == list(marked.items())
