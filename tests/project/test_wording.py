@@ -91,8 +91,15 @@ def source_texts():
                 yield f"{file}:{node.lineno}", node.value.strip().partition("\n")[0]
 
 
-LOGGED = set()
-"""Texts that nodes write into log events. Stored scenarios match them, so they cannot change."""
+LOGGED = {
+    "a disk was hurt",
+    "a recovered node passed a wish on",
+    "has heard of no choice since it passed the wish on",
+    "has no vote either, and a wish is passed on only once",
+    "it passes no wish on",
+    "to have it back, format all nodes of the cluster anew, together",
+}
+"""Texts in log events and JSON keys, which cannot change. Plain sentences are shown instead."""
 
 
 @pytest.mark.parametrize("source", [pages, help_texts, shown_sentences, source_texts])
