@@ -10,6 +10,7 @@ import * as change from "./state.js";
 import { compareDrawn } from "./compare/index.js";
 import { learnDrawn } from "./learn/drawn.js";
 import { startTour } from "./learn/index.js";
+import { openKnownBugs, openLessons } from "./learn/list.js";
 import { left } from "./learn/state.js";
 import { drawn } from "./field.js";
 import { makeLive } from "./live/room.js";
@@ -84,9 +85,17 @@ const pageActs = {
   /** @type {import("./stage/header.js").HeaderActs} */
   header: {
     menu: () => update((now) => ({ ...now, menu: !now.menu })),
-    tour: () => pageActs.tour(),
+    sections: {
+      tour: () => pageActs.tour(),
+      lessons: () => openLessons(acts),
+      sandbox: () => mode("sandbox"),
+      live: () => mode("live"),
+      runs: () => update((now) => change.sheetToggled(now, "runs")),
+      bugs: () => openKnownBugs(acts),
+    },
     sheet: (sheet) => update((now) => change.sheetToggled(now, sheet)),
-    mode,
+    run: (name) => pageActs.choose.run(name),
+    replay: () => mode("replay"),
     verdict: () => {
       update((now) => ({ ...now, panel: "verdict" }));
       showDetails(true);
@@ -177,7 +186,7 @@ function showDetails(details) {
 
 /** @param {"replay" | "live" | "sandbox"} tab */
 function mode(tab) {
-  update((now) => ({ ...change.modeChanged(change.tabOf(now.mode) === tab ? now : left(now), tab), sheet: null, menu: false }));
+  update((now) => ({ ...change.modeChanged(left(now), tab), sheet: null, menu: false }));
   live.modeChanged(tab === "live");
   if (tab === "sandbox") sandbox.enter();
   if (tab === "replay" && get().timeline === null) void address.showFirst();

@@ -26,11 +26,29 @@ export const words = {
   closeWelcome: "Close this and look around",
 
   // Header and sheets
+  sections: { tour: "Tour", lessons: "Lessons", sandbox: "Sandbox", live: "Live cluster", runs: "Runs", bugs: "Known bugs" },
+  header: {
+    navigation: "Main",
+    latest: "Latest run",
+    replay: "Back to the recorded run",
+    details: "Details",
+    export: "Export",
+    compare: "Compare",
+    shortcuts: "Shortcuts",
+    fullScreen: "Full screen",
+    more: "More",
+    verdicts: /** @type {Record<string, string>} */ ({ ok: "Safe so far", violated: "Safety violated", unknown: "Safety unknown", "": "Not checked" }),
+    safe: "Safe",
+    noViolationSeen: "No violation seen",
+  },
+  latestRun: "Your latest run:",
+  /** @param {number} count */
+  allRuns: (count) => `All ${counted(count, "run")}`,
   modeNames: { replay: "Replay", live: "Live", sandbox: "Sandbox" },
   dark: "Dark theme",
   light: "Light theme",
   close: "Close",
-  sheets: { runs: "Choose a run", share: "Share this moment", compare: "Two runs side by side", learn: "Exhibits and broken variants", help: "Keys and signs" },
+  sheets: { runs: "Choose a run", share: "Share this moment", compare: "Two runs side by side", learn: "Exhibits and broken variants", help: "Shortcuts and legend" },
   panels: { do: "Do", verdict: "Verdict", learn: "Learn", find: "Find" },
   panelsLabel: "Panels",
   worlds: /** @type {Record<string, string>} */ ({

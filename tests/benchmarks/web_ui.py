@@ -160,7 +160,7 @@ def dropped(browser: Browser, url: str, home: Path, size: int) -> float:
     page.goto(url)
     # Wait for the first story, because it would close anything opened before it.
     page.locator(".happening h2").wait_for()
-    choose(page, "Another run")
+    choose(page, "Runs")
     page.locator("input[type=file]").first.wait_for(state="attached", timeout=_LIMIT_MS)
     began: float = page.evaluate("performance.now()")
     page.locator("input[type=file]").first.set_input_files(home / str(size) / "events.jsonl")
@@ -190,7 +190,7 @@ def live(browser: Browser, rate: int, seconds: float) -> str:
     with feed(rate, seconds + 20) as address:
         page = opened(browser)
         page.goto(address)
-        choose(page, "A live cluster")
+        choose(page, "Live cluster")
         page.wait_for_function(
             "() => Number(/of ([\\d,]+)/.exec(document.querySelector('.happening h2')?.textContent)?.[1]"
             ".replaceAll(',', '')) > 2000"

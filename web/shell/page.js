@@ -16,7 +16,7 @@ import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { acceptors, choice, meters } from "../view/acceptors.js";
 import { controls } from "../view/controls.js";
 import { events } from "../view/events.js";
-import { header } from "../stage/header.js";
+import { header, latestRun } from "../stage/header.js";
 import { stage } from "../stage/view.js";
 import { chooser, help, runBar, sheetCard } from "../view/frame.js";
 import { happening, sentenceAt } from "../view/happening.js";
@@ -38,7 +38,8 @@ export function page(app, act) {
     return html`${header(app, act.header)}
       <main class="stack listing">${app.sheet === null ? nothing : sheetCard(app.sheet, SHEETS[app.sheet](app, act), () => acts.sheet(null))} ${aside}</main>`;
   }
-  const greeting = welcomeCard(app, act);
+  const welcome = welcomeCard(app, act);
+  const greeting = welcome === nothing ? nothing : [welcome, latestRunOffer(app, act)];
   return html`
     ${header(app, act.header)}
     <main class="stack mode-${app.mode} ${deep ? "deep" : "staged"}">
@@ -57,6 +58,18 @@ export function page(app, act) {
     </main>
     <div class="toast-place" role="status">${app.toast === null ? nothing : html`<p class="toast">${app.toast}</p>`}</div>
   `;
+}
+
+/** On the first screen, a link to the newest run that the user has recorded. @param {App} app @param {PageActs} act */
+function latestRunOffer(app, act) {
+  const latest = latestRun(app);
+  if (latest === null) return nothing;
+  const count = app.runs?.length ?? 0;
+  return html`<p class="latest-run">
+    <span class="muted">${words.latestRun}</span>
+    <button class="link" @click=${() => act.choose.run(latest.run)}>${latest.title || latest.run}</button>
+    ${count > 1 ? html`<button class="link muted" @click=${act.header.sections.runs}>${words.allRuns(count)}</button>` : nothing}
+  </p>`;
 }
 
 /** What each sheet holds. @type {Record<Sheet, (app: App, act: PageActs) => unknown>} */

@@ -1,4 +1,5 @@
-// The line above all: what is shown, whether it is safe, and the ways to more.
+// The header. Its first row is the navigation. Its second row names the run that is shown,
+// with the verdict and the tools for that run. On a phone the tools are in a menu.
 
 /** @import {App, Sheet} from "../state.js" */
 
@@ -7,14 +8,18 @@ import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { marksAt } from "../view/judgement.js";
 import { titleOf } from "../view/frame.js";
 import { words } from "../words.js";
-import { stage as said } from "./words.js";
+
+const said = words.header;
+
+/** @typedef {keyof typeof words.sections} Section */
 
 /**
  * @typedef {object} HeaderActs
+ * @property {Record<Section, () => void>} sections
  * @property {() => void} menu
- * @property {() => void} tour
  * @property {(sheet: Sheet) => void} sheet
- * @property {(mode: "replay" | "live" | "sandbox") => void} mode
+ * @property {(name: string) => void} run
+ * @property {() => void} replay
  * @property {() => void} verdict
  * @property {() => void} details
  * @property {() => void} fullScreen
@@ -23,61 +28,91 @@ import { stage as said } from "./words.js";
 
 /** @param {App} app @param {HeaderActs} act */
 export function header(app, act) {
+  const title = titleOf(app);
+  const theme = app.theme === "dark" ? words.light : words.dark;
+  const latest = latestRun(app);
+  const sheet = (/** @type {Sheet} */ name, /** @type {unknown} */ label) =>
+    html`<button class="wide" aria-expanded=${app.sheet === name} @click=${() => act.sheet(name)}>${label}</button>`;
   return html`
     <header class="line">
-      <h1>${words.title}</h1>
-      <div class="menu-place">
-        <button class="title" data-run=${app.source?.name ?? ""} aria-haspopup="true" aria-expanded=${app.menu} title=${said.menu} @click=${act.menu}><span class="run-title">${titleOf(app)}</span> <span aria-hidden="true">▾</span></button>
-        ${app.menu ? menu(app, act) : nothing}
+      <div class="site-row">
+        <h1>${words.title}</h1>
+        ${navigation(app, act)}
+        <span class="spacer wide"></span>
+        ${latest === null ? nothing : html`<button class="wide latest" title=${latest.title || latest.run} @click=${() => act.run(latest.run)}>${said.latest}</button>`}
+        ${sheet("help", html`${said.shortcuts} <kbd>?</kbd>`)}
+        <button class="wide" @click=${act.fullScreen}>${said.fullScreen} <kbd>f</kbd></button>
+        <button class="wide" aria-label=${theme} title=${theme} @click=${act.theme}>◐</button>
       </div>
-      <span class="spacer"></span>
-      ${verdict(app, act)}
-      <button aria-pressed=${app.details} @click=${act.details}>${said.details} <kbd>d</kbd></button>
-      <button class="wide" @click=${act.fullScreen}>${said.fullScreen} <kbd>f</kbd></button>
-      <button class="wide" aria-label=${app.theme === "dark" ? words.light : words.dark} title=${app.theme === "dark" ? words.light : words.dark} @click=${act.theme}>◐</button>
+      <div class="run-row">
+        <p class="title" data-run=${app.source?.name ?? ""} title=${title}><span class="run-title">${title}</span></p>
+        ${tabOf(app.mode) === "replay" ? nothing : html`<button class="wide" @click=${act.replay}>${said.replay}</button>`}
+        ${verdict(app, act)}
+        <button aria-pressed=${app.details} @click=${act.details}>${said.details} <kbd>d</kbd></button>
+        ${sheet("share", said.export)} ${sheet("compare", said.compare)}
+        <div class="menu-place">
+          <button aria-haspopup="true" aria-expanded=${app.menu} @click=${act.menu}>${said.more} <span aria-hidden="true">▾</span></button>
+          ${app.menu ? menu(app, act, theme) : nothing}
+        </div>
+      </div>
     </header>
   `;
 }
 
+/** Return the user's newest run, or null if there is none. The server lists the newest first. @param {App} app */
+export function latestRun({ runs }) {
+  return runs?.[0] ?? null;
+}
+
+/** Return the section that is shown, or null on the first screen, which belongs to none. @param {App} app @returns {Section | null} */
+function currentSection({ sheet, learn, mode, welcome }) {
+  if (sheet === "runs") return "runs";
+  if (sheet === "learn") return "lessons";
+  if (learn.room === "tour") return "tour";
+  if (learn.room === "variants" || learn.room === "variant") return "bugs";
+  if (learn.room !== null) return "lessons";
+  if (mode === "live" || mode === "sandbox") return mode;
+  return welcome === null ? "runs" : null;
+}
+
 /** @param {App} app @param {HeaderActs} act */
-function menu(app, act) {
-  /** @type {[string, () => void][][]} */
-  const groups = [
-    [
-      [said.menuTour, act.tour],
-      [said.menuLearn, () => act.sheet("learn")],
-    ],
-    [
-      ...(tabOf(app.mode) === "replay" ? [] : [/** @type {[string, () => void]} */ ([said.menuReplay, () => act.mode("replay")])]),
-      [said.menuRuns, () => act.sheet("runs")],
-      [said.menuLive, () => act.mode("live")],
-      [said.menuSandbox, () => act.mode("sandbox")],
-    ],
-    [
-      [said.menuShare, () => act.sheet("share")],
-      [said.menuCompare, () => act.sheet("compare")],
-      [said.menuHelp, () => act.sheet("help")],
-    ],
-  ];
-  const chosen = (/** @type {() => void} */ does) => () => {
-    act.menu();
-    does();
+function navigation(app, act) {
+  const current = currentSection(app);
+  const sections = /** @type {[Section, string][]} */ (Object.entries(words.sections));
+  return html`<nav aria-label=${said.navigation}>
+    ${sections.map(([name, label]) => html`<button aria-current=${name === current ? "page" : nothing} @click=${act.sections[name]}>${label}</button>`)}
+  </nav>`;
+}
+
+/** The tools that do not fit into a narrow header. @param {App} app @param {HeaderActs} act @param {string} theme */
+function menu(app, act, theme) {
+  const latest = latestRun(app);
+  const item = (/** @type {string} */ label, /** @type {() => void} */ action) => {
+    const chosen = () => {
+      act.menu();
+      action();
+    };
+    return html`<button @click=${chosen}>${label}</button>`;
   };
   return html`
     <div class="veil" @click=${act.menu}></div>
     <div class="menu">
-      ${groups.map((group) => html`<div class="group-of-menu">${group.map(([name, does]) => html`<button @click=${chosen(does)}>${name}</button>`)}</div>`)}
+      ${latest === null ? nothing : item(said.latest, () => act.run(latest.run))}
+      ${tabOf(app.mode) === "replay" ? nothing : item(said.replay, act.replay)}
+      ${item(said.export, () => act.sheet("share"))} ${item(said.compare, () => act.sheet("compare"))}
+      ${item(words.sheets.help, () => act.sheet("help"))}
+      ${document.fullscreenEnabled ? item(said.fullScreen, act.fullScreen) : nothing} ${item(theme, act.theme)}
     </div>
   `;
 }
 
-/** One quiet sign; it leads to the rules. @param {App} app @param {HeaderActs} act */
+/** The checker's verdict so far. A click opens the list of rules. @param {App} app @param {HeaderActs} act */
 function verdict(app, act) {
   if (app.timeline === null) return nothing;
   const { mark, over } = marksAt(app);
   const bad = mark === "violated";
   return html`<button class="verdict-sign ${mark}" @click=${act.verdict}>
     <svg viewBox="0 0 20 20" aria-hidden="true"><circle cx="10" cy="10" r="9" /><path d=${bad ? "M6.5 6.5l7 7m0-7l-7 7" : mark === "ok" ? "M5.8 10.4l3 3 5.6-6.3" : "M10 5.5v5m0 3v.5"} /></svg>
-    <span>${mark === "ok" && app.timeline.witnessed ? said.noBreachSeen : mark === "ok" && over ? said.safe : said.verdicts[mark]}</span>
+    <span>${mark === "ok" && app.timeline.witnessed ? said.noViolationSeen : mark === "ok" && over ? said.safe : said.verdicts[mark]}</span>
   </button>`;
 }

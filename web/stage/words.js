@@ -39,20 +39,4 @@ export const stage = {
   earlier: (count) => `${count.toLocaleString("en")} before`,
   /** @param {number} count */
   later: (count) => `${count.toLocaleString("en")} more`,
-
-  menu: "What is on the stage",
-  details: "Details",
-  fullScreen: "Full screen",
-  verdicts: /** @type {Record<string, string>} */ ({ ok: "Safe so far", violated: "Safety broken", unknown: "Not certain", "": "Not judged" }),
-  safe: "Safe",
-  noBreachSeen: "No breach seen",
-  menuTour: "The tour, in six steps",
-  menuLearn: "Exhibits and broken variants",
-  menuReplay: "Back to the recorded run",
-  menuRuns: "Another run…",
-  menuLive: "A live cluster",
-  menuSandbox: "A sandbox of your own",
-  menuShare: "Share this moment…",
-  menuCompare: "Compare two runs…",
-  menuHelp: "Keys and signs",
 };

@@ -55,7 +55,7 @@ class TestAccess:
         page = reopened(still, moments.get(view, run(PARTITION)))
         expect(page.locator("h2").first).to_be_visible()
         if view == "list":
-            choose(page, "Another run")
+            choose(page, "Runs")
             expect(page.locator(".runs .run")).to_have_count(3)
         if view == "help":
             page.keyboard.press("?")

@@ -66,7 +66,7 @@ def shared(page: Page, what: str = f"run={LATE}", at: str = "", theme: Theme = "
     awaited(page, f"document.documentElement.dataset.theme === '{theme}'")
     follow(page, what, at)
     settled(page)
-    choose(page, "Share")
+    choose(page, "Export")
     page.get_by_label("what is in sight").check()
     return page
 
@@ -211,7 +211,7 @@ class TestSheet:
             },
         )
         expect(page.locator("#now-title")).to_contain_text(f"of {len(lines)}")
-        choose(page, "Share")
+        choose(page, "Export")
         expect(page.locator(".share")).to_contain_text(f"of {len(lines)}")
         log = made(page, "Log")[1]
         assert sorted(log.splitlines(keepends=True)) == sorted(map(encode, lines))
@@ -224,10 +224,10 @@ class TestSheet:
         path.write_bytes(b"".join(map(encode, log_lines(26_000))))
         assert path.stat().st_size > 5_000_000
         page = visit(f"#run={PARTITION}")
-        choose(page, "Another run")
+        choose(page, "Runs")
         page.locator("input[type=file]").first.set_input_files(path)
         expect(page.locator(".happening")).to_contain_text("of 26,000")
-        choose(page, "Share")
+        choose(page, "Export")
         assert made(page, "Log")[1] == path.read_bytes()
         trace = json.loads(made(page, "Chrome trace")[1])["traceEvents"]
         told = [one["args"] for one in trace if "line" in one.get("args", {})]
@@ -247,7 +247,7 @@ class TestSheet:
             feed.bring(1_000)
             page = open_page("#live")
             expect(page.locator(".run-bar")).to_contain_text("1,000 events")
-            choose(page, "Share")
+            choose(page, "Export")
             assert made(page, "Log")[1].decode() == text_of(lines[:1_000])
             feed.bring(500)
             expect(page.locator(".share")).to_contain_text("of 1,500")

@@ -34,7 +34,7 @@ def test_the_stage_tells_each_reply_of_an_acceptor(visit, folders, size):
     assert "accepted apple at 1.g1. n1 is killed. n1 is back, and must keep its promises." in said
     assert "disk" not in said
     expect(page.locator(".guessed")).to_contain_text("The lab plays n2 and n3")
-    expect(page.locator(".verdict-sign")).to_have_text("Safety broken")
+    expect(page.locator(".verdict-sign")).to_have_text("Safety violated")
 
 
 def test_the_verdict_says_what_is_not_judged(visit, folders):
@@ -42,7 +42,7 @@ def test_the_verdict_says_what_is_not_judged(visit, folders):
     page = visit(run(folders[1].name))
     assert "disk" not in " ".join(walk(page))
     page.keyboard.press("End")
-    page.get_by_role("button", name="No breach seen").click()
+    page.get_by_role("button", name="No violation seen").click()
     expect(page.locator(".rules .rule-ok")).to_have_count(6)
     expect(page.locator(".rule-not-judged").last).to_contain_text(
         "network traffic does not show disk writes"

@@ -91,7 +91,7 @@ class TestVerdict:
         ]
         path.write_text(json.dumps(verdict), encoding="utf-8")
         page = reopened(shared, run(PARTITION))
-        choose(page, "Another run")
+        choose(page, "Runs")
         page.locator("input[type=file]").set_input_files(sorted(folder.iterdir()))
         items = page.locator(".expectations li")
         # Before the end they would spoil it.
@@ -111,7 +111,7 @@ class TestVerdict:
         for name in ("events.jsonl", "run.json", "verdict.json", "why.json"):
             (tmp_path / name).write_bytes(files[name])
         page = reopened(shared, run(PARTITION))
-        choose(page, "Another run")
+        choose(page, "Runs")
         page.locator("input[type=file]").set_input_files(sorted(tmp_path.iterdir()))
         expect(page.locator(".violations")).to_contain_text("R1")
         expect(page.locator(".run-title")).to_have_text(

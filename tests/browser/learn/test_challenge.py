@@ -29,7 +29,7 @@ def test_your_turn_stays_in_sight_and_leads_back(sandbox: Page) -> None:
         card.get_by_role("button", name="Back to the exhibit").click()
         expect(stage(page).locator(".challenge")).to_be_visible()
         expect(card).to_have_count(0)
-        choose(page, "A sandbox")
+        choose(page, "Sandbox")
         expect(card).to_be_visible()
         card.get_by_role("button", name="Put the challenge away").click()
         expect(card).to_have_count(0)

@@ -409,10 +409,8 @@ def test_axe_finds_nothing(wide: Page, hash_: str, judged: int) -> None:
 def test_the_tour_is_taken_with_the_keyboard_alone(visit: Callable[..., Page]) -> None:
     """From the menu to the first prediction, with Tab and Enter."""
     page = visit("")
-    page.locator(".line .title").focus()
-    page.keyboard.press("Enter")
-    expect(page.locator(".menu")).to_be_visible()
     page.keyboard.press("Tab")
+    expect(page.get_by_role("navigation").get_by_role("button", name="Tour")).to_be_focused()
     page.keyboard.press("Enter")
     at_step(page, 1)
     button = stage(page).get_by_role("button", name="Next")

@@ -265,7 +265,7 @@ class TestTime:
         before = events(tab)
         choose(tab, "Back to the recorded run")
         expect(tab.locator(".run-title")).to_contain_text("survives rivals")
-        choose(tab, "A live cluster")
+        choose(tab, "Live cluster")
         expect(tab.locator(".run-bar .now")).to_be_visible()
         assert events(tab) >= before
 
@@ -325,7 +325,7 @@ def test_a_run_is_begun_and_ended_from_the_page(
         visiting(browser, site.url) as visit,
     ):
         page = visit(f"#token={site.token}")
-        choose(page, "A live cluster")
+        choose(page, "Live cluster")
         expect(page.locator(".start")).to_contain_text("A live run starts 3 local processes")
         page.get_by_role("button", name="Begin a live run").click()
         expect(page.locator(".run-bar .now")).to_be_visible()

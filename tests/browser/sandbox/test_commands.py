@@ -257,7 +257,7 @@ class TestMeanwhile:
             let_go()
             expect(page).to_have_url(re.compile("#story="))
             expect(page.locator(".sentence")).to_be_visible()
-        choose(page, "A sandbox")
+        choose(page, "Sandbox")
         expect(branches(page)).to_have_count(2)
         expect(page.locator("main.mode-sandbox")).to_be_visible()
         expect(page.locator(".ring .node.down")).to_have_count(1)

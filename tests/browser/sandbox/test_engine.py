@@ -14,7 +14,7 @@ class TestEngine:
         with visiting(browser, sandbox_address) as visit:
             page = visit()
             expect(page.locator(".sentence")).to_be_visible()
-            choose(page, "A sandbox")
+            choose(page, "Sandbox")
             expect(page.get_by_role("progressbar")).to_be_visible()
             choose(page, "Back to the recorded run")
             page.keyboard.press("Shift+ArrowRight")
@@ -29,7 +29,7 @@ class TestEngine:
                 page.route("**/sandbox.json", lambda route: route.fulfill(json=missing))
 
             page = visit(prepare=without)
-            choose(page, "A sandbox")
+            choose(page, "Sandbox")
             expect(page.locator(".start")).to_contain_text("Pyodide is not there.")
             expect(page.get_by_role("button", name="Run it")).to_have_count(0)
 
@@ -43,7 +43,7 @@ class TestDropped:
         sandbox.get_by_role("tab", name="Verdict").click()
         sandbox.keyboard.press("End")
         expect(sandbox.locator(".violations")).to_contain_text("R4")
-        choose(sandbox, "A sandbox")
+        choose(sandbox, "Sandbox")
 
     def test_logs_of_single_nodes_are_judged_together(self, sandbox: Page) -> None:
         """What breaks the rule stands in two of them; each alone has nothing against it."""
@@ -55,4 +55,4 @@ class TestDropped:
         drop(sandbox, files)
         expect(sandbox.locator(".happening")).to_contain_text(f"of {len(lines)}")
         expect(sandbox.locator(".run-bar .verdict-violated")).to_be_visible()
-        choose(sandbox, "A sandbox")
+        choose(sandbox, "Sandbox")

@@ -267,7 +267,7 @@ def made(shown: Shown, button: str) -> bytes:
 
 def share(shown: Shown) -> Page:
     """Its page with the sheet open."""
-    choose(shown.page, "Share")
+    choose(shown.page, "Export")
     expect(shown.page.locator(".share")).to_be_visible()
     return shown.page
 

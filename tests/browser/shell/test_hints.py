@@ -76,5 +76,5 @@ def test_no_button_offers_the_scenario_of_a_live_run(visit: Callable[..., Page])
         }"""
     )
     assert found == [True, True, False, False]
-    choose(page, "Share")
+    choose(page, "Export")
     expect(page.get_by_role("button", name="Scenario", exact=True)).to_be_enabled()

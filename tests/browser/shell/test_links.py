@@ -122,7 +122,7 @@ class TestAddress:
         """It was about what was shown, and its own link would hide the new one."""
         page = reopened(shared, run(CRASH))
         sheet = page.locator(".sheet")
-        for name in ("Compare", "Share", "Keys and signs"):
+        for name in ("Compare", "Export", "Shortcuts"):
             choose(page, name)
             expect(sheet).to_have_count(1)
             page.evaluate("hash => { location.hash = hash; }", run(PARTITION))
@@ -136,7 +136,7 @@ class TestAddress:
         expect(page.locator(".sentence")).to_have_text(narrate(lines[9]), use_inner_text=True)
         expect(sheet).to_have_count(0)
         choose(page, "Compare")
-        choose(page, "A sandbox")
+        choose(page, "Sandbox")
         expect(page.locator(".start")).to_be_visible()
         expect(sheet).to_have_count(0)
 

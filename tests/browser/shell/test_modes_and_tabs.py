@@ -149,7 +149,7 @@ class TestShell:
             page.keyboard.press("Shift+ArrowRight")
         settled(page)
         said_then = sentence(page)
-        choose(page, "A live cluster")
+        choose(page, "Live cluster")
         expect(page.locator(".start")).to_contain_text("Watch a live cluster")
         choose(page, "Back to the recorded run")
         expect(page.locator(".sentence")).to_have_text(said_then, use_inner_text=True)
@@ -166,7 +166,7 @@ class TestShell:
     def test_sheets_open_one_at_a_time_and_close_with_escape(self, shared: Page) -> None:
         """Runs, share, compare, help."""
         page = reopened(shared, run(PARTITION))
-        for name in ("Another run", "Share", "Compare", "Keys and signs"):
+        for name in ("Runs", "Export", "Compare", "Shortcuts"):
             choose(page, name)
             expect(page.locator(".sheet")).to_have_count(1)
         expect(page.locator(".sheet")).to_contain_text("part the marked nodes from the others")

@@ -25,7 +25,7 @@ def followed(page: Page, hash_: str) -> Page:
 def choose_story(page: Page, text: str) -> None:
     """Open the list of runs and click the entry with this name."""
     settled(page)
-    choose(page, "Another run")
+    choose(page, "Runs")
     page.locator(".chooser .story", has=page.get_by_text(text, exact=True)).click()
     expect(page.locator(".sheet")).to_have_count(0)
 
@@ -77,7 +77,7 @@ class TestLists:
         expect(stage(page)).to_have_count(0)
         for leaves in (
             lambda: page.evaluate("location.hash = '#story=basic'"),
-            lambda: choose(page, "A live cluster"),
+            lambda: choose(page, "Live cluster"),
         ):
             page.evaluate("location.hash = '#tour=3'")
             expect(stage(page)).to_be_visible()
@@ -95,7 +95,7 @@ class TestTour:
         expect(page).to_have_url(re.compile(r"#tour=2\.2$"))
         page.keyboard.press("Escape")
         expect(stage(page)).to_have_count(0)
-        choose(page, "The tour")
+        choose(page, "Tour")
         expect(page).to_have_url(re.compile(r"#tour=2\.2$"))
         expect(stage(page).locator("[aria-current=step]")).to_have_text("2")
 
@@ -126,7 +126,7 @@ class TestLink:
         page = reopened(shared, "#story=basic")
         page.context.grant_permissions(["clipboard-read", "clipboard-write"])
         page.keyboard.press("End")
-        choose(page, "Share")
+        choose(page, "Export")
         page.get_by_role("button", name="Make the link").click()
         field = page.get_by_label("Link", exact=True)
         expect(field).to_have_value(re.compile("#story=basic&at="))
@@ -137,12 +137,12 @@ class TestLink:
     def test_it_is_that_of_its_own_moment_only(self, shared: Page) -> None:
         """Whoever goes on, or opens another run, is not offered the old one."""
         page = reopened(shared, "#story=basic")
-        choose(page, "Share")
+        choose(page, "Export")
         page.get_by_role("button", name="Make the link").click()
         expect(page.get_by_label("Link", exact=True)).to_be_visible()
-        choose(page, "Share")
+        choose(page, "Export")
         page.keyboard.press("ArrowRight")
-        choose(page, "Share")
+        choose(page, "Export")
         expect(page.get_by_role("button", name="Make the link")).to_be_visible()
         expect(page.get_by_label("Link", exact=True)).to_have_count(0)
 

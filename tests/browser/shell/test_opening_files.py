@@ -24,7 +24,7 @@ class TestChoosing:
     def test_a_run_is_chosen_from_the_list(self, shared: Page) -> None:
         """Each with its title and verdict; then the address leads to it."""
         page = reopened(shared, "#story=basic")
-        choose(page, "Another run")
+        choose(page, "Runs")
         expect(page.locator(".runs .run")).to_have_count(3)
         page.locator(".runs").get_by_role("button", name="Three here, two there").click()
         expect(page.locator(".run-title")).to_contain_text("both sides propose")
@@ -34,10 +34,10 @@ class TestChoosing:
     def test_another_run_can_be_chosen_afterwards(self, shared: Page) -> None:
         """The list opens again, and going back is one press of Escape."""
         page = reopened(shared, run(PARTITION))
-        choose(page, "Another run")
+        choose(page, "Runs")
         page.keyboard.press("Escape")
         expect(page.locator(".chooser")).to_have_count(0)
-        choose(page, "Another run")
+        choose(page, "Runs")
         page.locator(".runs").get_by_role("button", name="A node is killed").click()
         expect(page.locator(".run-title")).to_contain_text("killed")
 
@@ -69,7 +69,7 @@ class TestChoosing:
         """The keyboard's way to drop a run."""
         folder = write_run(tmp_path, "picked", scripted("R4-ignores-reported-values"))
         page = reopened(shared, run(PARTITION))
-        choose(page, "Another run")
+        choose(page, "Runs")
         page.locator("input[type=file]").set_input_files(sorted(folder.iterdir()))
         expect(page.locator(".verdict > h3").first).to_contain_text("violated")
 

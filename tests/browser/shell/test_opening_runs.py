@@ -99,5 +99,5 @@ def test_a_log_that_is_gone_is_said_by_whoever_exports_it(
 def export(page: Page, what: str) -> None:
     """Ask for a file in the share sheet."""
     if page.locator(".share").count() == 0:
-        choose(page, "Share")
+        choose(page, "Export")
     page.locator(".share-files").get_by_role("button", name=what, exact=True).click()

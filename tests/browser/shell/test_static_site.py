@@ -110,8 +110,7 @@ class TestInTheBrowser:
     def test_it_says_where_a_live_run_is_to_be_had(self, opened: Published) -> None:
         """There is none here: the sentence is that of ``live.json``, and nothing can be begun."""
         page = opened.page
-        page.locator(".title").click()
-        page.get_by_role("button", name="A live cluster").click()
+        page.get_by_role("navigation").get_by_role("button", name="Live cluster").click()
         expect(page.locator(".start")).to_contain_text("This is a published copy of the web UI")
         expect(page.locator(".start")).to_contain_text("make web")
         expect(page.get_by_role("button", name="Begin a live run")).to_have_count(0)

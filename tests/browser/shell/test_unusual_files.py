@@ -45,6 +45,6 @@ class TestForms:
         packed = [named_gzip(first, b"\x1f\x8b\x08\x01"), *map(gzip.compress, rows)]
         path.write_bytes(b"".join(packed))
         page = visit("#story=basic")
-        choose(page, "Another run")
+        choose(page, "Runs")
         page.locator("input[type=file]").first.set_input_files(path)
         expect(page.locator(".happening")).to_contain_text(f"of {len(packed)}")

@@ -78,7 +78,7 @@ def test_details_show_the_same_moment(visit: Visit) -> None:
 def test_a_breach_stops_the_stage_and_its_proofs_stay(visit: Visit) -> None:
     """They are 1 and 2 on ring and strip, also while one goes through them."""
     page = visit("#story=tour--ignore-accepted", **CALM)
-    expect(page.locator(".verdict-sign")).to_have_text("Safety broken")
+    expect(page.locator(".verdict-sign")).to_have_text("Safety violated")
     expect(say(page)).to_contain_text("its promises do not justify")
     for _ in range(2):
         expect(page.locator("#ring .pin")).to_have_count(2)
@@ -103,8 +103,7 @@ def test_back_goes_back(visit: Visit) -> None:
         page.keyboard.press("ArrowRight")
     settled(page)
     told = say(page).text_content()
-    page.locator(".title").click()
-    page.get_by_role("button", name="The tour, in six steps").click()
+    page.get_by_role("navigation").get_by_role("button", name="Tour").click()
     expect(page.locator(".guide")).to_be_visible()
     page.go_back()
     expect(page.locator(".guide")).to_have_count(0)
@@ -116,9 +115,8 @@ def test_back_goes_back_before_the_next_run_has_come(visit: Visit) -> None:
     held = []
     page = visit("#story=basic", **CALM)
     page.route("**/stories/tour/events.jsonl", lambda route: held.append(route))  # noqa: PLW0108
-    page.locator(".title").click()
     with page.expect_request("**/stories/tour/events.jsonl"):
-        page.get_by_role("button", name="The tour, in six steps").click()
+        page.get_by_role("navigation").get_by_role("button", name="Tour").click()
     page.go_back()
     expect(page.locator(".busy")).to_have_count(0)
     with page.expect_request_finished(lambda request: request.url.endswith("events.jsonl")):
@@ -132,10 +130,10 @@ def test_full_screen_leaves_ring_sentence_and_verdict(visit: Visit) -> None:
     page = visit("#story=basic", viewport=SIZES["projector"], **CALM)
     page.mouse.move(600, 600)
     page.keyboard.press("f")
-    expect(page.locator(".line .menu-place")).to_have_css("opacity", "0")
+    expect(page.locator(".line .site-row")).to_have_css("opacity", "0")
     expect(page.locator(".verdict-sign")).to_have_css("opacity", "1")
     page.locator(".line").hover()
-    expect(page.locator(".line .menu-place")).to_have_css("opacity", "1")
+    expect(page.locator(".line .site-row")).to_have_css("opacity", "1")
 
 
 def test_escape_closes_a_menu_before_it_leaves_the_tour(visit: Visit) -> None:

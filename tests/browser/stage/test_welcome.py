@@ -114,7 +114,7 @@ class TestWelcome:
         with page.expect_request(STORY):
             page.evaluate("location.hash = '#'")
         expect(page.locator(".busy")).to_contain_text("the run of the tour")
-        choose(page, "A live cluster")
+        choose(page, "Live cluster")
         expect(page.locator(".start")).to_contain_text("Watch a live cluster")
         with page.expect_response(STORY) as come:
             let_go.append(True)

@@ -142,9 +142,14 @@ def keep_pictures(test: str) -> None:
 
 
 def choose(page: Page, name: str) -> None:
-    """Choose something from the menu at the run's title."""
-    page.locator(".line .title").click()
-    page.locator(".menu").get_by_role("button", name=name).click()
+    """Click a section or a tool in the header. In a narrow window, tools are in the More menu."""
+    header = page.locator(".line")
+    button = header.get_by_role("button", name=name)
+    more = header.get_by_role("button", name="More")
+    expect(button.or_(more).first).to_be_visible()
+    if not button.is_visible():
+        more.click()
+    button.click()
 
 
 def awaited(page: Page, condition: str) -> None:

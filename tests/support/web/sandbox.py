@@ -133,7 +133,7 @@ def link_of(page: Page) -> str:
     """The address once it names what is shown; a command changes it a moment after its answer."""
     # A link goes when the page moves on.
     at_rest(page)
-    choose(page, "Share")
+    choose(page, "Export")
     page.get_by_role("button", name="Make the link").click()
     field = page.get_by_label("Link", exact=True)
     expect(field).to_have_value(LINK)
