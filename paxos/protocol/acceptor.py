@@ -66,9 +66,10 @@ class Acceptor:
         responded to a prepare request having a number greater than n". The
         proposal is persisted before the reply is sent (§2.5).
 
-        Like the paper's acceptor, this one does not check whether it accepted
+        Like the paper's acceptor, this class does not check whether it accepted
         another value at the same ballot. Sending one value per ballot is the
-        proposer's duty (rule R3), and a check here would hide a faulty proposer.
+        proposer's duty (the log checker's rule R3), and a check here would hide a
+        faulty proposer.
 
         Returns:
             The next state and the effects: ``Persist`` if the state changed,

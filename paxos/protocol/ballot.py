@@ -91,15 +91,15 @@ def next_round(
         member_count: N, the number of acceptors.
         last_round: the highest round that this proposer has used in the instance,
             or -1. The result is higher, so no ballot is used twice.
-        highest: the highest ballot that it has seen. The next ballot is higher.
+        highest: the highest ballot that this proposer has seen. The next ballot is higher.
 
     Raises:
         RangeExhausted: no such round is left. Under ``RANGES`` the limit is the end
             of the proposer's block, because the next block belongs to another node.
-            Otherwise it is ``MOST_ROUND``, which a guest may have used.
+            Otherwise it is ``MOST_ROUND``; a guest may already have used that round.
     """
-    # A node with a higher ID could reuse the round of `highest` and still be above
-    # it, but a new round is easier to follow and costs nothing.
+    # If this node's ID is higher than that of `highest`, the same round would already give
+    # a higher ballot. But a new round is easier to follow and costs nothing.
     least = max(last_round, highest.round) + 1
     blocker = str(highest)
     if last_round > highest.round:
@@ -107,7 +107,7 @@ def next_round(
     if scheme is NumberScheme.RANGES and node_id not in GUESTS:
         first = (node_id - 1) * RANGE_SIZE
         last = first + RANGE_SIZE - 1
-        # Round 0 belongs to n1's block, and is above `Ballot.ZERO` for it.
+        # n1 may use round 0, because ballot (0, n1) is still above `Ballot.ZERO`.
         round_ = first if last_round < 0 and highest == Ballot.ZERO else max(least, first)
         if round_ > last:
             raise RangeExhausted(

@@ -16,15 +16,16 @@ class Settings:
         patience_ms: the phase timeout: how long to wait for a quorum in each phase.
         backoff: whether to wait before a retry. Without back-off, two proposers
             can pre-empt each other forever.
-        backoff_base_ms: the longest wait before the second attempt. It doubles with
-            each attempt. The actual wait is random, from half of it to all of it.
+        backoff_base_ms: the longest wait before the second attempt. This maximum doubles
+            with each attempt. The actual wait is random, from half the maximum to all of it.
         backoff_most_ms: the upper limit of that doubling.
         attempt_limit: the number of attempts after which a proposer stops, provided
             that no client is still waiting.
         learn_interval_ms: the interval for resending an unacknowledged Learn, and
             the delay before a node's first Status request.
         learn_timeout_ms: how long a node that has accepted a proposal waits to learn
-            the outcome before it starts its own ballot (randomly up to twice this).
+            the outcome. It then starts a ballot without a client request (an *own
+            ballot*) to find out. The actual wait is random, up to twice this long.
         own_ballots: whether a node starts such ballots at all.
     """
 
@@ -56,7 +57,7 @@ CORE_NAMES: Final = {public: name for name, public in PUBLIC_NAMES.items()}
 
 @dataclass(frozen=True, slots=True)
 class Config:
-    """One node's view of one instance: its number, this node, the acceptors and the settings."""
+    """One node's view of one instance: instance number, node ID, acceptors and settings."""
 
     instance: int
     node_id: NodeId

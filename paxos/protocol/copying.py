@@ -30,7 +30,7 @@ def _replace(old: Any, /, **changes: Any) -> Any:
 
 
 if TYPE_CHECKING:
-    # Under this name mypy checks the changes against the fields.
+    # Let mypy see the standard function, for which it checks the changes against the fields.
     from dataclasses import replace as replace  # noqa: PLC0414 - exported
 else:
     replace = _replace

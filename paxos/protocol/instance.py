@@ -164,7 +164,7 @@ class Instance:
 
     @property
     def settled(self) -> bool:
-        """Whether the value is learned and every Learn is acknowledged: ``LinkUp`` is a no-op."""
+        """Whether the value is learned and every Learn is acknowledged, so none needs resending."""
         return self.learner.learned is not None and not self.learner.unanswered
 
     def step(self, given: Input) -> tuple["Instance", tuple[Effect, ...]]:

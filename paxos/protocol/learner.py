@@ -49,7 +49,8 @@ class Learner:
         tallies: the Accepted replies so far, sorted by ballot; empty once learned.
         unanswered: the peers that have not acknowledged the Learn yet, sorted.
         ask_ms: the interval until the next Status request; 0 if none is scheduled.
-        own_ballot_planned: whether the own-ballot timer is running.
+        own_ballot_planned: whether the timer is running after which this node starts
+            a ballot of its own to learn the outcome.
     """
 
     config: Config
@@ -116,7 +117,8 @@ class Learner:
             return self, [Ignore("its evidence is no quorum")]
         confirm: list[Effect] = [] if answer else [Send(source, Learned(message.instance))]
         if self.learned is not None:
-            # Only a broken protocol can choose a different value. The log records it.
+            # A different value can be chosen only if the protocol is broken. The reason in
+            # ``Ignore`` then puts the conflict in the log.
             news = message.value != self.learned.value
             known = "it has learned another value" if news else "it has learned already"
             return self, [Ignore(known), *confirm]
@@ -167,9 +169,10 @@ class Learner:
         return self, [*self._tell((peer,)), self._resend_timer()]
 
     def on_involved(self, *, accepted: bool) -> tuple["Learner", list[Effect]]:
-        """Schedule how to learn the outcome, now that this node takes part in the instance.
+        """Set the timers for finding out the outcome, now that this node takes part.
 
-        It takes part once it has promised, accepted or received a client request.
+        A node takes part in an instance once it has promised, accepted or received a
+        client request.
 
         Args:
             accepted: whether this node's acceptor has accepted a proposal. Only
@@ -195,16 +198,17 @@ class Learner:
         if self.learned is not None:
             return self, [Ignore("it has learned already")]
         if not self.ask_ms:
-            # For example a timer from before a crash, delivered manually after it.
+            # This happens if a timer set before a crash is fired manually after the restart.
             return self, [Ignore("no question is planned")]
         asking = replace(self, ask_ms=min(self.ask_ms * 2, ASK_MOST_MS))
         question = Status(self.config.instance)
         return asking, [*(Send(node, question) for node in reachable), asking._ask_timer()]
 
     def on_own_ballot(self) -> tuple["Learner", list[Effect]]:
-        """Handle the own-ballot timer: set it again, in case this ballot fails.
+        """Handle the timer after which this node starts a ballot to learn the outcome.
 
-        ``Instance`` then has the proposer start the ballot.
+        This method only sets the timer again, in case that ballot fails. ``Instance``
+        then has the proposer start the ballot.
         """
         if self.learned is not None:
             return self, [Ignore("it has learned already")]

@@ -102,7 +102,7 @@ class Proposer:
             The next state and the effects: ``SetTimer`` for the request's timeout,
             then the effects of :meth:`begin` if the proposer was idle.
         """
-        # If an Accept for this value is already out, it counts for this request too.
+        # If an Accept for this value was already sent, this request counts as sent too.
         sent = any(w.sent and w.value == wish.value for w in self.wishes) or (
             self.pushing is not None and self.pushing.value == wish.value
         )
@@ -200,19 +200,20 @@ class Proposer:
         reported = self.highest_report()
         if reported is not None and reported.accepted is not None:
             # This step makes Paxos safe. If a value was chosen at a lower ballot, a
-            # majority accepted it. That majority shares an acceptor with ours, which
-            # has reported that proposal or a later one. By induction, every later
-            # proposal carries the same value. So the value of the highest reported
-            # proposal cannot contradict an earlier choice.
+            # majority accepted it. That majority shares an acceptor with the majority
+            # that promised, and the shared acceptor has reported that proposal or a later
+            # one. By induction, every later proposal carries the same value. So the value
+            # of the highest reported proposal cannot contradict an earlier choice.
             value = reported.accepted.value
         elif self.wishes:
-            # A majority has accepted nothing below this ballot and has promised not
-            # to. No lower ballot can choose a value, so the client's value is safe.
+            # A majority has accepted nothing below this ballot and has promised never to
+            # do so. No lower ballot can choose a value, so the client's value is safe.
             value = self.wishes[0].value
         else:
-            # The ballot was started only to learn the chosen value, and no Promise
-            # has reported one yet. A later Promise may, such as this node's own, whose
-            # accepted proposal triggered the ballot. Wait until the phase timeout.
+            # The ballot was started only to learn the chosen value, and no Promise has
+            # reported a value yet. A later Promise may still do so: this node's own
+            # acceptor holds the proposal that triggered the ballot. Keep waiting until
+            # the phase timeout.
             return self, []
         pushing = Proposal(self.ballot, value)
         pushed = replace(

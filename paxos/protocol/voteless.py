@@ -54,11 +54,14 @@ class Relay(Proposer):
     """
 
     def begin(self) -> tuple[Proposer, list[Effect]]:
-        """Start no ballot, because the node may have used any ballot for another value."""
+        """Start no ballot: before it lost its disk, the node may have used any ballot already."""
         return self, [_NO_VOTE]
 
     def on_propose(self, wish: ProposeRequested) -> tuple[Proposer, list[Effect]]:
-        """Queue a client request. A 0 ms timer forwards it, as timers list the reachable voters."""
+        """Queue a client request, and set a 0 ms timer that forwards it.
+
+        The timer is needed because only ``TimeoutFired`` lists the reachable voters.
+        """
         return replace(self, wishes=(*self.wishes, Wish(wish.request, wish.value))), [
             self._timer(Timer.PASS, wish.request, 0),
             self._timer(Timer.GIVE_UP, wish.request, wish.timeout_ms),
