@@ -50,7 +50,7 @@ docs/reference/settings.md lists the settings and the exit codes.
 SWITCH_INTERVAL_S: Final = 0.0005
 """How long a thread keeps the GIL while another thread waits for it."""
 COLLECTION_THRESHOLD_COUNT: Final = 20_000
-"""Allocations between garbage collections. Protocol steps create many objects but no cycles."""
+"""Allocations between garbage collections. It is high because protocol steps create no cycles."""
 
 
 def main(arguments: list[str]) -> int:

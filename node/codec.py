@@ -150,7 +150,8 @@ class Codec:
         """
         timeout_ms, cause = request.timeout_ms or default_timeout_ms, _line(request, 0)
         if request.HasField("passed_by"):
-            # Clamp, because a peer does not know this limit and would resend a rejected proposal.
+            # Shorten the timeout instead of rejecting the request, because the forwarding
+            # peer does not know this limit and would keep resending it.
             timeout_ms = min(timeout_ms, most_ms)
             cause = _line(request.passed_by, self._source(request.passed_by.source))
         elif request.timeout_ms > most_ms:

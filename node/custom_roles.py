@@ -63,7 +63,7 @@ def load(path: Path) -> dict[str, Any]:
 
 
 def _check_overrides(path: Path, own: type, base: type) -> None:
-    """Reject a misspelt or missing override, which would test the built-in code instead."""
+    """Reject a misspelt or missing override, because the built-in handler would run instead."""
     parents = [one for one in own.__mro__ if one not in base.__mro__]
     names = {name: thing for one in parents for name, thing in vars(one).items()}
     known = [name for name in dir(base) if not name.startswith("__")]
@@ -100,7 +100,10 @@ def place_of(path: Path, thing: Any) -> str:
 
 
 def raised(path: Path, error: BaseException, who: str, otherwise: str) -> BadClass:
-    """Convert an exception to ``BadClass``, located at ``otherwise`` if not in user code."""
+    """Convert an exception to a ``BadClass`` that names the line in the user's code.
+
+    If the traceback has no such line, the message names ``otherwise`` instead.
+    """
     stack = traceback.extract_tb(error.__traceback__)
     frames = [(frame.filename, frame.lineno) for frame in stack]
     did = f"raised {type(error).__name__}: {str(error)[:_MESSAGE_LIMIT_COUNT]}".rstrip(": .")

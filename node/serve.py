@@ -85,7 +85,7 @@ async def serve(config: Config, played: NodeParts = CORRECT) -> int:
         raise BadConfiguration(
             f"PAXOS_HEALTH_FILE must be in a directory that exists (got {config.health_file!r})"
         )
-    # Bind first, so that an address in use does not use up an incarnation number.
+    # Bind first: opening the disk starts a new incarnation, which a busy port would waste.
     public = _server(config, config.listen, "PAXOS_LISTEN", stream_count=len(config.peers))
     control = _server(config, (config.control_listen,), "PAXOS_CONTROL_LISTEN")
     files = RealFiles(Path(config.state_dir))
@@ -216,7 +216,7 @@ class Node:
         log.write(started)
         if self._recovered.torn is not None:
             log.write(self._recovered.torn.line())
-        # A broken variant may alter the stored state on recovery. Log and use its version.
+        # A broken variant may alter the stored state on recovery. Log and use the altered state.
         instances = {
             number: self._roles.recover(stored)
             for number, stored in self._recovered.instances.items()
@@ -278,7 +278,10 @@ class Node:
         self._catchup.on_link_up(peer)
 
     def _on_foreign(self, peer: Peer) -> None:
-        """Stop if a majority shares another identity: this node's disk is the foreign one."""
+        """Stop if a majority of the members share a cluster identity that is not this node's.
+
+        This node's disk then belongs to another cluster.
+        """
         theirs = peer.other_identity
         others = [number for number, one in self._peers.items() if one.other_identity == theirs]
         if len(others) >= majority(len(self._config.members)):

@@ -2,7 +2,7 @@
 
 Broken variants, role classes from a file, manual delivery and disk faults cannot be
 enabled by accident. Each needs a ``PAXOS_UNSAFE_*`` setting and an installation that
-includes ``paxos.variants``, which the image started by ``make up`` does not.
+includes ``paxos.variants``. The image that ``make up`` starts does not include it.
 """
 
 import importlib

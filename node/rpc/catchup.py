@@ -1,8 +1,8 @@
 """Catch-up: fetching missed decisions from a peer, page by page.
 
-A node asks whenever a link comes up, including after a start, because only then can
-the peer know instances that this node has never heard of. Queries about single
-instances come from the core's learner instead, driven by its timers.
+A node asks whenever a link comes up, including after a start: while the link was down,
+the peer may have learned instances that this node has never heard of. Queries about
+single instances come from the core's learner instead, driven by its timers.
 """
 
 import asyncio

@@ -1,7 +1,7 @@
 """The message filter (the "gate"), which injects message faults between core and network.
 
-``paxos/faults/gate.py`` decides what happens to a message; this module does it in
-real time.
+``paxos/faults/gate.py`` decides what happens to a message; this module carries out that
+decision in real time.
 
 A request is filtered at its sender before the call starts, and a reply at its
 recipient after the call returns. No call is open while a message waits here, so a
@@ -121,7 +121,7 @@ class Gate:
         return True
 
     async def _reorder(self, passage: Passage, rule: Rule) -> None:
-        """Swap two messages: overtake a waiting one, or else wait to be overtaken."""
+        """Let this message overtake a waiting message, or else make it wait to be overtaken."""
         waiting = self._overtaking.overtaken_by(passage, rule)
         if waiting is not None:
             # The waiting message resumes in a later loop iteration, after this one has left.

@@ -12,13 +12,16 @@ import grpc
 from node.wire.peers_pb2 import Batch, Parcel
 
 BATCH_LIMIT_BYTES: Final = 512 * 1024
-"""Size at which a batch ends. With its last message it still fits the lowest message limit."""
+"""Size at which a batch ends.
+
+The last message may exceed it, but the batch still fits the lowest gRPC message size limit.
+"""
 OUTBOX_LIMIT_BYTES: Final = 32 * 1024 * 1024
 """Maximum bytes queued for a slow reader."""
 COMPANY_S: Final = 0.005
 """How long a non-urgent message waits to share a batch with an urgent one."""
 BUSY_S: Final = 0.025
-"""It waits only if the previous non-urgent one was this recent: otherwise the stream is idle."""
+"""A non-urgent message waits only if the previous one was this recent; else the stream is idle."""
 
 STREAM_ENDED: Final = (grpc.RpcError, grpc.aio.BaseError, asyncio.InvalidStateError)
 """Exceptions that gRPC raises for a read or write on a finished stream."""

@@ -100,7 +100,7 @@ class Peer:
 
     async def greet(self) -> None:
         """Perform the handshake: ask for the peer's identity until it replies or disconnects."""
-        # A client request for an unused instance, which neither node logs.
+        # Ask as a client about an unused instance, so that neither node logs the request.
         question = wire.StatusRequest(instance=NUMBER_LIMIT)
         timeout_s = max(self._config.connect_timeout_ms, self._config.call_timeout_ms) / 1000
         while self.state is READY:

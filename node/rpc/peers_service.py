@@ -34,7 +34,7 @@ class _Caller:
 
     Attributes:
         owed_count: number of requests not yet answered.
-        receipts: outstanding receipts, keyed by request number.
+        receipts: the peer's awaited confirmations that a reply arrived, by request number.
         refused: the error with which the stream will end, if any.
     """
 
@@ -149,7 +149,8 @@ class PeersService:
             return
         caller.owed_count += 1
         if caller.receipts:
-            # A failpoint may kill the node after the last reply, so delay this request.
+            # A failpoint may kill the node once the previous reply has arrived, so hold this
+            # request until the peer has confirmed that reply.
             last = next(reversed(caller.receipts.values()))
             last.add_done_callback(lambda _: self._ask(caller, kind, parcel))
         else:

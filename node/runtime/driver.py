@@ -13,8 +13,9 @@ The order enforces two invariants:
 
 - *A Persist never overlaps the next input of its instance.* Otherwise a repeated Prepare,
   which yields only a ``Send``, would publish a promise whose sync is still running.
-  Also, a Promise computed before an Accept in the same batch would leave after the
-  accepted proposal is on disk without reporting it, which violates R2 (honest promise).
+  Also, if a Prepare and then an Accept shared a batch, the Promise would leave after the
+  accepted proposal is on disk, yet not report it. That violates the log checker's rule R2
+  (honest promise).
 - *No reply leaves before the sync of its batch.* This includes repeated replies and
   Nacks, because they may reveal state that an earlier input of the batch created.
 
@@ -43,14 +44,17 @@ from paxos.chance import Chance
 from paxos.recorder import record
 
 BATCH_LIMIT_CHARACTERS: Final = 1024 * 1024
-"""Total value length at which a batch ends. A batch is one segment, which a start reads whole."""
+"""Total value length at which a batch ends. A batch must fit one segment, which is read whole."""
 CALM_COUNT: Final = 3
-"""Unsettled instances that a single client causes, since peers acknowledge Learn a little late."""
+"""The most unsettled instances that a single sequential client causes.
+
+It is more than one because peers acknowledge Learn a little late.
+"""
 CROWD_COUNT: Final = 4
-"""Number of waiting clients from which more are probably queued inside gRPC."""
+"""With this many clients waiting, more calls are probably queued inside gRPC."""
 DOOR_S: Final = 0.001
 DOOR_LIMIT_COUNT: Final = 16
-"""A batch waits ``DOOR_S`` for such clients, and again after each arrival, at most this often."""
+"""The most pauses of ``DOOR_S`` before a batch, which let those queued calls arrive."""
 
 
 class Driver:
@@ -354,7 +358,10 @@ class Driver:
         return batch
 
     def _written_at_most(self, arrival: Arrival) -> int:
-        """Estimate the value length in an input's record. A promise repeats the accepted value."""
+        """Estimate the length of the value that an input will write to disk.
+
+        The record of a promise also contains the accepted value.
+        """
         known = self.instances.get(arrival.instance)
         accepted = None if known is None else known.acceptor.accepted
         return max(len(value_of(arrival.given)), 0 if accepted is None else len(accepted.value))

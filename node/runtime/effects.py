@@ -66,8 +66,8 @@ class Voters(Protocol):
 class OpenStep:
     """The effects of one input, of which the first ``done`` have been carried out.
 
-    ``leaving`` holds the recipient of each sent message that can be awaited, and a future
-    that completes when the reply has left or the request's call has ended.
+    ``leaving`` has an entry for each sent message that can be awaited: its recipient, and a
+    future that completes when the reply has left or the request's call has ended.
     """
 
     arrival: Arrival
@@ -111,7 +111,8 @@ class Effects:
 
     async def carry_out(self, steps: list[OpenStep]) -> None:
         """Carry out all effects of a batch. Its records share one sync."""
-        # The correct core lists each record before any Send, so this loop runs only once for it.
+        # This loop repeats only for a broken variant, because the correct core lists each
+        # record before any Send.
         while steps:
             written = await self._up_to_sync(steps)
             if written:

@@ -41,7 +41,8 @@ class FailingEffects(Effects):
     async def _up_to_sync(self, steps: list[OpenStep]) -> list[Write]:
         sent_counts = [len(step.leaving) for step in steps]
         written = await super()._up_to_sync(steps)
-        # Messages sent before their record must leave before the write, or the bug is hidden.
+        # If a variant sends a message before writing its record, the message must really leave
+        # before the write. Otherwise the variant's bug would not show.
         early = [
             end
             for step, count in zip(steps, sent_counts, strict=True)
@@ -118,7 +119,7 @@ class FailingEffects(Effects):
         return None
 
     def _die_after(self, armed: Armed, step: OpenStep, ends: list[asyncio.Future[None]]) -> None:
-        # Keep the event loop running meanwhile, because a message may be to this node.
+        # Do not block the event loop while waiting: a message may be addressed to this node.
         self.dying = True
         number = step.arrival.instance
         asyncio.gather(*ends).add_done_callback(lambda _: self.failpoints.strike(armed, number))

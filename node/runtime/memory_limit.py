@@ -13,7 +13,7 @@ from paxos import protocol
 LEARNED_BYTES: Final = 2_048
 """Upper bound on the memory of a learned instance, excluding its values."""
 OPEN_BYTES: Final = 12_288
-"""The same for an undecided instance, which after a start has timers, a queue and open calls."""
+"""Upper bound for an undecided instance, which after a restart has timers, a queue and calls."""
 
 _SHARED_FROM_CHARACTERS: Final = 32
 """Minimum length from which equal values are deduplicated. Shorter ones are not worth it."""
@@ -24,7 +24,7 @@ class Room:
 
     Args:
         limit_bytes: above this, clients and guests cannot start new instances. Instances
-            in progress may use 25% more, and above that no instance may grow.
+            in progress may still grow until the total is 25% above the limit.
     """
 
     def __init__(self, limit_bytes: int) -> None:
@@ -40,7 +40,7 @@ class Room:
     ) -> str:
         """Count a step's extra memory and return "", or return the reason to reject the step."""
         growth = _size_bytes(after) - (0 if before is None else _size_bytes(before))
-        # An instance that a member mentions is already in progress, even if it is new here.
+        # If another member sent the message, the instance is in progress even if it is new here.
         is_open = before is not None or (
             isinstance(given, protocol.Received) and given.source in after.config.members
         )

@@ -222,8 +222,8 @@ class RealFiles:
         self._unsynced = Unsynced(folder)
         self._sync_fails = False
         self._tears = False
-        # A power loss may be triggered from another thread than the disk's, and must not
-        # interrupt a write or sync. It takes this lock and never releases it.
+        # A simulated power loss may run on a different thread from the disk writes, and must
+        # not interrupt a write or sync. So it takes this lock, and never releases it.
         self._busy = threading.Lock()
 
     def __str__(self) -> str:

@@ -1,7 +1,7 @@
 """Health survey of all the state directories of a cluster.
 
-The directories must be examined together. Only the others show whether an empty
-directory is new or lost, and whether a valid one belongs to this cluster.
+The directories must be examined together. Only a comparison with the other directories shows
+whether an empty directory is new or lost, and whether a valid one belongs to this cluster.
 """
 
 import os

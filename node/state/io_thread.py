@@ -11,7 +11,7 @@ from paxos.protocol import Record
 from paxos.storage import Storage
 
 SEGMENT_ROOM_BYTES: Final = 250 * 1024
-"""Enough for about 500 decisions."""
+"""Minimum free space in a new segment: enough for about 500 decisions."""
 QUICK_S: Final = 0.003
 QUICK_COUNT: Final = 16
 """A disk counts as fast after this many consecutive syncs that each took under ``QUICK_S``."""
@@ -20,9 +20,9 @@ QUICK_COUNT: Final = 16
 class DiskThread:
     """Writer that syncs on its own thread, so that the event loop keeps running.
 
-    The round trip to the thread takes as long as a sync on a fast disk. A fast disk is
-    therefore written on the event loop while the node ``is_calm``, when the loop would
-    be idle anyway. Only the driver calls this class, one call at a time.
+    On a fast disk, handing a write to the thread and back takes as long as the sync itself.
+    So while the node is lightly loaded (``is_calm``), a fast disk is written directly on the
+    event loop, which would be idle anyway. Only the driver calls this class, one call at a time.
     """
 
     def __init__(self, storage: Storage, is_calm: Callable[[], bool] = lambda: False) -> None:

@@ -9,7 +9,7 @@ Docker volume offers no other place.
 2. Move everything else aside.
 3. Rename that file to the first segment.
 
-After a crash in between, the node refuses to start, and repeating the call finishes the job.
+After a crash between these steps the node refuses to start. Repeating the call finishes the job.
 """
 
 from dataclasses import dataclass
@@ -122,7 +122,10 @@ def _move_aside(folder: Path, files: RealFiles) -> str:
 
 
 def _free(path: Path) -> Path:
-    """Return an unused path, because files may have been restored between two attempts."""
+    """Return ``path``, or a numbered variant if it exists.
+
+    It can exist if the files were restored after an interrupted attempt had moved them aside.
+    """
     return _numbered(path) if path.exists() else path
 
 
