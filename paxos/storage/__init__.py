@@ -10,8 +10,9 @@ one of its promises can let two values be chosen.
 
     {"number":17,"crc":"a1b2c3d4","record":{"kind":"acceptor","instance":7,...},"synced":15}
 
-Records are numbered from 1 across all segments. ``synced`` is the *mark*: the last record
-that was durable before this batch. ``crc`` is the CRC-32 of record and mark. The kinds are
+Records are numbered from 1 across all segments, and a *batch* is the records of one write.
+``synced`` is the *mark*: the number of the last record that was durable before this line's
+batch was written. ``crc`` is the CRC-32 of record and mark. The record kinds are
 ``format`` (record 1: cluster, identity, node, members, whether it votes), ``incarnation``
 (a start), ``acceptor`` (the acceptor's state in one instance; the last one counts),
 ``round`` (the proposer's highest round), ``learned``, and ``sealed`` (end of a segment).

@@ -11,10 +11,11 @@ from paxos.storage.files import Files
 from paxos.storage.segments import list_segments
 
 STARTS: Final = "starts"
-"""A file on the replacement for a lost disk that records how often the node was started.
+"""The file that records, on the replacement for a lost disk, how often the node was started.
 
-It stands for knowledge kept outside the disk. A node that starts from such a disk counts
-on from it, so event IDs are never reused. A directory with only this file counts as empty.
+It models knowledge kept outside the disk. A node that starts from such a disk continues
+its incarnation numbers from that count, so event IDs are never reused. A directory with
+only this file counts as empty.
 """
 
 _INCARNATION: Final = re.compile(rb',"(?:incarnation|starts)":([0-9]{1,10})\}')

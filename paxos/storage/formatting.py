@@ -19,7 +19,8 @@ def format_directory(
     because it would mistake a lost directory for a new one.
 
     Without an ``identity`` the directory gets format version 1, which is deterministic:
-    its identity is derived from the name and members, and its records have no marks.
+    its identity is derived from the cluster's name and members, and its records have no
+    marks (``synced`` fields).
 
     Raises:
         NotEmpty: the directory is not empty.

@@ -22,7 +22,7 @@ class Synced(StrEnum):
 
     DURABLE = "durable"
     CACHED = "cached"
-    """None: a power loss discards everything written since the node started."""
+    """No effect: a power loss discards everything written since the node started."""
 
 
 class FailedSync(StrEnum):

@@ -161,7 +161,7 @@ def _decode_by_shape(body: bytes) -> Record | None:
 
 
 def may_be_torn(data: bytes, number: int) -> bool:
-    """Return whether ``data`` can be a prefix of record ``number`` without its last brace.
+    """Return whether ``data`` can be the start of record ``number``, cut off before its end.
 
     A false positive would discard an acknowledged record, such as one whose newline was
     corrupted to a letter. So the first 30 or so bytes must match exactly, the rest must be
@@ -332,7 +332,7 @@ def _ballot(fields: dict[str, Any], name: str) -> Ballot:
     return _ballot_of(_text(fields, name), name)
 
 
-# Nearly all instances are decided at the same few ballots.
+# Cached, because nearly all instances are decided at the same few ballots.
 @lru_cache(maxsize=1024)
 def _ballot_of(text: str, name: str) -> Ballot:
     match = _BALLOT.fullmatch(text)

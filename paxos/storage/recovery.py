@@ -72,7 +72,7 @@ class Recovered:
     instances: dict[int, protocol.Stored]
     record_count: int
     torn: Torn | None
-    # Not compared, so that callers can build an expected value without knowing it.
+    # Left out of ``==``, so that callers can build an expected value without knowing it.
     identity: str = field(default="", compare=False)
     votes: bool = True
 

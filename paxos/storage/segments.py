@@ -23,9 +23,9 @@ RESERVE_BYTES: Final = 128
 TEMPORARY: Final = "segment.new"
 """The name of a segment while it is created. One left behind by a crash is ignored."""
 PREPARED: Final = "prepared.jsonl"
-"""The name of the first segment until every directory of the cluster has one."""
+"""The first segment's name during formatting, until every node's directory is prepared."""
 RECOVERING: Final = "segment.recovering"
-"""Its name while ``recover`` moves the old disk aside. No version starts from it."""
+"""The first segment's name while ``recover`` moves the old disk aside. No node starts from it."""
 
 _PADDING: Final = b"\t"
 _END: Final = b"\t\n"
@@ -78,7 +78,7 @@ class Segment:
         content: the lines of its complete records.
         sealed: whether the last of them is the seal.
         torn: the bytes from the first incomplete record on.
-        marked: whether the last complete record so far has a mark.
+        marked: whether the last complete record so far has a mark (a ``synced`` field).
     """
 
     name: str
@@ -93,7 +93,7 @@ class Segment:
 def read_segment(name: str, data: bytes, first_number: int, *, marked: bool = False) -> Segment:
     """Read and verify a segment whose first record has the given number.
 
-    ``marked`` says whether the preceding record has a mark.
+    ``marked`` says whether the preceding record has a mark (a ``synced`` field).
 
     Raises:
         Damaged: it contains anything other than complete records, the remains of
@@ -130,8 +130,8 @@ def read_segment(name: str, data: bytes, first_number: int, *, marked: bool = Fa
             raise _damaged(name, end, number, str(error)) from error
     elif torn and not records.may_be_torn(torn, number):
         # This is either a record that lacks only its newline, or damage, which raises.
-        # Keep such a record: its checksum shows that it is complete, and otherwise a
-        # newline that is lost later would discard a promise.
+        # Keep such a record, because its checksum shows that it is complete. Dropping it
+        # would lose a promise if the newline was damaged after the record was synced.
         entries.append(_read_record(name, torn, end, number))
         sealed = isinstance(entries[-1], records.SealedRecord)
         content, torn, marked = content + torn + b"\n", b"", records.has_mark(torn)

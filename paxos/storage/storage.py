@@ -37,7 +37,7 @@ class Storage:
         self._end = len(disk.segment.content)
         self._byte_count = disk.segment.byte_count
         self._record_count = disk.recovered.record_count
-        # The mark of the next batch; a directory of version 1 has none.
+        # The last durable record's number, written as the next batch's mark. None in version 1.
         self._synced = self._record_count if disk.segment.marked else None
         self._failure: str | None = None
 
@@ -62,8 +62,8 @@ class Storage:
         data, count = b"".join(lines), len(lines)
         # A batch is never split across segments.
         if self._end + len(data) + RESERVE_BYTES > self._byte_count:
-            # The seal takes a record number, so each record's number may grow by a
-            # digit, and each record's mark becomes the seal's number.
+            # Leave room for longer lines. Sealing the old segment takes a record number, so each
+            # record's number may grow by a digit, and its mark becomes the seal's number.
             growth = 1 if self._synced is None else 1 + len(str(self._record_count))
             self._next_segment(len(data) + growth * count)
             data = b"".join(self._encode(records))
@@ -143,12 +143,12 @@ def open_storage(
 
     This reads and verifies every record. It then atomically replaces the last segment
     with a copy that has no torn record and ends with the new incarnation. The rewrite makes
-    everything that was read durable. Before it, data may have been only in the page cache:
-    after a kill, or marked clean after a failed sync. The node must not reply to any
-    request until this returns.
+    everything that was read durable. Until then the data may exist only in the page cache,
+    because the last process was killed before a sync or its sync failed. The node must not
+    reply to any request until this returns.
 
-    ``identity`` is the cluster's expected identity, if known. ``marks`` turns on marks in
-    a directory that has none; a directory that has marks always keeps them.
+    ``identity`` is the cluster's expected identity, if known. ``marks`` starts writing marks
+    (``synced`` fields) in a directory that has none; a directory that has marks keeps them.
 
     Raises:
         NotFormatted: the directory holds no state.
@@ -166,8 +166,8 @@ def open_storage(
                 f"this is the state of another cluster of the same name: its identity is "
                 f"{found.identity}, and not {identity}. Give the node its own directory."
             )
-        # The previous segment is known to be durable only once this one has a record.
-        # Otherwise rewrite it too.
+        # The previous segment is known to be durable only once the last segment has a record.
+        # Until then, rewrite the previous segment too.
         if disk.previous is not None and not segment.entries:
             make_segment(files, disk.previous.name, disk.previous.content)
         begun = IncarnationRecord(found.incarnation + 1)

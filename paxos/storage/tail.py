@@ -15,8 +15,8 @@ BLOCK_BYTES: Final = 512
 """The smallest unit that a disk writes atomically. Larger blocks are multiples of it."""
 
 _PIECE: Final = re.compile(rb"[^\t]+")
-# A value cannot imitate a mark, because JSON escapes newlines. If a mark's first digits
-# are in the hole, this finds a lower number, which was synced too.
+# Matches the mark at the end of a line. A value cannot imitate it, because JSON escapes newlines.
+# If a mark's first digits are in the hole, this finds a lower number, which was synced too.
 _MARK: Final = re.compile(rb"([0-9]{1,18})\}\n")
 _NUMBER: Final = re.compile(rb'\{"number":([0-9]{1,18}),')
 
