@@ -2,7 +2,9 @@
 
 It shares no code with the roles that it checks. It reads log events (:mod:`paxos.events`)
 and does not depend on which program wrote them. In the code an event is a ``Line``, a
-*writer* is a node or the orchestrator, and a *table* is the content of ``run.json``.
+*writer* is a node or the orchestrator, and a *table* is the content of ``run.json``. A *pair*
+is a ballot with a value, and a *piece* is a range of events from one incarnation of a node.
+The *used* events are those that the rules need; the others are only counted.
 
 The modules, in the order in which data flows through them:
 

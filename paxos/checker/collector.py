@@ -25,7 +25,9 @@ _INTERNED: Final = ("node", "event", "ballot", "source", "to")
 
 
 class Collector:
-    """Builder of a ``Log``. It keeps the ``used`` events, counts all, and skips ``strangers``.
+    """Builder of a ``Log``. It counts all events, and keeps those whose type is in ``used``.
+
+    It skips the writers in ``strangers``, whose logs are from another run.
 
     Attributes:
         clues: evidence of which run each writer's events come from.
@@ -170,8 +172,8 @@ class Collector:
         """Remove the events that a later run appended to the same file.
 
         Consecutive events after the recorded end are kept, because other nodes may have been
-        observed for longer and refer to them. If the last incarnation exited, the state that
-        the next one recovered is kept.
+        observed for longer and refer to them. If the run's last incarnation exited, the events
+        in which the next incarnation reports its recovered state are kept too.
         """
         log = self._log
         spans = log.spans[node]

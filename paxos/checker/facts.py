@@ -58,8 +58,8 @@ class Justified:
     Attributes:
         promises: by acceptor, the Promises of this ballot that count, as received (or as
             sent, if the proposer keeps no log).
-        allowed: the pairs that some quorum's Promises require, highest first, each with
-            the acceptors of that quorum.
+        allowed: each pair (ballot and value) that is the highest report in some quorum of
+            these Promises, with the acceptors of that quorum. The highest pair comes first.
         free: the acceptors that reported no value, if they form a quorum.
     """
 

@@ -41,11 +41,11 @@ class NodeLog:
     Attributes:
         lines: the events that rules use, in order.
         gaps: (position, reason) for each place where events are missing, in order.
-        open_end: set, with the reason, if it is unknown whether the node's last batch of
-            writes reached its disk.
+        open_end: why it is unknown whether the node's last writes reached its disk, if
+            that is unknown.
         ends_at: the position of its last event.
-        last_named: the last event that the orchestrator saw. Other logs need not be
-            consistent with later events.
+        last_named: the last event that the orchestrator saw. The node's later events need
+            not be consistent with the other logs.
     """
 
     lines: list[Line] = field(default_factory=list)
@@ -182,9 +182,9 @@ class Gaps:
     def _look_for_denied_lines(self) -> None:
         """Find events that contradict ``run_started`` or ``log_closed``.
 
-        A log without ``run.json`` describes its own extent, and may have been edited or
-        truncated since. To keep such a log from looking complete, no event may belong to, or
-        refer to, a part that this description excludes.
+        A log without ``run.json`` says in these two events where it begins and ends, and may
+        have been edited or truncated since. To keep such a log from looking complete, no event
+        may lie outside these bounds or refer to an event outside them.
         """
         started, closed = self._manifest.started, self._manifest.closed
         if self._log.unnamed is not None:
@@ -228,7 +228,7 @@ class Gaps:
                 if incarnation - 1 > expected:
                     lost = f"its incarnations {expected} to {incarnation - 1}"
                 reason = f"the log of {node} has no event of {lost}"
-                # Recovery continues from a safe incarnation number, so it may skip some.
+                # A node whose disk was replaced may skip incarnation numbers, to avoid reusing one.
                 since = self.voteless.get(node)
                 may_skip = incarnation != found[0] or (
                     since is not None and since["incarnation"] == incarnation

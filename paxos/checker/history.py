@@ -152,7 +152,10 @@ class InstanceHistory:
 
     @cached_property
     def client_values(self) -> set[ValueKey]:
-        """The values that clients proposed; a guest is its own client. Read only when filled."""
+        """The values that clients proposed, including those in guests' Accepts.
+
+        The result is cached, so read it only after all events have been added.
+        """
         values = {value_key(line["value"]) for line in self.wishes}
         for _, line in self.accept_requests:
             if is_guest(order_of(line["ballot"])):
@@ -194,7 +197,7 @@ class History:
 
     @property
     def told(self) -> Bookends | None:
-        """The log's own description of its extent, if there is no ``run.json``."""
+        """Where the log begins and ends according to its own events, if it has no ``run.json``."""
         return None if self.run is None else self.run.told
 
     @cached_property
@@ -226,7 +229,7 @@ class History:
 
     @cached_property
     def is_fresh(self) -> bool:
-        """Whether no node knew of the run's instances when its part of the log began."""
+        """Whether the run's instances were unknown to every node when the run began."""
         return any(
             line["event"] == "run_started" and line.get("fresh", False)
             for line in self.log.lines.get(ORCHESTRATOR, ())
@@ -244,7 +247,11 @@ class History:
 
     @cached_property
     def asks_inside(self) -> set[tuple[str, str]]:
-        """The (node, event) pairs where a recorded node sent a request to others, never itself."""
+        """The recorded nodes that may pass requests to their own acceptor internally.
+
+        Each entry is a node and a type of request event that the traffic shows it sending to
+        other nodes but never to itself.
+        """
         ways = {
             (line["node"], line["event"], line["to"])
             for node, role in self.witnessed.items()
@@ -257,8 +264,9 @@ class History:
     def had_nothing_before(self, node: str, line: Line) -> bool:
         """Return whether this log accounts for everything on a node's disk at an event.
 
-        That is true for fresh instances. It is also true after the first start in a log that
-        begins with a start, because the node listed its earlier state there.
+        That is true if the instances were new when the run began. It is also true if the log
+        begins with a start of the node and the event comes after that start, because a
+        starting node logs the state that it recovered.
         """
         if self.is_fresh:
             return True
@@ -275,7 +283,8 @@ class History:
         """Return a node whose log ends before an event that this event depends on, if any.
 
         If a cluster keeps running while the ends of the logs are recorded, one node is observed
-        for longer than another. The log then cannot show what it heard, or by which route.
+        for longer than another. The log then cannot show which messages the other node
+        received and passed on after its end.
         """
         for node, own in self.nodes.items():
             if self.order.reach(line, node) > own.ends_at > START:
@@ -283,10 +292,10 @@ class History:
         return None
 
     def may_hide_before(self, node: str, line: Line) -> bool:
-        """Return whether a node may have acted before an event, but after its recorded end.
+        """Return whether a node may have acted after its log's recorded end but before ``line``.
 
-        It cannot have if it knew of that event by its end. This is needed for messages
-        without a cause, such as those of guests.
+        That is impossible if ``line`` happened before the end of the node's log. This check is
+        needed for messages that name no cause, such as those of guests.
         """
         own = self.nodes[node]
         known = self.order.reach_from(node, own.ends_at, line["node"])

@@ -111,7 +111,7 @@ class Log:
         return len(self.runs) > 1 and bool(self.clashes)
 
     def without(self, events: Collection[str]) -> "Log":
-        """Return the log as if it had been read without these types of event in ``also``."""
+        """Return the log without these types of event, which were kept only because of ``also``."""
         kept = {
             node: [line for line in lines if line["event"] not in events]
             for node, lines in self.lines.items()

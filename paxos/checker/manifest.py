@@ -21,11 +21,11 @@ _NOT_CLOSED: Final = (
 
 @dataclass(frozen=True, slots=True)
 class Manifest:
-    """The events that belong to a run. The default is all, from each node's first event ever.
+    """The events that belong to a run. By default, all events since each node's first start.
 
     Attributes:
         instances: the instances to check; ``None`` for all.
-        begins: the first piece of each node's log.
+        begins: the first piece (range of events in one incarnation) of each node's log.
         pieces: each node's events by incarnation, as recorded at the end of the run. Empty
             for a node that was down throughout.
         is_final: whether the manifest comes from ``run.json``, written after the run. Then
@@ -68,11 +68,11 @@ class Manifest:
         return down | {node: piece.begin for node, piece in self.begins.items()}
 
     def first_piece(self, node: str) -> Piece:
-        """Return the piece with which a node's log must begin."""
+        """Return the range of events with which a node's log must begin."""
         return self.begins.get(node, _FIRST_EVER)
 
     def due(self, node: str, found: Collection[int]) -> dict[int, Piece]:
-        """Return a node's required pieces by incarnation, given the incarnations found."""
+        """Return the range of events required of each incarnation, given the incarnations found."""
         first = self.first_piece(node)
         # Incarnations that the orchestrator never saw are known only from the file.
         pieces = {
@@ -82,7 +82,10 @@ class Manifest:
         return pieces | {piece.incarnation: piece for piece in self.pieces.get(node, ())}
 
     def last_named(self, node: str, last: Piece) -> Key | None:
-        """Return how far the orchestrator saw a node, if known. ``last`` is its last due piece."""
+        """Return the position of a node's last event that the orchestrator saw, if known.
+
+        ``last`` is the last of the ranges that :meth:`due` returns.
+        """
         named = self.pieces.get(node)
         if self.is_final and named and last.incarnation > named[-1].incarnation:
             # A restart after the end of the run shows how the last incarnation ended.

@@ -93,8 +93,8 @@ def _merged(writers: dict[str, list[Line]]) -> list[Line]:
 def _by_time(writers: dict[str, list[Line]]) -> list[Line] | None:
     """Return the events sorted by time if that is their merged order, else ``None``.
 
-    It is if no event precedes one that it depends on, as happens with a single clock. Checking
-    that is cheaper than merging.
+    The orders agree if no event has an earlier time than an event that it depends on, which
+    holds when there is a single clock. Checking that is cheaper than merging.
     """
     if any("behind" in line for line in writers.get(_LAB, ())):
         return None
@@ -125,7 +125,7 @@ def _by_time(writers: dict[str, list[Line]]) -> list[Line] | None:
 def _dependencies(line: Line) -> list[tuple[str, Key]]:
     """Return the (writer, key) pairs that an event names and that must precede it."""
     found = [] if (cause := line.get("cause")) is None else [named(cause)]
-    # A message filter's event names the held message. A reply was sent by another node.
+    # A message filter's event names the message's send event, which may be another node's.
     if (message := line.get("message")) is not None:
         found.append(named(message))
     if line["event"] == "disk_read":

@@ -20,8 +20,8 @@ _SENT: Final[Mapping[str, tuple[str, tuple[str, ...]]]] = {
 }
 """For each receive event: its send event, and the fields that must be equal in both."""
 
-# Worlds in which all events share one clock, and how far that clock may be set back in a run.
-# Containers may have a different clock from the orchestrator.
+# The worlds in which all events share one clock, each with how far that clock may jump back during
+# a run. Docker is not listed, because containers may have a different clock from the orchestrator.
 _SET_BACK_NS: Final = {"sim": 0, "local": 1_000_000_000}
 _LEAST_WRONG_COUNT: Final = 2
 

@@ -15,7 +15,7 @@ from paxos.checker.strangers import find_strangers
 from paxos.checker.table import CLOSED, STARTED, TABLE, Run, run_told
 from paxos.events import Line, LogFormatError, decode
 
-# Client operations in a separate format. The orchestrator's log has them too.
+# The file of client operations. It is not read, because the orchestrator's log has them too.
 HISTORY: Final = "history.jsonl"
 
 _BOOKENDS: Final = frozenset({STARTED, CLOSED})
@@ -261,7 +261,8 @@ def _why_no_json(error: Exception) -> str:
 
 def _lines_with(files: Iterable[Path], words: Collection[bytes]) -> Iterator[Line]:
     """Yield the events that may contain one of the words. Malformed lines are reported later."""
-    # JSON may escape any character in this way. Most lines contain neither a word nor an escape.
+    # A word could be spelled with a JSON escape (\u00..), so lines with one are parsed too. Most
+    # lines contain neither a word nor an escape.
     parts = (*words, b"\\u00")
     for file in files:
         for _, raw in raw_lines(file):

@@ -27,7 +27,7 @@ TOO_LARGE: Final = 1 << 40
 
 @dataclass(frozen=True, slots=True)
 class Piece:
-    """A range of one incarnation's events. ``last`` is ``None`` if it exited during the run."""
+    """A range of one incarnation's events. ``last`` is ``None`` if the process exited mid-run."""
 
     incarnation: int
     first: int

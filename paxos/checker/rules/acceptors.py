@@ -119,7 +119,7 @@ def _is_below(history: History, held: set[Pair], now: Durable, promised: Line) -
 def _report_unreplied(
     found: Findings, instance: InstanceHistory, node: str, record: Durable, promised: Line
 ) -> None:
-    """Report an acceptance below a promise that is on disk but in no reply."""
+    """Report an acceptance below a promised ballot that shows only on disk, not in any reply."""
     assert record.accepted is not None, "it holds the pair"
     found.broken(
         instance,
@@ -172,10 +172,12 @@ def honest_promise(history: History, tell: Tell | None = None) -> Findings:
 def _check_other_implementation(
     found: Findings, instance: InstanceHistory, node: str, steps: Iterable[Line | Durable]
 ) -> None:
-    """Check R2 for another implementation: replies bind it, and inferred records only excuse it.
+    """Check R2 for another implementation.
 
-    It may omit pairs that are not below the ballot that it promises, because §2.2 asks for
-    "the proposal with the highest number less than n".
+    A Promise must account for the acceptor's earlier replies. A disk record that was only
+    inferred from traffic can justify a report, but never requires one. The acceptor may omit
+    pairs that are not below the ballot that it promises, because §2.2 asks for "the proposal
+    with the highest number less than n".
     """
     said: dict[Pair, Line] = {}
     guessed: dict[Pair, Line] = {}

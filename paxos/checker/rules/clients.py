@@ -30,8 +30,8 @@ def honest_answer(history: History, tell: Tell | None = None) -> Findings:
     """Check R7: every reply to a client is true.
 
     ``chosen`` requires that a quorum accepted the value at one ballot *before* the reply, in
-    the sense of R5. The reply calls the value the client's own exactly if the client proposed
-    it, and all clients of an instance receive the same value.
+    the sense of R5. The reply must say that the value is the client's own if and only if the
+    client proposed it, and all clients of an instance must receive the same value.
 
     ``failed`` requires that the value is not chosen through this request. It is chosen through
     the request if the choice traces back, through reported values, to an Accept whose value the
@@ -282,8 +282,8 @@ def _original_accept(history: History, instance: InstanceHistory, chosen: Chosen
 def _is_for(instance: InstanceHistory, accept: Line, failed: Line, request: Line) -> bool:
     """Return whether an Accept can only have been sent for this client request.
 
-    Any other request for the same value excuses the Accept, unless that request had already
-    failed. So if several such requests all failed, the last reply is the false one.
+    The Accept could also be for any other request with the same value, unless that request had
+    already failed. So if several such requests all failed, the last reply is the false one.
     """
     failed_before = {
         _request(line)

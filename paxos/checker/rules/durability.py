@@ -37,8 +37,9 @@ def durable_before_reply(history: History, tell: Tell | None = None) -> Findings
 def reply_was_durable(history: History, tell: Tell | None = None) -> Findings:
     """Check R6 (a): the content of a Promise or an Accepted was durable when it was sent.
 
-    A Promise states its ballot and its reported pair; an Accepted states its pair. R2 covers a
-    report of a pair that the acceptor never had, and R1 an Accepted below a promised ballot.
+    A Promise states its ballot and the pair (ballot and value) that it reports; an Accepted
+    states its pair. Reporting a pair that the acceptor never had is left to R2, and sending an
+    Accepted below a promised ballot is left to R1.
     """
     found = Findings("R6", history, tell)
     for instance, node, steps in acceptors_of(history):
@@ -54,7 +55,7 @@ def reply_was_durable(history: History, tell: Tell | None = None) -> Findings:
                 if step.accepted is not None:
                     pairs.setdefault(pair_of(step.accepted), step.line)
                     if node in history.held_to_the_paper:
-                        # It needs to keep only its highest pair, reported or not (§2.2).
+                        # Another implementation need keep only its highest accepted pair (§2.2).
                         replied = max(replied, order_of(step.accepted["ballot"]))
                 continue
             if step["event"] == "accept_received":

@@ -97,10 +97,10 @@ class Findings:
     def lacks_what_led_to(
         self, instance: InstanceHistory, line: Line, unseen_from: Iterable[str] = ()
     ) -> bool:
-        """Return whether events that may have led to this one are missing.
+        """Return whether events that may have led to ``line`` are missing.
 
-        If so, no absence can prove a violation here. The rule becomes unknown if the event is
-        within the recorded end of its log; a later event is ignored.
+        If so, the absence of an event proves no violation here. The rule's result becomes
+        unknown, unless ``line`` lies after the recorded end of its log and is simply ignored.
 
         Args:
             line: the event that would violate the rule.

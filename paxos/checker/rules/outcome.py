@@ -19,7 +19,7 @@ from paxos.events import Line, line_id, show
 
 @judges("agreement")
 def agreement(history: History, tell: Tell | None = None) -> Findings:
-    """Check that each instance chooses at most one value, and that every learned value is it.
+    """Check that each instance chooses at most one value, and that nodes learn only that value.
 
     R7 covers replies to clients. A value that is learned while nothing is chosen violates R5.
     It violates agreement only once a different value is chosen or learned.

@@ -251,10 +251,11 @@ def _check_accept(
 
 
 def _unseen_reports(instance: InstanceHistory, node: str, accept: Line) -> list[Line | None]:
-    """List the pairs that a node may have reported to itself internally, the known one first.
+    """List the pairs that a node's own acceptor may have reported to it, unseen by the recorder.
 
-    Above its last known acceptance it may hold any proposed value, including one that it
-    proposed to itself, unseen, at an earlier ballot for which it received a Promise.
+    The first is the node's last known acceptance. At a higher ballot, its acceptor may have
+    accepted any proposed pair. That includes a pair that the node sent only to its own
+    acceptor, at an earlier ballot for which it had received a Promise.
     """
     ballot = order_of(accept["ballot"])
     said = lines_of(instance.acceptors.get(node, ()), "accepted_sent")
