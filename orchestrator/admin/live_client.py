@@ -91,7 +91,8 @@ class LiveClient:
         Raises:
             LabError: the process is unresponsive or has exited.
         """
-        # Probe first, so that a stopped process cannot later run a command that was abandoned.
+        # Check first that the process responds. If it is suspended, it would otherwise run the
+        # command on resuming, after the user has given up on it.
         self.state()
         return self._exchange(self.request(path, data or {}), None)
 
@@ -261,5 +262,5 @@ def _start(places: Places, plan: KeeperPlan) -> None:
         raise LabError(
             said or f"the daemon crashed while starting; see {Places.shown(stderr_path)}"
         )
-    # Reap the daemon, because a web UI server outlives many and would collect zombie processes.
+    # Reap the daemon when it exits, or a long-running web UI server would collect zombies.
     threading.Thread(target=process.wait, daemon=True).start()

@@ -25,7 +25,7 @@ def tell(*sentences: str, aside: bool = False) -> None:
 def end(places: Places, holder: LiveClient, *, aside: bool = False) -> int:
     """End a live run, print its verdict, and return the exit code for ``down``.
 
-    A run in which nothing happened has the verdict ``unknown``. That is not a failure to end it.
+    A run in which nothing happened has the verdict ``unknown``, which is not an error here.
 
     Raises:
         LabError: the run is still going.
@@ -60,7 +60,7 @@ def borrowed(
 
     Args:
         clusters: the world and size of each cluster.
-        but_for: a node that may be down without a prompt, because it is about to be recovered.
+        but_for: a node that is about to be recovered, so its being down needs no confirmation.
 
     Raises:
         LabError: injected faults are active, and the user did not agree to undo them.

@@ -109,7 +109,7 @@ def read_cluster(places: Places, found: FoundCluster) -> ClusterState:
 def _of_local(places: Places, found: FoundCluster) -> ClusterState:
     cluster = found.local(places)
     folder, name, _ = cluster.disks
-    # Without a daemon, local nodes live only during their run, and only it knows their ports.
+    # Without a daemon, local nodes exist only during a run, and only that run knows their ports.
     condition = IN_A_RUN if in_use(folder) else NO_PROCESS
     nodes = [NodeState(node, condition, folder / node) for node in cluster.members]
     for node in nodes:

@@ -35,7 +35,7 @@ class Unsafe:
         variant: the broken variant to run, or empty for correct Paxos.
         manual: whether messages and timers wait for manual delivery.
         faults: whether disk syncs can be made to fail.
-        apart: the name of the only run that may use the cluster, because it injects disk faults.
+        apart: the name of a run that injects disk faults and so gets a cluster to itself.
         classes: a Python file with custom roles. A scenario cannot set this.
     """
 

@@ -24,7 +24,7 @@ def highest_in(node: str, chunks: Iterable[bytes]) -> int:
     highest, rest = 0, b""
     for chunk in chunks:
         text = rest + chunk
-        # A proposed value may look like an event ID. It must not exhaust the incarnations.
+        # Ignore huge numbers: a proposed value that looks like an event ID could use them all up.
         numbers = (int(digits) for digits in set(named.findall(text)))
         highest = max([highest, *(number for number in numbers if number <= INCARNATION_LIMIT)])
         rest = text[-_OVERLAP_BYTES:]

@@ -93,7 +93,7 @@ class Membership:
             raise LabError(" ".join(self.sentences()))
 
     def sentences(self) -> list[str]:
-        """Describe each node that does not vote, then the margin. Empty if all nodes vote."""
+        """Describe each non-voter, then how many more failures are tolerated. Empty if all vote."""
         lacking = [self.told(node) for node in self.members if node not in self.voters]
         return [*lacking, self.margin()] if lacking else []
 
@@ -148,7 +148,7 @@ class Membership:
 
     @property
     def _cluster(self) -> str:
-        # Always name the size. Otherwise a command acts on any running cluster, or on all.
+        # Always name the size, or the suggested command could act on other running clusters.
         return f"{'WORLD=local ' if self.world == 'local' else ''}NODES={len(self.members)}"
 
     @property
@@ -170,7 +170,7 @@ class Membership:
         if cause == "unsupported":
             return self._start, "Run {} with the version that wrote it."
         if cause == "unreadable":
-            # The disk may be intact, and a node that gives up its vote never gets it back.
+            # Do not suggest `recover`: the disk may be intact, and a lost vote never comes back.
             return self._start, "Make it readable, then run {}."
         if cause == "unwritable":
             return self._start, "Free some space on it, or make it writable, then run {}."

@@ -24,7 +24,7 @@ CALL_TIMEOUT_S: Final = 5.0
 _WIRE_GRACE_S: Final = 3.0
 
 # A restarted node has the same address, so reconnect often. gRPC also uses the minimum
-# backoff as its connection timeout, so that one must be long enough for a busy machine.
+# backoff as its connection timeout, so the minimum must be long enough for a busy machine.
 CHANNEL_OPTIONS: Final = (
     ("grpc.initial_reconnect_backoff_ms", 50),
     ("grpc.min_reconnect_backoff_ms", 2_000),

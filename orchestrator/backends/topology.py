@@ -105,7 +105,7 @@ class ComposeSettings:
 
     @property
     def trial_blocks(self) -> list[IPv4Network]:
-        """The address blocks for ``try --image``, one per concurrent trial, above all clusters."""
+        """The address blocks for ``try --image``: one per concurrent run, unused by any cluster."""
         thirds = range(2 * _UNSAFE_THIRD_OCTET, 256, 2)
         return [IPv4Network(f"{self.subnet_prefix}.{third}.0/23") for third in thirds]
 

@@ -90,7 +90,8 @@ def burst(contender: Contender, client_count: int, burst_s: float) -> Rate:
 def _cpu_at_rest_s(pids: Sequence[int]) -> float:
     """Wait until the servers are idle, and return their CPU time.
 
-    A minority is still working after the last reply, and that work belongs to this burst.
+    The nodes outside the quorum are still working after the last reply, and that work belongs
+    to the burst just measured.
     """
     used_s = _cpu_s(pids)
     for _ in range(_REST_LOOK_LIMIT_COUNT):

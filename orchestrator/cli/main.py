@@ -122,7 +122,7 @@ def _verbs() -> dict[str, click.Command]:
 class _Commands(click.Group):
     """The root group, which adds the step commands and handles a closed standard output.
 
-    On a broken pipe click exits with 1, which here would mean a violation, so this exits with 141.
+    On a broken pipe, click exits with 1, which here means a violation. This class uses 141 instead.
     """
 
     def invoke(self, ctx: click.Context) -> Any:

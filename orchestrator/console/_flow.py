@@ -105,7 +105,7 @@ class Flow:
         # Each step and each fault starts a section. Rows are grouped only within a section.
         self._sections: list[list[Row]] = [[]]
         self._last_fault = 0
-        # By event ID, and by node and instance: the section of the (latest) event.
+        # The section of each event, by its ID, and of the latest event, by (node, instance).
         self._section_of: dict[object, int] = {}
         self._input_section: dict[str, int] = {}
         self._latest_instance: int | None = None
@@ -128,7 +128,7 @@ class Flow:
     def rows(self) -> Iterator[Row]:
         """Yield the rows. Instances are independent, so each section lists them one by one."""
         for section in self._sections:
-            # A row that has no instance stays behind the row before it.
+            # A row that has no instance stays directly after the row before it.
             places, instance = {}, 0
             for row in section:
                 places[row] = instance = row.instance or instance
@@ -219,7 +219,7 @@ class Flow:
         return row
 
     def _group(self, row: Row, *, moves: bool = False) -> Row:
-        """Return the row of this section that says the same, after adding the new peers to it.
+        """Merge a row into an equal row of this section, or else append it. Return the row kept.
 
         Args:
             moves: whether the group moves to the end, because its last message is what counts.

@@ -138,7 +138,7 @@ def _flow_text(flow: Flow, rows: Sequence[Row], width: int, *, ascii_only: bool)
 
 
 def _instance_at(rows: Sequence[Row], at: int, *, is_first: bool) -> int | None:
-    """Return the instance of a row. A step takes that of the rows that it introduces."""
+    """Return a row's instance. For a step's heading, use the instance of the rows below it."""
     if rows[at].kind is not Kind.STEP and not is_first:
         return rows[at].instance
     for offset, row in enumerate(rows[at:]):

@@ -23,7 +23,7 @@ from paxos.events import Line, bundled, level_of
 
 _WAIT_S: Final = 0.06
 _TAKEN_S: Final = 0.03
-"""Events of at least this age are printed together with those that have waited long enough."""
+"""When any event has waited ``_WAIT_S``, all events at least this old are printed with it."""
 LEVELS: Final = {"story": 0, "detail": 1, "quiet": 2}
 """For each level of the event catalogue, the lowest verbosity at which it is printed."""
 _INDENT: Final = " " * 11
@@ -48,14 +48,14 @@ _STYLES: Final = {
 }
 
 _CLAIMED_EXITS: Final = frozenset({0, 137})
-# These have their own headings, which are printed at another moment.
+# These events are not narrated, because the report prints its own text for them.
 _TOLD_ELSEWHERE: Final = frozenset(
     {"run_started", "run_finished", "log_closed", "expectation_checked"}
 )
 
 
 class _Console(Console):
-    """A console that exits like any command on a closed pipe. Rich's exit code 1 is a verdict."""
+    """A console that handles a closed pipe itself: Rich would exit with 1, meaning a violation."""
 
     def on_broken_pipe(self) -> None:
         with contextlib.suppress(SystemExit):
@@ -84,7 +84,7 @@ class Narrator:
         self._has_own_clock = False
         self._began_ns = 0
         self._latest_ns = 0
-        # The arrival time of each event, and the event with the time that is printed.
+        # Each entry is an arrival time and a copy of the event that carries the time to print.
         self._waiting: list[tuple[float, Line]] = []
         self._changed = threading.Condition()
         self._flushing = 0
@@ -110,7 +110,7 @@ class Narrator:
                 if "cause" in line or self._is_told(line):
                     own: Line = {} if self._has_own_clock else {"at_ns": came_ns}
                     if "rule" in line:
-                        # Each direction has its own rule name, which would split a broadcast.
+                        # Blank the rule's name, which differs per link and would split a broadcast.
                         own["rule"] = ""
                     self._waiting.append((came_ns / 1e9, {**line, **own}))
             self._changed.notify_all()

@@ -134,7 +134,7 @@ def show_closing(
     in_full: bool = False,
     with_notice: bool = True,
 ) -> None:
-    """Print the expectations (all, or only the unmet ones), the measurements and the notice."""
+    """Print the expectations (all, or only unmet), the measurements and the scenario's lesson."""
     findings = result.findings if in_full else result.unmet
     if findings:
         console.print()

@@ -27,7 +27,8 @@ class Point:
 
     Attributes:
         step: the heading of the scenario's step in which it happened; may be empty.
-        rank: its negated weight, and how many of its kind came before. The lowest is kept first.
+        rank: the sort key: its negated weight, then how many of its kind came before. Points
+            with a lower rank are kept first.
     """
 
     step: str
@@ -107,7 +108,7 @@ def _points(lines: Iterable[Line], instances: Collection[int]) -> Iterator[Point
 
 
 def _with_proposals(lines: Sequence[Line]) -> Iterator[Line]:
-    """Yield the events, moving each proposal to the step that made it. It arrives later."""
+    """Yield the events, moving each ``propose_received`` up to the step that sent the request."""
     heard = {
         line["cause"]: line
         for line in lines

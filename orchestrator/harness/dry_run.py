@@ -10,7 +10,10 @@ from paxos.simulator.player import play
 
 
 def rehearse(scenario: Scenario, roster: Membership, seed: int) -> set[int]:
-    """Return what fails: 0 for the steps, and the position of each unmet expectation, from 1."""
+    """Simulate the scenario, and return a number for each thing that fails.
+
+    The number is 0 if a step fails, and an expectation's position (from 1) if it is not met.
+    """
     before = [do.Step(action) for action in _losses(roster)]
     played = play(replace(scenario, steps=(*before, *scenario.steps)), len(roster.members), seed)
     lines = Lines(played.instances)

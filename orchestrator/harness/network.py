@@ -140,8 +140,8 @@ class Network:
 def _without(table: dict[str, Any], name: str) -> Iterator[None]:
     """Remove an entry, and put it back if the block raises.
 
-    The ledger retries a heal that failed half-way or was interrupted, and must then still
-    find the entry.
+    A heal that failed half-way or was interrupted is retried from the undo log (``Ledger``),
+    and the retry must still find the entry.
     """
     before = dict(table)
     with contextlib.ExitStack() as broken_off:

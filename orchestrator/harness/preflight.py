@@ -1,7 +1,8 @@
 """Preflight check that a scenario can run while some nodes are unavailable.
 
-No single step says which nodes a scenario needs. That follows from what it holds, cuts,
-counts and expects. So the scenario is first run in the simulator, where a timeout is free.
+No single step says which nodes a scenario needs. That depends on the messages that it holds,
+the links that it cuts and the results that it expects. So the scenario is first run in the
+simulator, where waiting for a timeout takes no real time.
 """
 
 from collections.abc import Iterable

@@ -119,7 +119,7 @@ class Runner:
         seqs = at_once(lambda node: self._clients.set_gate(node, [], identity), self._present)
         infos = self._number_instances(played)
         on_begin([played.instances[name] for name in played.scenario.instances])
-        # Done within the run's part of the log, so that a replay knows the settings.
+        # Change the settings after the run's first event, so that a replay sees the change.
         if played.scenario.settings:
             played.world.control.configure(dict(played.scenario.settings))
         starts = {
@@ -160,7 +160,7 @@ class Runner:
         """Undo the run's settings. A node that is down has already lost them."""
         first, last = min(played.instances.values()), max(played.instances.values())
         for node in running(self._cluster):
-            # If this fails, it is done before the next run starts.
+            # If this fails, the next run restores the settings before it starts.
             with contextlib.suppress(NodeSilent):
                 self._clients.restore_settings(node, first, last)
 
@@ -183,8 +183,9 @@ class Runner:
             if info is not None:
                 lasts[node] = info.seq
                 played.watch.wait_until_at(node, info.incarnation, info.seq, _DRAIN_LIMIT_S)
-            # The disk shows how the last batch ended, but not which events are missing. So it is
-            # read only if the whole log has arrived. A disk with an injected fault was read earlier.
+            # The disk shows whether the node's last writes completed, but not which events are
+            # missing. So it is read only if the whole log has arrived. A disk with an injected
+            # fault was already read, before the fault.
             elif drain(node, _DRAIN_LIMIT_S) and not _was_read(played, node):
                 write_disk_read(self._cluster, played.journal, node)
         played.end(lasts)

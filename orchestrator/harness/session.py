@@ -222,7 +222,7 @@ class Session:
         place, played = play_sim(scenario, node_count, self.seed, run)
         result = collect(self.places, place, played)
         if self._narrator is not None:
-            # All at once, in the order of virtual time.
+            # A simulated run is already over, so print all its events now, in virtual time order.
             lines = [line for own in played.world.logs().values() for line in own]
             named = [played.instances[name] for name in scenario.instances]
             self._narrator.begin(named, began_ns=min(line["at_ns"] for line in lines))

@@ -252,7 +252,7 @@ class RealWorld(WatchedWorld):
             return torn if fault.fault == "tear" else ""
         if self._cluster.condition(node) is not Condition.EXITED:
             raise LabError(f"{node} is running; kill or stop it before this disk fault")
-        # Read it first, because the fault destroys the record of how the last incarnation ended.
+        # Log the disk's contents first: the fault destroys the last incarnation's final state.
         write_disk_read(self._cluster, self.journal, node)
         return self._cluster.hurt_disk(node, _ON_DISK[fault.fault])
 

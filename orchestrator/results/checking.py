@@ -86,7 +86,7 @@ class Judge:
     Args:
         feed: the file of the run's events. It is first read at the first check.
         size: returns how many bytes of the file hold complete lines.
-        table: returns the run description, whose pieces say where the run begins.
+        table: returns the run description, whose ``pieces`` say where each node's log begins.
         publish: receives the JSON of ``verdict`` and ``why``, under those keys.
     """
 

@@ -76,7 +76,7 @@ class Judgement:
         """Check the events so far. If nothing is new, return only the counts.
 
         Args:
-            table: the run description, whose pieces say where the run begins.
+            table: the run description, whose ``pieces`` say where each node's log begins.
             now_ns: the time on a monotonic clock.
         """
         lines = self._part.advance(now_ns, _starts(table["pieces"]))

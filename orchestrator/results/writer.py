@@ -80,7 +80,7 @@ class Result:
 
     @property
     def exit_code(self) -> int:
-        """The exit code: 0 ok; 1 violation, unmet expectation or departure; 3 unknown.
+        """The exit code: 0 ok; 1 violation, unmet expectation or failed conformance; 3 unknown.
 
         A broken variant that violated no rule also gives 1, because its scenario expects one.
         """

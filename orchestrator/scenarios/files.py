@@ -58,8 +58,8 @@ def _meant_as_texts(
 ) -> set[DataPath]:
     """Return the paths of numbers to reread as strings: `value: 1_000`, not `timeout_ms: 1_000`.
 
-    A pattern accepts both types. A value in a pattern becomes a string if the same spelling is
-    used as a string elsewhere in the file.
+    An event pattern accepts both numbers and strings. A value in a pattern becomes a string if
+    the same spelling is used as a string elsewhere in the file.
     """
     wanted = {one.path for one in errors if isinstance(one, NoTextError)} & spellings.keys()
     words = {spellings[path] for path in wanted}

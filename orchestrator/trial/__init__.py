@@ -1,1 +1,5 @@
-"""Trials: ``paxos-lab try`` tests a Paxos implementation that the user supplies."""
+"""Trials: ``paxos-lab try`` tests a Paxos implementation that the user supplies.
+
+A *trial* is one run of that command. It consists of *parts*: named tests, such as
+``acceptor.sequences``, that each get one row in the report.
+"""

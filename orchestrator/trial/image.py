@@ -45,7 +45,7 @@ class Image:
             yield held.enter_context(contextlib.closing(node))
 
     def guarded(self, part: Part) -> Part:
-        """Wrap a part so that it runs only if the container's calls reach the proxies.
+        """Wrap a test so that it runs only if the container's calls reach the proxies.
 
         Otherwise a firewall could make a correct proposer fail.
         """
@@ -64,7 +64,10 @@ class Image:
         return replace(part, play=play) if "Propose" in part.needs else part
 
     def _listen(self, trial: Trial) -> bool:
-        """Return whether the proposer makes a call, or does something that no firewall explains."""
+        """Return whether calls from the container seem to reach this machine.
+
+        That is so if the proposer makes a call, or behaves in a way that no firewall explains.
+        """
         with socket.create_server(("127.0.0.1", 0)) as relay, self.node() as node:
             node.start(dict.fromkeys(MEMBERS, f"127.0.0.1:{relay.getsockname()[1]}"))
             node.await_ready(trial.deadline)

@@ -13,7 +13,7 @@ from paxos.events.rules import rule_label
 
 
 class Outcome(enum.StrEnum):
-    """The outcome of a part. Only ``KEPT`` is a pass."""
+    """The outcome of one part (one test) of a trial. Only ``KEPT`` is a pass."""
 
     KEPT = "kept"
     BROKEN = "broken"

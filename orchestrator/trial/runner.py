@@ -1,4 +1,4 @@
-"""The trial runner, which runs the parts in order and divides the time limit among them."""
+"""The trial runner, which runs the tests (*parts*) in order and divides the time among them."""
 
 import time
 from collections.abc import Callable, Iterator, Sequence
@@ -21,7 +21,7 @@ class Trial:
     """The context that a part receives. Times are ``time.monotonic()`` values.
 
     Attributes:
-        share_ends: the end of this part's share of the time. It starts no optional work later.
+        share_ends: the end of this part's share of the time. No optional work starts after it.
         deadline: the end of the trial. Required work that is unfinished by then has timed out.
         serves: which of Prepare, Accept, Propose and Learn the program implements.
     """
@@ -66,7 +66,7 @@ class Part:
 def served(program: Program, deadline: float) -> frozenset[str]:
     """Return the RPCs that a program implements. gRPC answers the others with UNIMPLEMENTED."""
     ballot = pb.Ballot(round=1, node_id=2)
-    # Propose comes first: an acceptor that crashes on Prepare could not report that it lacks it.
+    # Try Propose first, because a crash on Prepare would hide whether Propose is implemented.
     requests = {
         "Propose": pb.ProposeRequest(instance=1, value=b"a", timeout_ms=1),
         "Learn": pb.LearnRequest(instance=1, source=2, ballot=ballot, value=b"a", acceptors=[1, 2]),

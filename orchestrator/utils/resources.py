@@ -24,7 +24,7 @@ _IN_IMAGES: Final = ("node", "paxos")
 
 IS_INSTALLED: Final = _CARRIED.is_dir()
 SCHEMA: Final = (_CARRIED if IS_INSTALLED else CODE) / "scenarios" / "schema.json"
-"""The scenario schema. Scenario files refer to it, so it is not the cached copy, which moves."""
+"""The scenario schema. Scenario files link to it, so this avoids the cache, whose path changes."""
 
 
 def project() -> Path:

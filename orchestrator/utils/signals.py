@@ -119,7 +119,7 @@ def at_interrupt(stop: Callable[[], None]) -> Iterator[None]:
 class Brake:
     """Two-stage interrupt of a run: the first signal stops its steps, the second aborts it.
 
-    Whenever the first signal arrives, the events so far are still saved.
+    No matter when the first signal arrives, the events so far are still saved.
 
     Attributes:
         is_on: whether a signal has arrived.
@@ -141,7 +141,7 @@ class Brake:
 
     @contextlib.contextmanager
     def steps(self) -> Iterator[None]:
-        """Mark the block that the first signal interrupts, even if it arrived earlier."""
+        """Mark the block that the first signal interrupts. If it has already arrived, raise now."""
         self._is_stepping = True
         try:
             if self.is_on:

@@ -420,7 +420,7 @@ def _job(
 
 
 def _select_model(model: str | None, variant: str | None) -> explorer.Model:
-    """Return the named model, the smallest that exposes the variant, or the default."""
+    """Return the named model, else the smallest one that exposes the variant, else the default."""
     if model is not None:
         if model not in explorer.MODELS:
             raise LabError(

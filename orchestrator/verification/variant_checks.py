@@ -72,7 +72,7 @@ class Tried:
 
 
 def try_named(name: str | None) -> Tried:
-    """Check a variant, or the correct protocol for ``None``; a name can be sent to a worker."""
+    """Check a variant, or the correct protocol for ``None``. Takes a name, which can be pickled."""
     return try_correct() if name is None else try_variant(load(name))
 
 

@@ -117,7 +117,7 @@ class DockerCluster:
 
     def muster(self) -> Membership:
         """Ask the nodes for the membership. If one is silent, inspect the volumes (slower)."""
-        # Unsafe nodes must be started on their disks even after a disk fault.
+        # Skip the check for unsafe nodes, which must be started even on a damaged disk.
         if not self._layout.unsafe:
             self.roster = self._by_nodes() or self._by_volumes()
         return self.roster
@@ -331,7 +331,7 @@ class DockerCluster:
 def need_answer(node: str, address: str) -> None:
     """Check that a node's published port can be reached from this machine.
 
-    It cannot if the orchestrator runs in a container and uses the host's engine.
+    The port is unreachable if the orchestrator runs in a container and uses the host's engine.
 
     Args:
         node: a node that Docker reports as healthy.

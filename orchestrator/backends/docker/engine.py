@@ -206,7 +206,7 @@ def volumes_of(api: docker.APIClient, layout: Layout) -> list[str]:
 
 def _is_of(layout: Layout, name: str, entry: Mapping[str, Any]) -> bool:
     labels = entry.get("Labels") or {}
-    # A container that a user starts from our image inherits the first label, so require both.
+    # A container that a user starts from our image inherits LABEL, so require COUNT_LABEL too.
     # Project names have no underscore, so no other project has the prefix tested below.
     ours = labels.get(LABEL) == "1" and labels.get(COUNT_LABEL) == str(layout.node_count)
     # Compose adds a prefix to the name of a container that it is about to replace.

@@ -68,7 +68,7 @@ class DockerCables:
         return Cable(cable.low, cable.high, IPv4Network(found["IPAM"]["Config"][0]["Subnet"]))
 
     def _loose_ends(self) -> list[tuple[Pair, str]]:
-        """Return each link and node where the node, running or not, is off the link's network."""
+        """Return a (link, node) pair for each container that is off a link's network."""
         nodes = [node for node in self._layout.members if node not in self._removed]
         plugged = dict(zip(nodes, at_once(self._networks_of, nodes), strict=True))
         return [

@@ -90,7 +90,7 @@ def _start(api: docker.APIClient, places: Places, layout: Layout, say: Say) -> N
         raise
     say("waiting until Docker reports every node healthy")
     _await_healthy(api, [layout.container_name(number) for number in sound])
-    # Such a node may still be running on state that it loaded before its disk was damaged.
+    # A node with an unusable disk may still be running on state that it loaded before the damage.
     teardown.stop_nodes(api, layout, out)
     need_answer(f"n{sound[0]}", f"127.0.0.1:{layout.control_port(sound[0])}")
 

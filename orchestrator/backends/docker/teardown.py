@@ -110,7 +110,7 @@ def _layouts(node_counts: Sequence[int]) -> list[Layout]:
 def _own_layouts(
     api: docker.APIClient, places: Places, node_counts: Sequence[int]
 ) -> tuple[list[Layout], list[str]]:
-    """Return the clusters that this lab directory may change, and a message for each other."""
+    """Return the clusters that this lab directory may change, and messages about the rest."""
     layouts = _layouts(node_counts)
     owners = at_once(lambda layout: other_owner(api, places, layout), layouts)
     own = [layout for layout, owner in zip(layouts, owners, strict=True) if owner is None]

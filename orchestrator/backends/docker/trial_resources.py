@@ -1,4 +1,4 @@
-"""The names, networks and addresses that one trial uses on the Docker engine.
+"""The Docker names, networks and addresses of one trial (one run of ``paxos-lab try``).
 
 Every object is labelled with the process that created it. Trials can therefore run side by side,
 and the leftovers of a killed trial are recognised because their process no longer exists.
@@ -67,7 +67,8 @@ class TrialResources:
         with self._lock, engine.doing("creating a network for the trial"):
             if made := self._networks.get(topology.CONTROL_NETWORK):
                 return made
-            # It publishes ports, so it cannot be internal. No masquerading keeps it isolated.
+            # This network publishes ports, so it cannot be internal. Turning off IP masquerading
+            # keeps it isolated instead.
             options = {"com.docker.network.bridge.enable_ip_masquerade": "false"}
             for block in _settings().trial_blocks:
                 self._subnets = list(block.subnets(new_prefix=_NETWORK_PREFIX_BITS))
@@ -110,7 +111,7 @@ class Remains(NamedTuple):
     volumes: list[str]
 
     def remove(self, api: docker.APIClient) -> None:
-        """Remove these objects. Each control network goes last, as it reserves its block."""
+        """Remove these objects. Control networks go last, because they reserve the addresses."""
         ways: tuple[Callable[[str], None], ...] = (
             # Also remove the anonymous volumes that an image may declare.
             lambda name: api.remove_container(name, force=True, v=True),

@@ -310,7 +310,7 @@ def free_ports(claims: contextlib.ExitStack) -> Iterator[int]:
 
 
 def _claim(port: int, claims: contextlib.ExitStack, *, is_reused: bool = False) -> bool:
-    """Try to reserve a port. With ``is_reused``, lingering connections do not count as use."""
+    """Try to reserve a port. With ``is_reused``, ignore connections that are still closing."""
     with socket.socket() as probe, socket.socket(type=socket.SOCK_DGRAM) as claim:
         probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, is_reused)
         try:

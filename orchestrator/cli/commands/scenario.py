@@ -146,7 +146,8 @@ def _replay(names: Sequence[str], counts: Sequence[int], variant: str | None, se
     settings = {"WORLD": "sim", "NODES": next(iter(counts), None), "VARIANT": variant, "SEED": seed}
     given = {name: value for name, value in settings.items() if value is not None}
     if len(names) == 1 and names[0].lower().endswith(_FILES):
-        # make cannot run a file. Links are resolved because `logs/latest` moves on.
+        # No make target takes a file. Resolve links, because `logs/latest` will soon point to
+        # another run.
         file = shlex.quote(os.path.relpath(os.path.realpath(names[0])))
         flags = (f"--{name.lower()} {value}" for name, value in given.items())
         return command(" ".join(["paxos-lab scenario", file, *flags]))

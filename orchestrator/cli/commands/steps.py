@@ -234,7 +234,7 @@ def _finish(answer: dict[str, Any], *, as_json: bool) -> None:
 
 
 def _connect(places: Places, world: str | None, node_count: int | None) -> LiveClient:
-    """Connect to the selected live run. If containers are up without one, start one."""
+    """Connect to the selected live run. If containers are up without a live run, start the run."""
     found = holders(places, world, node_count)
     if len(found) > 1:
         clusters = " and on ".join(one.cluster for one in found)

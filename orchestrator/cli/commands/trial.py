@@ -1,4 +1,4 @@
-"""The ``paxos-lab try`` command, which selects and runs the parts of a trial and reports them."""
+"""The ``paxos-lab try`` command, which runs a series of tests (*parts*) on a user's program."""
 
 import contextlib
 import json
@@ -175,7 +175,7 @@ def _select_parts(parts: Sequence[str], asked: Sequence[str]) -> list[str]:
 def _test_program(
     program: Program, parts: Sequence[runner.Part], time_s: int | None, say: Callable[[str], None]
 ) -> tuple[str, Rows]:
-    """Return what the program is tested as, and an iterator that runs each part in turn."""
+    """Return the role in which the program is tested, and an iterator that runs the parts."""
     began, factor = time.monotonic(), _TIME_FACTORS[program.world]
     try:
         serves = runner.served(program, began + (time_s or factor * _START_LIMIT_S))

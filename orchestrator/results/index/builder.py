@@ -58,5 +58,5 @@ class Draft(Codes):
         self.lines["value"][at] = -1 if value is None else self.value_of(value)
 
     def point(self, at: int, kind: str, instance: int) -> None:
-        """Record an event as a turning point. Instance 0 means all instances."""
+        """Record an event as a turning point (a key moment of the run). Instance 0 means all."""
         self.tables["points"].add(at, instance, POINT[kind])

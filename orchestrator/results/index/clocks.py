@@ -16,8 +16,10 @@ from array import array
 from typing import Any, Final
 
 _SLIGHT_NS: Final = 20e6
-"""The tolerance for skew. The orchestrator may take its timestamp this long before it notes
-what it has read, and clocks are not reset by less.
+"""The skew that is tolerated without correction.
+
+The orchestrator may take an event's timestamp this long before it notes which node events it has
+read. A smaller difference is not treated as a clock reset.
 """
 _BEGIN_MOST_NS: Final = 10e9
 """The longest time between a node's reply and the start of the run that waited for it."""
@@ -41,7 +43,7 @@ class Clocks:
         self._had: dict[int, list[tuple[int, int]]] = {}
         self._last: dict[int, int] = {}
         self._before: int | None = None
-        # For each two clocks, how far one can be ahead of the other, given the timestamps.
+        # For each pair of clocks, how far one can be ahead of the other, given the timestamps.
         self._room: list[list[float]] = []
         self._of_lab: list[int] = []
         self._is_off = False
@@ -130,8 +132,8 @@ class Clocks:
     def _find_set(self, one: int, other: int, missing: float) -> bool:
         """Find which clock was reset.
 
-        Either the earlier event's clock was set forward, if its writer's time once jumped by
-        at least ``missing``, or the later event's clock was set back.
+        If the writer of the earlier event shows a time jump of at least ``missing``, its clock
+        was set forward. Otherwise the clock of the later event was set back.
         """
         node = self._node[one]
         begin = self._had[node][-1][0]

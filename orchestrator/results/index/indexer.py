@@ -1,9 +1,10 @@
 """The indexer, which turns a log's events into columns in a single pass.
 
 ``clocks`` corrects timestamps, ``messages`` tracks messages, ``instances`` tracks instances and
-``cluster`` tracks nodes and partitions. All of them write to one draft. The JavaScript port is
-``web/log/indexer.js`` with its neighbouring files. Tests check that both produce the same bytes,
-and that the port agrees with a fold over the events, so change them together.
+``cluster`` tracks nodes and partitions. All of them write to one ``Draft`` of the index. The
+JavaScript port is ``web/log/indexer.js`` with its neighbouring files. Tests check that the Python
+and JavaScript indexers produce the same bytes, and that the port agrees with a fold over the
+events, so change them together.
 """
 
 from typing import Any, Final

@@ -12,7 +12,11 @@ from paxos.events import Line
 from paxos.events.lines import NO_BALLOT
 
 _State = list[Any]
-"""An acceptor: memory present; promise, accepted ballot and value in memory; the same on disk."""
+"""An acceptor's state, as a list.
+
+The first item says whether its memory is known. The promise, accepted ballot and accepted value
+follow twice: as in memory, then as on disk.
+"""
 
 
 @dataclass(slots=True)

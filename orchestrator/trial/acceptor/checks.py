@@ -77,7 +77,7 @@ def killed_at_write(trial: Trial) -> Result:
     while count < _WRITE_LEAST_COUNT or (count < _WRITE_LIMIT_COUNT and trial.has_time()):
         played = _run_batch(trial, [sequences.OVERWRITING], PLAIN, nth_write=count + 1)
         if isinstance(played.trouble, TimeIsUp):
-            # strace slows the program. That must not lower the grade on machines that have it.
+            # strace slows the program, so a timeout here must not count against it.
             return Result(Outcome.NOT_JUDGED, "no time left")
         if failure := _failure(trial, played):
             return _reproduce(trial, failure, [PLAIN], nth_write=count + 1)

@@ -47,7 +47,10 @@ OVERWRITING: Final = (
     Question(Accept, 1, Crash.AT_WRITE),
     Question(Prepare, 2),
 )
-"""The kill at a write may hit any request after the restart. The last request then comes next."""
+"""The sequence for a kill at a write.
+
+The kill may hit any request after the restart. The sequence then skips to its last request.
+"""
 
 
 def every(length: int) -> list[Questions]:
@@ -67,9 +70,9 @@ def every(length: int) -> list[Questions]:
 
 
 def around(fault: Crash) -> list[Questions]:
-    """List sequences in which the acceptor replies, the fault occurs, and its memory is tested.
+    """List sequences that get a reply, inject the fault, then test what the acceptor remembers.
 
-    The reply before the fault needs the acceptor's first write in some, and its second in others.
+    The fault follows the acceptor's first write in some sequences, and its second in others.
     """
     return [
         (Question(Prepare, 1, fault), Question(Prepare, 0)),

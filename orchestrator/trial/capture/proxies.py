@@ -1,8 +1,8 @@
 """A proxy on each directed link between the nodes under test, including a node's link to itself.
 
 As in Paxos Lab's own node, both request and reply pass through the caller's message filter (its
-gate). The proxies report each call to the traffic recorder, obeying its three rules, and forward
-the bytes unchanged. Everything here runs in one event loop.
+gate). The proxies report each call to the traffic recorder, obeying the three rules listed in
+``recorder``, and forward the bytes unchanged. Everything here runs in one event loop.
 """
 
 import asyncio

@@ -45,7 +45,7 @@ class Recording:
             MEMBERS, self._put, played=set(MEMBERS) - {node}, acceptors_only=acceptors_only
         )
         self._step_count = 0
-        # The web UI's playback does not stop at a guest's call, so each call gets a heading.
+        # The web UI's playback does not stop at a guest's call, so log each call as its own step.
         self._narrates = acceptors_only and len(instances) == 1
         self._first = self._journal.write(
             "run_started",

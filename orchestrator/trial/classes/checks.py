@@ -46,7 +46,10 @@ _MODELS: Final = (
 _LATE: Final = explorer.Model(3, proposing=1, values=1, ballots=3, whole_steps=True)
 """For this model, only the orders in which requests reach n3 are searched."""
 _STATE_LIMIT_COUNT: Final = 100_000
-"""No new search level starts above this count. A class that counts its calls has no last state."""
+"""No new search level starts above this many states.
+
+A limit is needed because a class that counts its calls has infinitely many states.
+"""
 _SEED_COUNT: Final = 200
 """The fuzzer finds every built-in broken variant within this many seeds."""
 _SHRINK_LINE_COUNT: Final = 50_000
@@ -120,7 +123,7 @@ class Judges:
                 f"the simulator did not reproduce the model checker's counterexample for {labels}",
             )
         if not any("chosen" in found.traces for found in searched):
-            # The fuzzer uses all timers, so it can tell whether the class is at fault.
+            # Not a failure, because the model omits some timers. The fuzzer uses them all.
             return Result(Outcome.NOT_JUDGED, "no interleaving of the model chooses a value")
         return Result(Outcome.KEPT, _extent(searched))
 

@@ -55,7 +55,7 @@ class Guard:
         return found
 
     def ask_again(self) -> None:
-        """Repeat earlier calls. Any state kept outside the dataclass has changed since then."""
+        """Repeat earlier calls. A different result reveals state kept outside the dataclass."""
         for call, answer in self._answers.items():
             self._compare(call, answer, self._answer(call))
 

@@ -67,7 +67,7 @@ def scenarios(trial: Trial) -> Result:
 
 def random_faults(trial: Trial) -> Result:
     """Run rounds of random faults while there is time for another round."""
-    # This is the last part, so it may use the trial's reserve to reach its 30 seconds.
+    # No test follows this one, so it may use the trial's spare time to run for 30 seconds.
     ends = max(trial.share_ends, time.monotonic() + _RANDOM_S) if trial.has_time() else 0
 
     def rounds() -> Iterator[schedules.Play]:
@@ -97,7 +97,8 @@ def judge(trial: Trial, what: str, node_count: int, played: Iterable[schedules.P
     verdict = run.verdict()
     if verdict.violations:
         play = run.plays[verdict.violations[0].instance]
-        # Rerun it alone to get a short log. If that passes, the first log is still proof.
+        # Rerun the failing schedule alone to get a short log. If the rerun passes, the first log
+        # still proves the violation.
         with contextlib.suppress(Trouble):
             alone = _played(trial, what, node_count, [play]) if len(run.names) > 1 else run
             if (again := alone.verdict()).violations:
@@ -143,7 +144,7 @@ def _played(trial: Trial, what: str, node_count: int, played: Iterable[schedules
 
 
 class _Run:
-    """Schedules that run in turn on one cluster, because starting nodes takes longer than most.
+    """Fault schedules that share one cluster, because starting nodes takes longer than most runs.
 
     Attributes:
         plays: the schedule for each instance number.

@@ -16,7 +16,7 @@ from paxos.scenario import model as do
 from paxos.scenario.pattern import Is, Pattern
 
 TRAP_NODE_COUNT: Final = 4
-"""Even, so that half of the nodes can be taken for a majority."""
+"""An even size, to catch an implementation that takes half of the nodes for a majority."""
 RANDOM_MEMBERS: Final = ("n1", "n2", "n3")
 
 _FRUIT: Final = "fruit"
@@ -63,7 +63,7 @@ def needs_inside(scenario: Scenario) -> bool:
 def of_scenario(scenario: Scenario, patience_s: float) -> Play:
     """Convert a scenario's faults and client requests into a schedule.
 
-    Its headings are left out, because they describe Paxos Lab's own node.
+    The steps' ``say`` texts are left out, because they describe Paxos Lab's own node.
     """
     instances = [] if scenario.measures else list(scenario.instances)
     actions: list[do.Action] = []
@@ -75,7 +75,7 @@ def of_scenario(scenario: Scenario, patience_s: float) -> Play:
             case do.Wait(sight) as wait:
                 actions.append(replace(wait, sight=tuple(map(_on_the_wire, sight))))
             case do.Measure(at=node, timeout_ms=timeout_ms) as row:
-                # Nothing is measured here, so one client request replaces the row.
+                # Nothing is measured here, so one client request replaces the `measure` step.
                 name = row_names(row)[0]
                 instances.append(name)
                 actions.append(do.Propose(name, node, "apple", name, timeout_ms=timeout_ms // 4))
@@ -98,7 +98,7 @@ def _on_the_wire(pattern: Pattern) -> Pattern:
 
 
 def traps(patience_s: float) -> list[Play]:
-    """Build a schedule for each mistake that the scenarios find only by luck or from internals."""
+    """Build a schedule for each mistake that the scenarios rarely or never expose from outside."""
     moment_ms = round(patience_s * 100)
     others = "n2", "n3", "n4"
     apple, pear = _propose("n1", "apple"), _propose("n4", "pear")

@@ -32,7 +32,7 @@ _REQUESTS: Final = ("prepare", "accept", "learn")
 
 @runtime_checkable
 class Cabled(Protocol):
-    """A node with a real network link to each peer. A cut disconnects it as well as filtering."""
+    """A node with a real network link to each peer, which a cut disconnects as well as filters."""
 
     def unplug(self, peer: str) -> None:
         """Disconnect the link to a peer."""

@@ -11,7 +11,8 @@ from paxos.protocol import Ballot
 STRANGER: Final = "n3"
 """The node under test.
 
-It has the highest ID, so its first ballot is above the others' and it receives their reports.
+It has the highest ID, so its first ballot is above those of the earlier proposers, and the
+acceptors' Promises report their proposals to it.
 """
 
 

@@ -34,7 +34,10 @@ _GRACE_S: Final = 2.0
 _LEARN_LIMIT_S: Final = 0.5
 _PAUSE_S: Final = 0.02
 PATIENCE_S: Final = 20.0
-"""The time limit for one case, unless the part's share is longer. Then the other parts run."""
+"""The time limit for one case, unless the proposer test as a whole has been given longer.
+
+After it, the trial goes on to its other tests.
+"""
 
 
 def play(trial: Trial, cases: Sequence[Case] = CASES) -> Result:
@@ -134,7 +137,7 @@ class _Session:
         if not acceptors.case.is_killed:
             acceptors.end()
             if len(self._cases) == 1:
-                # A Learn may follow the answer to the client, and no other case gives it time.
+                # A Learn may follow the answer to the client, so wait before killing the node.
                 acceptors.has_told.wait(_LEARN_LIMIT_S)
 
     def _after_kill(self, node: ProgramNode, acceptors: Acceptors) -> None:

@@ -66,7 +66,8 @@ class Acceptors:
         if case.low:
             self._rival(case.earlier[0], "apple", MEMBERS[:_QUORUM], case.low)
         if case.high:
-            # If the lower proposal is chosen, it is reported, and the higher one takes its value.
+            # Prefer acceptors that lack the lower proposal. If that proposal is chosen, a Promise
+            # reports it anyway, and the higher proposal takes its value.
             unaware = sorted(MEMBERS, key=lambda node: node in case.low)
             self._rival(case.earlier[1], "banana", unaware[:_QUORUM], case.high)
 

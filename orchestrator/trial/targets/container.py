@@ -108,7 +108,7 @@ class Container(ProgramNode):
         with self._doing("plugging in a cable of"):
             if peer in (self._made_for or ()) and peer in self._unplugged:
                 self._connect(peer)
-                # Reset connections, or TCP backoff would last about as long again as the cut.
+                # Reset the connections, or TCP's backoff would roughly double the outage.
                 self._forwarders[peer].hang_up()
             self._unplugged.discard(peer)
 
@@ -157,7 +157,7 @@ class Container(ProgramNode):
         """Recreate the container, because its environment cannot change when the peers do."""
         Remains([self.container_name], [], []).remove(self._api)
         api, control = self._api, self._resources.control()
-        # Without forwarders, peers get the next port, where nothing listens.
+        # Without forwarders, point the peers' addresses at a port where nothing listens.
         acceptors = forwarders or {
             peer: f"127.0.0.1:{PAXOS_PORT + (peer != self.name)}"
             for peer in sorted({*MEMBERS, self.name})
@@ -197,7 +197,7 @@ class Container(ProgramNode):
         ).subnet
         port = 0
         if old := self._forwarders.pop(peer, None):
-            # A new forwarder on the old port keeps an earlier incarnation's calls from the proxy.
+            # Replace the forwarder, so that no call of an earlier incarnation reaches the proxy.
             old.close()
             port = old.port
         try:

@@ -91,7 +91,7 @@ class Processes(ProgramNode):
             raise Trouble(f"{self.name} {why}.")
 
     def kill(self) -> None:
-        # Signal the group directly first: a kill at a reply cannot wait for the supervisor.
+        # Signal the group directly first: the supervisor is too slow to kill right after a reply.
         if group := self._group:
             with contextlib.suppress(ProcessLookupError, PermissionError):
                 os.killpg(group, signal.SIGKILL)
