@@ -1,9 +1,10 @@
 """The numpy engine, which expands a level by gathering, adding, sorting and comparing arrays.
 
-A state is one 64-bit word: each node's part number, then the ballots, crashes and disk faults
-used. The encoding is exact, because nothing is hashed, and it is sortable. A table row is a number
-to add to the word. A level therefore costs a few array passes, however many states it has, and
-the protocol core is no longer called once the tables are full.
+A state is one 64-bit word: the number of each node's *part* (its local state and sent messages;
+see ``tables``), then the ballots, crashes and disk faults used. The encoding is exact, because
+nothing is hashed, and it is sortable. A transition (a table row) is a number to add to the word.
+A level therefore costs a few array passes, however many states it has, and the protocol core is
+no longer called once the tables are full.
 
 Each level is kept sorted, at 8 bytes a state, so traces need no parent pointers
 (:meth:`ArraySearch.trace` searches backwards). To detect new states, all states seen are also
@@ -510,7 +511,7 @@ class Judged:
         met = np.zeros(len(self._met), np.int64)
         for place in range(nodes):
             met += self._met // old**place % old * self._base**place
-        # A larger base keeps the order.
+        # Re-encoding with a larger base keeps the combinations sorted.
         self._met = met
 
     def _check(self, code: int) -> tuple[str, ...]:

@@ -7,8 +7,8 @@ has no influence on the value that the *correct* protocol chooses:
 1. *No learning.* Learning stops a proposer and changes no acceptor, so it only removes behaviour.
 2. *No Nacks.* A Nack only says how high the next ballot must be. Here a ballot may start above
    any ballot that may have been promised, whether or not its proposer knows about that one.
-3. *Promises arrive at once.* A Promise that arrives later could as well have been sent later. One
-   that never arrives only restricts its acceptor, which adds no possible choice.
+3. *Promises arrive at once.* A Promise that arrives later could as well have been sent later. A
+   Promise that never arrives only restricts its acceptor, so it makes no further value choosable.
 4. *Acceptors are interchangeable.* A quorum is a count of acceptors, so a state stores them
    sorted, and states that differ by a permutation are the same.
 5. *Obsolete data is dropped*: requests that would be rejected, Promises for a ballot that is past
@@ -41,7 +41,7 @@ class AcceptorStart:
     Attributes:
         node: its node ID, used only to match Promises that were received before the search.
         acceptor: its state, taken from its disk if it is down.
-        accepted: every pair that it ever accepted, including overwritten ones.
+        accepted: every (ballot, value) pair that it ever accepted, including overwritten ones.
         requests: Prepares and Accepts that may still reach it.
         promises: its Promises that may still be delivered, with their recipients.
         gone: whether it has lost its disk and will never reply again.
@@ -96,12 +96,13 @@ class _Column(NamedTuple):
     """An acceptor within a state, encoded as small integers.
 
     Attributes:
-        kept: the number of its :class:`Acceptor`, or -1 minus that number if its disk is lost.
+        kept: the index of its :class:`Acceptor`, or -1 minus that index if its disk is lost.
         history: bit set of the pairs that it has accepted and that may still be chosen.
         accepts: bit set of the Accepts that were sent to it before the search.
         prepares: bit set of the proposers whose Prepare from before the search may still arrive.
         late: for each proposer, the reports in earlier Promises that may still arrive.
-        heard: for each proposer, the report that it counts for its current ballot; -1 for none.
+        heard: for each proposer, this acceptor's report that the proposer counts for its current
+            ballot; -1 for none.
     """
 
     kept: int

@@ -13,7 +13,7 @@ from paxos.protocol import Prepare, Promise
 
 
 class LatecomerSearch(PlainSearch):
-    """The search. It requires whole steps, and a quorum that does not need the last node."""
+    """The search. It requires ``Model.whole_steps``, and a quorum without the last node."""
 
     def rows(self, state: State) -> Iterator[tuple[int, Row, State]]:
         """Yield every transition of the last node, and the single next step of the others."""

@@ -49,6 +49,8 @@ class DiskState:
 class Ghost:
     """Ghost variables: history that the rules need and that no handler can read.
 
+    A *pair* is a ballot with a value.
+
     Attributes:
         accepted: pairs that were once durable here and are no longer on the disk. Pairs that were
             sent in an ``Accepted`` are omitted, because the network records them (see ``tables``).

@@ -1,7 +1,8 @@
 """The plain engine, which visits one state at a time and uses only the standard library.
 
 It is the reference for the numpy engine, and it is the engine that runs in the browser. A state
-is a tuple: each node's part number, then the ballots, crashes and disk faults used.
+is a tuple: the number of each node's *part* (its local state and sent messages; see ``tables``),
+then the ballots, crashes and disk faults used.
 """
 
 import operator

@@ -151,8 +151,9 @@ class ReducedSearch(PlainSearch):
     ) -> None:
         """Deliver a supposedly dead message to the real object, and check that it is harmless.
 
-        The node must not change. It may repeat an Accepted that it has already sent, or reply to a
-        request about that request's ballot, which must be finished before the request is dropped.
+        The node must not change. It may repeat an Accepted that it has already sent. It may also
+        send a reply about a request's own ballot, because a request is dropped only once its
+        proposer has finished that ballot.
         """
         if local.memory is None:
             return
@@ -244,7 +245,7 @@ def _knows(local: Local, *, crashes: bool) -> bool:
 
 
 def _is_past(local: Local, ballot: protocol.Ballot) -> bool:
-    """Return whether a proposer will never again be at this ballot of its own."""
+    """Return whether a proposer has left one of its own ballots and can never return to it."""
     last = local.disk.durable.round
     at = local.memory.proposer.ballot if local.memory is not None else protocol.Ballot.ZERO
     return ballot.round < last or (ballot.round == last and at != ballot)

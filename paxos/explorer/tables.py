@@ -258,7 +258,7 @@ class Tables:
             self.broken_at_start |= self._settled(table, first, sent)[1]
 
     def _sent(self, table: NodeTable, start: Start) -> int:
-        """Return the number of the messages that a node sent before the search, as a ``Sent``."""
+        """Build the ``Sent`` for what a node sent before the search, and return its index."""
         bits, outbox = 0, Outbox()
         for envelope in start.network:
             bits |= 1 << self._leaving_bit(table, Send(envelope.to, envelope.message))
@@ -491,7 +491,7 @@ class Tables:
         """Return the number of the part with this local state and sent set, adding it if new."""
         local, outbox = table.locals.items[number], table.sents.items[sent].outbox
         if local.ghost.accepted & outbox.accepted:
-            # These pairs follow from the sent messages, so the ghost need not keep them.
+            # These accepted pairs follow from the sent messages, so ``Ghost`` need not keep them.
             accepted = local.ghost.accepted - outbox.accepted
             local = replace(local, ghost=replace(local.ghost, accepted=accepted))
             number = table.locals.number(local)

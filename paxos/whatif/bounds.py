@@ -46,14 +46,17 @@ class Bounds:
     fresh: tuple[str, ...]
 
     def choosable(self, values: Collection[str], now: Now) -> tuple[list[Any], bool]:
-        """Return the run's choosable values as logged, and whether a new value is choosable."""
+        """Return the run's values that can still be chosen, and whether a new value can be.
+
+        The values are in the form in which they are logged.
+        """
         known = [value for value in values if value not in self.fresh]
         any_other = len(known) < len(values)
         return restored(with_known(known, now) if any_other else known), any_other
 
 
 def fresh_values(known: tuple[str, ...]) -> tuple[str, ...]:
-    """Return unused values: at least one, and enough to make two with the known ones."""
+    """Return values that no client has proposed: at least one, and two if none is known."""
     unused = [value for value in VALUES if value not in known]
     unused += [f"value {number}" for number in range(1, 3)]
     return tuple(unused[: max(1, 2 - len(known))])
@@ -64,7 +67,7 @@ def with_known(values: Iterable[str], now: Now) -> list[str]:
 
     Any value proposed earlier can then be chosen too: its client may retry, or its request may
     still be in flight, and a node treats it like a new one. The search therefore tries only new
-    values, which represent these as well.
+    values, which stand in for the earlier ones too.
     """
     return list(dict.fromkeys((*values, *now.values)))
 
@@ -80,7 +83,7 @@ def can_begin(node: NodeNow) -> bool:
 
 
 def beginners(now: Now) -> tuple[NodeId, ...]:
-    """Select the nodes that may start ballots: all active proposers, then idle ones up to two."""
+    """Select the nodes that may start ballots: all active proposers, plus idle ones to make two."""
     able = [node for node in now.nodes if can_begin(node)]
     busy = [
         node_key(node.name)

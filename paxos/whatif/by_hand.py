@@ -88,7 +88,7 @@ def _replay_steps(moment: Moment) -> Iterator[StepData]:
                 yield {"start": line["node"]}
             started.add(line["node"])
         elif event == "failpoint_armed":
-            # Skip a failpoint that has not triggered yet: the counterexample decides from here.
+            # Skip a failpoint that has not fired yet: the counterexample has its own crashes.
             if line["node"] in triggered:
                 yield from _failpoint(line, moment.instance)
         elif event == "failpoint_hit":

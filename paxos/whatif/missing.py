@@ -58,7 +58,7 @@ def missing_lines(
             found += _gaps_of_silent_node(node, own, merged, log.manifest)
             continue
         for key, reason in own.gaps:
-            # A gap just before the node's next event may be in the past, so it counts.
+            # A gap just before the node's next event may precede the starting point, so it counts.
             is_past = node not in ahead or key < ahead[node]
             # If one log ends early, it is truncated. If all do, the run is still in progress.
             is_end = key > own.ends_at

@@ -277,7 +277,7 @@ class _Reconstruction:
         past.recovered = True
         roles = self._accused.roles
         if roles.recover is not protocol.ROLES.recover and roles.recover(past.disk.cached) == found:
-            # The state that a broken ``recover`` hides is still on the disk.
+            # A broken ``recover`` hook logs less than the disk holds, so keep the real state.
             found = past.disk.cached
         past.disk = replace(past.disk, durable=found, cached=found)
         past.remember()

@@ -1,4 +1,4 @@
-"""What-if search in the node model, for broken protocols and for disk faults."""
+"""What-if search in the full model of nodes and disks, for broken protocols and disk faults."""
 
 from typing import Any, Final
 
@@ -86,7 +86,8 @@ def _wrong(now: Now, model: Onward, searched: Explored, broken: str) -> dict[str
     played: list[dict[str, Any]] = []
     reason = None
     try:
-        # The steps are run before they are reported, so an inexact step (a copy) is worth trying.
+        # Allow the step for a copied promise, although a real node may copy a different promise.
+        # That is safe, because the steps are run before they are reported.
         played = steps(
             trace,
             model,
