@@ -5,7 +5,8 @@ Number Generators", OOPSLA 2014): one 64-bit word of state and no floats. Use it
 for jitter and simulated faults, never for secrets.
 
 Its states are evenly spaced, so each output can be computed independently. For speed,
-32 outputs are computed at once in one big integer, in 128-bit lanes that fit a product.
+32 outputs are computed at once in one big integer. Each has 128 bits of it (a *lane*), which
+is enough for the product of two 64-bit words.
 """
 
 import struct

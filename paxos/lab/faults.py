@@ -76,7 +76,7 @@ class Faults:
         self._end("power_loss", nodes)
 
     def stop(self, nodes: Sequence[str]) -> None:
-        """Send SIGTERM. Each node finishes its batch and logs its last event."""
+        """Send SIGTERM. Each node finishes the inputs in progress and logs its last event."""
         self._end("stop", nodes)
 
     def _end(self, verb: str, nodes: Sequence[str]) -> None:
@@ -315,7 +315,10 @@ class Faults:
         by: str = "",
         detail: Mapping[str, Any] | None = None,
     ) -> None:
-        """Log a fault event. Apply and undo share fault, targets and detail, so they pair up."""
+        """Log that a fault was applied or undone.
+
+        The two events have the same fault, targets and detail, so that readers can pair them.
+        """
         self._world.write(
             event,
             fault=fault,

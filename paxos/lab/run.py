@@ -19,7 +19,7 @@ class Player:
     """A runner that performs each command of a script at its moment.
 
     Args:
-        rows: the instance names of each measured row.
+        rows: for each ``measure`` step, by its row name, the names of its instances.
     """
 
     def __init__(self, world: World, rows: Mapping[str, list[str]] | None = None) -> None:
@@ -77,7 +77,7 @@ class Player:
         return None
 
     def give(self, number: int, step: Step) -> bool:
-        """Log a step's heading and perform the step."""
+        """Log a step's ``say`` text, if any, and perform the step."""
         if step.say:
             self._world.begin_step()
             self._world.write("step_started", step=number, say=step.say)
@@ -152,7 +152,7 @@ class RunRecord:
 
     @property
     def rows(self) -> dict[str, list[Operation]]:
-        """The client requests of each measured row, by row name."""
+        """The client requests of each ``measure`` step, by its row name."""
         return self.player.stage.measured
 
     def begin(self, starts: Starts, identity: str | None = None) -> None:

@@ -28,7 +28,7 @@ LONGEST_WAIT_S: Final = 600
 
 
 class AtLine(NamedTuple):
-    """The moment when ``line`` events are logged, or earlier if no more occur within the limit.
+    """The moment when the run has logged ``line`` events, or when the wait for them times out.
 
     Attributes:
         since_command: count only node events since the last command.
@@ -58,12 +58,12 @@ def sight_of(line: Line) -> Step:
 
 
 def row_names(measure: do.Measure) -> list[str]:
-    """Return the instance names of a measured row."""
+    """Return the names of the instances of a ``measure`` step, one for each proposal."""
     return [f"{measure.row} {number}" for number in range(1, measure.proposals + 1)]
 
 
 def rows_of(scenario: Scenario | None) -> dict[str, list[str]]:
-    """Return the instance names of every measured row, by row name."""
+    """Return the instance names of every ``measure`` step, by its row in the results table."""
     return {one.row: row_names(one) for one in scenario.measurements()} if scenario else {}
 
 

@@ -15,10 +15,10 @@ class Stage:
     """The executor of one run's steps.
 
     Args:
-        rows: the instance names of each measured row.
+        rows: for each ``measure`` step, by its row name, the names of its instances.
 
     Attributes:
-        measured: the client requests of each measured row.
+        measured: the client requests of each ``measure`` step, by its row name.
     """
 
     def __init__(self, world: World, rows: Mapping[str, list[str]]) -> None:

@@ -1,9 +1,9 @@
 """The interface between the step runner and a backend, which is called a world.
 
 Every world has a clock, a log, processes and clients. Control over links, nodes, disks and
-message delivery is optional, and a script that needs a missing part is rejected before its first
-step. A world performs and confirms an action or raises one of its errors. The runner tracks, logs
-and undoes faults. Nodes are identified by their log names (``n1``).
+message delivery is optional, and a script that needs a missing capability is rejected before its
+first step. A world performs and confirms an action or raises one of its errors. The runner tracks,
+logs and undoes faults. Nodes are identified by their log names (``n1``).
 """
 
 from abc import ABC, abstractmethod
@@ -116,8 +116,9 @@ class World(ABC):
     Attributes:
         instances: the instance number for each of the script's instance names.
         absent: the members that take no part in the run.
-        errors: the exception types for a failed action. The runner also raises the first one.
-        own_end: the fault that a restart undoes after a node has exited by its own decision.
+        errors: the exception types for a failed action. The runner raises the first type itself.
+        own_end: the fault name that is logged as undone when a node that exited by its own
+            decision is restarted.
         answering: a lock that is held while a client's reply is recorded.
     """
 

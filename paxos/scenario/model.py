@@ -78,7 +78,8 @@ class Learned:
     Attributes:
         by: the nodes; empty means all.
         value: the value that they must learn; ``None`` means any.
-        row: if set, wait for every instance of this measured row instead of ``instance``.
+        row: if set, wait for every instance of the ``measure`` step with this row name,
+            instead of ``instance``.
     """
 
     by: tuple[str, ...]

@@ -21,7 +21,7 @@ _SYNONYMS: Final = {
     "source": "from",
     "success": "ok",
 }
-"""Synonyms that users write and their names in this format, which spelling cannot suggest."""
+"""This format's names for synonyms that users write, which a spelling check would not find."""
 
 
 class ScenarioError(ValueError):
@@ -164,7 +164,7 @@ class DataNode:
         return DataNode(data, (*self.path, str(key)))
 
     def words(self) -> set[str]:
-        """Return every word in the keys and values: all names that invalid data might define."""
+        """Return every word in the keys and values. Invalid data may have meant any as a name."""
         if isinstance(self.data, Mapping):
             return DataNode([*self.data, *self.data.values()]).words()
         if isinstance(self.data, list):

@@ -24,7 +24,7 @@ class FileNames(Names):
 
     @classmethod
     def of(cls, names: Names) -> "FileNames":
-        """Return ``names`` as ``FileNames``, with no step names defined if it was not one."""
+        """Convert ``names`` to ``FileNames``. A plain ``Names`` starts with no step names."""
         return (
             names if isinstance(names, cls) else cls(names.members, names.instances, names.manual)
         )

@@ -86,7 +86,8 @@ class Verb:
 
     Attributes:
         content: the step's argument: a record, or one field written without its name.
-        action: the model class built from the fields. Steps that files cannot use keep a dict.
+        action: the model class built from the fields. A step that scenario files cannot
+            contain is kept as a dict instead.
         fixed: constant attributes of the action. The first one distinguishes steps that share
             a class.
         told: the template that describes the step in the web UI. ``{field}`` inserts a value,
@@ -96,7 +97,7 @@ class Verb:
         needs: the states that its target nodes may be in.
         only: the contexts that allow it, if they differ from the default for its role.
         stands_for: the two steps that it abbreviates: one ends nodes, and one starts them.
-        instead: the advice to give in a live run, which does not support it.
+        instead: the advice to give if a live run does not support the step.
     """
 
     name: str

@@ -32,7 +32,7 @@ def _formatted(
 
 
 _ENCODED: Final[dict[tuple[int, Entry, int | None], bytes]] = {}
-"""Encoded records, keyed by all that determines their bytes: number, entry and sync mark."""
+"""Encoded records, keyed by all that determines their bytes: number, entry and ``synced``."""
 _ENCODED_LIMIT_COUNT: Final = 20_000
 _ENCODED_LINE_LIMIT_BYTES: Final = 512
 

@@ -174,7 +174,7 @@ def find(
 
 
 class _Garbage:
-    """A process-wide run counter, because a single batch of seeds is too short to collect in."""
+    """The count of runs for garbage collection, kept per process because a batch has few seeds."""
 
     def __init__(self) -> None:
         self._run_count = self._cleared_count = 0
@@ -265,7 +265,7 @@ class _Run(Player):
         """Perform a command if it is possible now, and return whether it was."""
         self.world.tick()
         if not self._virtual.allows(action, self.stage.faults):
-            # Record the tick too, so that a replay's clock advances identically.
+            # Record the wait even for a skipped command, so that a replay keeps the same timing.
             self._note_wait()
             return False
         step = Step(action)
@@ -297,7 +297,7 @@ class _Run(Player):
                 self._do(do.Command("resume", (node.name,)))
         for node in self.world.nodes.values():
             if node.dying:
-                # The message that its failpoint waits for now arrives or is lost.
+                # Its failpoint awaits one last message, which now arrives or is lost.
                 self._do(do.Exits(node.name))
             if node.up and (node.armed or node.disk.sync_fails):
                 self._do(do.Command("kill", (node.name,)))
@@ -343,7 +343,7 @@ class _Run(Player):
         """Return the instances in which a value must now be learned."""
         highest = self.world.nodes[self.plan.node_count]
         if self._in_ranges and not (self.plan.fresh and highest in voters):
-            # Ranges are safe but not live: only the node with the highest range always progresses.
+            # Under `ranges`, only the node with the highest range is sure to make progress.
             return ()
         if self.plan.fresh:
             return self.plan.instances

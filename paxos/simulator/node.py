@@ -351,8 +351,8 @@ class Node:
         if self.world.manual or network.last_lost == name:
             self._strike(armed, instance)
             return True
-        # The node keeps handling inputs until then, because the message may be to itself. The
-        # remaining effects of this transition are never carried out.
+        # The node keeps handling inputs until the message arrives, because the message may be to
+        # the node itself. The remaining effects of this transition are never carried out.
         self.armed.remove(armed)
         self.dying = True
         incarnation = self.incarnation

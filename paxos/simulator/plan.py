@@ -17,7 +17,7 @@ number scheme          rounds, interleaved or ranges
 own ballots            on; off in a third of the plans
 phase timeout          50, 150 or 400 ms; for rivals 30, 60 or 120 ms
 commands               up to 16 rounds of faults; for one by one up to 90
-events between two     0 to 40; for one by one 0 to 3
+gap between commands   0 to 40 events; for one by one 0 to 3
 processes              kill, power loss, stop, pause, start, resume
 failpoints             every point and kind, as a kill or a power loss
 links                  partition, isolation, one link, one way; may overlap
@@ -292,7 +292,7 @@ class _PlanGenerator:
         )
 
     def _lines(self) -> int:
-        # Prefer short gaps, because a node can be interrupted in a transition's first events.
+        # Prefer short gaps, so that faults often hit a node just after it has received an input.
         return self.chance.between(0, self.chance.among((0, 6, 15, _MOST_LINES)))
 
     def _draw(self) -> list[do.Action]:
@@ -453,7 +453,7 @@ class _PlanGenerator:
         if fault in {"tear", "fail_sync"}:
             # Only a power loss discards data that never reached the disk.
             return [do.DiskFault(node, fault), do.Command("power_loss", (node,)), start]
-        # Damage no more disks than the cluster tolerates, or it would not have to decide.
+        # Damage no more disks than the cluster tolerates, so that it must still choose a value.
         if node not in self.hurt:
             if len(self.hurt) >= tolerated(self.node_count):
                 return []

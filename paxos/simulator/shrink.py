@@ -76,8 +76,8 @@ def replayed(outcome: Outcome, parts: Parts) -> SimulatedRun:
 def reproduces(outcome: Outcome, parts: Parts) -> bool:
     """Return whether the scenario saved from a run fails in the same way.
 
-    It rarely differs. If a command came when the cluster was idle but a paused node still had
-    work to do, the saved command comes earlier.
+    It nearly always does. The exception is a command that came while the cluster was idle but a
+    paused node still had work to do: the saved scenario gives that command earlier.
     """
     played = replayed(outcome, parts)
     if outcome.rule == LIVENESS:

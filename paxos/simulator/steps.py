@@ -154,7 +154,7 @@ class StepCache:
             self._givens.clear()
             self._firsts.clear()
             self.cleared_count += 1
-        # Hash only once, because hashing costs more than an unused State object.
+        # Use setdefault to hash only once: hashing costs more than building a spare State.
         return self._states.setdefault(instance, State(instance))
 
     def first(
