@@ -75,14 +75,14 @@ class _Incarnation:
         settings: the settings of instances without an override.
         own_settings: the overrides, as (first, last, changes), in the order received.
         awaited: by instance, the pending effects of its last step.
-        cut: for an instance that continues although effects are missing, the departure
-            to report unless a failpoint explains it.
+        cut: for an instance that handled another input before finishing its last step, the
+            departure to report unless a failpoint explains the missing effects.
         disk: the state that the log shows as written, including an unsynced
             ``value_learned``.
         recovered: the instances that were found on the disk.
         is_ready: whether the node has logged everything that it recovered.
         is_armed: whether a failpoint may have interrupted a step.
-        between_sends: the events that armed failpoints between sends, until each has fired.
+        between_sends: the events that armed a ``between_sends`` failpoint not yet fired.
         last_effect: by instance, the type of event of its last step's last effect.
         departed: the instances that are no longer replayed, each with its departure.
     """
@@ -255,7 +255,7 @@ class NodeReplay:
             members = tuple(node_key(member) for member in line["members"])
             votes = line.get("votes", True)
             if not votes and self._left is not None:
-                # Its disk may be new, and holds at most the learned values.
+                # A non-voting node's disk may be a replacement, and holds only learned values.
                 self._left = {
                     number: [Stored(learned=one.learned) for one in states]
                     for number, states in self._left.items()
@@ -292,7 +292,7 @@ class NodeReplay:
     def _end_incarnation(self) -> None:
         if self._now is None:
             return
-        # Pending effects are excused, however the incarnation ended.
+        # Effects still pending are no departure, no matter how the incarnation ended.
         for number, departure in self._now.cut.items():
             known = self._now.departed.get(number)
             if known is None or departure.place < known.place:
@@ -388,9 +388,9 @@ class NodeReplay:
         self.step_count += 1
         self.shows_states = self.shows_states or "after" in line
         missing = now.awaited.pop(number, None)
-        # A process that is to exit between two sends keeps running until the first is
-        # answered, and never finishes that step. If something else ends it meanwhile, the
-        # log has no `failpoint_hit`, only the event that armed the failpoint.
+        # At a `between_sends` failpoint, the process keeps running until its first message is
+        # answered, and never finishes that step. If something else ends the process meanwhile,
+        # the log has no `failpoint_hit`, only the event that armed the failpoint.
         if missing and not now.spend_failpoint(number, missing[0].line["event"]):
             departure = _instead(number, line, missing[0].line, "before this input")
             if number in now.cut or not missing[0].line["event"].endswith("_sent"):

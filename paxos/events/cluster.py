@@ -51,7 +51,7 @@ def raises_wall(line: Line) -> bool:
 
 
 def turned(state: State, name: str, kind: str, instance: int | None) -> State:
-    """Return the state with one more turning point, at the event with the ID ``name``."""
+    """Return the state with one more turning point (key moment), at the event with ID ``name``."""
     point = {"line": name, "kind": kind, "instance": instance}
     return {**state, "turning_points": [*state["turning_points"], point]}
 
@@ -128,7 +128,7 @@ def _with_writer_up(state: State, line: Line) -> State:
 def _ended(state: State, node: str, how: str, name: str) -> State:
     view = state["nodes"].get(node)
     if view is not None and view["status"] == "down":
-        # An exit seen from outside gives no cause, so a later, more specific one replaces it.
+        # An exit seen from outside gives no cause, so a later event may supply the cause.
         return _with_node(state, node, ended_by=how) if view["ended_by"] == "exit" else state
     state = _with_node(state, node, status="down", ended_by=how, gate=[])
     return turned(_with_cuts(state), name, "kill", None)

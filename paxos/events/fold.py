@@ -200,8 +200,8 @@ def _on_sent(state: State, line: Line, name: str) -> State:
     state = {**state, "messages": [*state["messages"], message]}
     if instance is not None:
         state = _with_sent_message(state, kind, line, name)
-    # Three messages are never received: one to a guest, which keeps no log; a reply
-    # to a call that has already failed; and one over a cut link.
+    # A message is never received in three cases: it goes to a guest, which keeps no log; it
+    # replies to a call that has already failed; or its link is cut.
     if (
         line["to"].startswith("g")
         or message["in_reply_to"] in state["failed_calls"]

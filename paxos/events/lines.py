@@ -24,7 +24,7 @@ NO_BALLOT: Final = "0.n0"
 LONG_VALUE_BYTES: Final = 256
 """A value longer than this in UTF-8 is logged as its length and digest."""
 
-# The web UI reads integers as doubles, which round to 2^63 or more from here on.
+# The web UI reads integers as doubles, and integers from this one up round to 2^63 or more.
 # With this limit, Python and JavaScript reject the same integers.
 INT_LIMIT: Final = 2**63 - 512
 

@@ -11,7 +11,7 @@ from typing import Final
 
 @dataclass(frozen=True, slots=True)
 class RuleEntry:
-    """One rule. By default it cannot be confirmed if the log lacks members or a last batch.
+    """One safety rule, and what a log must show for the rule to be confirmed.
 
     Attributes:
         title: a name of a few words.
