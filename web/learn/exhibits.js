@@ -18,6 +18,11 @@ const given = (...steps) => steps.map((step) => ({ after: 0, do: step }));
 /** Nodes don't hear what is chosen. */
 const NO_NEWS = { hold: { name: "news", kinds: "learn" } };
 
+const FIVE = ["n1", "n2", "n3", "n4", "n5"];
+
+/** The two disjoint quorums of the variant `half-quorum`. @type {[string[], string[]]} */
+const HALVES = [["n1", "n2"], ["n3", "n4"]];
+
 /** @type {Step[]} */
 export const EXHIBITS = [
   {
@@ -107,17 +112,21 @@ export const EXHIBITS = [
       {
         story: "bridge",
         at: { event: "propose_received", node: "n5" },
+        majorities: [["n1", "n2", "n3"], ["n3", "n4", "n5"]],
+        focus: FIVE,
         question: {
           answers: 3,
           right: 1,
           then: { at: { event: "accept_sent", node: "n5", wanted: "pear" } },
         },
       },
-      { story: "crash-minority", at: { point: "chosen" } },
-      { story: "broken--half-quorum-by-hand", at: { point: "violation" } },
+      { story: "crash-minority", at: { point: "chosen" }, focus: FIVE },
+      { story: "broken--half-quorum-by-hand", at: { point: "violation" }, majorities: HALVES, focus: HALVES.flat() },
       {
         story: "broken--half-quorum-by-hand",
         at: { event: "value_learned", value: "pear" },
+        majorities: HALVES,
+        focus: HALVES.flat(),
         open: {
           recipe: recipe({ variant: "half-quorum", nodes: 4, settings: CALM, commands: given({ partition: [["n1", "n2"], ["n3", "n4"]] }) }),
           story: "broken--half-quorum-by-hand",
