@@ -83,7 +83,7 @@ def smallest(variant: Variant) -> list[str]:
     else:
         sentences.append(
             f"Node model with {bounds(variant.exposed_by)}: "
-            f"a violation after {_count(variant.steps, 'step')}."
+            f"{rule_label(variant.breaks)} is violated after {_count(variant.steps, 'step')}."
         )
     if variant.two_values_at is not None:
         sentences.append(
@@ -103,8 +103,8 @@ def smallest(variant: Variant) -> list[str]:
         )
         if found.safe_ballots > 1:
             sentences.append(
-                f"With {found.safe_ballots} ballots no interleaving chooses two values, so a "
-                "bounded check of agreement would miss this bug."
+                f"Choosing two values takes more than {found.safe_ballots} ballots, so a check of "
+                f"agreement alone would miss this bug within {found.safe_ballots} ballots."
             )
     return sentences
 
@@ -226,7 +226,10 @@ def _changes_of_roles(variant: Variant) -> Iterator[Change]:
                     was = inspect.getattr_static(correct, name)
                     yield Change(name, broken, member, was, (bare_source(was), bare_source(member)))
         else:
-            rows = _source_of_default(part.name), bare_source(broken)
+            # The default is a lambda, so the diff shows the equivalent repair function instead.
+            repair = variant.repairs.get(broken)
+            before = [] if repair is None else _source_as(part.name, repair)
+            rows = before, _source_as(part.name, broken)
             yield Change(part.name, None, broken, None, rows)
 
 
@@ -248,10 +251,10 @@ def bare_source(thing: Handler) -> list[str]:
     return [re.sub(r'tuple\["(\w+)"', r"tuple[\1", row) for row in rows]
 
 
-def _source_of_default(name: str) -> list[str]:
-    """Return the line of ``Roles`` that defines a field's default."""
-    rows = inspect.getsource(Roles).splitlines()
-    return [row.strip() for row in rows if row.strip().startswith(f"{name}:")][-1:]
+def _source_as(name: str, function: Callable[..., object]) -> list[str]:
+    """Return the source of a function, renamed to the hook that it implements."""
+    signature, *body = bare_source(function)
+    return [signature.replace(function.__name__, name, 1), *body]
 
 
 def _diff(correct: list[str], broken: list[str]) -> list[str]:

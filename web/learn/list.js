@@ -7,6 +7,7 @@
 import { typed } from "../field.js";
 import { getJson } from "../log/source.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
+import { EXHIBITS } from "./exhibits.js";
 import { learned, left } from "./state.js";
 import { filtered } from "./variants.js";
 import { words } from "./words.js";
@@ -89,7 +90,8 @@ function filters(app, acts, variants) {
   const { filter } = app.learn;
   const set = (/** @type {Partial<typeof filter>} */ part) =>
     acts.update((now) => learned(now, { filter: { ...now.learn.filter, ...part } }));
-  const choices = (/** @type {"breaks" | "insight"} */ field) => [...new Set(variants.map((one) => one[field]))];
+  const rules = [...new Map(variants.map((one) => [one.breaks, one.rule_label]))].sort();
+  const lessons = EXHIBITS.filter(({ id }) => variants.some((one) => one.lesson === id));
   return html`
     <div class="variant-filter">
       <span class="field">
@@ -103,17 +105,17 @@ function filters(app, acts, variants) {
         />
       </span>
       <span class="field">
-        <label for="variant-rule">${words.breaksFilter}</label>
+        <label for="variant-rule">${words.violates}</label>
         <select id="variant-rule" @change=${(/** @type {Event} */ event) => set({ rule: typed(event) })}>
           <option value="" ?selected=${filter.rule === ""}>${words.any}</option>
-          ${choices("breaks").sort().map((rule) => html`<option value=${rule} ?selected=${filter.rule === rule}>${rule}</option>`)}
+          ${rules.map(([rule, label]) => html`<option value=${rule} ?selected=${filter.rule === rule}>${label}</option>`)}
         </select>
       </span>
       <span class="field">
-        <label for="variant-insight">${words.insightFilter}</label>
+        <label for="variant-insight">${words.lessonFilter}</label>
         <select id="variant-insight" @change=${(/** @type {Event} */ event) => set({ insight: typed(event) })}>
           <option value="" ?selected=${filter.insight === ""}>${words.any}</option>
-          ${choices("insight").map((one) => html`<option value=${one} ?selected=${filter.insight === one}>${one}</option>`)}
+          ${lessons.map(({ id }) => html`<option value=${id} ?selected=${filter.insight === id}>${words.exhibits[id].title}</option>`)}
         </select>
       </span>
     </div>
@@ -133,19 +135,20 @@ function entry(variant, acts) {
     <button class="run variant" @click=${() => openVariant(acts, variant.name)}>
       <strong>${variant.name}</strong>
       <span>${variant.change}</span>
-      <span class="small">
-        <span class="chip violation">${variant.breaks === "liveness" ? words.liveness : variant.breaks}</span>
-        <span class="chip">${stepsOf(variant)}</span>
-        ${(variant.safe_ballots ?? 0) > 1 ? html`<span class="chip">${words.stillSafe(variant.safe_ballots ?? 0)}</span>` : nothing}
-      </span>
+      <span class="small variant-facts">${facts(variant)}</span>
       <span class="small muted">${words.seenIn} ${variant.seen_in}</span>
     </button>
   </li>`;
 }
 
-/** How far it is to the violation and within which bound, in a few words. @param {Variant} variant */
-export function stepsOf(variant) {
-  if (variant.steps !== null) return [words.steps(variant.steps), ...(variant.bounds === null ? [] : [words.bounds(variant.bounds)])].join(" · ");
-  if (variant.breaks !== "liveness") return words.notReached;
-  return variant.bounds === null ? words.noSchedule : words.neverChosen;
+/** Render the violated rule and the length of the shortest counterexample. @param {Variant} variant */
+export function facts(variant) {
+  return html`<span class="chip violation">${words.violatesRule(variant.rule_label)}</span> <span class="chip">${counterexample(variant)}</span>`;
+}
+
+/** @param {Variant} variant */
+function counterexample({ steps, breaks, bounds }) {
+  if (steps !== null) return words.shortest(steps);
+  if (breaks !== "liveness") return words.notReached;
+  return bounds === null ? words.mayStall : words.neverChosen;
 }

@@ -3,15 +3,16 @@
 
 /** @import {App} from "../state.js" */
 /** @import {Acts} from "../shell/acts.js" */
+/** @import {Timeline} from "../log/timeline.js" */
 /** @import {Variant, DiffRow} from "./variants.js" */
 
 import { narrate } from "../log/narration.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { intoSandbox } from "./guide.js";
-import { offered, openKnownBugs, openVariant, stepsOf } from "./list.js";
+import { facts, offered, openKnownBugs, openVariant } from "./list.js";
 import { repair, repairButton } from "./repair.js";
 import { isShown } from "./scenes.js";
-import { left } from "./state.js";
+import { guided, left } from "./state.js";
 import { storyOf, variantOf } from "./variants.js";
 import { words } from "./words.js";
 
@@ -24,32 +25,32 @@ export function variantStage(app, acts) {
       <div class="guide-head">
         <button @click=${() => openKnownBugs(acts)}>← ${words.backToVariants}</button>
         <h2 id="guide-title" tabindex="-1"><span class="guide-name">${variant?.name ?? name}</span></h2>
-        ${variant === undefined ? nothing : chips(variant)}
-        <span class="spacer"></span>
-        <button class="guide-close" @click=${() => acts.update(left)}>${words.leave}</button>
+        <button class="guide-close" aria-label=${words.leave} title=${words.leaveTitle} @click=${() => acts.update(left)}>✕</button>
       </div>
       ${trouble === null ? nothing : html`<p class="reveal warn" role="alert">${trouble}</p>`}
       ${variant === undefined
         ? html`<p role="status">${variants === null ? (trouble === null ? words.loadingVariants : "") : words.unknownVariant(name)}</p>
             ${variants === null ? nothing : offered(variants, acts)}`
-        : told(app, acts, variant)}
+        : description(app, acts, variant)}
     </section>
   `;
 }
 
-/** @param {Variant} variant */
-function chips(variant) {
-  return html`<span class="chip violation">${words.breaksFirst(variant.breaks)}</span> <span class="chip">${stepsOf(variant)}</span>`;
-}
-
 /** @param {App} app @param {Acts} acts @param {Variant} variant */
-function told(app, acts, variant) {
+function description(app, acts, variant) {
+  const openLesson = () => acts.update((now) => guided(now, "exhibit", variant.lesson, 0));
   return html`
-    <p class="caption">${variant.change} <span class="muted">${words.takesAway} ${variant.insight}.</span></p>
-    <p class="small">${words.seenIn} <strong>${variant.seen_in}</strong>. ${variant.story}</p>
+    <p class="variant-change">${variant.change}</p>
+    <p class="small variant-facts">${facts(variant)}</p>
     <div class="variant-columns">
-      <div>${change(variant)} ${repairButton(app, acts, variant)} ${repair(app, acts, variant)} ${bound(variant)}</div>
-      <div>${stories(app, acts, variant)} ${quoted(app, acts)}</div>
+      <div>${change(variant)} ${repairButton(app, acts, variant)} ${repair(app, acts, variant)}</div>
+      <div>${stories(app, acts, variant)} ${evidence(app, acts)}</div>
+      <div>
+        <h3>${words.seenIn} ${variant.seen_in}</h3>
+        <p class="small">${variant.story}</p>
+        <p class="small"><button class="link" @click=${openLesson}>${words.relatedLesson(words.exhibits[variant.lesson].title)}</button></p>
+        ${modelResults(variant)}
+      </div>
     </div>
   `;
 }
@@ -60,19 +61,27 @@ const MARKS = { same: [" ", words.sameAs], add: ["+", words.added], del: ["−",
 /** @param {Variant} variant */
 function change(variant) {
   const count = (/** @type {DiffRow[0]} */ kind) => variant.diff.filter(([one]) => one === kind).length;
+  const note = noteOn(variant);
   return html`
-    <h3>${words.changeTitle} ${variant.where === null ? nothing : html`<span class="muted">${words.in} ${variant.where}</span>`}</h3>
+    <h3>${words.changeTitle} ${variant.where === null ? nothing : html`<span class="muted small">${variant.where}</span>`}</h3>
     <div class="diff" role="region" tabindex="0" aria-label=${words.diffLabel(count("add"), count("del"))}>
       ${variant.diff.map(([kind, text]) => {
         const [mark, said] = MARKS[kind];
         return html`<div class="diff-row ${kind}"><span class="diff-mark" aria-hidden="true">${mark}</span>${kind === "same" ? nothing : html`<span class="visually-hidden">${said}: </span>`}<code>${text}</code></div>`;
       })}
     </div>
+    ${note === undefined ? nothing : html`<p class="small muted diff-note">${note}</p>`}
   `;
 }
 
+/** Explain when the changed code runs, unless it simply replaces a handler. @param {Variant} variant @returns {string | undefined} */
+function noteOn({ handlers, diff }) {
+  if (diff.some(([kind, text]) => kind === "add" && text.includes("super()."))) return words.wraps;
+  return words.hooks[handlers?.[0]?.correct?.name ?? ""];
+}
+
 /** @param {Variant} variant */
-function bound(variant) {
+function modelResults(variant) {
   const sentences = variant.smallest ?? [];
   if (sentences.length === 0) return nothing;
   return html`
@@ -102,10 +111,9 @@ function stories(app, acts, variant) {
       ${shown === null || !isShown(app, shown)
         ? nothing
         : html`<button @click=${() => acts.go(0)}>${words.atStart}</button>
-            <button @click=${() => acts.go(violationAt(app))}>${words.atViolation}</button>`}
+            <button @click=${() => acts.go(violationAt(app))}>${variant.breaks === "liveness" ? words.atEnd : words.atViolation}</button>`}
       <button class="primary" data-learn="sandbox" ?disabled=${shown !== null && app.stories === null} @click=${() => void intoSandbox(acts, recipeOf(app, variant, shown))}>${words.forkIt}</button>
     </p>
-    <p class="small muted">${words.stepThrough}</p>
   `;
 }
 
@@ -136,11 +144,17 @@ function recipeOf(app, variant, shown) {
   };
 }
 
+/** Return a numbered rule with its name, such as "R1 (promise kept)". @param {Timeline} timeline @param {string} rule */
+function ruleLabel({ verdict }, rule) {
+  const title = verdict?.rules.find((one) => one.rule === rule)?.title;
+  return title !== undefined && /^R\d/.test(rule) ? `${rule} (${title})` : rule;
+}
+
 /** So many violations are told, as on the terminal. */
 const SHOWN = 5;
 
 /** The events that prove what is broken. @param {App} app @param {Acts} acts */
-function quoted(app, acts) {
+function evidence(app, acts) {
   const { timeline } = app;
   const story = storyOf(app);
   if (timeline === null || story === null || !isShown(app, story)) return nothing;
@@ -151,7 +165,7 @@ function quoted(app, acts) {
     <ul class="plain violations">
       ${violations.slice(0, SHOWN).map(
         (violation) => html`<li>
-          <strong>${violation.rule}</strong> ${violation.text}
+          <strong>${ruleLabel(timeline, violation.rule)}</strong> ${violation.text}
           <ol class="plain">
             ${violation.events.map(
               (event) => html`<li>

@@ -12,7 +12,9 @@
  * @property {string} name
  * @property {string} change
  * @property {string} breaks a rule, or `liveness`
+ * @property {string} rule_label that rule with its name, such as "R1 (promise kept)"
  * @property {string} insight
+ * @property {string} lesson the id of the related lesson
  * @property {string} seen_in
  * @property {string} story how it came about there
  * @property {DiffRow[]} diff
@@ -40,9 +42,13 @@ export function storyOf(app) {
   return stories.includes(story) ? story : (best(stories) ?? null);
 }
 
-/** A story by hand goes on to two values; the shortest one is the next best. @param {string[]} stories */
+/**
+ * Pick the default story. A step-by-step story continues until two values are chosen. A shortest
+ * counterexample may end before any acceptor has a ballot, which leaves the ring empty.
+ * @param {string[]} stories
+ */
 function best(stories) {
-  return stories.find((name) => name.endsWith("-shortest")) ?? stories[0];
+  return stories.find((name) => name.endsWith("-by-hand")) ?? stories.find((name) => name.endsWith("-shortest")) ?? stories[0];
 }
 
 /**
@@ -54,8 +60,8 @@ export function filtered(variants, { text, rule, insight }) {
   return variants.filter(
     (one) =>
       (rule === "" || one.breaks === rule) &&
-      (insight === "" || one.insight === insight) &&
-      (wanted === "" || [one.name, one.change, one.seen_in, one.story, one.insight].some((part) => part.toLowerCase().includes(wanted))),
+      (insight === "" || one.lesson === insight) &&
+      (wanted === "" || [one.name, one.change, one.seen_in, one.story, one.insight, one.rule_label].some((part) => part.toLowerCase().includes(wanted))),
   );
 }
 

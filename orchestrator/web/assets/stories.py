@@ -29,9 +29,10 @@ from orchestrator.verification.variant_docs import (
     diff,
     smallest,
 )
-from paxos.protocol import Roles
+from paxos.events.rules import rule_label
+from paxos.protocol import ROLES, Roles
 from paxos.scenario import Scenario
-from paxos.variants import GROUPS, LIVENESS, VARIANTS, Variant
+from paxos.variants import GROUPS, LIVENESS, VARIANTS, Insight, Variant
 
 SEED: Final = 7
 """The seed of every story. A test checks that each story shows its lesson with this seed."""
@@ -53,6 +54,19 @@ _VARIED: Final = (
 
 _SHOWN_BY_SETTINGS: Final = {"no-backoff": ("duel",), "ranges-starve": ("ranges",)}
 """Variants that only change settings, and the scenarios that use the same settings."""
+
+_LESSONS: Final = {
+    Insight.PHASES: "two-phases",
+    Insight.ONE_VALUE: "one-value",
+    Insight.BINDING: "binding",
+    Insight.QUORUMS: "majorities",
+    Insight.MINORITY: "minority",
+    Insight.PERSISTENCE: "persistence",
+    Insight.NUMBERS: "numbers",
+    Insight.SCHEMES: "schemes",
+    Insight.RETRIES: "retries",
+}
+"""The lesson in ``web/learn/exhibits.js`` that teaches each principle."""
 
 
 class UnknownStory(KeyError):
@@ -232,7 +246,9 @@ def _variant(variant: Variant, part: str) -> dict[str, Any]:
         "name": variant.name,
         "change": variant.change,
         "breaks": variant.breaks,
+        "rule_label": rule_label(variant.breaks),
         "insight": str(variant.insight),
+        "lesson": _LESSONS[variant.insight],
         "seen_in": variant.seen_in,
         "story": variant.story,
         "diff": [_row(row) for row in diff(variant)],
@@ -276,7 +292,7 @@ def _correct(change: Change) -> dict[str, Any] | None:
         if change.name not in Roles.__dataclass_fields__:
             return None
         # A field of ``Roles`` whose default does nothing.
-        where, owner, source = _where(Roles), Roles, "\n".join(change.rows[0]) + "\n"
+        where, owner, source = _where(Roles), Roles, _source(getattr(ROLES, change.name))
         return {"name": change.name, "class": owner.__name__, "where": where, "source": source}
     owners = change.owner.__mro__[1:] if change.owner is not None else ()
     first = next((base for base in owners if change.name in vars(base)), None)
