@@ -5,9 +5,8 @@
 /** @import {Acts} from "../shell/acts.js" */
 
 import { framed, isShown, refitted, staged } from "./scenes.js";
-import { find } from "./moments.js";
 import { learned, sceneOf } from "./state.js";
-import { storyOf, variantOf } from "./variants.js";
+import { storyOf, variantOf, violationAt } from "./variants.js";
 import { words } from "./words.js";
 
 /** The cursor's way to a moment takes no longer. */
@@ -112,9 +111,8 @@ function showVariant(app, acts) {
   if (!isShown(app, story)) return open(acts, story, key);
   acts.update((now) => {
     if (now.timeline === null) return now;
-    const at = find(now.timeline, { point: "violation", only: true });
     const last = now.timeline.length - 1;
-    const moved = { ...now, cursor: at < 0 ? last : at, instance: 0, playing: false };
+    const moved = { ...now, cursor: violationAt(now), instance: 0, playing: false };
     return learned(framed(moved, [0, last]), { arrived: key, trouble: null });
   });
 }

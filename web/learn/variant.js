@@ -13,7 +13,7 @@ import { facts, offered, openKnownBugs, openVariant } from "./list.js";
 import { repair, repairButton } from "./repair.js";
 import { isShown } from "./scenes.js";
 import { guided, left } from "./state.js";
-import { storyOf, variantOf } from "./variants.js";
+import { storyOf, variantOf, violationAt } from "./variants.js";
 import { words } from "./words.js";
 
 /** @param {App} app @param {Acts} acts */
@@ -44,13 +44,12 @@ function description(app, acts, variant) {
     <p class="small variant-facts">${facts(variant)}</p>
     <div class="variant-columns">
       <div>${change(variant)} ${repairButton(app, acts, variant)} ${repair(app, acts, variant)}</div>
-      <div>${stories(app, acts, variant)} ${evidence(app, acts)}</div>
       <div>
         <h3>${words.seenIn} ${variant.seen_in}</h3>
         <p class="small">${variant.story}</p>
         <p class="small"><button class="link" @click=${openLesson}>${words.relatedLesson(words.exhibits[variant.lesson].title)}</button></p>
-        ${modelResults(variant)}
       </div>
+      <div>${stories(app, acts, variant)} ${evidence(app, acts)} ${modelResults(variant)}</div>
     </div>
   `;
 }
@@ -115,12 +114,6 @@ function stories(app, acts, variant) {
       <button class="primary" data-learn="sandbox" ?disabled=${shown !== null && app.stories === null} @click=${() => void intoSandbox(acts, recipeOf(app, variant, shown))}>${words.forkIt}</button>
     </p>
   `;
-}
-
-/** Where the first rule breaks; the end, where none does. @param {App} app */
-function violationAt({ timeline }) {
-  if (timeline === null) return 0;
-  return timeline.points.find((point) => point.kind === "violation")?.at ?? timeline.length - 1;
 }
 
 /**

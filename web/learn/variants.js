@@ -2,6 +2,7 @@
 
 /** @import {App} from "../state.js" */
 
+import { find } from "./moments.js";
 
 /** @typedef {["same" | "add" | "del", string]} DiffRow */
 /** @typedef {{nodes: number, proposing: number, values: number, ballots: number, crashes: number, disk_faults: number}} Bounds */
@@ -49,6 +50,17 @@ export function storyOf(app) {
  */
 function best(stories) {
   return stories.find((name) => name.endsWith("-by-hand")) ?? stories.find((name) => name.endsWith("-shortest")) ?? stories[0];
+}
+
+/**
+ * Return the position of the first violation, or of the last event if there is none. If the
+ * violation starts a broadcast, the stage goes to its last message, so that the ring shows it.
+ * @param {App} app
+ */
+export function violationAt({ timeline, details }) {
+  if (timeline === null) return 0;
+  const at = find(timeline, { point: "violation", only: details });
+  return at < 0 ? timeline.length - 1 : at;
 }
 
 /**

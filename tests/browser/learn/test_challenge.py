@@ -26,12 +26,12 @@ def test_your_turn_stays_in_sight_and_leads_back(sandbox: Page) -> None:
         page.reload()
         expect(page.locator("#now-title")).to_be_visible(timeout=180_000)
         expect(card).to_be_visible()
-        card.get_by_role("button", name="Back to the exhibit").click()
+        card.get_by_role("button", name="Back to the lesson").click()
         expect(stage(page).locator(".challenge")).to_be_visible()
         expect(card).to_have_count(0)
         choose(page, "Sandbox")
         expect(card).to_be_visible()
-        card.get_by_role("button", name="Put the challenge away").click()
+        card.get_by_role("button", name="Hide the challenge").click()
         expect(card).to_have_count(0)
 
 

@@ -267,7 +267,7 @@ def test_a_link_leads_back_into_tour_exhibit_and_variant(
     expect(stage(page)).to_contain_text("3 of 5")
     at_event(page, places_of(room, "tour/wall")[2]["scene"]["at"])
     page.evaluate("location.hash = '#exhibit=numbers'")
-    expect(stage(page)).to_contain_text("Numbers are used once")
+    expect(stage(page)).to_contain_text("Never reuse a ballot")
     at_event(page, places_of(room, "exhibit/numbers")[0]["scene"]["at"])
     page.evaluate("location.hash = '#variants'")
     expect(stage(page)).to_contain_text(f"{len(VARIANTS)} variants")
@@ -393,8 +393,8 @@ def test_axe_finds_nothing(wide: Page, hash_: str, judged: int) -> None:
         stage(page).locator(".guess").first.click(force=True)
         expect(stage(page).locator(".reveal").first).to_be_visible()
     if hash_ == "#variant=number-reused":
-        stage(page).get_by_role("button", name="Repair it").click()
-        stage(page).get_by_role("button", name="Show the correct one").click()
+        stage(page).get_by_role("button", name="Fix the bug").click()
+        stage(page).get_by_role("button", name="Show the solution").click()
     for width, height in (VIEWPORT["width"], VIEWPORT["height"]), (390, 844):
         page.set_viewport_size({"width": width, "height": height})
         awaited(page, f"innerWidth === {width}")
@@ -439,5 +439,5 @@ def test_the_side_tab_lists_tour_exhibits_and_variants(wide: Page) -> None:
     contents.get_by_role("button", name="How numbers are made").click()
     expect(stage(page)).to_contain_text("How numbers are made")
     page.keyboard.press("Escape")
-    contents.get_by_role("button", name="See the broken variants").click()
+    contents.get_by_role("button", name="See the known bugs").click()
     expect(stage(page)).to_contain_text(f"{len(VARIANTS)} variants")

@@ -31,10 +31,10 @@ def repairing(page: Page, name: str = "promise-omits-accepted") -> Page:
     go(page, f"#variant={name}")
     expect(stage(page).locator(".guide-name")).to_have_text(name)
     if page.locator("#repair-source").count() == 0:
-        stage(page).get_by_role("button", name="Repair it").click()
+        stage(page).get_by_role("button", name="Fix the bug").click()
         # Nobody looks for it further down.
         expect(page.locator("#repair-source")).to_be_in_viewport()
-    stage(page).get_by_role("button", name="Reset to the broken one").click()
+    stage(page).get_by_role("button", name="Reset").click()
     return page
 
 
@@ -43,18 +43,18 @@ def test_the_list_of_variants_is_filtered(wide: Page) -> None:
     page = go(wide, "#variants")
     entries = stage(page).locator(".variant-list li")
     expect(entries).to_have_count(len(variants_json()["variants"]))
-    page.get_by_label("Breaks").select_option("R3")
+    page.get_by_label("Violates").select_option("R3")
     wanted = [one["name"] for one in variants_json()["variants"] if one["breaks"] == "R3"]
     expect(entries.locator("strong")).to_have_text(wanted)
-    page.get_by_label("Breaks").select_option("")
+    page.get_by_label("Violates").select_option("")
     page.locator("#variant-text").fill("scylladb")
     expect(entries.locator("strong")).to_have_text(["promise-not-raised", "accepted-forgotten"])
     page.locator("#variant-text").fill("no such word")
-    expect(stage(page)).to_contain_text("No variant fits this filter.")
+    expect(stage(page)).to_contain_text("No variant matches this filter.")
     page.locator("#variant-text").fill("")
-    page.get_by_label("Takes away").select_option("How numbers are made decides liveness")
+    page.get_by_label("Lesson", exact=True).select_option("Ballots must not run out")
     expect(entries).to_have_count(1)
-    page.get_by_label("Takes away").select_option("")
+    page.get_by_label("Lesson", exact=True).select_option("")
     expect(entries).to_have_count(len(variants_json()["variants"]))
 
 
@@ -69,18 +69,18 @@ def test_a_variant_shows_its_change_at_the_violation(wide: Page) -> None:
         expect(rows.locator("code")).to_have_text(texts)
         expect(rows.locator(".diff-mark").first).to_have_text(mark)
         expect(rows.locator(".visually-hidden").first).to_have_text(f"{word}:")
-    expect(stage(page)).to_contain_text("breaks R2 first")
-    expect(stage(page)).to_contain_text(f"{variant['steps']} steps · 3 nodes, 1 ballot")
+    expect(stage(page)).to_contain_text("Violates R2 (honest promise)")
+    expect(stage(page)).to_contain_text(f"Shortest counterexample: {variant['steps']} steps")
     expect(page.locator("#now-title")).to_contain_text("Violation")
     proof = stage(page).locator(".violations").locator(".link")
     expect(proof.first).to_contain_text("n2 has written to disk")
     proof.first.click()
     expect(page.locator(".sentence")).to_contain_text("n2 has written to disk")
-    stage(page).get_by_role("button", name="From the start").click()
+    stage(page).get_by_role("button", name="Go to the start").click()
     at_event(page, 0)
-    stage(page).get_by_role("button", name="To the violation").click()
+    stage(page).get_by_role("button", name="Go to the violation").click()
     expect(page.locator("#now-title")).to_contain_text("Violation")
-    stage(page).get_by_role("button", name="as a story").click()
+    stage(page).get_by_role("button", name="Full scenario").click()
     expect(page.locator("#now-title")).to_contain_text("of 185")
 
 
@@ -91,9 +91,9 @@ def test_every_variant_can_be_opened(wide: Page) -> None:
         page.evaluate(f"location.hash = '#variant={variant['name']}'")
         expect(stage(page).locator(".guide-name")).to_have_text(variant["name"])
         expect(stage(page).locator(".diff-row")).to_have_count(len(variant["diff"]))
-        expect(stage(page).get_by_role("button", name="Repair it")).to_be_visible()
+        expect(stage(page).get_by_role("button", name="Fix the bug")).to_be_visible()
         if variant["stories"]:
-            expect(stage(page).get_by_role("button", name="From the start")).to_be_visible()
+            expect(stage(page).get_by_role("button", name="Go to the start")).to_be_visible()
 
 
 def test_the_editor_takes_tab_and_lets_the_keyboard_go(wide: Page) -> None:
@@ -112,7 +112,7 @@ def test_the_editor_takes_tab_and_lets_the_keyboard_go(wide: Page) -> None:
     expect(editor).to_be_focused()
     page.keyboard.press("Tab")
     expect(editor).not_to_be_focused()
-    stage(page).get_by_role("button", name="Reset to the broken one").click()
+    stage(page).get_by_role("button", name="Reset").click()
     expect(editor).to_have_value(re.compile("^def on_prepare"))
 
 
@@ -124,7 +124,7 @@ def test_without_a_sandbox_all_but_repair_and_running_works(visit: Callable[...,
         page.route("**/sandbox.json", lambda route: route.fulfill(json=missing_engine))
 
     page = visit("#variant=promise-omits-accepted", prepare=prepare)
-    stage(page).get_by_role("button", name="Repair it").click()
+    stage(page).get_by_role("button", name="Fix the bug").click()
     stage(page).get_by_role("button", name="Run", exact=True).click()
     expect(stage(page).locator(".repair .bad")).to_contain_text("Pyodide is not here.")
     page.evaluate("location.hash = '#exhibit=binding.4'")
@@ -140,7 +140,7 @@ def test_a_run_is_forked_once_it_is_known_what_it_is(visit: Callable[..., Page])
         held.append(route)
 
     page = visit("#variant=small-quorum", prepare=lambda page: page.route("**/stories.json", hold))
-    fork = stage(page).get_by_role("button", name="Fork it into the sandbox")
+    fork = stage(page).get_by_role("button", name="Open in the sandbox")
     expect(fork).to_be_disabled()
     for route in held:
         route.continue_()
@@ -195,9 +195,9 @@ def test_a_search_that_was_cut_short_claims_no_more_than_it_saw(stand_in: Page) 
     sentence = "None of the first states breaks a rule."
     found = {"repaired": True, "sentence": sentence, "model": model}
     stand_in.evaluate("found => window.answerNow(found)", found)
-    expect(answer.locator("h4")).to_contain_text("Repaired, as far as was searched")
+    expect(answer.locator("h4")).to_contain_text("Fixed in all states that were checked")
     expect(answer).to_contain_text("182,564 states")
-    expect(answer).not_to_contain_text("Every schedule")
+    expect(answer).not_to_contain_text("every interleaving")
 
 
 @pytest.mark.parametrize("meanwhile", ["nothing", "types on", "a link", "the list"])
@@ -290,22 +290,22 @@ def test_a_correct_repair_is_accepted(engine: Page) -> None:
             BROKEN_LINE, "Promise(self.instance, message.ballot, self.accepted)"
         ),
     )
-    expect(answer.locator("h4")).to_contain_text("✓ Repaired")
-    expect(answer).to_contain_text("plays again without a violation")
-    expect(answer).to_contain_text("no rule broken")
+    expect(answer.locator("h4")).to_contain_text("✓ Fixed")
+    expect(answer).to_contain_text("replays without a violation")
+    expect(answer).to_contain_text("): no violation")
 
 
 def test_the_correct_handler_is_accepted_too(python: Page) -> None:
     """As it stands in the core."""
     page = repairing(python)
-    stage(page).get_by_role("button", name="Show the correct one").click()
+    stage(page).get_by_role("button", name="Show the solution").click()
     editor = page.get_by_label("The handler's source")
     expect(editor).to_have_value(re.compile(re.escape("message.ballot, self.accepted)")))
     answer = stage(page).locator(".repair [role=status]")
     # What was found before was about another source.
     expect(answer).to_be_empty()
     stage(page).get_by_role("button", name="Run", exact=True).click()
-    expect(answer.locator("h4")).to_contain_text("✓ Repaired", timeout=120_000)
+    expect(answer.locator("h4")).to_contain_text("✓ Fixed", timeout=120_000)
 
 
 @pytest.mark.parametrize(
@@ -322,18 +322,18 @@ def test_so_is_one_of_another_name_and_a_setting(
     page = repairing(python, name)
     editor = page.get_by_label(label)
     expect(editor).not_to_have_value(re.compile("return stored$|True"))
-    stage(page).get_by_role("button", name="Show the correct one").click()
+    stage(page).get_by_role("button", name="Show the solution").click()
     expect(editor).to_have_value(re.compile("^" + re.escape(source)))
     answer = stage(page).locator(".repair [role=status]")
     expect(answer).to_be_empty()
     stage(page).get_by_role("button", name="Run", exact=True).click()
-    expect(answer.locator("h4")).to_contain_text("✓ Repaired", timeout=180_000)
+    expect(answer.locator("h4")).to_contain_text("✓ Fixed", timeout=180_000)
 
 
 def test_a_wrong_repair_is_convicted(python: Page) -> None:
     """It still omits what was accepted."""
     answer = repaired(python, lambda text: text.replace("None)", "None and self.accepted)"))
-    expect(answer.locator("h4")).to_contain_text("✗ Not repaired")
+    expect(answer.locator("h4")).to_contain_text("✗ Not fixed")
     expect(answer).to_contain_text("still violates R2")
 
 
@@ -343,8 +343,8 @@ def test_refusing_everything_is_no_repair(python: Page) -> None:
         python,
         lambda text: text.replace("if message.ballot < self.promised:", "if True:"),
     )
-    expect(answer.locator("h4")).to_contain_text("✗ Not repaired")
-    expect(answer).to_contain_text("what refuses everything is safe, and useless")
+    expect(answer.locator("h4")).to_contain_text("✗ Not fixed")
+    expect(answer).to_contain_text("rejecting every message is safe, but makes no progress")
 
 
 def test_a_slip_of_the_pen_is_told_with_its_line(python: Page) -> None:

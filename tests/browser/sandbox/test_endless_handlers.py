@@ -12,7 +12,7 @@ def test_a_handler_that_never_ends_is_stopped(sandbox: Page) -> None:
     """*Stop* ends it, says so, and the editor can be used again."""
     page = go(sandbox, "#variant=ignore-accepted")
     expect(stage(page).locator(".guide-name")).to_have_text("ignore-accepted")
-    stage(page).get_by_role("button", name="Repair it").click()
+    stage(page).get_by_role("button", name="Fix the bug").click()
     editor = page.get_by_label("The handler's source")
     head = editor.input_value().split("\n")[0]
     editor.fill(f"{head}\n    while True:\n        pass\n")
@@ -23,7 +23,7 @@ def test_a_handler_that_never_ends_is_stopped(sandbox: Page) -> None:
     expect(stage(page).locator(".repair [role=status]")).to_contain_text("is played again")
     stop.click()
     told = stage(page).locator(".repair [role=status]")
-    expect(told).to_contain_text("Stopped: your handler had not come to an end")
+    expect(told).to_contain_text("Stopped before your handler")
     expect(stop).to_have_count(0)
     editor.fill("def")
     ways.get_by_role("button", name="Run", exact=True).click()

@@ -73,9 +73,9 @@ def without_engine(page: Page) -> None:
 @pytest.mark.parametrize(
     ("variant", "way", "story"),
     [
-        ("number-reused", "the shortest way", "broken--number-reused-shortest"),
-        ("number-reused", "by hand, to two values", "broken--number-reused-by-hand"),
-        ("promise-omits-accepted", "as a story", "broken--promise-omits-accepted"),
+        ("number-reused", "Shortest counterexample", "broken--number-reused-shortest"),
+        ("number-reused", "Step by step", "broken--number-reused-by-hand"),
+        ("promise-omits-accepted", "Full scenario", "broken--promise-omits-accepted"),
         ("accepts-once", "bridge", "bridge--accepts-once"),
     ],
 )
@@ -90,7 +90,7 @@ def test_a_variants_run_is_played_again_in_the_sandbox(
     expect(shared.locator("#now-title")).to_contain_text(f"of {len(lines):,}")
     # What was expected of it is told behind a recording's end, by whoever recorded it.
     lines = [line for line in lines if line["event"] != "expectation_checked"]
-    stage(shared).get_by_role("button", name="Fork it into the sandbox").click()
+    stage(shared).get_by_role("button", name="Open in the sandbox").click()
     made_anew(shared)
     expect(shared.locator(".run-bar")).to_contain_text(f"{len(lines):,} events")
     expect(stage(shared)).to_have_count(0)
@@ -109,7 +109,7 @@ def test_a_variant_without_a_run_begins_at_rest(shared: Page) -> None:
     assert names, "there is a variant that no story shows"
     shared.evaluate(f"location.hash = '#variant={names[0]}'")
     expect(stage(shared).locator(".guide-name")).to_have_text(names[0])
-    stage(shared).get_by_role("button", name="Fork it into the sandbox").click()
+    stage(shared).get_by_role("button", name="Open in the sandbox").click()
     made_anew(shared)
     expect(shared.locator(".sentence")).to_contain_text("has just started, and rests")
     made = unpacked(link_of(shared))
