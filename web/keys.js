@@ -2,7 +2,7 @@
 
 /**
  * @typedef {"play" | "next" | "previous" | "nextPoint" | "previousPoint" | "first" | "last" | "fit" | "in" | "out" | "panLeft" | "panRight"
- *   | "future" | "causes" | "axis" | "help" | "close" | "message" | "now" | "split" | "propose" | "kill" | "find" | "details" | "fullScreen" | "why" | "nextTurn" | "previousTurn"} Command
+ *   | "future" | "causes" | "axis" | "help" | "close" | "message" | "now" | "split" | "propose" | "kill" | "find" | "details" | "fullScreen" | "why" | "nextTurn" | "previousTurn" | "nextEvent" | "previousEvent"} Command
  */
 
 /** @type {Record<string, Command>} */
@@ -12,12 +12,15 @@ export const KEYS = {
   ArrowLeft: "previous",
   Home: "first",
   End: "last",
-  f: "fit",
+  f: "fullScreen",
+  0: "fit",
   "+": "in",
   "=": "in",
   "-": "out",
-  ",": "panLeft",
-  ".": "panRight",
+  ",": "previousEvent",
+  ".": "nextEvent",
+  "<": "panLeft",
+  ">": "panRight",
   h: "future",
   c: "causes",
   t: "axis",
@@ -33,19 +36,19 @@ export const KEYS = {
   Escape: "close",
 };
 
-/** What the same keys do on the stage, where one goes from sentence to sentence, and event by event beside them. @type {Partial<Record<Command, Command>>} */
-export const ON_STAGE = {
-  next: "nextTurn",
-  previous: "previousTurn",
-  nextPoint: "nextTurn",
-  previousPoint: "previousTurn",
-  panRight: "next",
-  panLeft: "previous",
-  fit: "fullScreen",
-};
+/** The arrows step through captions. The stage has a caption for each key moment, and the details have one for each event. @type {Partial<Record<Command, Command>>} */
+const ON_STAGE = { next: "nextTurn", previous: "previousTurn", nextPoint: "nextTurn", previousPoint: "previousTurn" };
 
-/** What is to be seen in the details only: they open for it. @type {Set<Command>} */
-export const IN_DETAILS = new Set(["find", "causes", "axis", "in", "out", "future"]);
+/** These step by event in both views. @type {Partial<Record<Command, Command>>} */
+const BY_EVENT = { nextEvent: "next", previousEvent: "previous" };
+
+/** Return the command that carries out a key's command in the current view. @param {Command} command @param {boolean} staged whether the details are closed */
+export function inView(command, staged) {
+  return BY_EVENT[command] ?? (staged ? ON_STAGE[command] : undefined) ?? command;
+}
+
+/** Commands whose effect is visible only in the details, so they open the details. @type {Set<Command>} */
+export const IN_DETAILS = new Set(["find", "causes", "axis", "in", "out", "future", "fit", "panLeft", "panRight"]);
 
 /** Keys that a run of the keyboard's layout may hide behind Shift are read by their place. */
 const DIGIT = /^Digit([1-9])$/;

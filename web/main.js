@@ -16,7 +16,7 @@ import { drawn } from "./field.js";
 import { makeLive } from "./live/room.js";
 import { LogError } from "./log/files.js";
 import { getJson } from "./log/source.js";
-import { IN_DETAILS, ON_STAGE } from "./keys.js";
+import { IN_DETAILS, inView } from "./keys.js";
 import { keep, kept } from "./kept.js";
 import { takeToken } from "./link.js";
 import { recipe } from "./sandbox/recipes.js";
@@ -161,7 +161,7 @@ function draw(app) {
 
 /** @param {import("./keys.js").Command} key */
 function obey(key) {
-  const command = change.isStaged(get()) ? (ON_STAGE[key] ?? key) : key;
+  const command = inView(key, change.isStaged(get()));
   update(touched);
   if (command === "details") return showDetails(!get().details);
   if (command === "fullScreen") return void (document.fullscreenElement === null ? document.documentElement.requestFullscreen() : document.exitFullscreen());

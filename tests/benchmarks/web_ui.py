@@ -179,7 +179,7 @@ def pans(page: Page) -> Moves:
 
 def far_pans(page: Page) -> Moves:
     """Pan back and forth with about half of the run visible."""
-    page.keyboard.press("f")
+    page.keyboard.press("0")
     page.keyboard.press("+")
     page.keyboard.press("+")
     return both(frames(page, 5, 0), frames(page, -5, 0))

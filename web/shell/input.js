@@ -8,7 +8,7 @@ import { learnKey } from "../learn/index.js";
 import { nodeMarked } from "../state.js";
 
 /** Commands that mean something where no run is shown. */
-const ALWAYS = new Set(["help", "close", "now"]);
+const ALWAYS = new Set(["help", "close", "now", "fullScreen"]);
 
 /** @param {Acts} acts @param {{obey: (command: Command) => void, node: (node: string) => void}} act */
 export function listenToKeys(acts, { obey, node }) {

@@ -20,5 +20,5 @@ def test_a_node_whose_clock_is_behind_learns_no_sooner(visit: Callable[..., Page
     expect(page.locator("#now-title")).to_contain_text(f"of {len(rows)}")
     page.keyboard.press("End")
     expect(page.locator(".choice")).to_contain_text("+843 ms")
-    expect(page.locator(".choice")).not_to_contain_text("by the clocks")
+    expect(page.locator(".choice")).not_to_contain_text("clock skew")
     expect(page.locator(".choice .bad")).to_have_count(0)

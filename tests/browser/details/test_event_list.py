@@ -56,7 +56,7 @@ class TestEvents:
         assert texts
         assert all("sends Promise(1.n5)" in text for text in texts)
         page.get_by_label("Find").fill("no such words")
-        expect(page.locator(".event-rows")).to_contain_text("No event fits")
+        expect(page.locator(".event-rows")).to_contain_text("No event matches")
 
     def test_an_entry_leads_to_its_moment(self, shared: Page) -> None:
         """And is marked as the current one, as is the one that steps lead to."""
@@ -92,7 +92,7 @@ class TestEvents:
         expect(page.locator(".happening h2")).to_contain_text("of 20,")
         page.keyboard.press("End")
         expect(page.locator(".choice")).to_contain_text("accepted by")
-        for key in ("ArrowLeft", "Shift+ArrowLeft", "f", "ArrowLeft", "+"):
+        for key in ("ArrowLeft", "Shift+ArrowLeft", "0", "ArrowLeft", "+"):
             page.keyboard.press(key)
         last = max(line["instance"] for line in lines if "instance" in line)
         page.get_by_label("Find").fill(f"'value {last}'")

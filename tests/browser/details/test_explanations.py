@@ -141,4 +141,4 @@ def test_two_values_are_told_as_what_they_are(shared: Page, tmp_path: Path) -> N
     page = reopened(shared, f"#story={story}&at={why['line']}")
     answer = page.locator(".whys > .unjustified")
     expect(answer).to_contain_text(why["sentence"])
-    expect(answer.locator(".why-mark")).to_have_text("Agreement is broken:")
+    expect(answer.locator(".why-mark")).to_have_text("Agreement is violated:")

@@ -69,7 +69,7 @@ def test_seats_and_lanes_stay_by_number_whatever_wall_stands(shared: Page) -> No
     texts = written(page)
     lanes = sorted((one["y"], one["text"]) for one in texts if one["text"] in {"n1", "n2", "n3"})
     assert [name for _, name in lanes] == ["n1", "n2", "n3"]
-    assert "wall: n1 n2 | n3 n4 n5" in {one["text"] for one in texts}
+    assert "partition: n1 n2 | n3 n4 n5" in {one["text"] for one in texts}
 
 
 def both(*pairs: str) -> list[str]:
@@ -78,12 +78,12 @@ def both(*pairs: str) -> list[str]:
 
 
 _WALLS: Final = (
-    (both("n1>n3", "n2>n3"), "wall: n1 n2 | n3"),
-    (both("n1>n2", "n2>n3"), "wall: n1 n3 | n2"),
-    (both("n1>n2", "n1>n3", "n2>n3"), "wall: n1 | n2 | n3"),
-    (both("n1>n3"), "no way n1 ↔ n3"),
-    (["n1>n3", "n2>n3"], "no way n1 n2 → n3"),
-    ([*both("n1>n2"), "n1>n3"], "no way n1 ↔ n2, no way n1 → n3"),
+    (both("n1>n3", "n2>n3"), "partition: n1 n2 | n3"),
+    (both("n1>n2", "n2>n3"), "partition: n1 n3 | n2"),
+    (both("n1>n2", "n1>n3", "n2>n3"), "partition: n1 | n2 | n3"),
+    (both("n1>n3"), "link cut n1 ↔ n3"),
+    (["n1>n3", "n2>n3"], "link cut n1 n2 → n3"),
+    ([*both("n1>n2"), "n1>n3"], "link cut n1 ↔ n2, link cut n1 → n3"),
 )
 
 
@@ -142,7 +142,7 @@ def test_no_word_lies_on_a_chapter_or_is_cut_at_the_edge(shared: Page) -> None:
     """What broke a rule, what is chosen, and what must be pushed at the very end of what is shown."""
     page = reopened(shared, "#story=broken--number-reused-by-hand")
     page.keyboard.press("End")
-    page.keyboard.press("f")
+    page.keyboard.press("0")
     expect(page.locator("#now-title")).not_to_contain_text("event 1 of")
     texts = written(page)
     assert [one["text"] for one in texts].count("violation") == 3
@@ -152,7 +152,7 @@ def test_no_word_lies_on_a_chapter_or_is_cut_at_the_edge(shared: Page) -> None:
     expect(page.locator(".guess")).to_have_count(3)
     page.keyboard.press("B")
     expect(page.locator(".sentence")).to_contain_text("must propose")
-    (pushed,) = [one for one in written(page) if one["text"] == "must push apple"]
+    (pushed,) = [one for one in written(page) if one["text"] == "must propose apple"]
     assert pushed["right"] <= page.evaluate("document.getElementById('spacetime').clientWidth")
 
 
@@ -207,19 +207,19 @@ def test_a_riddle_is_not_answered_beside_it(shared: Page) -> None:
     """The verdict on the whole run and what is to come wait until one goes on, or asks for it."""
     page = reopened(shared, "#story=tour")
     expect(page.locator(".predict")).to_contain_text("How many values will be chosen?")
-    expect(page.locator(".predict")).to_contain_text("What is to come is hidden")
+    expect(page.locator(".predict")).to_contain_text("Later events are hidden")
     expect(page.locator(".run-bar .verdict-ok")).to_have_count(0)
-    shown = page.get_by_role("button", name="Show what is to come")
+    shown = page.get_by_role("button", name="Show later events")
     expect(shown).to_have_attribute("aria-pressed", "false")
     assert [one for one in written(page) if one["text"].startswith("chosen")] == []
     shown.click()
     expect(shown).to_have_attribute("aria-pressed", "true")
-    expect(page.locator(".predict")).not_to_contain_text("What is to come is hidden")
-    page.keyboard.press("f")
+    expect(page.locator(".predict")).not_to_contain_text("Later events are hidden")
+    page.keyboard.press("0")
     assert [one for one in written(page) if one["text"].startswith("chosen")]
-    page.get_by_role("button", name="Hide what is to come, and guess").click()
+    page.get_by_role("button", name="Hide later events and guess").click()
     expect(shown).to_have_attribute("aria-pressed", "false")
-    expect(page.get_by_role("button", name="Hide what is to come, and guess")).to_have_count(0)
+    expect(page.get_by_role("button", name="Hide later events and guess")).to_have_count(0)
     page.keyboard.press("ArrowRight")
     expect(page.locator(".run-bar .verdict-ok")).to_be_visible()
     expect(shown).to_have_attribute("aria-pressed", "true")

@@ -87,12 +87,14 @@ class TestHelp:
         """Beside its words; and what is seen from far out."""
         page = reopened(shared, f"#run={RUN}")
         page.keyboard.press("?")
-        strip = page.get_by_role("list", name="Turning points on the strip above the view")
+        strip = page.get_by_role("list", name="Key moments, on the strip above the space-time view")
         expect(strip.locator("li")).to_have_count(13)
         pictures = strip.locator("li svg").evaluate_all("all => all.map(one => one.innerHTML)")
         assert len(set(pictures)) == 13
-        expect(strip).to_contain_text("Quorum of promises")
-        expect(page.get_by_role("list", name="From far out").locator("li")).to_have_count(3)
+        expect(strip).to_contain_text("Majority of Promises")
+        expect(
+            page.get_by_role("list", name="In the space-time view, zoomed out").locator("li")
+        ).to_have_count(3)
 
 
 class TestFocus:
@@ -146,7 +148,7 @@ class TestFocus:
         by_order = page.get_by_role("button", name="by order")
         expect(by_order).to_have_attribute("aria-pressed", "true")
         page.keyboard.press("c")
-        expect(page.get_by_role("button", name="Light causes")).to_have_attribute(
+        expect(page.get_by_role("button", name="Highlight causal history")).to_have_attribute(
             "aria-pressed", "true"
         )
         expect(shown).to_have_value("story")
@@ -158,7 +160,7 @@ class TestFocus:
 def viewed(shared: Page) -> Page:
     """A run at its start, zoomed in so that about a half of it is in sight."""
     page = reopened(shared, f"#run={RUN}")
-    page.keyboard.press("f")
+    page.keyboard.press("0")
     for _ in range(2):
         page.keyboard.press("+")
     page.locator("#spacetime").scroll_into_view_if_needed()
@@ -205,7 +207,7 @@ class TestView:
         assert nearer[0] > left
         page.keyboard.press("-")
         assert sight(page) == pytest.approx((left, wide), abs=2)
-        page.keyboard.press("f")
+        page.keyboard.press("0")
         whole = sight(page)
         assert whole[0] < 6
         assert whole[1] > wide * 1.5
@@ -241,17 +243,17 @@ class TestView:
     def test_comma_and_full_stop_pan_as_a_drag_does(self, viewed: Page) -> None:
         """By a third of what is in sight, and no further than the run goes."""
         page = viewed
-        page.keyboard.press(",")
+        page.keyboard.press("<")
         for _ in range(12):
-            page.keyboard.press(",")
+            page.keyboard.press("<")
         first, wide = sight(page)
         assert first < 6
-        page.keyboard.press(".")
+        page.keyboard.press(">")
         assert sight(page) == pytest.approx((first + (wide + 1.5) / 3, wide), abs=2)
-        page.keyboard.press(",")
+        page.keyboard.press("<")
         assert sight(page) == pytest.approx((first, wide), abs=1)
         for _ in range(12):
-            page.keyboard.press(".")
+            page.keyboard.press(">")
         last, same = sight(page)
         assert same == pytest.approx(wide, abs=1)
         width = page.locator("#overview").bounding_box()

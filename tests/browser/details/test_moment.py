@@ -93,7 +93,7 @@ class TestViews:
         expect(page.locator("#now-title")).not_to_contain_text("event 1 of ")
         with_future = ink(page)
         page.keyboard.press("h")
-        expect(page.get_by_role("button", name="Show what is to come")).to_have_attribute(
+        expect(page.get_by_role("button", name="Show later events")).to_have_attribute(
             "aria-pressed", "false"
         )
         assert ink(page) < with_future * 0.7
@@ -103,7 +103,7 @@ class TestViews:
         """By time or by order, and back again; test_keyboard_and_mouse.py has the other gestures."""
         page = reopened(shared, run(CRASH))
         pictures = []
-        for key in ("f", "t", "t"):
+        for key in ("0", "t", "t"):
             page.keyboard.press(key)
             settled(page)
             pictures.append(picture(page))

@@ -29,7 +29,7 @@ def test_the_disk_of_a_node_without_power_is_not_claimed(visit: Visit) -> None:
     promised, accepted = unsure(page, lines, "power_lost", "n2")
     assert promised == "1.n1"
     assert "apple" in accepted
-    assert "outlived the power loss" in page.locator(".acceptors .unsure").first.inner_text()
+    assert "survived the power loss" in page.locator(".acceptors .unsure").first.inner_text()
     assert unsure(page, lines, "node_started", "n2") == []
     # A kill takes nothing from a disk.
     page.evaluate("hash => { location.hash = hash; }", f"#story={STORY}")

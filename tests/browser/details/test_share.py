@@ -125,7 +125,7 @@ class TestSheet:
             }"""
         )
         assert cut == []
-        assert drawn.locator("svg text", has_text="pushes apple").count() == 1
+        assert drawn.locator("svg text", has_text="proposes apple").count() == 1
         drawn.close()
 
     def test_a_picture_wears_the_theme(self, opened: Page) -> None:

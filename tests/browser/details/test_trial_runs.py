@@ -33,7 +33,7 @@ def test_the_stage_tells_each_reply_of_an_acceptor(visit, folders, size):
     said = " ".join(walk(page))
     assert "accepted apple at 1.g1. n1 is killed. n1 is back, and must keep its promises." in said
     assert "disk" not in said
-    expect(page.locator(".guessed")).to_contain_text("The lab plays n2 and n3")
+    expect(page.locator(".guessed")).to_contain_text("Paxos Lab runs n2 and n3")
     expect(page.locator(".verdict-sign")).to_have_text("Safety violated")
 
 
@@ -47,4 +47,4 @@ def test_the_verdict_says_what_is_not_judged(visit, folders):
     expect(page.locator(".rule-not-judged").last).to_contain_text(
         "network traffic does not show disk writes"
     )
-    expect(page.locator(".verdict")).to_contain_text("6 of 9 rules judged")
+    expect(page.locator(".verdict")).to_contain_text("6 of 9 rules checked")

@@ -74,7 +74,7 @@ class TestVerdict:
         # Beside the question that the run opens with no verdict is shown.
         page.keyboard.press("ArrowRight")
         expect(page.locator(".run-bar .verdict-unknown")).to_be_visible()
-        expect(page.locator(".verdict")).to_contain_text("What is unknown")
+        expect(page.locator(".verdict")).to_contain_text("Why the result is unknown")
 
     def test_expectations_name_the_lines_that_met_them(self, shared: Page, tmp_path: Path) -> None:
         """A line that is named is a way to its moment."""
@@ -117,9 +117,9 @@ class TestVerdict:
         expect(page.locator(".run-title")).to_have_text(
             "An acceptor that breaks its promise lets two values win"
         )
-        page.get_by_role("button", name="See the shortest run that breaks the same").click()
+        page.get_by_role("button", name="See the shortest counterexample for this bug").click()
         expect(page).to_have_url(re.compile("#story=broken--accept-below-promise-shortest"))
         expect(page.locator(".run-bar .verdict-violated")).to_be_visible()
         page.evaluate("hash => { location.hash = hash; }", run(BROKEN))
         expect(page.locator(".violations")).to_contain_text("R4")
-        expect(page.get_by_role("button", name="See the shortest run")).to_have_count(0)
+        expect(page.get_by_role("button", name="See the shortest counterexample")).to_have_count(0)

@@ -60,7 +60,7 @@ def tab(opened: Tab, going: Page) -> Iterator[Tab]:
     """The same page for each test: it shows the present and its buttons, and nothing stays hurt."""
     yield opened
     opened.unroute_all()
-    opened.get_by_role("tab", name="Do").click()
+    opened.get_by_role("tab", name="Commands").click()
     # The tabs have keys of their own while one has the focus.
     opened.locator("h1").click()
     for key in ("Escape", "g"):
@@ -138,7 +138,7 @@ class TestCommands:
         tab.locator("h1").click()
         for key in ("Shift+Digit1", "Shift+Digit2"):
             tab.keyboard.press(key)
-        expect(tab.locator("#say")).to_contain_text("Press x to part n1 n2 from n3 n4 n5")
+        expect(tab.locator("#say")).to_contain_text("Press x to partition n1 n2 from n3 n4 n5")
         tab.keyboard.press("x")
         done(tab, "partition n1 n2 | n3 n4 n5")
         expect(tab.locator(".ring path.wall")).to_have_count(1)
@@ -149,9 +149,11 @@ class TestCommands:
     def test_a_line_across_the_ring_parts_the_network(self, tab: Tab, going: Page) -> None:
         """While it is drawn the two sides are shown; a line too short parts nothing."""
         end = line_begun(tab)
-        expect(tab.locator("#say")).to_contain_text("must have nodes on both its sides")
+        expect(tab.locator("#say")).to_contain_text("must have nodes on both sides")
         tab.mouse.move(*end, steps=6)
-        expect(tab.locator("#say")).to_contain_text(re.compile(r"Let go to part n\d n\d from"))
+        expect(tab.locator("#say")).to_contain_text(
+            re.compile(r"Release to partition n\d n\d from")
+        )
         # Which nodes the line parts from which is what the hint has said.
         one, other = re.findall(r"((?:n\d ?)+)(?: from|\.)", tab.locator("#say").inner_text())
         expect(tab.locator(".ring .halo")).to_have_count(2)
@@ -275,7 +277,7 @@ class TestTime:
         tab.get_by_role("tab", name="Verdict").click()
         expect(tab.locator(".verdict-sign")).to_contain_text("Safe so far")
         expect(tab.locator(".rules .rule-ok")).to_have_count(len(RULES))
-        expect(tab.locator(".verdict")).to_contain_text("The checker has judged every event")
+        expect(tab.locator(".verdict")).to_contain_text("The checker has checked every event")
 
 
 class TestToken:
@@ -343,7 +345,7 @@ def test_a_run_is_begun_and_ended_from_the_page(
         page.keyboard.press("ArrowRight")
         expect(page.locator(".run-bar .verdict-ok")).to_be_visible()
         expect(page).to_have_url(re.compile("#run="))
-        page.get_by_role("tab", name="Do").click()
+        page.get_by_role("tab", name="Commands").click()
         expect(page.locator("#panel")).to_contain_text("This run is recorded")
 
 

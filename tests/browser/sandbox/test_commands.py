@@ -41,7 +41,7 @@ class TestStopped:
         do(page, "Do it")
         stopped = page.locator("#panel .wrong")
         expect(stopped).to_contain_text("Here R4 is broken")
-        expect(page.get_by_role("tab", name="Do")).to_have_attribute("aria-selected", "true")
+        expect(page.get_by_role("tab", name="Commands")).to_have_attribute("aria-selected", "true")
         expect(page.locator("#panel")).to_contain_text("a command here starts a branch")
         page.get_by_role("button", name="Go to the end").click()
         expect(page.locator("#panel")).not_to_contain_text("a command here starts a branch")

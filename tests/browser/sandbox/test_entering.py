@@ -111,7 +111,7 @@ def test_a_variant_without_a_run_begins_at_rest(shared: Page) -> None:
     expect(stage(shared).locator(".guide-name")).to_have_text(names[0])
     stage(shared).get_by_role("button", name="Open in the sandbox").click()
     made_anew(shared)
-    expect(shared.locator(".sentence")).to_contain_text("has just started, and rests")
+    expect(shared.locator(".sentence")).to_contain_text("has started and is idle")
     made = unpacked(link_of(shared))
     assert (made["variant"], made["scenario"], made["commands"]) == (names[0], None, [])
 
@@ -131,7 +131,7 @@ def test_a_newcomer_breaks_it(visit: Callable[..., Page]) -> None:
     expect(page.locator(".opening")).to_contain_text("Seed 7, 5 nodes")
     title = page.locator(".run-title")
     expect(title).to_have_text("A sandbox of 5 nodes", timeout=180_000)
-    expect(page.locator(".sentence")).to_contain_text("has just started, and rests")
+    expect(page.locator(".sentence")).to_contain_text("has started and is idle")
     expect(page.locator(".form").get_by_label("Value")).to_be_visible()
     page.locator(".commands").get_by_role("button", name="Do it", exact=True).click()
     expect(answer(page)).to_have_class("done")
@@ -159,13 +159,13 @@ def test_a_log_is_judged_where_the_engine_has_not_started(visit: Callable[..., P
     drop(page, {"mine.jsonl": text_of(scripted("R4-ignores-reported-values"))})
     expect(page.locator(".run-title")).to_have_text("mine.jsonl")
     page.get_by_role("tab", name="Verdict").click()
-    expect(page.locator(".verdict")).to_contain_text("No verdict is beside this log")
-    page.get_by_role("button", name="Judge it in this tab").click()
+    expect(page.locator(".verdict")).to_contain_text("This log has no verdict yet")
+    page.get_by_role("button", name="Check this log").click()
     expect(page.locator(".run-bar .verdict-violated")).to_be_visible(timeout=180_000)
     page.locator("h1").click()
     page.keyboard.press("End")
     expect(page.locator(".violations")).to_contain_text("R4")
-    expect(page.get_by_role("button", name="Judge it in this tab")).to_have_count(0)
+    expect(page.get_by_role("button", name="Check this log")).to_have_count(0)
 
 
 def test_without_an_engine_no_button_promises_a_verdict(visit: Callable[..., Page]) -> None:
@@ -174,8 +174,8 @@ def test_without_an_engine_no_button_promises_a_verdict(visit: Callable[..., Pag
     drop(page, {"mine.jsonl": text_of(scripted("R4-ignores-reported-values"))})
     expect(page.locator(".run-title")).to_have_text("mine.jsonl")
     page.get_by_role("tab", name="Verdict").click()
-    expect(page.locator(".verdict")).to_contain_text("No verdict is beside this log")
-    expect(page.get_by_role("button", name="Judge it in this tab")).to_have_count(0)
+    expect(page.locator(".verdict")).to_contain_text("This log has no verdict yet")
+    expect(page.get_by_role("button", name="Check this log")).to_have_count(0)
 
 
 # --- exploring what was recorded ----------------------------------------------------------
@@ -201,7 +201,7 @@ def test_what_a_recorded_run_can_come_to_is_played_in_the_sandbox(
     """From the page to the way that breaks it: the tab plays it, and convicts it."""
     opens(shared)
     expect(shared.locator("#now-title")).to_contain_text(f"event {AT} of")
-    shared.get_by_role("tab", name="Do").click()
+    shared.get_by_role("tab", name="Commands").click()
     expect(shared.locator("#panel")).to_contain_text("This run is recorded")
     shared.get_by_role("button", name=f"Explore from event {AT}").click()
     told = shared.locator(".explore .answer")

@@ -39,18 +39,18 @@ class TestNewRun:
     def test_a_cluster_that_rests_is_told_as_one(self, sandbox: Page) -> None:
         """Nothing has happened, so nothing is unknown, and no gate is news."""
         page = open_recipe(sandbox, recipe(seed=34, nodes=5))
-        expect(page.locator(".run-bar")).to_contain_text("nothing to judge yet")
-        expect(page.locator(".sentence")).to_contain_text("has just started, and rests")
+        expect(page.locator(".run-bar")).to_contain_text("nothing to check yet")
+        expect(page.locator(".sentence")).to_contain_text("has started and is idle")
         page.get_by_role("tab", name="Verdict").click()
-        expect(page.locator("#panel")).to_contain_text("Propose something")
+        expect(page.locator("#panel")).to_contain_text("Propose a value")
         expect(page.locator("#panel")).not_to_contain_text("?")
-        page.get_by_role("tab", name="Do").click()
+        page.get_by_role("tab", name="Commands").click()
         select(page, "n1")
         wish(page)
         do(page, "Do it")
         done(page, "ask n1")
         page.keyboard.press("End")
-        expect(page.locator(".run-bar")).not_to_contain_text("nothing to judge yet")
+        expect(page.locator(".run-bar")).not_to_contain_text("nothing to check yet")
 
     def test_the_run_before_stays_at_hand(self, sandbox: Page) -> None:
         """A new run drops no branch that somebody has made."""

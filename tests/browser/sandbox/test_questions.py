@@ -67,7 +67,7 @@ class TestQuestions:
         expect(branches(page)).to_have_count(2)
         page.keyboard.press("End")
         expect(page.locator("#tab-verdict")).to_contain_text("✗")
-        page.get_by_role("tab", name="Do").click()
+        page.get_by_role("tab", name="Commands").click()
         # By hand it goes on from there, message by message, and is no further branch.
         page.locator(".held li").first.get_by_role("button").click()
         done(page)

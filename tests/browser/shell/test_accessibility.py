@@ -70,7 +70,7 @@ class TestAxe:
         page = visit(reduced_motion="reduce")
         drop(page, {"long.jsonl": text_of(long_run(16_000))})
         expect(page.locator(".happening h2")).to_contain_text("of 16,")
-        page.keyboard.press("f")
+        page.keyboard.press("0")
         assert_accessible(page)
 
 

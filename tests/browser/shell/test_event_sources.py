@@ -217,7 +217,7 @@ def test_the_view_zooms_and_the_minimap_moves_it(shown: Shown) -> None:
     page = shown.page
     # A line that asks for a guess hides what follows it; nothing follows the last one.
     page.keyboard.press("End")
-    page.keyboard.press("f")
+    page.keyboard.press("0")
     whole = shown.view()
     for _ in range(6):
         page.keyboard.press("+")
@@ -235,14 +235,14 @@ def test_the_view_zooms_and_the_minimap_moves_it(shown: Shown) -> None:
     page.keyboard.press("t")
     assert shown.view() != moved
     page.keyboard.press("t")
-    page.keyboard.press("f")
+    page.keyboard.press("0")
 
 
 def test_what_is_to_come_can_be_hidden_and_causes_lit(shown: Shown) -> None:
     """Each by a key, and each is seen in the drawing."""
     page = shown.page
     # Far out there are signs of ballots, and no arrows that could be lit.
-    for key in ("f", *["+"] * 8, *["Shift+ArrowRight"] * 6):
+    for key in ("0", *["+"] * 8, *["Shift+ArrowRight"] * 6):
         page.keyboard.press(key)
     before = shown.view()
     page.keyboard.press("h")

@@ -143,7 +143,7 @@ class TestAddress:
     def test_a_broken_link_gets_a_sentence_and_something_to_see(self, shared: Page) -> None:
         """Nobody is left before an empty page."""
         page = reopened(shared, "#nonsense=1")
-        expect(page.get_by_role("alert")).to_contain_text("This link leads nowhere")
+        expect(page.get_by_role("alert")).to_contain_text("This link is not valid")
         expect(page.locator(".sentence")).to_be_visible()
 
     def test_a_moment_that_is_not_in_the_run_is_named(self, shared: Page) -> None:

@@ -14,5 +14,5 @@ def test_a_dropped_log_with_a_hole_says_so_at_its_top(visit: Callable[..., Page]
     rows = story("partition")
     own = [named(row) for row in rows if row["node"] == "n3"]
     drop(page, {"mine.jsonl": text(without(rows, *own[5:8]))})
-    expect(page.locator(".notice")).to_contain_text("3 lines of this log are missing")
+    expect(page.locator(".notice")).to_contain_text("3 events of n3 are missing from this log")
     expect(page.locator("#now-title")).to_contain_text(f"of {len(rows) - 3}")

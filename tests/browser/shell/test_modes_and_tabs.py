@@ -157,11 +157,11 @@ class TestShell:
     def test_the_side_panels_are_tabs(self, shared: Page) -> None:
         """One at a time; the arrows go from one to the next."""
         page = reopened(shared, run(PARTITION))
-        for name in ("Do", "Learn", "Find", "Verdict"):
+        for name in ("Commands", "Learn", "Find", "Verdict"):
             page.get_by_role("tab", name=name).click()
             expect(page.get_by_role("tab", name=name)).to_have_attribute("aria-selected", "true")
         page.keyboard.press("ArrowLeft")
-        expect(page.get_by_role("tab", name="Do")).to_be_focused()
+        expect(page.get_by_role("tab", name="Commands")).to_be_focused()
 
     def test_sheets_open_one_at_a_time_and_close_with_escape(self, shared: Page) -> None:
         """Runs, share, compare, help."""
@@ -169,14 +169,14 @@ class TestShell:
         for name in ("Runs", "Export", "Compare", "Shortcuts"):
             choose(page, name)
             expect(page.locator(".sheet")).to_have_count(1)
-        expect(page.locator(".sheet")).to_contain_text("part the marked nodes from the others")
+        expect(page.locator(".sheet")).to_contain_text("partition the marked nodes from the others")
         page.keyboard.press("Escape")
         expect(page.locator(".sheet")).to_have_count(0)
 
     def test_a_recorded_run_cannot_be_commanded(self, shared: Page) -> None:
         """It says so, and what can be asked about it."""
         page = reopened(shared, run(PARTITION))
-        page.get_by_role("tab", name="Do").click()
+        page.get_by_role("tab", name="Commands").click()
         expect(page.locator("#panel")).to_contain_text("This run is recorded")
         expect(page.locator("#panel pre")).to_contain_text(f"paxos-lab whatif {PARTITION} --at ")
 

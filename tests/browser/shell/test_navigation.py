@@ -105,16 +105,16 @@ class TestGuessing:
         """Where a run asks for a guess; the verdict is hidden, too, and the button is used up."""
         page = reopened(shared, "#story=partition")
         page.keyboard.press("Home")
-        shown = page.get_by_role("button", name="Show what is to come")
+        shown = page.get_by_role("button", name="Show later events")
         expect(shown).to_have_attribute("aria-pressed", "false")
         page.keyboard.press("h")
         expect(shown).to_have_attribute("aria-pressed", "true")
         expect(page.locator(".predict")).to_contain_text(
             "Which client gets a reply, and what does the minority side lose?"
         )
-        page.get_by_role("button", name="Hide what is to come, and guess").click()
+        page.get_by_role("button", name="Hide later events and guess").click()
         expect(shown).to_have_attribute("aria-pressed", "false")
-        expect(page.get_by_role("button", name="Hide what is to come")).to_have_count(0)
+        expect(page.get_by_role("button", name="Hide later events")).to_have_count(0)
         expect(page.locator(".run-bar .verdict-ok")).to_have_count(0)
         page.keyboard.press("End")
         expect(page.locator(".run-bar .verdict-ok")).to_be_visible()

@@ -47,7 +47,7 @@ class TestChoosing:
         page = reopened(shared, run(PARTITION))
         drop(page, {"mine.jsonl": text_of(lines)})
         expect(page.locator(".run-title")).to_contain_text("late proposer")
-        expect(page.locator(".verdict .chip")).to_have_text("not judged")
+        expect(page.locator(".verdict .chip")).to_have_text("not checked")
         expect(page).to_have_url(re.compile("^[^#]*$"))
 
     def test_the_nodes_own_logs_are_merged(self, shared: Page) -> None:
@@ -76,7 +76,7 @@ class TestChoosing:
     @pytest.mark.parametrize(
         ("name", "text", "expected"),
         [
-            ("photo.jsonl", "GIF89a\n", "photo.jsonl is no log of Paxos Lab"),
+            ("photo.jsonl", "GIF89a\n", "photo.jsonl is not a Paxos Lab log"),
             ("other.jsonl", '{"level":"info"}\n', "no such event"),
             ("notes.md", "# Notes\n", "notes.md is no log of Paxos Lab: it is plain text"),
             ("empty.jsonl", "", "empty.jsonl is empty"),
@@ -101,12 +101,12 @@ class TestChoosing:
         rows[16] = rows[16][:40]
         page = reopened(shared, run(PARTITION))
         drop(page, {"mine.jsonl": "\n".join(rows) + "\n"})
-        expect(page.get_by_role("alert")).to_contain_text("mine.jsonl is broken at line 17")
+        expect(page.get_by_role("alert")).to_contain_text("mine.jsonl is invalid at line 17")
 
     def test_an_unfinished_last_line_is_left_out(self, shared: Page) -> None:
         """A run that goes on, or was killed, can be watched as far as it has come."""
         text = text_of(recorded("local-late-proposer"))
         page = reopened(shared, run(PARTITION))
         drop(page, {"mine.jsonl": text[:-30]})
-        expect(page.locator(".notice")).to_contain_text("never finished")
+        expect(page.locator(".notice")).to_contain_text("last line is incomplete")
         expect(page.locator(".sentence")).to_be_visible()

@@ -40,7 +40,7 @@ def test_a_log_of_containers_is_dropped(shared: Page, beside: bool) -> None:
     drop(page, files)
     expect(page.locator("#now-title")).to_contain_text(f"of {len(log.splitlines())}")
     expect(page.locator(".run-title")).to_contain_text("late")
-    expect(page.locator(".run-bar").get_by_text("real containers")).to_have_count(int(beside))
+    expect(page.locator(".run-bar").get_by_text("Docker containers")).to_have_count(int(beside))
     page.locator("h1").click()
     page.keyboard.press("End")
     expect(page.locator(".choice .value").first).to_have_attribute("title", "apple")

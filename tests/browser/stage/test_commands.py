@@ -83,7 +83,7 @@ def test_each_command_to_nodes_and_network(cluster: Page, by: str) -> None:
 
     if by == "pointer":
         page.mouse.move(*line_begun(page))
-        expect(say(page)).to_contain_text("Let go to part n3 n4 from n1 n2 n5")
+        expect(say(page)).to_contain_text("Release to partition n3 n4 from n1 n2 n5")
         page.mouse.up()
     else:
         for key in ("Shift+3", "Shift+4", "x"):

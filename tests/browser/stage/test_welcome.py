@@ -56,7 +56,7 @@ class TestWelcome:
         page.keyboard.press("Escape")
         expect(page.locator(".guide")).to_have_count(0)
         expect(page.locator(".welcome")).to_have_count(0)
-        shown = page.get_by_role("button", name="Show what is to come")
+        shown = page.get_by_role("button", name="Show later events")
         expect(shown).to_have_attribute("aria-pressed", "true")
 
     def test_a_step_by_hand_stops_it_and_escape_closes_the_card(self, shared: Page) -> None:
@@ -68,7 +68,7 @@ class TestWelcome:
         expect(page).to_have_url(re.compile("#story=tour"))
         page.keyboard.press("Escape")
         expect(page.locator(".welcome")).to_have_count(0)
-        shown = page.get_by_role("button", name="Show what is to come")
+        shown = page.get_by_role("button", name="Show later events")
         expect(shown).to_have_attribute("aria-pressed", "false")
         page.evaluate("hash => { location.hash = hash; }", run(PARTITION))
         expect(page.locator(".run-title")).to_contain_text("both sides propose")
@@ -113,7 +113,7 @@ class TestWelcome:
         # Whether it was asked for behind the list, too, is a matter of when that was closed.
         with page.expect_request(STORY):
             page.evaluate("location.hash = '#'")
-        expect(page.locator(".busy")).to_contain_text("the run of the tour")
+        expect(page.locator(".busy")).to_contain_text("the example run")
         choose(page, "Live cluster")
         expect(page.locator(".start")).to_contain_text("Watch a live cluster")
         with page.expect_response(STORY) as come:

@@ -114,7 +114,7 @@ def open_recipe(page: Page, made: Recipe, at: str = "") -> Page:
     count = run(made, scenario_data())["line_count"]
     expect(page.locator(".run-bar")).to_contain_text(f"Seed {made['seed']}")
     expect(page.locator(".run-bar")).to_contain_text(f"{count:,} events")
-    page.get_by_role("tab", name="Do").click()
+    page.get_by_role("tab", name="Commands").click()
     # The arrows go from tab to tab while one has the focus.
     page.locator("h1").click()
     settled(page)

@@ -98,7 +98,7 @@ class TestWishes:
     def told(lines: list[Line]) -> tuple[float, float]:
         """How high above its lane a wish is told, and how high the sign of an answer reaches."""
         drawing = drawn(lines)
-        (wish,) = [one for one in drawing.items if one.get("text") == "wants apple"]
+        (wish,) = [one for one in drawing.items if one.get("text") == "request: apple"]
         return drawing.lanes["n1"] - wish["y"], 15
 
     def test_a_wish_is_told_above_an_answer_that_follows_at_once(self) -> None:

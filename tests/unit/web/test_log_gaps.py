@@ -37,16 +37,16 @@ def test_lines_that_were_cut_out_are_counted_and_the_first_is_named() -> None:
         without(rows, *own),
     )
     assert one is not None
-    assert one.startswith(f"One line of this log is missing, {own[5]}.")
-    about = "lines of this log are missing, of those that"
+    assert one.startswith(f"One event is missing from this log: {own[5]}.")
+    about = "are missing from this log"
     assert three is not None
-    assert three.startswith(f"3 {about} n3 wrote; the first is {own[5]}.")
+    assert three.startswith(f"3 events of n3 {about}; the first is {own[5]}.")
     assert both is not None
-    assert both.startswith(f"2 {about} n3 and n5 wrote; the first is {own[5]}.")
+    assert both.startswith(f"2 events of n3 and n5 {about}; the first is {own[5]}.")
     assert tail is not None
-    assert tail.startswith(f"4 {about} n3 wrote; the first is {own[-4]}.")
+    assert tail.startswith(f"4 events of n3 {about}; the first is {own[-4]}.")
     assert whole is not None
-    assert whole.startswith(f"{len(own)} {about} n3 wrote; the first is {own[0]}.")
+    assert whole.startswith(f"{len(own)} events of n3 {about}; the first is {own[0]}.")
 
 
 def test_the_runner_numbers_its_lines_from_the_first() -> None:
@@ -56,7 +56,7 @@ def test_the_runner_numbers_its_lines_from_the_first() -> None:
     (notice,) = notices(without(rows, *own[:2]))
     assert notice is not None
     assert notice.startswith(
-        f"2 lines of this log are missing, of those that orchestrator wrote; the first is {own[0]}."
+        f"2 events of orchestrator are missing from this log; the first is {own[0]}."
     )
 
 
@@ -77,12 +77,12 @@ def test_a_line_that_stands_twice_is_named_and_hides_no_hole() -> None:
     at = next(place for place, row in enumerate(rows) if named(row) == own[9])
     doubled = [*rows[: at + 1], *rows[at:]]
     once, both, two = notices(doubled, without(doubled, own[5]), [*doubled, rows[-2]])
-    assert once == (f"One line stands twice in this log: {own[9]}. What it tells is shown twice.")
+    assert once == (f"One event appears twice in this log: {own[9]}. It is shown twice.")
     assert both is not None
-    assert both.startswith(f"One line of this log is missing, {own[5]}.")
+    assert both.startswith(f"One event is missing from this log: {own[5]}.")
     assert both.endswith(once)
     assert two is not None
-    assert two.startswith("2 lines stand twice in this log; the first is ")
+    assert two.startswith("2 events appear twice in this log; the first is ")
 
 
 def test_a_strangers_closing_line_may_say_anything() -> None:

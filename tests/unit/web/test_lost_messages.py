@@ -210,9 +210,9 @@ def test_what_a_message_carries_is_told_once_it_has_got_so_far() -> None:
     """Beyond the cursor a ballot would tell where it is to arrive; faint, if that is shown."""
     lines = build(REFUSED)
     drawing = drawn(lines)
-    assert "no: 1.n3" in drawing.texts()
+    assert "Nack 1.n3" in drawing.texts()
     sent = drawing.at("nack_sent", "n3")
-    assert "no: 1.n3" not in drawn(lines, cursor=sent).texts()
+    assert "Nack 1.n3" not in drawn(lines, cursor=sent).texts()
     (told,) = drawn(lines, cursor=sent, future=True).of("text", "nack")
     assert told["alpha"] < 0.5
     assert drawn(lines).of("text", "nack")[0]["alpha"] == 1

@@ -75,9 +75,9 @@ class TestPicture:
         """Whoever searches the picture finds a word once."""
         root = ET.fromstring(ask("picture", lines=recorded("local-partition")))  # noqa: S314
         texts = [element.text for element in root.iter(f"{SVG}text")]
-        assert texts.count("wants pear") == 1
+        assert texts.count("request: pear") == 1
         assert {"n1", "n2", "n3", "n4", "n5"} <= set(texts)
-        (label,) = [one for one in root.iter(f"{SVG}text") if one.text == "wants pear"]
+        (label,) = [one for one in root.iter(f"{SVG}text") if one.text == "request: pear"]
         assert label.get("paint-order") == "stroke"
         assert label.get("stroke") is not None
 

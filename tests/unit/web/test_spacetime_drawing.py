@@ -81,7 +81,7 @@ class TestMessages:
         dots, gaps = drawing.about(nack)[0]["dash"]
         assert dots < 2 < gaps
         (told,) = drawing.of("text", "nack")
-        assert told["text"] == "no: 1.n3"
+        assert told["text"] == "Nack 1.n3"
         (x0, y0), (x1, y1) = nack["way"]["points"]
         assert x0 <= told["x"] <= x1
         assert min(y0, y1) < told["y"] < max(y0, y1)
@@ -394,7 +394,7 @@ class TestTheCluster:
         strokes = list(zip(hatching["path"][::2], hatching["path"][1::2], strict=True))
         assert len(strokes) > 5
         assert all(start[1] < stop[1] and start[2] > stop[2] for start, stop in strokes)
-        assert "wall: n1 n2 | n3" in drawing.texts()
+        assert "partition: n1 n2 | n3" in drawing.texts()
         without = drawn(parted(wall=False))
         assert [one for one in without.items if one["colour"] == "wall"] == []
 

@@ -96,7 +96,7 @@ def test_a_cluster_that_nobody_has_asked_yet_is_not_called_doubtful() -> None:
     verdict = check_lines(begun, trusted=True).as_json()
     assert (verdict["verdict"], verdict["events"]) == ("unknown", 0)
     chips = asked(begun, verdict)["chips"]
-    assert chips["live"] == chips["sandbox"] == "nothing to judge yet"
+    assert chips["live"] == chips["sandbox"] == "nothing to check yet"
     assert "?" in chips["story"]
 
 
@@ -105,4 +105,4 @@ def test_a_live_run_that_has_been_asked_since_the_last_verdict_is_not_judged_yet
     lines = story("basic")
     begun = lines[: next(at for at, line in enumerate(lines) if "instance" in line)]
     verdict = check_lines(begun, trusted=True).as_json()
-    assert asked(lines, verdict)["chips"]["live"] == "not judged"
+    assert asked(lines, verdict)["chips"]["live"] == "not checked"
