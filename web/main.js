@@ -107,6 +107,7 @@ const pageActs = {
   canvas: canvasActs(acts, (flight) => update((now) => change.messagePicked(now, flight))),
   /** What can be done to what is selected on the stage, to a message, and in the panel of commands. */
   menu: commands.menu,
+  controls: commands.controls,
   messageActs: sandbox.messageActs,
   doing: commands.panel,
   /** What the mode has to say beside the title, and below it or where it has no run yet. @param {App} app */

@@ -7,6 +7,7 @@
 import { typed } from "../field.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { cutStep, formStep, freeName, keyOf, optionsOf, order, partitionStep, proposeStep } from "./steps.js";
+import { nextValue } from "./values.js";
 import { offers } from "./verbs.js";
 import { command as said } from "./words.js";
 
@@ -86,11 +87,11 @@ function inputs(app, world, act, verb) {
 
 /** @param {App} app @param {World} world @param {CommandActs} act @param {Offer} _verb @param {string} node */
 function propose(app, world, act, _verb, node) {
-  const value = app.command.fields.value ?? said.valueHint;
+  const value = app.command.fields.value ?? nextValue(app);
   return form(
     () => {
-      const { value: wish = said.valueHint, instance } = act.now().command.fields;
-      if (wish.trim() !== "") act.give(proposeStep(node, wish, instance));
+      const { value: proposed = nextValue(act.now()), instance } = act.now().command.fields;
+      if (proposed.trim() !== "") act.give(proposeStep(node, proposed, instance));
     },
     html`
       <span class="field wide">

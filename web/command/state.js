@@ -41,7 +41,9 @@ export function filled(now, name, value) {
 /** @param {Commanding} now @param {Pick<Sent, "id" | "step" | "text">} one @returns {Commanding} */
 export function given(now, one) {
   const sent = /** @type {Sent} */ ({ ...one, state: "pending", answer: "" });
-  return { ...now, asking: null, form: null, sent: [sent, ...now.sent].slice(0, KEPT) };
+  // A typed value is used once, so that the next proposal offers a new one.
+  const fields = Object.fromEntries(Object.entries(now.fields).filter(([name]) => name !== "value" || !("propose" in one.step)));
+  return { ...now, fields, asking: null, form: null, sent: [sent, ...now.sent].slice(0, KEPT) };
 }
 
 /** @param {Commanding} now @param {number} id @param {boolean} ok @param {string} answer @returns {Commanding} */

@@ -7,6 +7,21 @@ const { joined } = words;
 export const command = {
   /** A unit moves from the label to the value. @param {string} label @param {string} value */
   setting: (label, value) => `${label.replace(" (ms)", "").toLowerCase()} to ${value}${label.endsWith("(ms)") ? " ms" : ""}`,
+  toolbar: "Common commands",
+  tools: /** @type {Record<string, string>} */ ({ propose: "Propose", kill: "Crash", start: "Recover", partition: "Partition", heal: "Heal" }),
+  toolHints: /** @type {Record<string, string>} */ ({
+    propose: "Send a client request to a node. Each request has a new value.",
+    kill: "Kill a node. It loses its memory and keeps its disk.",
+    start: "Start a crashed node again from its disk.",
+    partition: "Split the network into two groups that cannot reach each other.",
+    heal: "Remove every partition and other network fault.",
+  }),
+  toolPrompts: /** @type {Record<string, string>} */ ({ kill: "Crash which node?", start: "Start which node again?", partition: "Select one side:" }),
+  /** @param {string} value */
+  proposeAt: (value) => `Propose “${value}” at:`,
+  apply: "Apply",
+  dragHint: "Drag across the ring to make a partition. Click a node or a message for more commands.",
+  clickHint: "Click a node for more commands.",
   title: "Do something",
   /** @param {string} node */
   titleTo: (node) => `Do something to ${node}`,
@@ -20,7 +35,10 @@ export const command = {
   give: "Do it",
   leave: "Leave it",
   value: "Value",
-  valueHint: "pear",
+  /** Offered in this order. The first six have a colour each. */
+  sampleValues: "apple pear cherry lemon plum kiwi fig mango peach grape melon lime",
+  /** @param {number} number */
+  numberedValue: (number) => `value-${number}`,
   valueNeeded: "A value needs at least one letter or sign.",
   instance: "Instance",
   instanceCurrent: "the current one",

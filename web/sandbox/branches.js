@@ -5,7 +5,9 @@
 /** @import {Branch} from "./state.js" */
 
 import { styleOf } from "../log/values.js";
+import { typed } from "../field.js";
 import { html, nothing, svg } from "../vendor/lit-html/lit-html.js";
+import { shownBranch } from "./state.js";
 import { sandbox as said } from "./words.js";
 
 const WIDTH = 1000;
@@ -13,7 +15,7 @@ const HEIGHT = 22;
 
 /**
  * @typedef {object} BranchActs
- * @property {(branch: Branch) => void} show
+ * @property {(branch: Branch, cursor?: number) => void} show at the same cursor, unless one is given
  * @property {(id: number) => void} drop
  * @property {(id: number, name: string) => void} rename
  * @property {(branch: Branch) => void} compare
@@ -33,6 +35,24 @@ export function branchRows(app, act) {
       </ol>
     </section>
   `;
+}
+
+/** The stage's one-line form of the list: the branch that is shown, and the way back to its parent. @param {App} app @param {BranchActs} act */
+export function branchBar(app, act) {
+  const { branches } = app.sandbox;
+  const shown = shownBranch(app);
+  if (shown === null || branches.length < 2) return nothing;
+  const parent = branches.find(({ id }) => id === shown.parent);
+  const choose = (/** @type {Event} */ event) => act.show(branches.find(({ id }) => String(id) === typed(event)) ?? shown);
+  return html`<div class="branch-bar" role="status">
+    <select aria-label=${said.shownBranch} @change=${choose}>
+      ${ordered(branches).map(([{ id, name }]) => html`<option value=${id} .selected=${id === shown.id}>${name}</option>`)}
+    </select>
+    ${parent === undefined
+      ? nothing
+      : html`<span class="muted">${said.forkedAfter(shown.at)}</span>
+          <button class="link" @click=${() => act.show(parent, shown.at)}>${said.backToParent(parent.name)}</button>`}
+  </div>`;
 }
 
 /** Each branch below the one that it left. @param {Branch[]} branches @returns {[Branch, number][]} */

@@ -13,12 +13,13 @@ import { sentenceOf } from "../shell/acts.js";
 import { compareWith } from "../compare/acts.js";
 import { readVariants } from "../learn/list.js";
 import * as change from "../state.js";
-import { branchRows } from "./branches.js";
+import { branchBar, branchRows } from "./branches.js";
 import { makeEngine } from "./engine-room.js";
 import { exploration } from "./explore.js";
+import { firstChallenge, offersChallenge, rememberClosed } from "./first-challenge.js";
 import { deliveryOf, heldList, messageSteps } from "./hand.js";
 import { afterOf, firstMoment, lengthOf, seenAt } from "./places.js";
-import { forked, isByHand, rewound } from "./recipe.js";
+import { forked, isByHand, kept, rewound } from "./recipe.js";
 import { recipeOf } from "./recipes.js";
 import { atEnd, broughtBack, currentBranch, divergence, dropped, goesOn, inRest, inTurn, replaced, sharedLines, shownBranch } from "./state.js";
 import { sandboxBeside, sandboxStage } from "./view.js";
@@ -41,6 +42,8 @@ export function makeSandbox(acts, catalogue, give) {
   let placed = -1;
   /** Done when the command before has been carried out. @type {Promise<unknown>} */
   let before = Promise.resolve();
+  /** The furthest event that has been shown of the last command's result. @type {{timeline: Branch["timeline"], cursor: number} | null} */
+  let furthest = null;
 
   /** @param {Partial<Sandbox>} part */
   const set = (part) => update((now) => ({ ...now, sandbox: { ...now.sandbox, ...part } }));
@@ -124,12 +127,13 @@ export function makeSandbox(acts, catalogue, give) {
       if (ticket !== latest) return;
       const { mode } = get();
       const left = mode === "sandbox" ? get().cursor : (get().parked.sandbox?.cursor ?? 0);
-      set(replaced(get().sandbox, branch, left));
+      set({ ...replaced(get().sandbox, branch, left), challenge: offersChallenge(recipe) });
       const place = typeof at === "string" ? Math.max(branch.timeline.at(at), 0) : at;
       const cursor = place ?? firstMoment(branch);
       if (mode !== "sandbox") return void arrive(branch, cursor, branch.id);
       show(branch, cursor);
-      if (recipe.scenario === null && recipe.commands.length === 0) update(invited);
+      // The stage has a toolbar, and an open menu would cover its nodes.
+      if (recipe.scenario === null && recipe.commands.length === 0 && get().details) update(invited);
     } catch (error) {
       if (ticket === latest) acts.trouble(sentenceOf(error));
     } finally {
@@ -143,7 +147,7 @@ export function makeSandbox(acts, catalogue, give) {
     const next = broughtBack(sandbox, cursor);
     const branch = currentBranch(next);
     if (branch === null) return;
-    set(next);
+    set({ ...next, challenge: false });
     show(branch, sandbox.before?.cursor ?? 0);
   }
 
@@ -168,10 +172,26 @@ export function makeSandbox(acts, catalogue, give) {
     const last = moment === undefined ? atEnd(now) : after >= lengthOf(parent);
     // A run that plays would leave the moment that this is about.
     if (!last) update((now) => ({ ...now, playing: false }));
-    const order = { parent: parent.id, shown: parent, cursor, after: last ? Infinity : after, joins: cursor === now.cursor && inTurn(now), watched: goesOn(now) };
-    const answer = before.then(() => carriedOut(step, order));
+    const joins = (cursor === now.cursor && inTurn(now)) || isRestUnseen(now, parent, cursor);
+    const order = { parent: parent.id, shown: parent, cursor, after: last ? Infinity : after, joins, watched: goesOn(now) };
+    const answer = before.then(async () => {
+      const result = await carriedOut(step, order);
+      // A refused command changes nothing, so the playback that it stopped continues.
+      if (!result.ok && now.playing && change.isStaged(get()) && get().timeline === parent.timeline) goOn(parent);
+      return result;
+    });
     before = answer.catch(() => {});
     return answer;
+  }
+
+  /**
+   * Whether a command on the stage can replace the rest of a branch instead of forking it.
+   * It can if the user has seen none of the later events, and no earlier command would be lost.
+   * @param {App} app @param {Branch} branch @param {number} cursor
+   */
+  function isRestUnseen(app, branch, cursor) {
+    const keepsAll = kept(branch, afterOf(branch, cursor)).length === branch.recipe.commands.length;
+    return change.isStaged(app) && furthest?.timeline === branch.timeline && cursor >= furthest.cursor && keepsAll;
   }
 
   /**
@@ -211,6 +231,7 @@ export function makeSandbox(acts, catalogue, give) {
     // At its end a run goes on, and is no other branch.
     const all = get().sandbox.branches;
     set({ branches: same ? all.map((one) => (one.id === result.id ? result : one)) : [...all, result] });
+    furthest = { timeline: result.timeline, cursor: seen };
     if (!last) tookTurn(result, seen, parent.id, order);
     // A run that only went on leaves alone who has begun to look back meanwhile.
     else if (lookedBack) arrive(result, get().cursor, parent.id);
@@ -248,7 +269,10 @@ export function makeSandbox(acts, catalogue, give) {
    * @param {Branch} branch @param {number} cursor @param {number} from @param {Order} order
    */
   function tookTurn(branch, cursor, from, { parent, cursor: given }) {
-    if (arrive(branch, cursor, from)) set({ turn: { branch: branch.id, cursor: get().cursor, from: parent, given } });
+    if (!arrive(branch, cursor, from)) return;
+    set({ turn: { branch: branch.id, cursor: get().cursor, from: parent, given } });
+    // The details view waits here for further commands; the stage shows the result at once.
+    if (change.isStaged(get()) && !isByHand(branch.recipe)) goOn(branch);
   }
 
   /** Whether the person, and not this room, has left the end for another moment. @param {number} cursor as it stood */
@@ -316,8 +340,14 @@ export function makeSandbox(acts, catalogue, give) {
     }
   }
 
-  /** @param {Branch} branch */
-  const switchTo = (branch) => show(branch, get().cursor, true);
+  /** @param {Branch} branch @param {number} [cursor] */
+  const switchTo = (branch, cursor = get().cursor) => show(branch, cursor, true);
+
+  function closeChallenge() {
+    rememberClosed();
+    set({ challenge: false });
+    document.getElementById("tool-propose")?.focus();
+  }
 
   /** @param {number} id */
   function drop(id) {
@@ -360,6 +390,7 @@ export function makeSandbox(acts, catalogue, give) {
     },
     /** After each drawing: whoever has gone on from where a command put them has left that turn, and that rest. @param {App} app */
     drawn(app) {
+      if (furthest?.timeline === app.timeline) furthest.cursor = Math.max(furthest.cursor, app.cursor);
       if (app.mode === "sandbox" && app.sandbox.rest !== null && !inRest(app)) set({ rest: null });
       if (app.mode === "sandbox" && app.sandbox.turn !== null && !inTurn(app)) set({ turn: null });
     },
@@ -376,6 +407,10 @@ export function makeSandbox(acts, catalogue, give) {
     stage: (app) => sandboxStage(app, viewActs),
     /** @param {App} app */
     branches: (app) => branchRows(app, branchActs),
+    /** @param {App} app */
+    branchBar: (app) => branchBar(app, branchActs),
+    /** @param {App} app */
+    challenge: (app) => firstChallenge(app, closeChallenge),
     /** @param {App} app */
     held: (app) => heldList(app, { give, rewind }),
     /** @param {App} app @param {number} flight */

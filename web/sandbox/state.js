@@ -52,6 +52,7 @@ export const SANDBOX_FIRST = {
   /** @type {string | null} */ busy: null, // what the engine is computing
   /** @type {Branch[]} */ branches: [],
   current: -1, // the id of the branch that is shown; -1 for none
+  challenge: false, // whether the first challenge is shown
   making: false, // whether the form for a new run is open
   /** @type {Recipe | null} */ opening: null, // the run that is being made, to be shown instead of what is
   /** @type {{branches: Branch[], current: number, cursor: number} | null} */ before: null, // the run that this one has replaced, to come back to
@@ -63,9 +64,13 @@ export const SANDBOX_FIRST = {
 };
 /** @typedef {typeof SANDBOX_FIRST} Sandbox */
 
-/** Whether the page plays a run on to its end by itself, because of a command. @param {App} app */
-export function goesOn({ mode, playing, playTo }) {
-  return mode === "sandbox" && playing && playTo !== Infinity;
+/**
+ * Whether the details view is playing the result of a command, so that the next command is queued at the end of the run.
+ * On the stage, a command always applies to the moment that is shown.
+ * @param {App} app
+ */
+export function goesOn({ mode, details, playing, playTo }) {
+  return mode === "sandbox" && details && playing && playTo !== Infinity;
 }
 
 /** Whether a command that is given now is given at the end of the run, where it comes to rest. @param {App} app */

@@ -45,7 +45,7 @@ export const sandbox = {
   byHand: "go by hand",
   conditions: "Network",
   conditionNames: { calm: "calm", lossy: "loses 10 %", slow: "late by 5 to 40 ms", doubled: "doubles 20 %" },
-  first: "as it ran",
+  first: "original run",
   wayName: "shortest way",
   /** @param {number} count */
   branch: (count) => `branch ${count}`,
@@ -65,6 +65,20 @@ export const sandbox = {
   /** @param {number} at @param {number} divergence @param {string} parent */
   forkText: (at, divergence, parent) =>
     `left ${parent} after event ${(at + 1).toLocaleString("en")}${divergence < 0 ? ", and differs in nothing" : `; the first difference is event ${(divergence + 1).toLocaleString("en")}`}`,
+  shownBranch: "Branch",
+  /** @param {number} at */
+  forkedAfter: (at) => `forked after event ${(at + 1).toLocaleString("en")}`,
+  /** @param {string} parent */
+  backToParent: (parent) => `Back to ${parent}`,
+  challengeTitle: "Challenge: can you get two values chosen?",
+  challengePartition: "Step 1 of 3: partition the network. Drag a line across the ring, or use Partition.",
+  challengePropose: "Step 2 of 3: propose a different value on each side of the partition.",
+  challengeHeal: "Step 3 of 3: see how far each proposer gets, then heal the partition.",
+  challengeWatch: "Watch until every node has learned a value. If nothing moves, propose again.",
+  challengeSolved: "✓ Solved: it cannot be done.",
+  /** @param {string} value */
+  challengeResult: (value) => `Only “${value}” was chosen. A value needs a majority, and at most one side of a partition has one.`,
+  challengeClose: "Close the challenge",
   goFork: "Go to where it left",
   goDifference: "Go to the first difference",
   held: "What waits",

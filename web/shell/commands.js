@@ -11,6 +11,7 @@ import { answered, filled, formToggled, given } from "../command/state.js";
 import { nodeMenu } from "../command/menu.js";
 import { commandPanel } from "../command/panel.js";
 import { order, partitionStep } from "../command/steps.js";
+import { toolbar } from "../command/toolbar.js";
 import { inRecipe, told } from "../command/verbs.js";
 import { command as said } from "../command/words.js";
 import { live as liveSaid } from "../live/words.js";
@@ -49,6 +50,8 @@ export function makeCommands(acts, live, sandbox) {
     set((now) => given(now, { id, step, text }));
     // The panel tells what becomes of it, to a screen reader too.
     update((now) => ({ ...now, picked: [], panel: "do", ...(change.isStaged(now) ? { node: null, selected: -1 } : {}) }));
+    // A live command acts on the present, so the stage returns there to show its result.
+    if (mode === "live" && change.isStaged(get()) && !get().live.following) live.goLive();
     const answer = await (mode === "live" ? live.command(step) : sandbox.command(step, cursor)).catch((error) => ({ ok: false, sentence: sentenceOf(error) }));
     set((now) => answered(now, id, answer.ok, answer.sentence));
     // On the stage one sees what comes of it; what is refused must be said.
@@ -127,10 +130,22 @@ export function makeCommands(acts, live, sandbox) {
     return nodeMenu(app, shownState(app, stateAt(timeline, app.cursor)), world, node, by, held);
   }
 
+  /** Open or close a tool of the toolbar, and close any menu on the ring. @param {string} form */
+  const tool = (form) => update((now) => ({ ...now, node: null, selected: -1, picked: [], command: formToggled(now.command, form) }));
+
+  /** The controls below the ring. The details view has its panel instead. @param {App} app */
+  function controls(app) {
+    const world = worldOf(app);
+    if (world === null || app.timeline === null || !change.isStaged(app)) return nothing;
+    const state = stateAt(app.timeline, app.mode === "live" ? app.timeline.length - 1 : app.cursor);
+    return html`<div class="stage-controls">${sandbox.challenge(app)} ${toolbar(app, state, world, { ...act, tool }, sandbox.branchBar(app))}</div>`;
+  }
+
   return {
     give,
     obey,
     menu,
+    controls,
     heal: () => commanded(get())?.by.give({ heal: "all" }),
     split: {
       line: (/** @type {App["command"]["line"]} */ line) => set((now) => ({ ...now, line })),

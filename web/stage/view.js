@@ -32,14 +32,15 @@ const VALUE_LETTERS = 24;
 
 /**
  * @param {App} app @param {StageActs} act
- * @param {{aside: unknown, menu: unknown, hint: string, beside: unknown}} more what stands instead of the sentence, at what is selected, below the buttons, and at the bottom
+ * @param {{aside: unknown, menu: unknown, controls: unknown, hint: string, beside: unknown}} more what stands instead of the sentence, at what is selected, below the buttons, and at the bottom
  */
-export function stage(app, act, { aside, menu, hint, beside }) {
+export function stage(app, act, { aside, menu, controls, hint, beside }) {
   return html`
     <section class="show" aria-label=${said.label}>
       <div class="ring">
         <svg id="ring" role="group" aria-label=${words.ringLabel} @pointerdown=${act.down} @keydown=${entered}></svg>
         ${menu === nothing ? nothing : html`<div id="at" class="at" role="dialog" aria-label=${said.commands} tabindex="-1">${menu}</div>`}
+        ${controls}
       </div>
       <div class="says">${aside === nothing ? sentence(app, act, hint || (act.heals(app) ? said.healHow : "")) : aside} <div class="beside">${guessed(app.timeline)}${beside}</div></div>
       ${strip(app, act)}

@@ -30,7 +30,7 @@ class TestBranches:
         # The links of a node may go down before its exit is told.
         page.keyboard.press("Shift+ArrowRight")
         expect(page.locator(".ring .node.down")).to_have_count(1)
-        page.get_by_role("button", name="as it ran", exact=True).click()
+        page.get_by_role("button", name="original run", exact=True).click()
         expect(page.locator(".ring .node.down")).to_have_count(0)
 
     def test_branches_are_named_compared_and_dropped(self, sandbox: Page) -> None:
@@ -45,7 +45,7 @@ class TestBranches:
         page.get_by_label("Name of the branch").fill("n2 sleeps")
         page.keyboard.press("Enter")
         expect(branches(page).nth(1)).to_contain_text("n2 sleeps")
-        page.get_by_role("button", name="Compare as it ran").click()
+        page.get_by_role("button", name="Compare original run").click()
         expect(page.locator(".sheet")).to_contain_text("n2 sleeps")
         page.keyboard.press("Escape")
         page.get_by_role("button", name="Drop n2 sleeps").click()
@@ -66,7 +66,7 @@ class TestBranches:
         )
         assert origin is not None
         alike = int(origin[1]) - 1
-        page.get_by_role("button", name="Compare as it ran with what is shown").click()
+        page.get_by_role("button", name="Compare original run with what is shown").click()
         told = page.locator(".compare-told")
         expect(told).to_contain_text(f"The first {alike} lines are the same.")
         expect(told).to_contain_text("n1 has lost its link to n3")

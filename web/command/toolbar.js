@@ -1,0 +1,86 @@
+// The toolbar below the ring: the most common commands, for the sandbox and the
+// live cluster. A button that needs a node opens a row of nodes below the toolbar.
+
+/** @import {App} from "../state.js" */
+/** @import {State} from "../log/types.d.ts" */
+/** @import {Step} from "./state.js" */
+/** @import {CommandActs, World} from "./steps.js" */
+
+import { html, nothing } from "../vendor/lit-html/lit-html.js";
+import { asking } from "./panel.js";
+import { order, partitionStep, proposeStep } from "./steps.js";
+import { nextValue } from "./values.js";
+import { command as said } from "./words.js";
+
+/**
+ * The tools that act on one node. Each returns its step for a node, or null if the node's status rules it out.
+ * @type {Record<string, (node: string, isDown: boolean, app: App) => Step | null>}
+ */
+const NODE_TOOLS = {
+  propose: (node, isDown, app) => (isDown ? null : proposeStep(node, nextValue(app))),
+  kill: (node, isDown) => (isDown ? null : { kill: node }),
+  start: (node, isDown) => (isDown ? { start: node } : null),
+};
+const TOOLS = [...Object.keys(NODE_TOOLS), "partition"];
+
+/** The open tool is stored as the open form, so that Escape and the next command close it. @param {string} tool */
+const formOf = (tool) => `tool-${tool}`;
+
+/**
+ * @param {App} app @param {State} state @param {World} world
+ * @param {CommandActs & {tool: (form: string) => void}} act `tool` opens or closes a tool
+ * @param {unknown} status shown instead of the hint while no tool is open
+ */
+export function toolbar(app, state, world, act, status) {
+  const tools = TOOLS.filter(world.knows);
+  const open = tools.find((tool) => formOf(tool) === app.command.form);
+  const isDown = (/** @type {string} */ node) => state.nodes[node]?.status === "down";
+  const isUsable = (/** @type {string} */ tool) => tool === "partition" || world.members.some((node) => NODE_TOOLS[tool](node, isDown(node), app) !== null);
+  const canHeal = state.cuts.length > 0 || world.faults.length > 0;
+
+  // aria-disabled, because a disabled button would lose the keyboard focus after its command.
+  /** @type {(tool: string, usable: boolean, click: () => void) => unknown} */
+  const button = (tool, usable, click) =>
+    html`<button id=${formOf(tool)} title=${said.toolHints[tool]} aria-disabled=${!usable} aria-expanded=${tool === "heal" ? nothing : tool === open} @click=${() => usable && click()}>${said.tools[tool]}</button>`;
+
+  function secondRow() {
+    if (app.command.asking !== null && app.node === null) return asking(app, world, act);
+    if (open === "partition") return sidePicker(app, world, act);
+    if (open !== undefined) return nodePicker(app, world, act, open, isDown);
+    return status === nothing ? html`<p class="muted">${world.knows("partition") ? said.dragHint : said.clickHint}</p>` : status;
+  }
+
+  return html`
+    <div class="toolbar" role="group" aria-label=${said.toolbar}>
+      ${tools.map((tool) => button(tool, isUsable(tool), () => act.tool(formOf(tool))))}
+      ${world.knows("heal") ? button("heal", canHeal, () => act.give({ heal: "all" })) : nothing}
+    </div>
+    <div class="toolbar-row">${secondRow()}</div>
+  `;
+}
+
+/** Give a tool's command. The focus returns to the tool's button, because its row closes. @param {string} tool @param {Step | null} step @param {World} world @param {CommandActs} act */
+function finish(tool, step, world, act) {
+  if (step === null) return;
+  document.getElementById(formOf(tool))?.focus();
+  order(step, world, act);
+}
+
+/** @param {App} app @param {World} world @param {CommandActs} act @param {string} tool @param {(node: string) => boolean} isDown */
+function nodePicker(app, world, act, tool, isDown) {
+  const stepAt = (/** @type {string} */ node) => NODE_TOOLS[tool](node, isDown(node), app);
+  return html`<div class="tool-nodes" role="group" aria-labelledby="tool-prompt">
+    <span id="tool-prompt">${tool === "propose" ? said.proposeAt(nextValue(app)) : said.toolPrompts[tool]}</span>
+    ${world.members.map((node) => html`<button ?disabled=${stepAt(node) === null} @click=${() => finish(tool, stepAt(node), world, act)}>${node}</button>`)}
+  </div>`;
+}
+
+/** @param {App} app @param {World} world @param {CommandActs} act */
+function sidePicker(app, world, act) {
+  const step = (/** @type {App} */ now) => partitionStep(now.picked, world.members);
+  return html`<div class="tool-nodes" role="group" aria-labelledby="tool-prompt">
+    <span id="tool-prompt">${said.toolPrompts.partition}</span>
+    ${world.members.map((node) => html`<button aria-pressed=${app.picked.includes(node)} @click=${() => act.mark(node)}>${node}</button>`)}
+    <button class="primary" ?disabled=${step(app) === null} @click=${() => finish("partition", step(act.now()), world, act)}>${said.apply}</button>
+  </div>`;
+}
