@@ -7,6 +7,7 @@
 /** @import {Repair} from "./state.js" */
 
 import { typed } from "../field.js";
+import { prose } from "../shell/prose.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { learned } from "./state.js";
 import { brokenSource, correctSource, isSetting, repairable } from "./variants.js";
@@ -43,13 +44,14 @@ export function repair(app, acts, variant) {
   if (!now.open || !repairable(variant)) return nothing;
   const source = now.sources[variant.name] ?? brokenSource(variant);
   const setting = isSetting(variant);
+  const canRun = canRunCode(app);
   // What was found is about another source from now on.
   const put = (/** @type {string} */ text) =>
     change(acts, (was) => ({ sources: { ...was.sources, [variant.name]: text }, answer: null, error: null }));
   return html`
     <section class="repair" aria-labelledby="repair-title">
       <h3 id="repair-title">${words.repairTitle}</h3>
-      <p class="small">${setting ? words.settingIntro : words.repairIntro}</p>
+      ${canRun ? html`<p class="small">${setting ? words.settingIntro : words.repairIntro}</p>` : html`<p class="reveal warn needs-pyodide">${prose(words.needsPyodide)}</p>`}
       <label for="repair-source">${setting ? words.settingEditor : words.editor}</label>
       <textarea
         id="repair-source"
@@ -67,7 +69,7 @@ export function repair(app, acts, variant) {
       ></textarea>
       <p id="repair-help" class="small muted">${words.editorHelp}</p>
       <p class="guide-ways">
-        <button class="primary" aria-disabled=${now.running} @click=${() => now.running || void run(acts, variant, source)}>${now.running ? words.running : words.run}</button>
+        <button class="primary" ?disabled=${!canRun} aria-disabled=${now.running || !canRun} @click=${() => now.running || void run(acts, variant, source)}>${now.running ? words.running : words.run}</button>
         ${now.running ? html`<button @click=${() => stopping?.abort()}>${words.stopRepair}</button>` : nothing}
         <button @click=${() => put(brokenSource(variant))}>${words.reset}</button>
         <button @click=${() => put(correctSource(variant))}>${words.showCorrect}</button>
@@ -78,6 +80,11 @@ export function repair(app, acts, variant) {
       </div>
     </section>
   `;
+}
+
+/** Return whether edited code can run. Only Pyodide runs it, never the server. @param {App} app */
+function canRunCode({ sandbox }) {
+  return sandbox.engine !== "missing";
 }
 
 /** Ends the try that is under way. @type {AbortController | null} */

@@ -11,7 +11,9 @@ from playwright.sync_api import Browser, Page, Route, expect
 
 from orchestrator.web.assets.core_archive import scenario_data
 from orchestrator.web.assets.stories import variants_json
+from paxos.events.rules import rule_label
 from paxos.sandbox import border
+from paxos.variants import VARIANTS
 from tests.support.thorough import THOROUGH
 from tests.support.web.lessons import VISIT, at_event, go, stage
 from tests.support.web.page import VIEWPORT, awaited, visiting
@@ -84,6 +86,28 @@ def test_a_variant_shows_its_change_at_the_violation(wide: Page) -> None:
     expect(page.locator("#now-title")).to_contain_text("of 185")
 
 
+def test_every_card_names_its_rule_and_gives_one_figure(wide: Page) -> None:
+    """Ballot counts from two different models would seem to contradict each other."""
+    cards = stage(go(wide, "#variants")).locator(".variant-list li")
+    labels = [f"Violates {rule_label(variant.breaks)}" for variant in VARIANTS.values()]
+    expect(cards.locator(".chip.violation")).to_have_text(labels)
+    expect(cards.filter(has_text="promise-not-raised").locator(".chip")).to_have_text(
+        ["Violates R1 (promise kept)", "Shortest counterexample: 8 steps"]
+    )
+
+
+def test_number_reused_shows_its_diff_and_the_reused_ballot(visit: Callable[..., Page]) -> None:
+    """The ring shows Prepare(1.n1) on its way to two acceptors that already promised 1.n1."""
+    page = visit("#variant=number-reused", details=False, **VISIT)
+    expect(stage(page).locator(".diff-row.del code")).to_have_text("return stored")
+    expect(stage(page).locator(".diff-note")).to_contain_text("recover() at each restart")
+    for name in ("n2", "n3"):
+        expect(page.locator(f"#ring .node[aria-label^={name}]")).to_contain_text("1.n1")
+    expect(page.locator("#ring")).to_contain_text("Prepare(1.n1)")
+    stage(page).get_by_role("button", name="Lesson: Never reuse a ballot").click()
+    expect(page).to_have_url(re.compile("#exhibit=numbers$"))
+
+
 def test_every_variant_can_be_opened(wide: Page) -> None:
     """Also those whose change is a setting, and that no story shows."""
     page = go(wide, "#variants")
@@ -125,8 +149,11 @@ def test_without_a_sandbox_all_but_repair_and_running_works(visit: Callable[...,
 
     page = visit("#variant=promise-omits-accepted", prepare=prepare)
     stage(page).get_by_role("button", name="Fix the bug").click()
-    stage(page).get_by_role("button", name="Run", exact=True).click()
-    expect(stage(page).locator(".repair .bad")).to_contain_text("Pyodide is not here.")
+    expect(stage(page).locator(".needs-pyodide code")).to_have_text("make pyodide")
+    expect(stage(page).locator(".needs-pyodide")).to_contain_text("needs npm")
+    expect(stage(page).get_by_role("button", name="Run", exact=True)).to_be_disabled()
+    stage(page).get_by_role("button", name="Show the solution").click()
+    expect(page.locator("#repair-source")).to_have_value(re.compile(r"ballot, self\.accepted"))
     page.evaluate("location.hash = '#exhibit=binding.4'")
     stage(page).locator("[data-learn=sandbox]").click()
     expect(page.get_by_text("Pyodide is not here.").first).to_be_visible()
@@ -366,12 +393,12 @@ def test_a_link_to_the_variants_has_a_run_behind_it(
     expect(stage(page)).to_contain_text(said)
     entries = stage(page).locator(".variant-list li")
     expect(entries).to_have_count(len(variants_json()["variants"]))
-    expect(page.locator("#now-title")).to_be_attached()
     expect(page.get_by_text("Loading")).to_have_count(0)
     assert page.evaluate("location.hash") == f"#{room}"
     stage(page).get_by_role("button", name="Close").click()
     expect(stage(page)).to_have_count(0)
     expect(page.locator(".sentence")).to_be_visible()
+    expect(page.locator("#now-title")).to_be_attached()
     expect(page.locator(".run-title")).to_contain_text("survives rivals")
 
 

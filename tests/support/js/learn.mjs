@@ -44,6 +44,7 @@ const told = ({ id, beats }, all) => ({
   challenge: all[id]?.challenge,
   beats: beats.length,
   captions: all[id]?.beats.length,
+  texts: all[id]?.beats,
   questions: beats.filter((beat) => beat.question).length,
   asked: all[id]?.question,
 });
@@ -58,6 +59,7 @@ process.stdout.write(
         then: question?.then === undefined ? null : scene({ ...beat, ...question.then }),
         question: question === undefined ? null : { answers: question.answers, right: question.right },
         open: open ?? null,
+        majorities: beat.majorities ?? null,
         /** What comes out of the link to its recipe. */
         linked: open === undefined ? null : await unpackRecipe(await packRecipe(open.recipe)),
       };

@@ -1,13 +1,16 @@
 """What the learning room holds, without a browser: its moments, words and recipes."""
 
 import json
+import re
 import shutil
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
 
 from orchestrator.web.assets.core_archive import scenario_data
+from orchestrator.web.assets.stories import variants_json
 from paxos.sandbox import run
 from tests.support.web.lessons import EXHIBITS, places_of, told, write_stories
 
@@ -228,3 +231,64 @@ def test_what_is_broken_is_shown_with_its_harm(room: dict[str, Any], stories: Pa
             if (pair := said.get(line["event"])) is not None:
                 by.setdefault(pair["value"], set()).add(line["node"])
         assert sum(len(nodes) > 1 for nodes in by.values()) == 2, (exhibit, by)
+
+
+def captions(room: dict[str, Any]) -> Iterator[tuple[str, dict[str, Any]]]:
+    """Yield every caption of the lessons with the scene that it describes."""
+    for lesson in room["exhibits"]:
+        places = places_of(room, f"exhibit/{lesson['id']}")
+        for text, place in zip(lesson["texts"], places, strict=True):
+            yield text, place["scene"]
+            if place["then"] is not None:
+                yield lesson["asked"]["then"], place["then"]
+
+
+def events_until(stories: Path, scene: dict[str, Any]) -> list[dict[str, Any]]:
+    """Return the events of a scene's story, up to and including its moment."""
+    log = (stories / scene["story"] / "events.jsonl").read_text("utf-8").splitlines()
+    return [json.loads(row) for row in log[: scene["at"] + 1]]
+
+
+def test_lesson_captions_are_a_headline_and_at_most_two_sentences(room: dict[str, Any]) -> None:
+    """The algorithm panel needs the rest of the column."""
+    for text, _ in captions(room):
+        headline, *rest = re.split(r"(?<=[.?]) ", text)
+        assert len(headline) <= 70, text
+        assert len(rest) <= 2, text
+
+
+def test_lesson_captions_name_only_messages_and_ballots_that_exist(
+    room: dict[str, Any], stories: Path
+) -> None:
+    """Each has been sent by the moment that the caption describes."""
+    checked = 0
+    for text, scene in captions(room):
+        events = events_until(stories, scene)
+        sent = {(one["event"], one.get("ballot"), one.get("value", "")) for one in events}
+        for kind, ballot, value in re.findall(r"(\w+)\((\d+\.n\d)(?:, (\w+))?\)", text):
+            assert (f"{kind.lower()}_sent", ballot, value) in sent, text
+            checked += 1
+        assert set(re.findall(r"\d+\.n\d", text)) <= {ballot for _, ballot, _ in sent}, text
+    assert checked >= 10
+
+
+def test_lessons_use_the_terms_of_the_paper(room: dict[str, Any]) -> None:
+    texts = json.dumps([{**lesson, "section": "", "id": ""} for lesson in room["exhibits"]])
+    assert re.findall(r"\b(?:push\w*|wall|wants|patience|numbers?|refus\w+)\b", texts) == []
+
+
+def test_outlined_quorums_are_the_ones_that_promised(room: dict[str, Any], stories: Path) -> None:
+    """The two majorities of the first run share n3, and the halves of the last share no node."""
+    first, *_, last = places_of(room, "exhibit/majorities")
+    for place, scene, shared in ((first, first["then"], {"n3"}), (last, last["scene"], set())):
+        promised: dict[str, set[str]] = {}
+        for event in events_until(stories, scene):
+            if event["event"] == "promise_received":
+                promised.setdefault(event["ballot"], set()).add(event["source"])
+        one, other = map(set, place["majorities"])
+        assert [one, other] == list(promised.values())
+        assert one & other == shared
+
+
+def test_every_known_bug_links_to_a_lesson() -> None:
+    assert {variant["lesson"] for variant in variants_json()["variants"]} <= set(EXHIBITS)

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from orchestrator.verification.variant_docs import bare_source, changes
+from orchestrator.verification.variant_docs import bare_source, changes, diff
 from paxos import variants
 from paxos.protocol import ROLES
 from paxos.storage import KEEPING
@@ -52,3 +52,11 @@ def test_repair_behaves_like_the_correct_protocol(name: str) -> None:
         else:
             real = ROLES.recover if broken is variant.roles.recover else ROLES.arrange
             assert repair(given) is real(given)
+
+
+@pytest.mark.parametrize("name", [name for name in VARIANTS if VARIANTS[name].shown])
+def test_diff_compares_functions(name: str) -> None:
+    """A hook's default is a lambda, which the diff must not show in place of a function."""
+    rows = diff(VARIANTS[name])
+    assert any(row[1:].startswith("def ") for row in rows)
+    assert not any("Callable[" in row for row in rows)

@@ -1,0 +1,31 @@
+"""The list of lessons, and the picture in the lesson on majorities."""
+
+import re
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.support.web.accessibility import assert_accessible
+from tests.support.web.lessons import EXHIBITS, VISIT, stage
+from tests.support.web.page import Visit, in_both_themes
+
+
+def test_list_opens_a_lesson_and_marks_it_once_answered(visit: Visit) -> None:
+    page = visit("#lessons", details=False, **VISIT)
+    cards = stage(page).locator(".lesson")
+    expect(cards).to_have_count(len(EXHIBITS))
+    expect(cards.filter(has_text="answered")).to_have_count(0)
+    cards.filter(has_text="Majorities overlap").click()
+    expect(page).to_have_url(re.compile("#exhibit=majorities$"))
+    stage(page).locator(".guess").first.click()
+    page.go_back()
+    expect(cards.filter(has_text="answered").locator("strong")).to_have_text(["Majorities overlap"])
+
+
+@pytest.mark.parametrize("link", ["#lessons", "#variants"])
+def test_list_is_accessible_and_fits_a_phone(visit: Visit, link: str) -> None:
+    page = visit(link, details=False, viewport={"width": 360, "height": 740})
+    expect(stage(page).locator("li").first).to_be_visible()
+    assert page.evaluate("document.documentElement.scrollWidth") <= 360
+    for _ in in_both_themes(page):
+        assert_accessible(page)
