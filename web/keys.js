@@ -2,7 +2,7 @@
 
 /**
  * @typedef {"play" | "next" | "previous" | "nextPoint" | "previousPoint" | "first" | "last" | "fit" | "in" | "out" | "panLeft" | "panRight"
- *   | "future" | "causes" | "axis" | "help" | "close" | "message" | "now" | "split" | "propose" | "kill" | "find" | "details" | "fullScreen" | "why" | "nextTurn" | "previousTurn" | "nextEvent" | "previousEvent"} Command
+ *   | "future" | "causes" | "axis" | "help" | "close" | "message" | "now" | "split" | "propose" | "kill" | "find" | "details" | "fullScreen" | "why" | "nextTurn" | "previousTurn" | "nextEvent" | "previousEvent" | "slower" | "faster"} Command
  */
 
 /** @type {Record<string, Command>} */
@@ -33,6 +33,8 @@ export const KEYS = {
   "?": "help",
   d: "details",
   w: "why",
+  "[": "slower",
+  "]": "faster",
   Escape: "close",
 };
 

@@ -6,6 +6,7 @@
 /** @import {Opened} from "./log/open.js" */
 /** @import {Timeline} from "./log/timeline.js" */
 
+import { ALGORITHM_FIRST } from "./algorithm/state.js";
 import { COMMAND_FIRST } from "./command/state.js";
 import { COMPARE_FIRST } from "./compare/state.js";
 import { FIND_FIRST } from "./find/state.js";
@@ -78,6 +79,7 @@ export const FIRST = {
   why: false, // whether the stage tells the reason as well
   proof: -1, // the line of the breach whose proofs one goes through; -1 for none
   menu: false, // whether the stage's menu is open
+  algorithm: ALGORITHM_FIRST,
   live: LIVE_FIRST,
   sandbox: SANDBOX_FIRST,
   command: COMMAND_FIRST,

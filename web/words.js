@@ -416,6 +416,7 @@ export const words = {
     ["Space", "play or pause"],
     ["← →", "step back or forward through the captions"],
     ["Shift + ← →", "previous or next key moment"],
+    ["[ ]", "play slower or faster"],
     ["w", "show or hide the reason for this step"],
     ["Home, End", "go to the start or the end; press End again for the log's very last event"],
     ["+ −, Ctrl + wheel", "zoom the space-time view"],

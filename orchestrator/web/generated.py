@@ -62,8 +62,10 @@ class Kept:
 
 def _listed(name: str) -> bytes:
     from orchestrator.web.assets import stories
+    from orchestrator.web.assets._algorithm import algorithm_json
 
     make = {
+        "algorithm": algorithm_json,
         "stories": stories.stories_json,
         "variants": stories.variants_json,
         "scenarios": stories.scenarios_json,
@@ -130,6 +132,7 @@ class Made:
         self._kept = {
             "/stories.json": Kept(partial(_listed, "stories")),
             "/variants.json": Kept(partial(_listed, "variants")),
+            "/algorithm.json": Kept(partial(_listed, "algorithm")),
             "/scenarios.json": Kept(partial(_listed, "scenarios")),
             "/core.zip": Kept(_core),
         }

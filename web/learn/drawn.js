@@ -87,7 +87,7 @@ function open(acts, story, key) {
  */
 function glide(acts, key, from, to) {
   cancelAnimationFrame(gliding ?? 0);
-  const whole = Math.min(GLIDE_MS, (to - from) * LINE_MS);
+  const whole = Math.min(GLIDE_MS, (to - from) * LINE_MS) / acts.get().speed;
   const begun = performance.now();
   let last = from;
   const step = (/** @type {number} */ now) => {

@@ -5,6 +5,7 @@
 /** @import {Command} from "../keys.js" */
 /** @import {Store} from "./store.js" */
 
+import { speedChanged } from "../stage/speed.js";
 import * as change from "../state.js";
 import { seesFuture } from "../view/happening.js";
 import { laneWidth } from "../view/layout.js";
@@ -79,6 +80,8 @@ export const CHANGES = {
   causes: (now) => ({ ...now, causes: !now.causes }),
   axis: (now) => change.axisChanged(now, now.axis === "order" ? "time" : "order"),
   why: (now) => ({ ...now, why: !now.why }),
+  slower: (now) => speedChanged(now, -1),
+  faster: (now) => speedChanged(now, 1),
   help: (now) => change.sheetToggled(now, "help"),
   message: change.messageToggled,
   find: (now) => ({ ...now, panel: "find" }),

@@ -7,6 +7,7 @@
 /** @import {SplitActs} from "./parting.js" */
 /** @import {Geometry} from "./geometry.js" */
 
+import { makeAlgorithm } from "../algorithm/index.js";
 import { stateAt } from "../log/timeline.js";
 import { CHANGES } from "../shell/playing.js";
 import * as change from "../state.js";
@@ -18,6 +19,7 @@ import { ring } from "./ring.js";
 import { drawLine, sides } from "./parting.js";
 import { inTheAir } from "./scene.js";
 import { fitScreen } from "./screen.js";
+import { speedChanged } from "./speed.js";
 import { makeTime } from "./time.js";
 import { turnAt, turnsOf } from "./turns.js";
 import { wishesOf } from "./wishes.js";
@@ -35,6 +37,7 @@ export function makeStage(store, acts, player, commands) {
   /** @type {Geometry | null} */
   let geo = null;
 
+  const algorithm = makeAlgorithm(store);
   const time = makeTime(store, paint);
   const redraw = () => update((now) => ({ ...now }));
   // The ring is as large as its place allows.
@@ -105,6 +108,7 @@ export function makeStage(store, acts, player, commands) {
 
   return {
     drawn(/** @type {App} */ app) {
+      algorithm.drawn(app);
       fitScreen();
       time.drawn(app);
     },
@@ -119,6 +123,8 @@ export function makeStage(store, acts, player, commands) {
       },
       back: () => turned(-1),
       next: () => turned(1),
+      algorithm: algorithm.view,
+      speed: (direction) => update((now) => speedChanged(now, direction)),
       play: () => player.toggle(),
       why: () => update(/** @type {(app: App) => App} */ (CHANGES.why)),
       heals: (app) => change.tabOf(app.mode) !== "replay" && app.timeline !== null && stateAt(app.timeline, app.cursor).cuts.length > 0 && commands.splits(app),

@@ -75,7 +75,7 @@ export function makeTime({ get, update }, paint) {
       const ms = paceOf(app.timeline);
       if (goes(app)) return play(app, ms, passed * (app.playing ? app.speed : catchingUp(ms, now)));
       const target = restMs(ms, app.cursor);
-      now += (target - now) * (1 - Math.exp(-passed / GLIDE_MS));
+      now += (target - now) * (1 - Math.exp((-passed * app.speed) / GLIDE_MS));
       if (Math.abs(target - now) <= THERE_MS) now = target;
       paint(app, ms, now);
       if (now !== target) ask();

@@ -4,14 +4,14 @@
 /** @import {App} from "../state.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {Violation} from "../log/verdict.js" */
-/** @import {Part, Turn} from "./turns.js" */
+/** @import {Turn} from "./turns.js" */
 
-import { withTerms } from "../learn/terms.js";
 import { narrate } from "../log/narration.js";
-import { shortText, styleOf } from "../log/values.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { words } from "../words.js";
+import { styledParts } from "./parts.js";
 import { breachAt, provedBy } from "./proofs.js";
+import { speedControl } from "./speed.js";
 import { strip } from "./strip.js";
 import { toldOf, turnAt, turnsOf } from "./turns.js";
 import { stage as said } from "./words.js";
@@ -24,11 +24,11 @@ import { stage as said } from "./words.js";
  * @property {() => void} next
  * @property {() => void} play
  * @property {() => void} why
+ * @property {(direction: 1 | -1) => void} speed play slower or faster
+ * @property {(app: App) => unknown} algorithm render the algorithm panel
  * @property {(app: App) => boolean} heals whether a wall stands in a cluster of one's own
  * @property {(event: PointerEvent) => void} down a pointer on the ring
  */
-
-const VALUE_LETTERS = 24;
 
 /**
  * @param {App} app @param {StageActs} act
@@ -42,8 +42,8 @@ export function stage(app, act, { aside, menu, controls, hint, beside }) {
         ${menu === nothing ? nothing : html`<div id="at" class="at" role="dialog" aria-label=${said.commands} tabindex="-1">${menu}</div>`}
         ${controls}
       </div>
-      <div class="says">${aside === nothing ? sentence(app, act, hint || (act.heals(app) ? said.healHow : "")) : aside} <div class="beside">${guessed(app.timeline)}${beside}</div></div>
-      ${strip(app, act)}
+      <div class="says">${aside === nothing ? sentence(app, act, hint || (act.heals(app) ? said.healHow : "")) : aside} ${act.algorithm(app)} <div class="beside">${guessed(app.timeline)}${beside}</div></div>
+      <div class="stage-foot">${strip(app, act)} ${app.details ? nothing : speedControl(app, act.speed)}</div>
     </section>
   `;
 }
@@ -72,7 +72,7 @@ function sentence(app, act, hint) {
   const own = app.mode === "live" || app.mode === "sandbox";
   const asks = place === 0 && predict && !own;
   return html`
-    <p class="say" id="say" aria-live="polite"><span>${parting(app, timeline.members) ?? parts(timeline, told.parts)}</span></p>
+    <p class="say" id="say" aria-live="polite"><span>${parting(app, timeline.members) ?? styledParts(timeline, told.parts)}</span></p>
     <div class="go" ?hidden=${own && turns.length === 1}>
       <button ?disabled=${place === 0 && app.cursor <= turns[0].rest} @click=${act.back}>${said.back}</button>
       <button class="primary" @click=${act.play}>${app.playing ? said.pause : last ? said.again : breach === null ? said.play : said.goOn}</button>
@@ -85,7 +85,7 @@ function sentence(app, act, hint) {
         : asks
           ? html`<p><strong>${words.predict}</strong> ${predict}</p>`
           : app.why
-            ? html`<p>${parts(timeline, told.why)}</p>`
+            ? html`<p>${styledParts(timeline, told.why)}</p>`
             : hint}
     </div>
   `;
@@ -98,12 +98,6 @@ function parting({ command: { line }, picked }, members) {
   const other = members.filter((node) => !side.includes(node));
   if (side.length === 0 || other.length === 0) return words.crossToSplit;
   return line === null ? words.pressToSplit(side, other) : words.splitWouldBe(side, other);
-}
-
-/** @param {Timeline} timeline @param {Part[]} parts */
-function parts(timeline, parts) {
-  const marked = new Set();
-  return parts.map((part) => (typeof part === "string" ? withTerms(part, marked) : html`<span class="value uv${styleOf(timeline.values, part.value).index}">${shortText(part.value, VALUE_LETTERS)}</span>`));
 }
 
 /** @param {Timeline} timeline @param {Violation} breach @param {StageActs} act */

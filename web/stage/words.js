@@ -33,6 +33,11 @@ export const stage = {
   goOn: "Go on",
   next: "Next",
   why: "Why?",
+  speedLabel: "Playback speed",
+  slower: "Slower",
+  slowerTitle: "Slower (key: [)",
+  faster: "Faster",
+  fasterTitle: "Faster (key: ])",
   strip: "Turning points",
   toCome: "Still to come",
   /** @param {number} count */

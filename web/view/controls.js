@@ -4,11 +4,10 @@
 /** @import {Timeline} from "../log/timeline.js" */
 
 import { typed } from "../field.js";
+import { SPEEDS } from "../stage/speed.js";
 import { html } from "../vendor/lit-html/lit-html.js";
 import { seesFuture } from "./happening.js";
 import { words } from "../words.js";
-
-const SPEEDS = [0.25, 0.5, 1, 2, 4];
 
 /**
  * @typedef {object} Acts
@@ -37,7 +36,7 @@ export function controls(app, act) {
       <span class="field">
         <label class="visually-hidden" for="speed">${words.speed}</label>
         <select id="speed" title=${words.speed} @change=${(/** @type {Event} */ event) => act.speed(Number(typed(event)))}>
-          ${SPEEDS.map((speed) => html`<option value=${speed} ?selected=${speed === app.speed}>${words.times(speed)}</option>`)}
+          ${SPEEDS.map((speed) => html`<option value=${speed} .selected=${speed === app.speed}>${words.times(speed)}</option>`)}
         </select>
       </span>
       <div class="group" role="group" aria-label=${words.axis}>

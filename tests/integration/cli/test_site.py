@@ -36,6 +36,7 @@ class TestFolder:
             "runs.json",
             "stories.json",
             "variants.json",
+            "algorithm.json",
             "scenarios.json",
             "live.json",
             "sandbox.json",

@@ -1,0 +1,113 @@
+// The algorithm panel: the five rules of Paxos, with the current one highlighted and filled in.
+
+/** @import {App} from "../state.js" */
+/** @import {Store} from "../shell/store.js" */
+/** @import {Timeline} from "../log/timeline.js" */
+/** @import {Current} from "./current.js" */
+/** @import {Algorithm, Bug, Rule} from "./state.js" */
+
+import { keep, kept } from "../kept.js";
+import { placeOf } from "../learn/state.js";
+import { getJson } from "../log/source.js";
+import { styledValue } from "../stage/parts.js";
+import { html, nothing } from "../vendor/lit-html/lit-html.js";
+import { codeDialog } from "./code.js";
+import { currentRule, variantName } from "./current.js";
+import { RULES } from "./state.js";
+import { algorithmWords as words } from "./words.js";
+
+const phone = matchMedia("(max-width: 760px)");
+const MAX_VALUE_CHARS = 12;
+
+/** Whether the stage has the panel at all, open or folded. @param {App} app */
+function isOffered(app) {
+  // The details view needs the space, and the list of known bugs has no run of its own.
+  if (app.timeline === null || app.details || app.learn.room === "variants") return false;
+  return placeOf(app)?.beat.algorithm !== false;
+}
+
+/** @param {App} app */
+function isOpen({ algorithm }) {
+  return algorithm.open ?? (kept("localStorage", "algorithm") ?? (phone.matches ? "closed" : "open")) === "open";
+}
+
+/** @param {Store} store */
+export function makeAlgorithm({ get, update }) {
+  const set = (/** @type {Partial<Algorithm>} */ part) => update((now) => ({ ...now, algorithm: { ...now.algorithm, ...part } }));
+  let requested = false;
+
+  async function load() {
+    requested = true;
+    try {
+      set({ sources: await getJson("algorithm.json"), error: null });
+    } catch (error) {
+      set({ error: error instanceof Error ? error.message : String(error) });
+    }
+  }
+
+  function toggle() {
+    const open = !isOpen(get());
+    keep("localStorage", "algorithm", open ? "open" : "closed");
+    set({ open });
+  }
+
+  const show = (/** @type {Rule | null} */ code) => set({ code });
+
+  return {
+    /** @param {App} app */
+    view(app) {
+      const name = variantName(app);
+      const bug = app.algorithm.sources?.variants.find((one) => one.name === name) ?? null;
+      return [isOffered(app) ? panel(app, bug, { toggle, show }) : nothing, codeDialog(app.algorithm, bug, { show, retry: () => void load() })];
+    },
+    /** Call after each render. algorithm.json is loaded only when it is first needed. @param {App} app */
+    drawn(app) {
+      const { code } = app.algorithm;
+      if (!requested && (code !== null || (isOffered(app) && variantName(app) !== null))) void load();
+      const dialog = /** @type {HTMLDialogElement | null} */ (document.getElementById("algorithm-code"));
+      if (dialog === null || dialog.open === (code !== null)) return;
+      if (code === null) dialog.close();
+      else dialog.showModal();
+    },
+  };
+}
+
+/** @param {App} app @param {Bug | null} bug @param {{toggle: () => void, show: (rule: Rule) => void}} act */
+function panel(app, bug, act) {
+  const open = isOpen(app);
+  const current = open ? currentRule(app) : null;
+  const classes = (/** @type {Rule} */ rule) => `${rule === current?.rule ? "active" : ""} ${bug?.rules.includes(rule) ? "changed" : ""}`;
+  return html`
+    <section class="algorithm ${open ? "open" : ""}" aria-label=${words.title}>
+      <div class="algorithm-head">
+        <button class="algorithm-toggle" aria-expanded=${open} title=${open ? words.hide : words.show} @click=${act.toggle}>
+          <svg viewBox="0 0 12 12" aria-hidden="true"><path d="M4 2l4 4-4 4" /></svg>${words.title}
+        </button>
+        ${open
+          ? html`<span class="algorithm-phases" aria-hidden="true">${RULES.map((rule) => html`<span class=${classes(rule)}>${words.rules[rule].phase || words.rules[rule].role}</span>`)}</span>
+              <button class="algorithm-python" aria-haspopup="dialog" @click=${() => act.show(current?.rule ?? bug?.rules[0] ?? RULES[0])}>${words.showPython}</button>`
+          : nothing}
+      </div>
+      ${open
+        ? html`<ol class="plain algorithm-rules">
+            ${RULES.map((rule) => html`<li class=${classes(rule)} data-rule=${rule} aria-current=${rule === current?.rule}>${row(app, rule, current, bug)}</li>`)}
+          </ol>`
+        : nothing}
+    </section>
+  `;
+}
+
+/** @param {App} app @param {Rule} rule @param {Current | null} current @param {Bug | null} bug */
+function row(app, rule, current, bug) {
+  const { phase, role, text } = words.rules[rule];
+  const timeline = /** @type {Timeline} */ (app.timeline);
+  const styled = (/** @type {Current["parts"][number]} */ part) => (typeof part === "string" ? part : styledValue(timeline, part.value, MAX_VALUE_CHARS));
+  return html`
+    <b>${phase}</b> <b>${role}</b>
+    <div>
+      <p>${text} ${bug !== null && bug.rules.indexOf(rule) > 0 ? html`<strong class="algorithm-bug">${words.changed}</strong>` : nothing}</p>
+      ${bug?.rules[0] === rule ? html`<p class="algorithm-bug"><strong>${words.changedBy(bug.name)}</strong> ${bug.change}</p>` : nothing}
+      ${current?.rule === rule && current.parts.length > 0 ? html`<p class="algorithm-now">${words.nowAt(current.node)} ${current.parts.map(styled)}</p>` : nothing}
+    </div>
+  `;
+}

@@ -1,0 +1,22 @@
+// Renders a caption's parts. Proposed values are underlined in their colour, so that a user's text cannot pass for ours.
+
+/** @import {Timeline} from "../log/timeline.js" */
+/** @import {Part} from "./turns.js" */
+
+import { withTerms } from "../learn/terms.js";
+import { shortText, styleOf } from "../log/values.js";
+import { html } from "../vendor/lit-html/lit-html.js";
+
+const MAX_VALUE_CHARS = 24;
+
+/** Render a caption, with its glossary terms marked. @param {Timeline} timeline @param {Part[]} parts */
+export function styledParts(timeline, parts) {
+  /** @type {Set<string>} */
+  const marked = new Set();
+  return parts.map((part) => (typeof part === "string" ? withTerms(part, marked) : styledValue(timeline, part.value, MAX_VALUE_CHARS)));
+}
+
+/** @param {Timeline} timeline @param {import("../log/types.d.ts").Value} value @param {number} maxChars a longer value is shortened */
+export function styledValue(timeline, value, maxChars) {
+  return html`<span class="value uv${styleOf(timeline.values, value).index}">${shortText(value, maxChars)}</span>`;
+}
