@@ -1,5 +1,5 @@
-// The challenge of an exhibit, beside the run in the sandbox that it is about:
-// what is to be tried stays in sight, with the way back to where it was set.
+// The card that keeps a challenge visible in the sandbox, with a button back to
+// its lesson or to the tour.
 
 /** @import {App} from "../state.js" */
 /** @import {Acts} from "../shell/acts.js" */

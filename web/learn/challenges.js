@@ -1,5 +1,5 @@
-// What the guides set at their end, to be tried in the sandbox: which challenge
-// the run that is shown there belongs to, and what a link says of it.
+// The sandbox challenges that end the tour and each lesson: which challenge the
+// current sandbox run belongs to, and how a link names it.
 
 /** @import {App} from "../state.js" */
 /** @import {Recipe} from "../sandbox/state.js" */
@@ -8,18 +8,18 @@ import { equal } from "../log/lines.js";
 import { placesOf } from "./guides.js";
 
 /**
- * @typedef {object} Challenge what a guide sets at its end, to be tried in the sandbox
+ * @typedef {object} Challenge a sandbox exercise at the end of the tour or of a lesson
  * @property {string} id "tour", or the exhibit's
  * @property {"tour" | "exhibit"} room
- * @property {string} exhibit of which step or exhibit its words are
- * @property {number} place of the guide, where it is set
- * @property {Recipe} recipe of the run that it is about
+ * @property {string} exhibit the tour step or lesson that holds its text
+ * @property {number} place the position in the guide at which it is shown
+ * @property {Recipe} recipe its initial run
  */
 
 /**
- * The challenge of a guide.
+ * Return the challenge of the tour or of a lesson.
  * @param {string} id "tour", or an exhibit's
- * @returns {Challenge | undefined} undefined where there is no such guide
+ * @returns {Challenge | undefined} undefined if the id is unknown
  */
 export function challengeOf(id) {
   const room = id === "tour" ? "tour" : "exhibit";
@@ -29,11 +29,11 @@ export function challengeOf(id) {
   return { id, room, exhibit: places[place].id, place, recipe: places[place].beat.open?.recipe };
 }
 
-/** What makes two runs begin alike, beside what was commanded. */
+/** The recipe fields that, with the commands, determine how a run starts. */
 const BEGINNING = /** @type {const} */ (["seed", "nodes", "variant", "manual", "scenario", "settings"]);
 
 /**
- * The challenge that the sandbox's run is about; undefined where it is none, or was put away.
+ * Return the challenge of the current sandbox run; undefined if there is none or the user hid it.
  * @param {App} app
  */
 export function shownChallenge(app) {
@@ -45,16 +45,16 @@ export function shownChallenge(app) {
 }
 
 /**
- * Whether a run has grown from a recipe: whatever has been commanded since came later.
+ * Return whether `recipe` is `first` with zero or more commands appended.
  * @param {Recipe} recipe @param {Recipe} first
  */
 export function beginsLike(recipe, first) {
-  // When a command was given is told anew with each that follows; what it was is not.
+  // Adding a command can change the timing of earlier ones, so compare only their actions.
   const given = recipe.commands.slice(0, first.commands.length).map((command) => command.do);
   return BEGINNING.every((field) => equal(recipe[field], first[field])) && equal(given, first.commands.map((command) => command.do));
 }
 
-/** What a link to the sandbox's run says of its challenge; empty where there is none. @param {App} app */
+/** Return the challenge parameter of a sandbox link, or an empty string. @param {App} app */
 export function challengeField(app) {
   const challenge = shownChallenge(app);
   return challenge === undefined ? "" : `&challenge=${challenge.id}`;

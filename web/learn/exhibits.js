@@ -1,22 +1,23 @@
-// The exhibits: one for each insight. Predict, see it hold, see what breaks
-// without it, and why; then try it in the sandbox. Their words are in exhibit_words.js.
+// The lessons, called exhibits in links and in the code. Each asks a question, shows
+// one principle at work, shows what fails without it, and ends with a sandbox
+// challenge. Their texts are in exhibit_words.js.
 
 /** @import {Step} from "./tour.js" */
 
-/** So much virtual time passes behind each command: enough for all that follows from it. */
+/** The limits of a challenge's run. The virtual time after each command is enough for all of its effects. */
 const LIMITS = { lines: 20_000, ms: 3_000 };
 
-/** A recipe for the sandbox. @param {any} part */
+/** Build a sandbox recipe from the fields that differ from the defaults. @param {any} part */
 const recipe = (part) => ({ v: 1, seed: 7, nodes: 5, variant: null, manual: false, scenario: null, settings: {}, limits: LIMITS, commands: [], ...part });
 
-/** Whoever waits goes on waiting while a person thinks, and nobody acts unasked. */
-const CALM = { patience_ms: 600_000, own_ballots: false };
+/** Settings under which no phase times out while the user thinks, and no node starts a ballot without a client request. */
+const NO_TIMEOUTS = { patience_ms: 600_000, own_ballots: false };
 
-/** What is given at the very beginning. @param {any[]} steps */
-const given = (...steps) => steps.map((step) => ({ after: 0, do: step }));
+/** Schedule commands for the start of the run. @param {any[]} steps */
+const atStart = (...steps) => steps.map((step) => ({ after: 0, do: step }));
 
-/** Nodes don't hear what is chosen. */
-const NO_NEWS = { hold: { name: "news", kinds: "learn" } };
+/** Holds all Learn messages, so that a later proposer does not already know the result. */
+const HOLD_LEARNS = { hold: { name: "news", kinds: "learn" } };
 
 const FIVE = ["n1", "n2", "n3", "n4", "n5"];
 
@@ -38,7 +39,7 @@ export const EXHIBITS = [
       {
         story: "broken--skips-phase-1-by-hand",
         at: { point: "chosen", nth: 2 },
-        open: { recipe: recipe({ variant: "skips-phase-1", settings: CALM, commands: given(NO_NEWS) }), story: "broken--skips-phase-1-by-hand" },
+        open: { recipe: recipe({ variant: "skips-phase-1", settings: NO_TIMEOUTS, commands: atStart(HOLD_LEARNS) }), story: "broken--skips-phase-1-by-hand" },
       },
     ],
   },
@@ -72,8 +73,8 @@ export const EXHIBITS = [
         open: {
           recipe: recipe({
             variant: "accept-below-promise",
-            settings: CALM,
-            commands: given(NO_NEWS, { hold: { name: "accepts", from: "n1", kinds: "accept" } }, { propose: { name: "apple", at: "n1", value: "apple" } }),
+            settings: NO_TIMEOUTS,
+            commands: atStart(HOLD_LEARNS, { hold: { name: "accepts", from: "n1", kinds: "accept" } }, { propose: { name: "apple", at: "n1", value: "apple" } }),
           }),
           story: "broken--accept-below-promise",
         },
@@ -102,7 +103,7 @@ export const EXHIBITS = [
       {
         story: "broken--promise-omits-accepted",
         at: { point: "chosen", nth: 2 },
-        open: { recipe: recipe({ variant: "ignore-accepted", settings: CALM, commands: given(NO_NEWS) }), story: "broken--ignore-accepted" },
+        open: { recipe: recipe({ variant: "ignore-accepted", settings: NO_TIMEOUTS, commands: atStart(HOLD_LEARNS) }), story: "broken--ignore-accepted" },
       },
     ],
   },
@@ -128,7 +129,7 @@ export const EXHIBITS = [
         majorities: HALVES,
         focus: HALVES.flat(),
         open: {
-          recipe: recipe({ variant: "half-quorum", nodes: 4, settings: CALM, commands: given({ partition: [["n1", "n2"], ["n3", "n4"]] }) }),
+          recipe: recipe({ variant: "half-quorum", nodes: 4, settings: NO_TIMEOUTS, commands: atStart({ partition: [["n1", "n2"], ["n3", "n4"]] }) }),
           story: "broken--half-quorum-by-hand",
         },
       },
@@ -154,8 +155,8 @@ export const EXHIBITS = [
         open: {
           recipe: recipe({
             variant: "small-quorum",
-            settings: CALM,
-            commands: given(NO_NEWS, { hold: { name: "accepts", from: "n1", to: ["n3", "n4", "n5"], kinds: "accept" } }, { propose: { name: "apple", at: "n1", value: "apple" } }),
+            settings: NO_TIMEOUTS,
+            commands: atStart(HOLD_LEARNS, { hold: { name: "accepts", from: "n1", to: ["n3", "n4", "n5"], kinds: "accept" } }, { propose: { name: "apple", at: "n1", value: "apple" } }),
           }),
           story: "broken--small-quorum",
         },
@@ -192,9 +193,9 @@ export const EXHIBITS = [
         open: {
           recipe: recipe({
             variant: "promise-forgotten",
-            settings: CALM,
+            settings: NO_TIMEOUTS,
             commands: [
-              ...given(NO_NEWS, { hold: { name: "accepts", from: ["n4", "n5"], kinds: "accept" } }, { propose: { name: "apple", at: "n4", value: "apple" } }),
+              ...atStart(HOLD_LEARNS, { hold: { name: "accepts", from: ["n4", "n5"], kinds: "accept" } }, { propose: { name: "apple", at: "n4", value: "apple" } }),
               { after: 60, do: { propose: { name: "pear", at: "n5", value: "pear" } } },
             ],
           }),
@@ -224,8 +225,8 @@ export const EXHIBITS = [
           recipe: recipe({
             variant: "number-reused",
             nodes: 3,
-            settings: CALM,
-            commands: given({ hold: { name: "accepts", from: "n1", to: ["n1", "n3"], kinds: "accept" } }, { propose: { name: "apple", at: "n1", value: "apple" } }),
+            settings: NO_TIMEOUTS,
+            commands: atStart({ hold: { name: "accepts", from: "n1", to: ["n1", "n3"], kinds: "accept" } }, { propose: { name: "apple", at: "n1", value: "apple" } }),
           }),
           story: "broken--number-reused-by-hand",
         },
@@ -259,9 +260,9 @@ export const EXHIBITS = [
         window: [{ event: "propose_answered", instance: "starved", node: "n4" }, { event: "value_learned", instance: "starved", nth: -1 }],
         open: {
           recipe: recipe({
-            settings: { ...CALM, number_scheme: "ranges" },
+            settings: { ...NO_TIMEOUTS, number_scheme: "ranges" },
             commands: [
-              ...given({ hold: { name: "last-accepts", from: "n5", kinds: "accept" } }, { propose: { name: "kiwi", at: "n5", value: "kiwi" } }),
+              ...atStart({ hold: { name: "last-accepts", from: "n5", kinds: "accept" } }, { propose: { name: "kiwi", at: "n5", value: "kiwi" } }),
               { after: 70, do: { kill: "n5" } },
             ],
           }),
@@ -295,7 +296,7 @@ export const EXHIBITS = [
         story: "crash-majority--never-retries",
         at: { event: "propose_completed", outcome: "unknown" },
         open: {
-          recipe: recipe({ settings: { ...CALM, backoff: false }, commands: given({ hold: { name: "slow", kinds: "accept" } }) }),
+          recipe: recipe({ settings: { ...NO_TIMEOUTS, backoff: false }, commands: atStart({ hold: { name: "slow", kinds: "accept" } }) }),
           story: "crash-majority--never-retries",
         },
       },

@@ -1,4 +1,4 @@
-// The list of broken variants, and its filter.
+// The list of known bugs with its filter, and the actions that open the two lists.
 
 /** @import {App} from "../state.js" */
 /** @import {Acts} from "../shell/acts.js" */
@@ -34,7 +34,7 @@ export function isList(app) {
   return app.learn.room === "lessons" || app.learn.room === "variants";
 }
 
-/** Read the variants once. @param {Acts} acts */
+/** Load variants.json, unless it is already loaded. @param {Acts} acts */
 export async function readVariants(acts) {
   if (acts.get().learn.variants !== null) return;
   try {
@@ -48,13 +48,13 @@ export async function readVariants(acts) {
   }
 }
 
-/** Open one of them. @param {Acts} acts @param {string} variant @param {string} [story] */
+/** Open one variant, optionally with one of its stories. @param {Acts} acts @param {string} variant @param {string} [story] */
 export function openVariant(acts, variant, story = "") {
   acts.update((now) => {
     const { repair } = now.learn;
     return learned(now, { room: "variant", variant, story, arrived: "", trouble: null, repair: { ...repair, answer: null, error: null } });
   });
-  // It stands above what led here.
+  // The list may have been scrolled down.
   scrollTo({ top: 0 });
   void readVariants(acts);
 }
@@ -122,7 +122,7 @@ function filters(app, acts, variants) {
   `;
 }
 
-/** Some of them, to choose from. @param {Variant[]} variants @param {Acts} acts */
+/** Render variants as cards. @param {Variant[]} variants @param {Acts} acts */
 export function offered(variants, acts) {
   return html`<ul class="plain variant-list">
     ${variants.map((one) => entry(one, acts))}

@@ -1,5 +1,5 @@
-// Try to repair it: an editor with the broken handler, and what the sandbox
-// makes of it. The source is what a person typed here, never what a link says.
+// The repair exercise: an editor for the broken handler, and the result of checking it.
+// The source comes only from the editor, never from a link, and runs only in Pyodide.
 
 /** @import {App} from "../state.js" */
 /** @import {Acts} from "../shell/acts.js" */
@@ -29,7 +29,7 @@ export function repairButton(app, acts, variant) {
   const { open } = app.learn.repair;
   const toggle = () => {
     change(acts, (was) => ({ open: !was.open, answer: null, error: null }));
-    if (!open) inSight(".repair");
+    if (!open) scrollToElement(".repair");
   };
   return html`<p class="guide-ways">
     <button aria-expanded=${open} @click=${toggle}>
@@ -45,7 +45,7 @@ export function repair(app, acts, variant) {
   const source = now.sources[variant.name] ?? brokenSource(variant);
   const setting = isSetting(variant);
   const canRun = canRunCode(app);
-  // What was found is about another source from now on.
+  // An edit invalidates the previous result.
   const put = (/** @type {string} */ text) =>
     change(acts, (was) => ({ sources: { ...was.sources, [variant.name]: text }, answer: null, error: null }));
   return html`
@@ -65,7 +65,7 @@ export function repair(app, acts, variant) {
         .value=${source}
         @input=${(/** @type {Event} */ event) => put(typed(event))}
         @keydown=${onKey}
-        @blur=${() => (free = false)}
+        @blur=${() => (tabLeaves = false)}
       ></textarea>
       <p id="repair-help" class="small muted">${words.editorHelp}</p>
       <p class="guide-ways">
@@ -87,21 +87,21 @@ function canRunCode({ sandbox }) {
   return sandbox.engine !== "missing";
 }
 
-/** Ends the try that is under way. @type {AbortController | null} */
+/** Aborts the running check. @type {AbortController | null} */
 let stopping = null;
 
-/** Whether the next Tab leaves the editor: Esc was pressed in it. */
-let free = false;
+/** Whether the next Tab leaves the editor, because Esc was pressed. */
+let tabLeaves = false;
 
-/** Tab indents, and Shift+Tab takes an indent away, unless Esc came before. @param {KeyboardEvent} event */
+/** Indent on Tab and unindent on Shift+Tab, unless Esc was pressed first. @param {KeyboardEvent} event */
 function onKey(event) {
   if (event.key === "Escape") {
-    free = true;
+    tabLeaves = true;
     event.stopPropagation();
     return;
   }
-  if (event.key !== "Tab" || free) {
-    if (event.key !== "Shift" && event.key !== "Tab") free = false;
+  if (event.key !== "Tab" || tabLeaves) {
+    if (event.key !== "Shift" && event.key !== "Tab") tabLeaves = false;
     return;
   }
   event.preventDefault();
@@ -116,16 +116,16 @@ function onKey(event) {
 }
 
 /**
- * Bring what came of a button into sight: it stands below the button, which is
- * often at the lower edge. The focus stays on the button, for the next try.
+ * Scroll to an element that appeared below a button, often outside the viewport.
+ * The focus stays on the button for the next attempt.
  * @param {string} selector
  */
-function inSight(selector) {
+function scrollToElement(selector) {
   const behavior = matchMedia("(prefers-reduced-motion: reduce)").matches ? "auto" : "smooth";
   requestAnimationFrame(() => document.querySelector(selector)?.scrollIntoView({ block: "nearest", behavior }));
 }
 
-const showAnswer = () => inSight(".repair [role=status]");
+const showAnswer = () => scrollToElement(".repair [role=status]");
 
 /** @param {Acts} acts @param {Variant} variant @param {string} source */
 async function run(acts, variant, source) {
@@ -137,28 +137,28 @@ async function run(acts, variant, source) {
     const engine = await acts.engine();
     change(acts, () => ({ progress: words.engineSearches }));
     const found = await engine.repair(variant.name, source, signal);
-    told(acts, variant, source, found.error === undefined ? { answer: found } : { error: found.error });
+    storeResult(acts, variant, source, found.error === undefined ? { answer: found } : { error: found.error });
   } catch (error) {
     const sentence = error instanceof Error && error.message !== "" ? error.message : words.needsSandbox;
-    told(acts, variant, source, { error: signal.aborted ? words.repairStopped : sentence });
+    storeResult(acts, variant, source, { error: signal.aborted ? words.repairStopped : sentence });
   }
   showAnswer();
 }
 
 /**
- * Show what came of a source; but not beside another one, if somebody has
- * typed on, or gone to another variant, meanwhile.
+ * Store the result of a check. It is discarded if the user has since edited
+ * the source or opened another variant.
  * @param {Acts} acts @param {Variant} variant @param {string} source @param {Partial<Repair>} what
  */
-function told(acts, variant, source, what) {
+function storeResult(acts, variant, source, what) {
   acts.update((now) => {
     const { repair: was, variant: open } = now.learn;
-    const about = open === variant.name && (was.sources[open] ?? brokenSource(variant)) === source;
-    return learned(now, { repair: { ...was, running: false, progress: "", ...(about ? what : {}) } });
+    const isCurrent = open === variant.name && (was.sources[open] ?? brokenSource(variant)) === source;
+    return learned(now, { repair: { ...was, running: false, progress: "", ...(isCurrent ? what : {}) } });
   });
 }
 
-/** What the engine found. @param {any} found */
+/** Render the engine's result. @param {any} found */
 function answer(found) {
   const { counterexample, model, seeds } = found;
   return html`
@@ -175,7 +175,7 @@ function answer(found) {
   `;
 }
 
-/** @param {string} name @param {[string, boolean]} found what was found, and whether it is as it should be */
+/** @param {string} name @param {[string, boolean]} found the finding, and whether it is a pass */
 function row(name, [text, good]) {
   return html`<div>
     <dt>${name}</dt>
@@ -191,8 +191,8 @@ function played({ violation, stopped }) {
 
 /** @param {any} model @returns {[string, boolean]} */
 function searched({ bounds, distinct, complete, broken }) {
-  const told = typeof bounds === "string" ? bounds : Object.entries(bounds ?? {}).map(([name, count]) => `${count} ${name.replace("_", " ")}`).join(", ");
+  const size = typeof bounds === "string" ? bounds : Object.entries(bounds ?? {}).map(([name, count]) => `${count} ${name.replace("_", " ")}`).join(", ");
   const found = broken.length === 0 ? words.checks.clean : words.checks.broken(broken);
   const whole = complete === false ? `; ${words.checks.incomplete}` : "";
-  return [`${words.checks.explored(told, distinct)}: ${found}${whole}`, broken.length === 0];
+  return [`${words.checks.explored(size, distinct)}: ${found}${whole}`, broken.length === 0];
 }

@@ -1,5 +1,5 @@
-// One broken variant: what changed, where it was seen, its runs, and the
-// events that prove what it breaks, beside the run that the page shows.
+// The page of one known bug: its diff, where it occurred, its runs and the
+// evidence of the violation. It is shown beside the ring.
 
 /** @import {App} from "../state.js" */
 /** @import {Acts} from "../shell/acts.js" */
@@ -54,7 +54,7 @@ function description(app, acts, variant) {
   `;
 }
 
-/** Marks that say without a colour what became of a line. @type {Record<DiffRow[0], [string, string]>} */
+/** The sign and the screen-reader text of each kind of diff row, so that colour is not the only cue. @type {Record<DiffRow[0], [string, string]>} */
 const MARKS = { same: [" ", words.sameAs], add: ["+", words.added], del: ["−", words.removed] };
 
 /** @param {Variant} variant */
@@ -117,8 +117,8 @@ function stories(app, acts, variant) {
 }
 
 /**
- * What is handed to the sandbox: the run that is shown, as a recipe. Of how
- * many nodes it is, the list of stories knows, which may take a moment to come.
+ * Build the sandbox recipe of the displayed run. Its seed and node count come from
+ * the list of stories, so the button stays disabled until that list has loaded.
  * @param {App} app @param {Variant} variant @param {string | null} shown
  */
 function recipeOf(app, variant, shown) {
@@ -143,10 +143,10 @@ function ruleLabel({ verdict }, rule) {
   return title !== undefined && /^R\d/.test(rule) ? `${rule} (${title})` : rule;
 }
 
-/** So many violations are told, as on the terminal. */
+/** The maximum number of violations listed, as in the terminal. */
 const SHOWN = 5;
 
-/** The events that prove what is broken. @param {App} app @param {Acts} acts */
+/** Render each violation with links to the events that prove it. @param {App} app @param {Acts} acts */
 function evidence(app, acts) {
   const { timeline } = app;
   const story = storyOf(app);

@@ -1,4 +1,4 @@
-// The broken variants as the page reads them, and what is asked of their list.
+// The types of variants.json, and queries on its list of variants.
 
 /** @import {App} from "../state.js" */
 
@@ -17,26 +17,26 @@ import { find } from "./moments.js";
  * @property {string} insight
  * @property {string} lesson the id of the related lesson
  * @property {string} seen_in
- * @property {string} story how it came about there
+ * @property {string} story how the bug arose there
  * @property {DiffRow[]} diff
- * @property {string[]} [smallest] sentences: where it shows, and where it does not show yet
+ * @property {string[]} [smallest] sentences about the smallest models that expose the bug
  * @property {string | null} where
- * @property {string | null} handler what the editor begins with: the broken source, or the settings
- * @property {string} [repair] what repairs it in its place
+ * @property {string | null} handler the editor's initial text: the broken source or setting
+ * @property {string} [repair] the source that fixes it
  * @property {Handler[]} [handlers]
  * @property {number | null} steps
  * @property {Bounds | null} bounds
- * @property {number | null} [safe_ballots] with so many ballots every schedule of the message model keeps agreement
+ * @property {number | null} [safe_ballots] the number of ballots with which agreement still holds in the message-set model
  * @property {string[]} stories
  */
 
-/** The variant that is open; undefined until the list is there, or when there is none of that name. @param {App} app */
+/** Return the open variant; undefined if the list has not loaded or the name is unknown. @param {App} app */
 export function variantOf(app) {
   const { variants, variant } = app.learn;
   return variants?.find((one) => one.name === variant);
 }
 
-/** Which story of it is to be shown; null when it has none. @param {App} app @returns {string | null} */
+/** Return the story to show for the open variant, or null if it has none. @param {App} app @returns {string | null} */
 export function storyOf(app) {
   const { story } = app.learn;
   const stories = variantOf(app)?.stories ?? [];
@@ -64,7 +64,7 @@ export function violationAt({ timeline, details }) {
 }
 
 /**
- * The variants that fit a filter.
+ * Return the variants that match a filter. Its `insight` is the id of a lesson.
  * @param {Variant[]} variants @param {{text: string, rule: string, insight: string}} filter
  */
 export function filtered(variants, { text, rule, insight }) {
@@ -77,22 +77,22 @@ export function filtered(variants, { text, rule, insight }) {
   );
 }
 
-/** What the editor begins with. @param {Variant} variant */
+/** Return the editor's initial text. @param {Variant} variant */
 export function brokenSource(variant) {
   return variant.handler ?? "";
 }
 
-/** The correct handlers under the names of the broken ones, so that they may take their place as they are. @param {Variant} variant */
+/** Return the correct handlers, renamed so that they can replace the broken ones. @param {Variant} variant */
 export function correctSource(variant) {
   return variant.repair ?? "";
 }
 
-/** Whether it is a setting that was changed, and no handler. @param {Variant} variant */
+/** Return whether the variant changes a setting instead of a handler. @param {Variant} variant */
 export function isSetting(variant) {
   return variant.handlers?.length === 0;
 }
 
-/** Whether there is something to edit. @param {Variant} variant */
+/** Return whether the variant has code to edit. @param {Variant} variant */
 export function repairable(variant) {
   return brokenSource(variant).trim() !== "" && correctSource(variant) !== "";
 }

@@ -7,7 +7,7 @@ from tests.support.web.page import awaited, choose
 from tests.support.web.sandbox import done, still
 
 
-def test_your_turn_stays_in_sight_and_leads_back(sandbox: Page) -> None:
+def test_challenge_stays_visible_and_links_back(sandbox: Page) -> None:
     """It survives a command and a reload, is put away with a button, and leads to the exhibit."""
     with still(sandbox) as page:
         go(page, "#exhibit=two-phases.4")
@@ -35,7 +35,7 @@ def test_your_turn_stays_in_sight_and_leads_back(sandbox: Page) -> None:
         expect(card).to_have_count(0)
 
 
-def test_the_whole_run_of_a_last_caption_opens_without_the_caption(sandbox: Page) -> None:
+def test_see_the_whole_run_closes_the_lesson(sandbox: Page) -> None:
     """It begins at its start, where what the caption says has not happened yet."""
     with still(sandbox) as page:
         go(page, "#exhibit=degradation.3")

@@ -1,4 +1,4 @@
-"""The broken variants and their repair, in a real browser."""
+"""The known bugs and the repair exercise, in a browser."""
 
 import contextlib
 import json
@@ -23,7 +23,7 @@ __all__ = ["VISIT"]
 
 @pytest.fixture(scope="module")
 def wide(browser: Browser, address: str) -> Iterator[Page]:
-    """A page for whoever goes to a variant or to the list, and leaves no filter there."""
+    """A shared page. Tests must reset the filter that they set."""
     with visiting(browser, address) as open_page:
         yield open_page("#story=basic", **VISIT)
 
@@ -41,7 +41,7 @@ def repairing(page: Page, name: str = "promise-omits-accepted") -> Page:
 
 
 def test_the_list_of_variants_is_filtered(wide: Page) -> None:
-    """By rule, by what is taken away, by any word."""
+    """By rule, by lesson and by keyword."""
     page = go(wide, "#variants")
     entries = stage(page).locator(".variant-list li")
     expect(entries).to_have_count(len(variants_json()["variants"]))
@@ -120,7 +120,7 @@ def test_every_variant_can_be_opened(wide: Page) -> None:
             expect(stage(page).get_by_role("button", name="Go to the start")).to_be_visible()
 
 
-def test_the_editor_takes_tab_and_lets_the_keyboard_go(wide: Page) -> None:
+def test_editor_indents_on_tab_and_is_no_keyboard_trap(wide: Page) -> None:
     """Tab indents, Shift+Tab takes it back, Escape and Tab leave; no key of the page works in it."""
     page = repairing(wide)
     editor = page.get_by_label("The handler's source")
@@ -159,8 +159,8 @@ def test_without_a_sandbox_all_but_repair_and_running_works(visit: Callable[...,
     expect(page.get_by_text("Pyodide is not here.").first).to_be_visible()
 
 
-def test_a_run_is_forked_once_it_is_known_what_it_is(visit: Callable[..., Page]) -> None:
-    """Its seed and its nodes stand in the list of stories: before that has come another run would."""
+def test_open_in_sandbox_waits_for_the_list_of_stories(visit: Callable[..., Page]) -> None:
+    """That list has the seed and the node count, without which a different run would open."""
     held: list[Route] = []
 
     def hold(route: Route) -> None:
@@ -215,7 +215,7 @@ def asked(page: Page) -> Any:
     return stage(page).locator(".repair [role=status]")
 
 
-def test_a_search_that_was_cut_short_claims_no_more_than_it_saw(stand_in: Page) -> None:
+def test_incomplete_search_is_reported_as_incomplete(stand_in: Page) -> None:
     """Neither the headline nor the row speaks of every schedule."""
     answer = asked(stand_in)
     model = {"bounds": "3 nodes", "distinct": 182_564, "complete": False, "broken": []}
@@ -228,8 +228,8 @@ def test_a_search_that_was_cut_short_claims_no_more_than_it_saw(stand_in: Page) 
 
 
 @pytest.mark.parametrize("meanwhile", ["nothing", "types on", "a link", "the list"])
-def test_what_was_found_is_said_of_nothing_else(stand_in: Page, meanwhile: str) -> None:
-    """The engine takes seconds; whoever goes on meanwhile has another source before them."""
+def test_result_is_discarded_if_the_source_or_variant_changed(stand_in: Page, meanwhile: str) -> None:
+    """A check takes seconds, and the user may move on meanwhile."""
     page = stand_in
     answer = asked(page)
     if meanwhile == "types on":
@@ -342,7 +342,7 @@ def test_the_correct_handler_is_accepted_too(python: Page) -> None:
         ("no-backoff", "The setting", "backoff = True"),
     ],
 )
-def test_so_is_one_of_another_name_and_a_setting(
+def test_solution_is_accepted_for_a_hook_and_a_setting(
     python: Page, name: str, label: str, source: str
 ) -> None:
     """What is correct stands in the editor under the name of what is broken."""
@@ -357,7 +357,7 @@ def test_so_is_one_of_another_name_and_a_setting(
     expect(answer.locator("h4")).to_contain_text("✓ Fixed", timeout=180_000)
 
 
-def test_a_wrong_repair_is_convicted(python: Page) -> None:
+def test_wrong_repair_is_rejected(python: Page) -> None:
     """It still omits what was accepted."""
     answer = repaired(python, lambda text: text.replace("None)", "None and self.accepted)"))
     expect(answer.locator("h4")).to_contain_text("✗ Not fixed")
@@ -374,7 +374,7 @@ def test_refusing_everything_is_no_repair(python: Page) -> None:
     expect(answer).to_contain_text("rejecting every message is safe, but makes no progress")
 
 
-def test_a_slip_of_the_pen_is_told_with_its_line(python: Page) -> None:
+def test_syntax_error_is_reported_with_its_line(python: Page) -> None:
     """A sentence, not a traceback."""
     answer = repaired(python, lambda text: text.replace("if message", "if if message", 1))
     expect(answer).to_contain_text("Line 3")

@@ -273,6 +273,7 @@ def test_lesson_captions_name_only_messages_and_ballots_that_exist(
 
 
 def test_lessons_use_the_terms_of_the_paper(room: dict[str, Any]) -> None:
+    """No informal substitute for propose, partition, ballot or reject appears."""
     texts = json.dumps([{**lesson, "section": "", "id": ""} for lesson in room["exhibits"]])
     assert re.findall(r"\b(?:push\w*|wall|wants|patience|numbers?|refus\w+)\b", texts) == []
 
@@ -291,4 +292,5 @@ def test_outlined_quorums_are_the_ones_that_promised(room: dict[str, Any], stori
 
 
 def test_every_known_bug_links_to_a_lesson() -> None:
+    """The server names the lessons, which are defined in JavaScript."""
     assert {variant["lesson"] for variant in variants_json()["variants"]} <= set(EXHIBITS)
