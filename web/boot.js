@@ -7,10 +7,10 @@
 /** How long to wait before each further try, in milliseconds. */
 const PAUSES_MS = [300, 1000, 3000];
 const words = {
-  lost: "Paxos Lab did not load: the connection was lost on the way, or its server has stopped. When both are back, load the page again.",
+  lost: "Paxos Lab did not load: the connection was lost, or the server has stopped. Check both, then load the page again.",
   /** @param {string} what */
-  broken: (what) => `Paxos Lab did not start (${what}). Its files may be of two versions: load the page again.`,
-  again: "Load it again",
+  broken: (what) => `Paxos Lab did not start (${what}). Its files may be from different versions: load the page again.`,
+  again: "Reload",
 };
 
 /** @param {number} ms */

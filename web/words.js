@@ -210,6 +210,10 @@ export const words = {
     pause: "A node is paused",
     resume: "A node resumes",
     violation: "Violation",
+    start: "The run starts",
+    answered: "The client gets a reply",
+    stuck: "No majority",
+    step: "Another step",
   }),
   roles: /** @type {Record<string, string>} */ ({
     "acceptor.promised": "promised",
@@ -308,7 +312,7 @@ export const words = {
   wishes: (value) => `request: ${value}`,
   /** @param {string} value @param {boolean} yields */
   pushes: (value, yields) => (yields ? `must propose ${value}` : `proposes ${value}`),
-  stuck: "no quorum",
+  stuck: "no majority",
   violation: "violation",
   /** @param {number} past @param {number} future */
   related: (past, future) => `${counted(past, "event")} led to this, ${counted(future, "event")} followed from it`,
@@ -330,7 +334,14 @@ export const words = {
     ["○ ● ●", "answers that a proposer has heard, of those that it needs"],
   ]),
   legend: "In the space-time view",
-  legendOfStrip: "Key moments, on the strip above the space-time view",
+  legendOfStrip: "Key moments, below the ring and above the space-time view",
+  legendOfMeters: "Acceptors in a quorum meter",
+  voters: {
+    waiting: "has not promised or accepted",
+    done: "has promised or accepted",
+    heard: "the proposer has received its reply",
+    refused: "has rejected the ballot",
+  },
   legendAfar: "In the space-time view, zoomed out",
 
   // Time
@@ -428,7 +439,7 @@ export const words = {
     ["c", "highlight the causal history of this event"],
     ["m", "show this event's message, with its sender and receiver"],
     ["h", "hide or show later events"],
-    ["t", "space events by order or by time"],
+    ["t", "lay out events by order or by time"],
     ["Shift + 1 – 9", "mark a node for one side of a partition"],
     ["x", "partition the marked nodes from the others"],
     ["p", "propose a value at the selected node"],
@@ -456,11 +467,10 @@ export const words = {
     acceptMark: "accepted: in memory, then on disk",
     learnMark: "a node learns the value, and its lane takes that colour",
     wish: "a client request and its reply",
-    stuck: "a timer; bold if the proposer has no quorum",
+    stuck: "a timer; bold if the proposer has no majority",
     down: "crashed, then restarted",
     paused: "paused",
     wall: "a partition",
-    meter: "quorum meter, one box per acceptor: waiting; promised or accepted; reply received; rejected",
     chosen: "chosen",
     openBallot: "a ballot: phase 1 thin, phase 2 hollow",
     chosenBallot: "a ballot that got its value chosen: filled",

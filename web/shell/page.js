@@ -46,7 +46,7 @@ export function page(app, act) {
       ${app.trouble === null ? nothing : html`<p class="card trouble" role="alert">${prose(app.trouble)}</p>`}
       ${app.sheet === null ? nothing : sheetCard(app.sheet, SHEETS[app.sheet](app, act), () => acts.sheet(null))}
       ${deep ? runBar(app, narrow, act.beside(app)) : nothing}
-      ${app.busy === null ? nothing : html`<p class="card busy" role="status">
+      ${app.busy === null ? nothing : html`<p class="card busy loading" role="status">
             ${app.busy} ${app.progress > 0 ? html`<progress aria-label=${words.loadingProgress} max="1" .value=${app.progress}></progress>` : nothing}
           </p>`}
       ${app.notice === null ? nothing : html`<p class="card notice" role="status">${app.notice}</p>`}
@@ -97,13 +97,13 @@ function depth(app, act) {
     <div class="depth stack">
       ${spacetime(app, act)}
       <div class="card middle stack">
+        ${acceptors(app, state, instance, act.node)}
         ${happening(app, {
           go: acts.go,
           unselect: () => acts.update((now) => ({ ...now, selected: -1 })),
           hush: () => acts.update((now) => ({ ...now, peeked: false })),
           message: (flight) => act.messageActs(app, flight),
         })}
-        ${acceptors(app, state, instance, act.node)}
         <div class="facts">${meters(app, state, instance)} ${choice(app, state, instance, acts.go)}</div>
         ${inForce(app, state)}
       </div>

@@ -7,33 +7,13 @@
 
 import { shortText, styleOf } from "../log/values.js";
 import { html, nothing, svg } from "../vendor/lit-html/lit-html.js";
+import { TURN_SIGNS, pathOf } from "../view/points.js";
 import { pinsOf } from "./proofs.js";
 import { toldOf, turnAt, turnsOf } from "./turns.js";
 import { stage as said } from "./words.js";
 
 /** So many turns are in sight at once. */
 const IN_SIGHT = 11;
-
-/** By kind, around 0, 0. @type {Record<string, string>} */
-const SIGNS = {
-  start: "M-5 0h10",
-  propose: "M-6-5h12l-6 11z",
-  quorum: "M0-7l7 7-7 7-7-7z",
-  yield: "M-6-5h12l-6 11z",
-  chosen: "M-6.5-6.5h13v13h-13z",
-  learned: "M-6 0a6 6 0 1 0 12 0a6 6 0 1 0-12 0",
-  all_learned: "M-6 0a6 6 0 1 0 12 0a6 6 0 1 0-12 0",
-  answered: "M-6 5h12l-6-11z",
-  stuck: "M-3.5-6v12M3.5-6v12",
-  pause: "M-3.5-6v12M3.5-6v12",
-  resume: "M-5-6v12l10-6z",
-  kill: "M-5.5-5.5l11 11m0-11l-11 11",
-  restart: "M-6 6h12l-6-12z",
-  wall: "M-6 7l5-14M1 7l5-14",
-  heal: "M-7 0h14",
-  step: "M-3 0a3 3 0 1 0 6 0a3 3 0 1 0-6 0",
-  violation: "M-6.5-6.5h13v13h-13z",
-};
 
 /** @param {App} app @param {{turn: (turn: Turn) => void}} act */
 export function strip(app, act) {
@@ -67,7 +47,9 @@ function point(app, turn, place, now, act) {
   const label = text(told.label);
   return html`
     <button aria-current=${place === now ? "step" : "false"} aria-label=${label === "" ? text(told.parts) : label} @click=${() => act.turn(turn)}>
-      <svg viewBox="-12 -12 24 24" aria-hidden="true">${svg`<path class="turn ${colour}" d=${SIGNS[turn.kind]} />`}</svg>
+      <svg class="sign" viewBox="-7.5 -7.5 15 15" aria-hidden="true">
+        ${TURN_SIGNS[turn.kind].parts.map((part) => svg`<path class="turn ${colour}${part.filled ? "" : "outline"}" d=${pathOf(part, 0, 0)} />`)}
+      </svg>
       <span class="turn-name">${label}</span>
     </button>
   `;

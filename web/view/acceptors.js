@@ -9,6 +9,7 @@ import { NO_BALLOT, compareBallots, equal, sameValue } from "../log/lines.js";
 import { instanceOf, quorum } from "../log/reducer.js";
 import { isShort, stateAt } from "../log/timeline.js";
 import { shortText, styleOf } from "../log/values.js";
+import { voter } from "./signs.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { words } from "../words.js";
 
@@ -190,20 +191,20 @@ function meter(app, state, ballot, view) {
 }
 
 /**
- * One dot for each acceptor: empty, half once it has promised or accepted,
- * full once the proposer has heard of it. Behind them the numbers of both: a
- * quorum that nobody has heard of yet is a quorum all the same.
+ * One row of a quorum meter: each acceptor's name, then two counts. The first counts the
+ * acceptors that have promised or accepted, and the second the replies that the proposer has
+ * received. A quorum exists even before the proposer knows of it.
  * @param {State} state @param {string} name @param {string} kind
  * @param {string[]} done @param {string[]} heard @param {string[]} refused
  */
 function dots(state, name, kind, done, heard, refused) {
   const need = quorum(state);
-  const sign = (/** @type {string} */ node) =>
-    heard.includes(node) ? "●" : done.includes(node) ? "◐" : refused.includes(node) ? "✕" : "○";
+  const standing = (/** @type {string} */ node) =>
+    heard.includes(node) ? "heard" : done.includes(node) ? "done" : refused.includes(node) ? "refused" : "waiting";
   return html`
     <span class="dots ${kind}">
       <span class="muted">${name}</span>
-      <span role="img" aria-label="${name}: ${words.meterLabel(done, heard, refused)}">${state.members.map(sign).join("")}</span>
+      <span role="img" aria-label="${name}: ${words.meterLabel(done, heard, refused)}">${state.members.map((node) => voter(node, standing(node)))}</span>
       ${[state.members.filter((node) => done.includes(node) || heard.includes(node)).length, heard.length].map(
         (count) => html`<span class="count ${count >= need ? "full" : ""}">${count}</span>`,
       )}

@@ -30,7 +30,7 @@ export const POINT_SIGNS = {
   quorum: { parts: [solid([0, -4.4], [4.4, 0], [0, 4.4], [-4.4, 0])] },
   yield: { parts: [hollow(...BOX), solid([0, -3.2], [3.2, -3.2], [3.2, 3.2], [0, 3.2])] },
   chosen: { parts: [solid(...BOX)] },
-  learned: { parts: [hollow(...round(3.4))] },
+  learned: { parts: [hollow(...round(4.2)), solid(...round(1.6))] },
   all_learned: { parts: [solid(...round(3.8))] },
   kill: { parts: [line([-3.2, -3.2], [3.2, 3.2]), line([3.2, -3.2], [-3.2, 3.2])] },
   restart: { parts: [line(...round(3.4, 0.1, 0.85)), solid([0.6, -3.4], [5, -4.6], [4.4, -0.4])] },
@@ -39,6 +39,15 @@ export const POINT_SIGNS = {
   pause: { parts: [line([-2, -3.5], [-2, 3.5]), line([2, -3.5], [2, 3.5])] },
   resume: { parts: [solid([-3, -4], [4, 0], [-3, 4])] },
   violation: { parts: [solid([-2.2, -5], [2.2, -5], [1, 1.4], [-1, 1.4]), solid([-1.5, 2.4], [1.5, 2.4], [1.5, 5.2], [-1.5, 5.2])] },
+};
+
+/** The signs of the strip below the ring, which has four more kinds of key moment. @type {Record<string, PointSign>} */
+export const TURN_SIGNS = {
+  ...POINT_SIGNS,
+  start: { parts: [line([-3, -4], [-3, 4]), line([-3, 0], [4, 0])] },
+  answered: { parts: [solid([-4, 3], [4, 3], [0, -4])] },
+  stuck: { parts: [hollow(...round(4.2)), line([0, -2.4], [0, 0], [1.8, 0.8])] },
+  step: { parts: [solid(...round(1.8))] },
 };
 
 /**

@@ -1,13 +1,13 @@
 // The signs of the lanes and of turning points, in the page's text and in its legend.
 
 import { STROKES } from "./arrows.js";
-import { POINT_SIGNS, pathOf } from "./points.js";
+import { TURN_SIGNS, pathOf } from "./points.js";
 import { html, svg } from "../vendor/lit-html/lit-html.js";
 import { words } from "../words.js";
 
 /** Beside words, in their colour. @param {string} kind */
 export function wordPicture(kind) {
-  const pictures = POINT_SIGNS[kind].parts.map((part) =>
+  const pictures = TURN_SIGNS[kind].parts.map((part) =>
     part.filled
       ? svg`<path fill="currentColor" d=${pathOf(part, 0, 0)} />`
       : svg`<path fill="none" stroke="currentColor" stroke-width="1.6" d=${pathOf(part, 0, 0)} />`,
@@ -15,14 +15,23 @@ export function wordPicture(kind) {
   return html`<svg viewBox="-6 -6 12 12" width="12" height="12" aria-hidden="true">${pictures}</svg>`;
 }
 
+/** An acceptor's name in a quorum meter. @param {string} node @param {string} standing a key of `words.voters` */
+export function voter(node, standing) {
+  return html`<span class="voter" data-standing=${standing}>${node}</span>`;
+}
+
 /** The signs of the space-time view, drawn as they are drawn there. */
 export function legend() {
   const point = (/** @type {string} */ kind) =>
-    POINT_SIGNS[kind].parts.map((part) => svg`<path class=${kind === "violation" ? "bad" : part.filled ? "" : "stroke"} d=${pathOf(part, 17, 8)} />`);
+    TURN_SIGNS[kind].parts.map((part) => svg`<path class=${kind === "violation" ? "bad" : part.filled ? "" : "stroke"} d=${pathOf(part, 17, 8)} />`);
   return [
     signList(words.legend, SIGNS.map(([name, picture]) => [picture, words.signs[name]])),
-    signList(words.legendOfStrip, Object.keys(POINT_SIGNS).map((kind) => [point(kind), words.points[kind]])),
+    signList(words.legendOfStrip, Object.keys(TURN_SIGNS).map((kind) => [point(kind), words.points[kind]])),
     signList(words.legendAfar, AFAR.map(([name, picture]) => [picture, words.signs[name]])),
+    html`<h3>${words.legendOfMeters}</h3>
+      <ul class="legend plain columns small" aria-label=${words.legendOfMeters}>
+        ${Object.entries(words.voters).map(([standing, text]) => html`<li>${voter("n1", standing)} ${text}</li>`)}
+      </ul>`,
   ];
 }
 
@@ -59,10 +68,6 @@ const SIGNS = [
   ["down", svg`<path class="stroke" d="M3 3 l10 10 M13 3 l-10 10" /><path class="stroke" d="M30 6 a5 5 0 1 0 0 5" />`],
   ["paused", svg`<path class="stroke thick" d="M14 3 V13 M20 3 V13" />`],
   ["wall", svg`<path class="stroke" d="M1 13 l6 -10 M8 13 l6 -10 M15 13 l6 -10 M22 13 l6 -10" />`],
-  [
-    "meter",
-    svg`<circle class="hollow" cx="6" cy="8" r="4.5" /><circle class="hollow" cx="17" cy="8" r="4.5" /><path d="M17 3.5 a4.5 4.5 0 0 0 0 9 z" /><circle cx="28" cy="8" r="4.5" />`,
-  ],
   ["chosen", svg`<path stroke-dasharray="5 3" d="M17 0 V16" />`],
 ];
 

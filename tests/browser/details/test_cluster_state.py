@@ -30,7 +30,7 @@ LOGS: Final = {
 _METERS: Final = """() => [...document.querySelectorAll(".meters li")].map(item => [
     item.querySelector(".ballot-name").firstChild.parentElement.textContent.trim().split(/\\s+/)[0],
     ...[...item.querySelectorAll(".dots")].map(one => [
-        one.querySelector("[role=img]").textContent,
+        [...one.querySelectorAll(".voter")].map(voter => [voter.textContent, voter.dataset.standing]),
         ...[...one.querySelectorAll(".count")].map(count => [Number(count.textContent), count.classList.contains("full")]),
     ]),
 ])"""
@@ -82,13 +82,13 @@ def dots(state: Any, done: list[str], heard: list[str], refused: list[str]) -> l
 
     def sign(node: str) -> str:
         if node in heard:
-            return "●"
+            return "heard"
         if node in done:
-            return "◐"
-        return "✕" if node in refused else "○"
+            return "done"
+        return "refused" if node in refused else "waiting"
 
     counts = [len(set(done) | set(heard)), len(heard)]
-    return ["".join(map(sign, members)), *([count, count >= need] for count in counts)]
+    return [[[node, sign(node)] for node in members], *([count, count >= need] for count in counts)]
 
 
 def meters(state: Any, instance: str) -> list[Any]:

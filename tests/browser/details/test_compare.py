@@ -213,7 +213,9 @@ class TestPage:
         picked.set_input_files(path)
         expect(page.locator(".compare-told")).to_contain_text("n4 killed")
         drop(page, {"foreign.jsonl": "no log\n"}, on=".compare")
-        expect(page.locator(".compare .bad")).to_contain_text("foreign.jsonl is no log")
+        expect(page.locator(".compare .bad")).to_contain_text(
+            "foreign.jsonl is not a Paxos Lab log"
+        )
         expect(page.locator(".compare-told")).to_contain_text("n4 killed")
 
     def test_a_link_to_nothing_says_so(self, visit: Callable[..., Page]) -> None:

@@ -58,7 +58,7 @@ class TestLoading:
             results = Axe().run(page)
             assert results.violations_count == 0, results.generate_report()
             page.unroute_all()
-            page.get_by_role("button", name="Load it again").click()
+            page.get_by_role("button", name="Reload").click()
             expect(page.locator(".sentence")).to_be_visible()
 
     def test_a_file_that_does_not_fit_is_told_apart(self, browser: Browser, address: str) -> None:
@@ -71,7 +71,26 @@ class TestLoading:
                     lambda route: route.fulfill(body=body, content_type="text/javascript"),
                 )
             )
-            expect(page.get_by_role("alert")).to_contain_text("files may be of two versions")
+            expect(page.get_by_role("alert")).to_contain_text(
+                "files may be from different versions"
+            )
+
+
+@pytest.mark.parametrize("held", ["boot.js", "catalogue.json"])
+def test_the_loading_message_is_centred(browser: Browser, address: str, held: str) -> None:
+    """Both before the first script arrives and while the page's data loads."""
+    page = browser.new_page(viewport={"width": 1000, "height": 800})
+    page.route(f"**/{held}", lambda _route: None)
+    with page.expect_request(f"**/{held}"):
+        page.goto(address, wait_until="commit")
+    loading = page.locator(".loading")
+    expect(loading).to_have_text("Loading…")
+    expect(loading).to_have_css("display", "flex")
+    box = loading.bounding_box()
+    page.close()
+    assert box is not None
+    assert box["x"] + box["width"] / 2 == pytest.approx(500, abs=10)
+    assert 250 < box["y"] < 450
 
 
 class TestNoScript:
