@@ -37,7 +37,7 @@ def test_kill_button_kills_a_container_and_the_web_ui_shows_it(browser: Browser,
         do(page, "Kill")
         expect(page.get_by_role("alertdialog")).to_contain_text("the container of n1")
         assert lab.inspect(1)["State"]["Running"]
-        do(page, "Leave it")
+        do(page, "Cancel")
         expect(page.get_by_role("alertdialog")).to_have_count(0)
         page.keyboard.press("k")
         expect(page.locator("#confirm")).to_be_focused()

@@ -1,11 +1,11 @@
-// The English of commands, but for that of each verb: paxos/scenario/verbs.py has it.
+// The texts of the command controls. Each verb's own texts are in paxos/scenario/verbs.py.
 
 import { words } from "../words.js";
 
 const { joined } = words;
 
 export const command = {
-  /** A unit moves from the label to the value. @param {string} label @param {string} value */
+  /** Moves the unit from the label to the value. @param {string} label @param {string} value */
   setting: (label, value) => `${label.replace(" (ms)", "").toLowerCase()} to ${value}${label.endsWith("(ms)") ? " ms" : ""}`,
   toolbar: "Common commands",
   tools: /** @type {Record<string, string>} */ ({ propose: "Propose", kill: "Crash", start: "Recover", partition: "Partition", heal: "Heal" }),
@@ -22,57 +22,57 @@ export const command = {
   apply: "Apply",
   dragHint: "Drag across the ring to make a partition. Click a node or a message for more commands.",
   clickHint: "Click a node for more commands.",
-  title: "Do something",
+  title: "Commands",
   /** @param {string} node */
-  titleTo: (node) => `Do something to ${node}`,
-  chooseFirst: "Choose a node, and what can be done to it stands here.",
+  titleTo: (node) => `Commands for ${node}`,
+  chooseFirst: "Choose a node to see its commands.",
   chooseNode: "Choose a node, here or on the ring:",
-  toCluster: "To the network",
-  toAll: "To every node",
-  configureHow: "What is left empty stays as it is.",
+  toCluster: "Network",
+  toAll: "All nodes",
+  configureHow: "Empty fields keep their current setting.",
   more: "More…",
   rule: "Messages…",
-  give: "Do it",
-  leave: "Leave it",
+  give: "Apply",
+  leave: "Cancel",
   value: "Value",
   /** Offered in this order. The first six have a colour each. */
   sampleValues: "apple pear cherry lemon plum kiwi fig mango peach grape melon lime",
   /** @param {number} number */
   numberedValue: (number) => `value-${number}`,
-  valueNeeded: "A value needs at least one letter or sign.",
+  valueNeeded: "A value needs at least one letter, digit or symbol.",
   instance: "Instance",
   instanceCurrent: "the current one",
   instanceNew: "a new one",
-  what: "What",
-  sides: "Choose who stands on one side. Or drag a line across the ring.",
+  what: "Fault",
+  sides: "Select the nodes of one side, or drag a line across the ring.",
   /** @param {string[]} one @param {string[]} other */
   sidesAre: (one, other) => (one.length === 0 || other.length === 0 ? "Both sides need a node." : `${one.join(" ")} | ${other.join(" ")}`),
   markFirst: "Mark the nodes of one side first, with Shift and their numbers.",
-  split: "Part them",
-  ends: "Choose the two nodes at its ends.",
+  split: "Partition",
+  ends: "Select the two nodes of the link.",
   /** @param {string[]} ends */
-  endsAre: (ends) => (ends.length === 2 ? `${ends[0]} – ${ends[1]}` : "A cable has two ends."),
-  cutIt: "Cut it",
-  nothingInForce: "Nothing is in force.",
+  endsAre: (ends) => (ends.length === 2 ? `${ends[0]} – ${ends[1]}` : "A link needs exactly two nodes."),
+  cutIt: "Cut the link",
+  nothingInForce: "No network fault is active.",
   releaseOne: /** @param {string} name */ (name) => `Release ${name}`,
-  releaseFirst: /** @param {string} name */ (name) => `Let the first of ${name} go`,
+  releaseFirst: /** @param {string} name */ (name) => `Release the oldest of ${name}`,
   healOne: /** @param {string} name */ (name) => `Heal ${name}`,
   /** @param {number} count */
   earlier: (count) => `${words.counted(count, "earlier command")}`,
-  pending: "under way…",
+  pending: "pending…",
   /** @param {string} world @param {string} what */
-  liveNow: (world, what) => `These act on ${world === "docker" ? "real containers" : "real processes"}, now: ${what}`,
-  /** What is hit, before it is done. @param {string} what @param {string} where */
+  liveNow: (world, what) => `Commands act on ${world === "docker" ? "real containers" : "real processes"}, immediately: ${what}`,
+  /** The confirmation prompt. @param {string} what @param {string} where */
   hits: (what, where) => `This will ${what} ${where}.`,
   /** @param {string} world @param {string[]} nodes */
   hitsWhere: (world, nodes) => (world === "docker" ? `(the container${nodes.length > 1 ? "s" : ""} of ${joined(nodes)})` : `(the process${nodes.length > 1 ? "es" : ""} of ${joined(nodes)})`),
   /** @param {number} at */
-  forks: (at) => `You look back at event ${at.toLocaleString("en")}: a command here starts a branch, and the run stays beside it.`,
-  goesOn: "The run plays on to its end, and what you command now is given there. Pause it to command something in between.",
+  forks: (at) => `You are at the earlier event ${at.toLocaleString("en")}: a command here starts a branch, and the current run is kept.`,
+  goesOn: "The run is playing to its end, and a new command is applied there. Pause to give a command at an earlier event.",
   /** @param {number} at */
-  inTurn: (at) => `You stand at event ${at.toLocaleString("en")}, where your command shows: a further one here belongs to the same branch. Play on to see what comes of it.`,
+  inTurn: (at) => `You are at event ${at.toLocaleString("en")}, where your command takes effect. Another command here joins the same branch. Press Play to see the result.`,
   toEnd: "Go to the end",
   /** @param {string[]} rules */
-  brokenHere: (rules) => `✗ Here ${joined(rules)} ${rules.length === 1 ? "is" : "are"} broken. The run goes on all the same.`,
-  toVerdict: "See what proves it",
+  brokenHere: (rules) => `✗ Here ${joined(rules)} ${rules.length === 1 ? "is" : "are"} violated. The run continues.`,
+  toVerdict: "Show the evidence",
 };

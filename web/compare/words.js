@@ -1,4 +1,4 @@
-// Every English word of the comparison of two runs.
+// The texts of the comparison of two runs.
 
 import { words } from "../words.js";
 
@@ -8,80 +8,80 @@ export const compareWords = {
   first: "First run",
   second: "Second run",
   choose: "Choose…",
-  shown: /** @param {string} name */ (name) => `what is shown: ${name}`,
+  shown: /** @param {string} name */ (name) => `current run: ${name}`,
   kinds: /** @type {Record<string, string>} */ ({ run: "Runs", story: "Stories", branch: "Branches", own: "Open here" }),
   pickFile: "File…",
   /** @param {string} which */
   pickFor: (which) => `${which}: pick a log (.jsonl)`,
-  noBranch: "That branch is gone: choose another one.",
+  noBranch: "That branch no longer exists. Choose another one.",
   swap: "Swap",
-  badLink: "This link names no two runs: it must say compare=run:NAME,story:NAME.",
+  badLink: "This link does not name two runs. It must have the form compare=run:NAME,story:NAME.",
   openFirst: "Choose two runs: from the list, or by dropping a log here.",
   /** @param {string} name */
   loading: (name) => `Loading ${name}…`,
-  comparing: "Comparing line by line…",
+  comparing: "Comparing the events…",
   /** @param {number} most */
-  tooLong: (most) => `Runs of more than ${counted(most, "line")} are not compared here.`,
+  tooLong: (most) => `Runs of more than ${counted(most, "event")} are too long to compare.`,
 
-  // Which notion of a difference
-  beside: "Lines stand beside each other",
-  by: { lines: "where they match", order: "in their order" },
-  exactly: "Count differences of time, too (exact bytes)",
+  // What counts as a difference
+  beside: "Align events",
+  by: { lines: "by content", order: "by position" },
+  exactly: "Also compare timestamps (exact bytes)",
   /** @param {"lines" | "order"} by @param {boolean} exact */
   notion: (by, exact) => {
-    if (exact) return "Two lines are the same when their bytes are.";
-    if (by === "order") return "Two lines are the same when they differ in times alone, whatever the runs are called.";
-    return "Two lines are the same when they differ only in times, and in numbers that count lines, starts and instances, whatever the runs are called.";
+    if (exact) return "Two events are the same only if their bytes are equal.";
+    if (by === "order") return "Times and run names are ignored.";
+    return "Times, run names, sequence numbers, incarnations and instance numbers are ignored.";
   },
 
   // The differences
-  same: "No difference: the two runs tell the same.",
+  same: "No difference: the two runs have the same events.",
   /** @param {number} count @param {number} moved */
   differences: (count, moved) =>
     `${counted(count, "difference")}${moved === 0 ? "" : `, ${moved === count ? (count === 1 ? "which is" : "all of them") : `${moved.toLocaleString("en")} of them`} in order only`}.`,
   /** @param {number} row */
-  alikeUntil: (row) => (row === 0 ? "The two runs differ from the first line on." : `The first ${counted(row, "line")} ${row === 1 ? "is" : "are"} the same.`),
+  alikeUntil: (row) => (row === 0 ? "The two runs differ from the first event on." : `The first ${counted(row, "event")} ${row === 1 ? "is" : "are"} the same.`),
   /** @param {string} what @param {string} moment */
-  inFirst: (what, moment) => `The first run then says: “${what}” (${moment})`,
+  inFirst: (what, moment) => `The first run continues with: “${what}” (${moment})`,
   /** @param {string} what @param {string} moment */
   inSecond: (what, moment) => `the second: “${what}” (${moment})`,
-  /** Where their sentences are the same. @param {string} what @param {string} moment @param {string} other the second's moment */
-  inBoth: (what, moment, other) => `Both runs then say: “${what}” (${moment === other ? moment : `${moment}, and ${other} in the second`})`,
+  /** For two different events with the same description. @param {string} what @param {string} moment @param {string} other the moment in the second run */
+  inBoth: (what, moment, other) => `Both runs continue with: “${what}” (${moment === other ? moment : `${moment}, and ${other} in the second`})`,
   /** @param {{name: string, a: string, b: string}[]} found */
   differIn: (found) => `but they differ: ${found.map(({ name, a, b }) => `${name}: “${a}” in the first, “${b}” in the second`).join("; ")}`,
-  /** Of one of them. @param {string} name @param {string} held */
+  /** One field of one event. @param {string} name @param {string} held */
   keeps: (name, held) => `(${name}: ${held})`,
-  onceMore: "but one of them says it once more than the other, or at another place",
-  /** Fields of a node's memory, beside those that are named elsewhere. */
+  onceMore: "but one run has this event more often, or at another position",
+  /** Labels for the fields of a node's state. */
   memory: /** @type {Record<string, string>} */ ({
     ...words.roles,
-    "proposer.pushing": "what the proposer pushes",
-    "proposer.highest": "the highest number that the proposer knows",
+    "proposer.pushing": "the value in the proposer's Accept",
+    "proposer.highest": "the highest ballot that the proposer has seen",
     "proposer.last_round": "the round that the proposer used last",
     "proposer.attempt": "the proposer's attempt",
-    "proposer.wishes": "clients' wishes",
+    "proposer.wishes": "client requests",
   }),
   inMemory: {
     /** @param {string} name */
-    after: (name) => `${name} then`,
+    after: (name) => `${name} afterwards`,
     /** @param {string} name */
     before: (name) => `${name} before`,
   },
-  ended: "it has ended",
+  ended: "end of the run",
   /** @param {boolean} moved */
-  movedOnly: (moved) => (moved ? "Both runs have these lines, at different places." : ""),
+  movedOnly: (moved) => (moved ? "Both runs have these events, at different positions." : ""),
   firstDifference: "first difference",
   toFirst: "First difference",
   previous: "Previous difference",
   next: "Next difference",
   back: "Step back",
-  forward: "Step on",
-  cursor: "Line",
+  forward: "Step forward",
+  cursor: "Row",
   /** @param {number} row @param {number} count */
   rowOf: (row, count) => `row ${(row + 1).toLocaleString("en")} of ${count.toLocaleString("en")}`,
   /** @param {string} which @param {string} title */
   canvasLabel: (which, title) => `Space-time view of the ${which.toLowerCase()}, ${title}. The sentences and the table below say what differs.`,
-  nothingHere: "nothing at this place",
+  nothingHere: "no event in this row",
   sameHere: "the same here",
   differsHere: "different here",
 
@@ -89,15 +89,15 @@ export const compareWords = {
   figures: "Figures",
   figure: "figure",
   verdict: "Verdict",
-  broken: "Broken",
+  broken: "Violated",
   chosen: "Chosen",
   nothing: "nothing",
   /** @param {string} value @param {string} ballot */
   chosenAt: (value, ballot) => `${value} at ${ballot}`,
   /** @param {number} count */
   andMore: (count) => `${count.toLocaleString("en")} more`,
-  timeToChoice: "From the first wish to the choice",
-  lasted: "Lasted",
+  timeToChoice: "Time from first request to chosen value",
+  lasted: "Duration",
   ballots: "Ballots",
   messages: "Messages",
   /** @param {string} kind */

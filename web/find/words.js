@@ -1,4 +1,4 @@
-// Every English word of the search by message shape.
+// The texts of the message search.
 
 import { words } from "../words.js";
 
@@ -10,8 +10,8 @@ const FIELD_FORMS = /** @type {Record<string, string>} */ ({
   from: "a node, such as n3",
   to: "a node, such as n3",
   with: "a node, such as n3",
-  ballot: "a ballot, round and node, such as 2.n3",
-  promised: "a ballot, round and node, such as 2.n3",
+  ballot: "a ballot, such as 2.n3",
+  promised: "a ballot, such as 2.n3",
   fate: "received, lost, wall, dropped, failed, died or open",
   answer: "none, any, nack, promise, accepted, learned or learn",
   held: "yes or no",
@@ -19,16 +19,16 @@ const FIELD_FORMS = /** @type {Record<string, string>} */ ({
 const TYPES = /** @type {Record<string, string>} */ ({ node: "a node", ballot: "a ballot", value: "a value" });
 
 export const findWords = {
-  title: "Find messages by their shape",
+  title: "Find messages by pattern",
   query: "Query",
   hint: "promise reports:any",
-  how: "A kind and terms, such as accept from:n1 ballot>2.n3. Up to three messages are joined by then, answered-by or leads-to; $v stands for what an earlier term found.",
-  presets: "Try one",
+  how: "Type a message type and conditions, such as accept from:n1 ballot>2.n3. Join up to three messages with then, answered-by or leads-to. A variable such as $v refers to what an earlier condition matched.",
+  presets: "Examples",
   choosePreset: "Choose a pattern…",
-  form: "How to ask, and a form",
-  only: "Only these in the list of events",
+  form: "Syntax and query builder",
+  only: "Show only matches in the event list",
   /** @param {number} count @param {boolean} stopped */
-  found: (count, stopped) => `${count === 0 ? "No match" : counted(count, "match", "matches")}${stopped ? " before the search was stopped: it would have taken too long. Narrow the first message." : "."}`,
+  found: (count, stopped) => `${count === 0 ? "No match" : counted(count, "match", "matches")}${stopped ? " before the search was stopped at its limit. Add conditions to the first message." : "."}`,
   previous: "Previous match",
   next: "Next match",
   results: "Matches",
@@ -37,7 +37,7 @@ export const findWords = {
   /** @param {number} at @param {string} text */
   errorAt: (at, text) => `At character ${at + 1}: ${text}`,
 
-  // What a result says
+  // The description of a match
   /** @param {string} value */
   carries: (value) => `'${value}'`,
   /** @param {string} value @param {string} ballot */
@@ -51,12 +51,12 @@ export const findWords = {
   links: /** @type {Record<string, string>} */ ({
     then: "then (later, in the same instance)",
     "answered-by": "answered by",
-    "leads-to": "leads to (sent by whom it reached)",
+    "leads-to": "leads to (sent by its receiver)",
   }),
   linkName: "Joined by",
   addMessage: "Add a message",
   removeMessage: "Remove this message",
-  kind: "Kind",
+  kind: "Type",
   anyKind: "any message",
   groups: { request: "any request", reply: "any reply" },
   from: "From",
@@ -64,24 +64,24 @@ export const findWords = {
   ballot: "Ballot",
   value: "Value",
   reported: "Reports",
-  fate: "What became of it",
-  answer: "Its answer",
+  fate: "Outcome",
+  answer: "Reply",
   any: "any",
-  comparison: "compared how",
+  comparison: "comparison",
   ops: /** @type {Record<string, string>} */ ({ ":": "is", "!=": "is not", "<": "below", "<=": "at most", ">": "above", ">=": "at least" }),
   fates: /** @type {Record<string, string>} */ ({
     received: "received",
-    lost: "lost, in whatever way",
-    wall: "lost at a wall",
-    dropped: "dropped by a gate",
+    lost: "lost, for any reason",
+    wall: "lost in a partition",
+    dropped: "dropped by an injected fault",
     failed: "its call failed",
-    died: "lost with a process",
+    died: "lost in a crash",
     open: "never seen to arrive",
   }),
   answers: /** @type {Record<string, string>} */ ({
-    none: "none came back",
-    any: "any came back",
-    nack: "a Nack (refused)",
+    none: "no reply",
+    any: "any reply",
+    nack: "a Nack (rejected)",
     promise: "a Promise",
     accepted: "an Accepted",
     learned: "a Learned",
@@ -91,71 +91,71 @@ export const findWords = {
   ballotHint: "2.n3 or $b",
 
   errors: /** @satisfies {Record<string, string | ((...parts: string[]) => string)>} */ ({
-    sign: (sign) => `“${sign}” has no place here. A query is made of words such as accept, and of terms such as from:n1.`,
-    word: (word, meant) => `“${word}” is no kind of message and no word of a query.${perhaps(meant)}`,
+    sign: (sign) => `“${sign}” is not allowed here. A query consists of keywords such as accept, and conditions such as from:n1.`,
+    word: (word, meant) => `“${word}” is not a message type or a keyword.${perhaps(meant)}`,
     field: (field, meant) => `there is no field “${field}”.${perhaps(meant)}`,
-    order: (field, op) => `“${field}” has no order, so “${op}” says nothing: use : or !=.`,
-    value: (field, value) => `“${value}” is not what ${field} takes: ${FIELD_FORMS[field] ?? "a word"}.`,
-    noValue: (field) => `${field} lacks what it is to be compared with${FIELD_FORMS[field] === undefined ? "" : `: ${FIELD_FORMS[field]}`}.`,
+    order: (field, op) => `“${field}” cannot be compared with “${op}”: use : or !=.`,
+    value: (field, value) => `“${value}” is not valid for ${field}. Expected ${FIELD_FORMS[field] ?? "a word"}.`,
+    noValue: (field) => `${field} needs a value${FIELD_FORMS[field] === undefined ? "" : `: ${FIELD_FORMS[field]}`}.`,
     oneBallot: (op) => `“${op}” compares with one ballot, not with a list.`,
-    quote: "this quotation does not end.",
+    quote: "the closing quotation mark is missing.",
     noName: "“$” needs a name, such as $v.",
     noVariable: "only nodes, ballots and values can be given a $name.",
-    unbound: (name) => `${name} stands for nothing yet: an earlier term must find it, such as value:${name}.`,
-    otherType: (name, was, is) => `${name} stands for ${TYPES[was]} already, and here it would be ${TYPES[is]}.`,
+    unbound: (name) => `${name} is not defined yet: an earlier condition must set it, such as value:${name}.`,
+    otherType: (name, was, is) => `${name} is already ${TYPES[was]}, so it cannot be ${TYPES[is]}.`,
     nothingBefore: (link) => `“${link}” joins two messages, and there is none before it.`,
     nothingAfter: (link) => `“${link}” joins two messages, and none follows it.`,
     tooMany: "at most 3 messages can be joined.",
   }),
 
-  /** Patterns that teach: a name, the query, and what to look at. */
+  /** Example queries, each with a name and an explanation. */
   patterns: /** @type {{name: string, query: string, teaches: string}[]} */ ([
     {
       name: "A Promise that reports a value",
       query: "promise reports:any",
-      teaches: "The idea of Paxos: whoever hears this must push that value, not its own.",
+      teaches: "The key idea of Paxos: the proposer must propose the reported value with the highest ballot instead of its own.",
     },
     {
-      name: "A Promise reports a value, an Accept pushes another",
+      name: "A Promise reports a value, an Accept proposes another",
       query: "promise reports:$v ballot:$b then accept ballot:$b value!=$v",
-      teaches: "Right only where another Promise reported a value at a higher ballot. Else R4 is broken.",
+      teaches: "This is correct only if another Promise reported a higher ballot, or if the proposer's majority did not include this Promise. Otherwise it violates R4 (Unjustified Accept).",
     },
     {
-      name: "An Accept refused by a Nack",
+      name: "An Accept rejected by a Nack",
       query: "accept answered-by nack",
-      teaches: "Between its Prepare and its Accept a rival got this acceptor's promise.",
+      teaches: "The acceptor promised a higher ballot before this Accept arrived.",
     },
     {
-      name: "An Accept at or above what was promised, refused",
+      name: "A rejected Accept at or above the promised ballot",
       query: "accept ballot:$b answered-by nack promised<=$b",
-      teaches: "An acceptor never refuses what it may accept: there should be no match.",
+      teaches: "A correct acceptor accepts such a proposal, so there should be no match.",
     },
     {
-      name: "A request that got no answer",
+      name: "A request that got no reply",
       query: "request unanswered",
-      teaches: "Lost, or its reply was, or the acceptor is down: the proposer cannot tell which.",
+      teaches: "The request was lost, the reply was lost, or the acceptor is down. The proposer cannot tell which.",
     },
     {
-      name: "Accepted, but the proposer never heard",
+      name: "An Accepted that never reached the proposer",
       query: "accept received answered-by accepted lost",
-      teaches: "The value may be chosen and nobody knows it. The next proposer finds it by its Promises.",
+      teaches: "The value may be chosen although no node knows it. In that case, a Promise reports it to the next proposer.",
     },
     {
-      name: "Refused, then a higher ballot",
+      name: "A Nack, then a higher ballot",
       query: "nack promised:$p leads-to prepare ballot>$p",
-      teaches: "A Nack says how high to go.",
+      teaches: "A Nack reports the ballot that the proposer must exceed.",
     },
     {
-      name: "A rival's Prepare comes in between",
+      name: "Another proposer's Prepare comes in between",
       query: "prepare ballot:$b from:$p then prepare ballot>$b from!=$p then accept ballot:$b",
-      teaches: "A duel: where the rival's Prepare arrived first, this Accept comes too late.",
+      teaches: "Duelling proposers: an acceptor that received the higher Prepare first rejects this Accept.",
     },
     {
-      name: "A second value is pushed",
+      name: "A second value is proposed",
       query: "accept value:$v ballot:$b then accept ballot>$b value!=$v",
-      teaches: "Fine as long as the first value was not chosen. Look at what the Promises in between reported.",
+      teaches: "This is safe if the first value was not chosen. Check what the Promises in between reported.",
     },
-    { name: "Lost at a wall", query: "fate:wall", teaches: "What a partition swallowed." },
-    { name: "Part of what broke a rule", query: "rule:any", teaches: "Messages that the verdict quotes." },
+    { name: "Lost in a partition", query: "fate:wall", teaches: "Messages that could not cross a partition." },
+    { name: "Part of a violation", query: "rule:any", teaches: "Messages that the checker cites as evidence." },
   ]),
 };

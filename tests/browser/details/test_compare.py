@@ -69,7 +69,7 @@ def compared(page: Page, a: str = f"run:{ONE}", b: str = f"run:{OTHER}") -> Page
 
 def row(page: Page) -> int:
     """Where the cursor stands."""
-    return int(page.get_by_role("slider", name="Line", exact=True).input_value())
+    return int(page.get_by_role("slider", name="Row", exact=True).input_value())
 
 
 class TestPage:
@@ -78,7 +78,7 @@ class TestPage:
         page = visit(f"#compare=run:{ONE},run:{OTHER}")
         first = first_apart(forked(3), forked(4))
         expect(page.locator(".compare-told")).to_contain_text(
-            f"The first {first} lines are the same."
+            f"The first {first} events are the same."
         )
         expect(page.locator(".compare-told")).to_contain_text("n3 killed")
         expect(page.locator(".compare-told")).to_contain_text("n4 killed")
@@ -94,13 +94,13 @@ class TestPage:
         """The pair of the tour's end: the same promises, and another value that is pushed."""
         page = compared(opened, "story:tour", "story:tour--ignore-accepted")
         told = page.locator(".compare-told")
-        expect(told).to_contain_text("Both runs then say: “n5 has Promise(3.n5)")
-        pushes = "what the proposer pushes then"
+        expect(told).to_contain_text("Both runs continue with: “n5 has Promise(3.n5)")
+        pushes = "the value in the proposer's Accept afterwards"
         pair = f"{pushes}: “apple at 3.n5” in the first, “pear at 3.n5” in the second."
         expect(told).to_contain_text(f"but they differ: {pair}")
         here = page.locator(".compare-here.differs strong")
         expect(here).to_have_text([f"({pushes}: apple at 3.n5)", f"({pushes}: pear at 3.n5)"])
-        expect(told).not_to_contain_text("The first run then says")
+        expect(told).not_to_contain_text("The first run continues with")
 
     def test_next_and_previous_go_from_difference_to_difference(self, opened: Page) -> None:
         """By buttons, which the keyboard reaches."""
@@ -109,23 +109,23 @@ class TestPage:
         assert len(begins) > 2
         for begin in begins[1:3]:
             page.get_by_role("button", name="Next difference").press("Enter")
-            expect(page.get_by_role("slider", name="Line", exact=True)).to_have_value(str(begin))
+            expect(page.get_by_role("slider", name="Row", exact=True)).to_have_value(str(begin))
         page.get_by_role("button", name="Previous difference").press("Enter")
-        expect(page.get_by_role("slider", name="Line", exact=True)).to_have_value(str(begins[1]))
+        expect(page.get_by_role("slider", name="Row", exact=True)).to_have_value(str(begins[1]))
         page.get_by_role("button", name="First difference").press("Enter")
-        expect(page.get_by_role("slider", name="Line", exact=True)).to_have_value(str(begins[0]))
+        expect(page.get_by_role("slider", name="Row", exact=True)).to_have_value(str(begins[0]))
 
     def test_one_cursor_moves_in_both(self, opened: Page) -> None:
         """By the slider's keys, by its buttons, and by a click on either view."""
         page = compared(opened)
         begin = row(page)
-        slider = page.get_by_role("slider", name="Line", exact=True)
+        slider = page.get_by_role("slider", name="Row", exact=True)
         slider.press("ArrowLeft")
         expect(slider).to_have_value(str(begin - 1))
         expect(page.locator(".compare-here.differs")).to_have_count(0)
         texts = page.locator(".compare-here").all_inner_texts()
         assert texts[0] == texts[1]
-        page.get_by_role("button", name="Step on").click()
+        page.get_by_role("button", name="Step forward").click()
         expect(slider).to_have_value(str(begin))
         canvas = page.locator("#compare-b")
         canvas.click(position={"x": 200, "y": 100})
@@ -171,10 +171,10 @@ class TestPage:
         """The same run on another day: nothing, until times count."""
         page = compared(opened, b=f"run:{LATER}")
         expect(page.locator(".compare-told")).to_contain_text("No difference")
-        expect(page.locator(".compare-notions")).to_contain_text("differ only in times")
-        page.get_by_label("Count differences of time, too").check()
-        expect(page.locator(".compare-told")).to_contain_text("differ from the first line on")
-        expect(page.locator(".compare-notions")).to_contain_text("when their bytes are")
+        expect(page.locator(".compare-notions")).to_contain_text("Times, run names")
+        page.get_by_label("Also compare timestamps").check()
+        expect(page.locator(".compare-told")).to_contain_text("differ from the first event on")
+        expect(page.locator(".compare-notions")).to_contain_text("only if their bytes are equal")
         expect(page).to_have_url(re.compile("&exact=1$"))
 
     def test_figures_and_verdicts_stand_side_by_side(self, opened: Page) -> None:
@@ -185,7 +185,7 @@ class TestPage:
         expect(verdict).to_contain_text("violated")
         expect(verdict).to_contain_text("unknown")
         expect(verdict.get_by_role("img", name="differs")).to_be_visible()
-        expect(table.get_by_role("row", name="Broken")).to_contain_text("R4")
+        expect(table.get_by_role("row", name="Violated")).to_contain_text("R4")
 
     def test_two_runs_are_chosen_from_the_lists(self, opened: Page) -> None:
         """What is shown, a run, a story; then swapped."""
@@ -221,7 +221,7 @@ class TestPage:
     def test_a_link_to_nothing_says_so(self, visit: Callable[..., Page]) -> None:
         """A sentence, not a blank sheet."""
         page = visit("#compare=run:nothing")
-        expect(page.locator(".compare .bad")).to_contain_text("names no two runs")
+        expect(page.locator(".compare .bad")).to_contain_text("does not name two runs")
         follow(page, f"#compare=run:{ONE},run:gone")
         expect(page.locator(".compare .bad")).to_contain_text("gone")
 

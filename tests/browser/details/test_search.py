@@ -51,9 +51,9 @@ def searching(page: Page, run: str = LATE, text: str = "") -> Page:
 
 def with_form(page: Page) -> None:
     """Have the form for a query open, as it then stays."""
-    if not page.get_by_label("Kind").first.is_visible():
-        page.get_by_text("How to ask, and a form").click()
-    expect(page.get_by_label("Kind").first).to_be_visible()
+    if not page.get_by_label("Type").first.is_visible():
+        page.get_by_text("Syntax and query builder").click()
+    expect(page.get_by_label("Type").first).to_be_visible()
 
 
 class TestPanel:
@@ -95,13 +95,13 @@ class TestPanel:
     def test_a_pattern_teaches_what_to_look_at(self, opened: Page) -> None:
         """Chosen from a list, it becomes the query."""
         page = searching(opened, BROKEN)
-        page.get_by_label("Try one").select_option(
-            label="A Promise reports a value, an Accept pushes another"
+        page.get_by_label("Examples").select_option(
+            label="A Promise reports a value, an Accept proposes another"
         )
         expect(page.locator("#find-text")).to_have_value(
             "promise reports:$v ballot:$b then accept ballot:$b value!=$v"
         )
-        expect(page.locator(".find-teaches")).to_contain_text("R4 is broken")
+        expect(page.locator(".find-teaches")).to_contain_text("violates R4")
         expect(page.locator(".find-count")).to_have_text("1 match.")
         expect(page.locator(".find-hits li").first.locator(".find-hit")).to_have_count(2)
 
@@ -109,7 +109,7 @@ class TestPanel:
         """What is chosen in the form stands in the text, and the other way round."""
         page = searching(opened, CRASH)
         with_form(page)
-        page.get_by_label("Kind").select_option("accept")
+        page.get_by_label("Type").select_option("accept")
         page.get_by_label("From", exact=True).select_option("n1")
         page.get_by_label("Value", exact=True).fill("green apple")
         page.get_by_label("Value", exact=True).press("Tab")
@@ -118,7 +118,7 @@ class TestPanel:
         expect(page.get_by_text("Second message")).to_be_visible()
         page.locator("#find-text").fill("accept answered-by nack promised>2.n1")
         expect(page.get_by_label("Joined by")).to_have_value("answered-by")
-        expect(page.get_by_label("Kind").nth(1)).to_have_value("nack")
+        expect(page.get_by_label("Type").nth(1)).to_have_value("nack")
         page.get_by_role("button", name="Remove this message").click()
         expect(page.locator("#find-text")).to_have_value("accept")
 
@@ -142,12 +142,12 @@ class TestPanel:
         """Both ends of each message, and nothing else."""
         page = searching(opened, text="accept from:n5")
         everything = words(page.locator("#events-title").inner_text())
-        page.get_by_label("Only these in the list of events").check()
+        page.get_by_label("Show only matches in the event list").check()
         expect(page.locator("#events-title")).not_to_have_text(everything)
         texts = page.locator("#event-rows .what").all_text_contents()
         assert texts
         assert [text for text in texts if "accept" not in text.lower()] == []
-        page.get_by_label("Only these in the list of events").uncheck()
+        page.get_by_label("Show only matches in the event list").uncheck()
 
     def test_values_of_strangers_are_text(self, opened: Page) -> None:
         """In results and in errors."""

@@ -224,7 +224,7 @@ def test_in_the_sandbox_a_proposal_and_a_step_by_hand(shared: Page) -> None:
     settled(shared)
     # A cluster that rests has the form for it open.
     opening = () if shared.locator(".form").count() else ("Propose…",)
-    press(shared, (*opening, ("Value", "fig"), "Do it"), by_keys=True)
+    press(shared, (*opening, ("Value", "fig"), "Apply"), by_keys=True)
     done(shared, "ask n2 to have 'fig' chosen")
     press(shared, ("Manual delivery",), by_keys=True)
     done(shared, "switch to manual delivery")
@@ -247,7 +247,7 @@ def test_disks_that_lie_and_a_power_loss_end_in_a_violation(shared: Page) -> Non
         done(shared, f"cut the power of {name}")
         press(shared, ("Start",), by_keys=True)
         done(shared, f"start {name}")
-    press(shared, ("Propose…", ("Value", "pear"), "Do it"), by_keys=True)
+    press(shared, ("Propose…", ("Value", "pear"), "Apply"), by_keys=True)
     done(shared, "'pear'")
     expect(shared.locator("#tab-verdict")).to_contain_text("✗")
     result, _ = played(unpacked(link_of(shared)))

@@ -104,7 +104,7 @@ class TestCommands:
         do(tab, "Propose…")
         tab.get_by_label("Instance").last.select_option("new")
         tab.get_by_label("Value").fill("a pear")
-        do(tab, "Do it")
+        do(tab, "Apply")
         done(tab, "asked n2 for 'a pear'")
         expect(tab.locator(".acceptors tbody")).to_contain_text("a pear")
         expect(tab.locator(".choice")).to_contain_text("accepted by")
@@ -176,15 +176,15 @@ class TestCommands:
     def test_rules_for_messages_are_made_and_released(self, tab: Tab, going: Page) -> None:
         """Each has a name, and is in the list of what is in force."""
         do(tab, "Messages…")
-        tab.locator(".form").get_by_label("What").select_option("hold")
+        tab.locator(".form").get_by_label("Fault").select_option("hold")
         tab.locator(".form").get_by_label("Kind").select_option("learn")
-        do(tab, "Do it")
+        do(tab, "Apply")
         done(tab, "hold learn")
         do(tab, "Messages…")
-        tab.locator(".form").get_by_label("What").select_option("drop")
+        tab.locator(".form").get_by_label("Fault").select_option("drop")
         tab.locator(".form").get_by_label("Percent").fill("30")
         tab.locator(".form").get_by_label("To", exact=True).select_option("n1")
-        do(tab, "Do it")
+        do(tab, "Apply")
         done(tab, "drop 30 % of learn to n1")
         assert {fault["name"] for fault in going.live()["faults"]} == {"hold-1", "drop-1"}
         do(tab, "Release…")
@@ -199,10 +199,10 @@ class TestCommands:
     def test_settings_are_changed_at_every_node(self, tab: Tab, going: Page) -> None:
         """Those that were filled in; each node's own log says that it has taken them."""
         do(tab, "Settings…")
-        expect(tab.locator(".form").get_by_role("button", name="Do it")).to_be_disabled()
+        expect(tab.locator(".form").get_by_role("button", name="Apply")).to_be_disabled()
         tab.get_by_label("Phase timeout").fill("1500")
         tab.get_by_label("Back off").select_option("no")
-        do(tab, "Do it")
+        do(tab, "Apply")
         done(tab, "set phase timeout to 1500 ms and back off to no")
         tab.get_by_label("Show", exact=True).select_option("quiet")
         for name in going.live()["members"]:
@@ -334,7 +334,7 @@ def test_a_run_is_begun_and_ended_from_the_page(
         expect(page.locator(".run-title")).to_have_text("A live run of 3 processes")
         select(page, "n1")
         do(page, "Propose…")
-        do(page, "Do it")
+        do(page, "Apply")
         expect(page.locator(".choice")).to_contain_text("accepted by")
         page.get_by_role("button", name="End the run").click()
         expect(page.locator(".ended")).to_contain_text("The run has ended and is kept as")
@@ -407,7 +407,7 @@ def test_a_page_that_is_cut_off_says_so_beside_its_buttons(browser: Browser, goi
     # The browser writes each try that failed to its console.
     with visiting(browser, going.url, complains=False) as visit:
         page = watched(visit, going, prepare=lambda page: page.add_init_script(STREAM_AT_HAND))
-        expect(page.locator("#panel .hit")).to_contain_text("These act on real processes")
+        expect(page.locator("#panel .hit")).to_contain_text("Commands act on real processes")
         cut_off(page)
         expect(page.locator(".run-bar")).to_contain_text("connection lost, trying again")
         expect(page.locator("#panel .hit")).to_contain_text("no command arrives")
@@ -416,7 +416,7 @@ def test_a_page_that_is_cut_off_says_so_beside_its_buttons(browser: Browser, goi
         refused(page, "The page's server does not answer")
         page.context.set_offline(False)
         expect(page.locator(".run-bar .now")).to_be_visible()
-        expect(page.locator("#panel .hit")).to_contain_text("These act on real processes")
+        expect(page.locator("#panel .hit")).to_contain_text("Commands act on real processes")
         assert going.live()["paused"] == []
 
 

@@ -161,7 +161,7 @@ def test_what_strangers_wrote_is_text(browser: Browser, tmp_path: Path) -> None:
         select(page, "n2")
         do(page, "Propose…")
         page.locator(".form").get_by_label("Value").fill(MARKUP)
-        page.locator(".form").get_by_role("button", name="Do it").click()
+        page.locator(".form").get_by_role("button", name="Apply").click()
         done(page, "<img")
         nothing_ran(page)
 

@@ -48,7 +48,7 @@ class TestBranches:
         page.get_by_role("button", name="Compare original run").click()
         expect(page.locator(".sheet")).to_contain_text("n2 sleeps")
         page.keyboard.press("Escape")
-        page.get_by_role("button", name="Drop n2 sleeps").click()
+        page.get_by_role("button", name="Delete n2 sleeps").click()
         expect(branches(page)).to_have_count(0)
         expect(page.locator(".ring .node.paused")).to_have_count(0)
 
@@ -66,11 +66,11 @@ class TestBranches:
         )
         assert origin is not None
         alike = int(origin[1]) - 1
-        page.get_by_role("button", name="Compare original run with what is shown").click()
+        page.get_by_role("button", name="Compare original run with the current branch").click()
         told = page.locator(".compare-told")
-        expect(told).to_contain_text(f"The first {alike} lines are the same.")
+        expect(told).to_contain_text(f"The first {alike} events are the same.")
         expect(told).to_contain_text("n1 has lost its link to n3")
-        slider = page.get_by_role("slider", name="Line", exact=True)
+        slider = page.get_by_role("slider", name="Row", exact=True)
         expect(slider).to_have_value(str(alike))
         here = page.locator(".compare-here")
         expect(page.locator(".compare-here.differs")).to_have_count(2)

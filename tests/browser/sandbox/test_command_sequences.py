@@ -46,10 +46,10 @@ class TestAfterACommand:
         page.keyboard.press("End")
         part(page)
         # It stays at the command, and that is no look back.
-        expect(page.locator("#panel")).not_to_contain_text("You look back")
+        expect(page.locator("#panel")).not_to_contain_text("You are at the earlier event")
         select_node(page, "n4")
         wish(page)
-        do(page, "Do it")
+        do(page, "Apply")
         expect(answer(page)).to_contain_text("n4")
         expect(answer(page)).to_have_class("done")
         expect(branches(page)).to_have_count(0)
@@ -64,7 +64,7 @@ class TestAfterACommand:
             do(page, name)
             expect(page.locator(".commands > .sent li .text")).to_contain_text(name.lower())
             expect(answer(page)).to_have_class("done")
-        expect(page.locator("#panel")).not_to_contain_text("You look back")
+        expect(page.locator("#panel")).not_to_contain_text("You are at the earlier event")
         part(page)
         expect(branches(page)).to_have_count(0)
 
@@ -103,11 +103,13 @@ class TestExplore:
         told = page.locator(".explore .answer")
         head = told.locator("strong")
         if is_whole:
-            expect(head).to_have_text("✓ It cannot go wrong within these bounds.", timeout=120_000)
+            expect(head).to_have_text(
+                "✓ No violation is possible within these bounds.", timeout=120_000
+            )
         else:
             expect(head).to_have_text(
                 re.compile(
-                    r"^✓ It cannot go wrong with (\d) further ballots?; \d were not all searched\.$"
+                    r"^✓ No violation is possible with (\d) further ballots?; the search with \d is incomplete\.$"
                 ),
                 timeout=180_000,
             )

@@ -59,7 +59,7 @@ class TestLinks:
         told = sandbox.get_by_role("alert")
         expect(told).to_have_count(0)
         sandbox.evaluate("text => { location.hash = `#sandbox=${text}`; }", text)
-        expect(told).to_contain_text("This link to a sandbox is damaged")
+        expect(told).to_contain_text("This sandbox link is damaged")
         follow(sandbox, "story=basic", at="n1/1/3")
         expect(told).to_have_count(0)
 

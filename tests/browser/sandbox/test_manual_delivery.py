@@ -22,12 +22,12 @@ class TestMessages:
         # The list stays where it was, for the next one.
         expect(waiting.filter(has_text="Promise n2 → n1")).to_have_count(1)
         assert place(page) > before
-        waiting.filter(has_text="timer").first.get_by_role("button", name="Let it run out").click()
+        waiting.filter(has_text="timer").first.get_by_role("button", name="Fire").click()
         # What answered the command before speaks of timers that run out, too.
         done(page, "fire n1's timer")
         for _ in range(4):
             page.keyboard.press("ArrowLeft")
-        page.get_by_role("button", name="Take another turn from here").click()
+        page.get_by_role("button", name="Start a branch from here").click()
         expect(branches(page)).to_have_count(2)
         # Faults of the network have nothing to act on here.
         expect(page.get_by_role("button", name="Partition…")).to_have_count(0)
@@ -62,8 +62,8 @@ class TestMessages:
         waiting = page.locator(".held li")
         expect(waiting).to_have_count(1)
         expect(waiting).to_contain_text("Accept n1 → n2, 1.n1, 'apple'")
-        expect(page.locator("section.held")).to_contain_text("A gate holds these")
-        expect(page.locator("section.held")).not_to_contain_text("Nothing moves")
+        expect(page.locator("section.held")).to_contain_text("A hold fault keeps these")
+        expect(page.locator("section.held")).not_to_contain_text("Messages wait until")
         waiting.get_by_role("button", name="Deliver").click()
         done(page)
 
@@ -79,8 +79,8 @@ class TestMessages:
         expect(waiting.nth(1)).to_contain_text("Prepare n1 → n2")
         first = waiting.nth(0).inner_text()
         second = waiting.nth(1).inner_text()
-        assert "older one goes first" not in first
-        assert "(the older one goes first)" in second
+        assert "older one first" not in first
+        assert "(deliver the older one first)" in second
         expect(waiting.nth(0).get_by_role("button", name="Deliver")).to_be_enabled()
         younger = waiting.nth(1).get_by_role("button", name="Deliver")
         expect(younger).to_be_disabled()

@@ -70,7 +70,7 @@ def delivered(before: int, after: list[int], at: int) -> bool:
 FATES = (
     (201, by_key, "Drop it", "drop_message", {}, dropped),
     (202, on_the_ring, "Delay it by 50 ms", "delay_message", {"delay_ms": 50}, delayed),
-    (203, on_the_canvas, "Double it", "duplicate_message", {}, doubled),
+    (203, on_the_canvas, "Duplicate it", "duplicate_message", {}, doubled),
     (204, by_key, "Deliver it now", "deliver_message", {}, delivered),
     (205, on_the_ring, "Deliver it now", "deliver_message", {}, delivered),
     (206, on_the_canvas, "Drop it", "drop_message", {}, dropped),

@@ -30,8 +30,8 @@ class TestQuestions:
         page.keyboard.press("End")
         page.get_by_label("Further ballots").select_option("1")
         page.get_by_role("button", name="Explore from event").click()
-        expect(page.locator(".explore .answer")).to_contain_text("It cannot go wrong")
-        expect(page.locator(".explore .answer")).to_contain_text("Chosen already")
+        expect(page.locator(".explore .answer")).to_contain_text("No violation is possible")
+        expect(page.locator(".explore .answer")).to_contain_text("Already chosen")
         expect(page.locator(".explore .answer")).to_contain_text("apple")
 
     def test_a_broken_protocol_can_go_wrong_and_the_way_is_a_branch(self, sandbox: Page) -> None:
@@ -48,8 +48,8 @@ class TestQuestions:
         )
         page.keyboard.press("End")
         page.get_by_role("button", name="Explore from event").click()
-        expect(page.locator(".explore .answer")).to_contain_text("It can go wrong")
-        page.get_by_role("button", name="Take the shortest way").click()
+        expect(page.locator(".explore .answer")).to_contain_text("A violation is possible")
+        page.get_by_role("button", name="Open the counterexample").click()
         expect(branches(page)).to_have_count(2)
         page.keyboard.press("End")
         expect(page.locator("#tab-verdict")).to_contain_text("✗")
@@ -62,8 +62,8 @@ class TestQuestions:
         for _ in range(16):
             page.keyboard.press("ArrowRight")
         page.get_by_role("button", name="Explore from event").click()
-        expect(page.locator(".explore .answer")).to_contain_text("It can go wrong")
-        page.get_by_role("button", name="Take the shortest way").click()
+        expect(page.locator(".explore .answer")).to_contain_text("A violation is possible")
+        page.get_by_role("button", name="Open the counterexample").click()
         expect(branches(page)).to_have_count(2)
         page.keyboard.press("End")
         expect(page.locator("#tab-verdict")).to_contain_text("✗")
@@ -111,7 +111,7 @@ class TestQuestions:
         )
         page.set_viewport_size({"width": 1360, "height": 1000})
         assert strange in told
-        assert told.startswith("It cannot be taken step by step here. It proposes")
+        assert told.startswith("The sandbox cannot reproduce this counterexample. It proposes")
         assert codes == ["paxos-lab whatif"]
         assert images == 0
         assert fits

@@ -38,7 +38,7 @@ def test_values_faults_answers_and_names_of_branches_are_text(sandbox: Page) -> 
     select(page, "n2")
     do(page, "Propose…")
     page.get_by_label("Value").fill(MARKUP)
-    page.locator(".form").get_by_role("button", name="Do it").click()
+    page.locator(".form").get_by_role("button", name="Apply").click()
     expect(answer(page)).to_contain_text("<img")
     expect(branches(page)).to_have_count(2)
     page.get_by_role("button", name="Rename branch 1").click()

@@ -31,7 +31,7 @@ def test_what_waits_is_in_sight_where_one_delivers_by_hand(sandbox: Page) -> Non
 def test_without_a_node_the_panel_says_what_to_do_first(sandbox: Page) -> None:
     """Below the nodes; and nothing more once one is chosen."""
     page = open_recipe(sandbox, recipe(seed=192, nodes=3, commands=[propose("pear")]))
-    hint = page.locator(".commands").get_by_text("Choose a node, and what can be done")
+    hint = page.locator(".commands").get_by_text("Choose a node to see its commands")
     nodes = page.locator(".commands > .pick-node")
     if nodes.locator("[aria-pressed=true]").count() > 0:
         nodes.locator("[aria-pressed=true]").click()

@@ -127,7 +127,7 @@ class TestInTheBrowser:
         # A cluster that rests has the form for a proposal open.
         expect(page.locator("#at .form")).to_be_visible(timeout=180_000)
         page.get_by_label("Value").fill("published")
-        page.locator(".form").get_by_role("button", name="Do it").click()
+        page.locator(".form").get_by_role("button", name="Apply").click()
         expect(page.locator("#ring .middle-chosen")).to_contain_text("published")
         expect(page.locator(".verdict-sign")).to_have_text("Safe so far")
 

@@ -98,7 +98,7 @@ def test_each_command_to_nodes_and_network(cluster: Page, by: str) -> None:
     command(n2, "Propose…", by)
     expect(page.get_by_label("Value")).to_be_focused()
     page.keyboard.type("plum")
-    use(page.get_by_role("button", name="Do it"), by)
+    use(page.get_by_role("button", name="Apply"), by)
     expect(page.locator("#ring .middle-chosen .strong")).to_have_text("plum")
     expect(n2).to_be_focused()
 

@@ -67,7 +67,7 @@ def message(
 ) -> tuple[Press, ...]:
     """The way through the form for messages; what is filled in stays for the next one."""
     fields = (("Kind", kind), ("From", way[0]), ("To", way[1]), *more.items())
-    return ("Messages…", ("What", verb), *fields, "Do it")
+    return ("Messages…", ("Fault", verb), *fields, "Apply")
 
 
 APPLE: Final = {"propose": {"at": "n1", "value": "apple", "background": True}}
@@ -111,13 +111,13 @@ FAULTS: Final = (
     Fault("isolate", ("Isolate",), {"isolate": "n2"}, (applied("isolate", "n2"),)),
     Fault(
         "partition",
-        ("Partition…", (MARK, "n3"), "Part them"),
+        ("Partition…", (MARK, "n3"), "Partition"),
         {"partition": [["n3"], ["n1", "n2"]]},
         (applied("partition", pairs=[["n1", "n3"], ["n2", "n3"]]),),
     ),
     Fault(
         "cut a cable",
-        ("Cut a link…", (MARK, "n1"), (MARK, "n3"), "Cut it"),
+        ("Cut a link…", (MARK, "n1"), (MARK, "n3"), "Cut the link"),
         CUT,
         (
             applied("cut", "n1", "n3", pairs=[["n1", "n3"]]),
@@ -190,7 +190,7 @@ FAULTS: Final = (
     ),
     Fault(
         "let one go",
-        ("Release…", "Let the first of hold-1 go"),
+        ("Release…", "Release the oldest of hold-1"),
         {"release": {"name": "hold-1", "first": 1}},
         ({"event": "message_released", "kind": "learn"},),
         before=(HOLD, APPLE),
@@ -204,7 +204,7 @@ FAULTS: Final = (
     ),
     Fault(
         "crash at a point",
-        ("Crash at…", ("When", "after_sync"), ("Kind", "accept"), ("How", "power"), "Do it"),
+        ("Crash at…", ("When", "after_sync"), ("Kind", "accept"), ("How", "power"), "Apply"),
         {"failpoint": {"node": "n2", "point": "after_sync", "kind": "accept", "power": True}},
         ({"event": "failpoint_armed", "node": "n2"},),
         then=(APPLE,),
@@ -226,7 +226,7 @@ FAULTS: Final = (
     ),
     Fault(
         "configure",
-        ("Settings…", ("Phase timeout (ms)", "900"), "Do it"),
+        ("Settings…", ("Phase timeout (ms)", "900"), "Apply"),
         {"configure": {"patience_ms": 900}},
         tuple({"event": "settings_changed", "node": node} for node in ("n1", "n2", "n3")),
     ),

@@ -177,7 +177,7 @@ class TestMatching:
         first = ask("compare", a=a, b=b)["hunks"][0]["from"]
         assert narrate(a[first]) == narrate(b[first])
         found = {"a": "apple at 3.n5", "b": "pear at 3.n5"}
-        name = "what the proposer pushes then"
+        name = "the value in the proposer's Accept afterwards"
         assert ask("differing", a=a[first], b=b[first]) == [{"name": name, **found}]
         moved = {**a[first], "seq": 1_000, "at_ns": 1, "ballot": "4.n5"}
         wanted = [{"name": "ballot", "a": "3.n5", "b": "4.n5"}]
@@ -212,7 +212,7 @@ class TestMatching:
         assert figures["Chosen"] == "apple at 1.n1"
         assert figures["Lost messages"] == "12"
         wish = next(line for line in lines if line["event"] == "propose_received")
-        assert float(figures["From the first wish to the choice"].split()[0]) > 0
+        assert float(figures["Time from first request to chosen value"].split()[0]) > 0
         assert wish["at_ns"] > lines[0]["at_ns"]
 
 

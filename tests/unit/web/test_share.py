@@ -376,7 +376,7 @@ class TestClosingLines:
         """Neither in a report nor beside another run."""
         lasted = re.search(r"<dt>Lasted</dt><dd>(.*?)</dd>", ask("report", lines=lines))
         assert lasted is not None
-        assert lasted[1] == dict(ask("figures", lines=lines))["Lasted"]
+        assert lasted[1] == dict(ask("figures", lines=lines))["Duration"]
         assert lasted[1] == f"{(lines[-3]['at_ns'] - lines[0]['at_ns']) / 1e6:.1f} ms"
 
     def test_by_time_they_leave_the_room_to_the_run(self, lines: list[Line]) -> None:
