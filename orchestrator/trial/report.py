@@ -1,4 +1,4 @@
-"""The report of a trial, as terminal text, as JSON and as JUnit XML."""
+"""The report of a trial (one run of ``paxos-lab try``), as terminal text, JSON or JUnit XML."""
 
 import enum
 from collections.abc import Sequence
@@ -41,7 +41,8 @@ _ENDS: Final = {
 }
 """The exit code and last line for each outcome of a trial.
 
-The order is the precedence: the trial's outcome is the first one here that any part has.
+The entries are in order of precedence. The outcome of the whole trial is the first entry that is
+the outcome of at least one part.
 """
 
 
@@ -50,11 +51,11 @@ class Result:
     """The result of one part.
 
     Attributes:
-        detail: a few words for the table: what was tested, or why nothing was.
+        detail: a few words for the results table: what was tested, or why the part was skipped.
         rule: the violated rule, such as ``R2``.
         sentence: what went wrong.
-        story: the unnumbered steps that lead to the failure. A tab separates a request from
-            its reply.
+        story: the steps that led to the failure, one string each. The report numbers them when
+            it prints them. In a step that has a request and a reply, a tab separates the two.
         run: the run directory, for the web UI and for ``check``.
         output: the program's last lines of output, if they may explain the failure.
     """
@@ -96,8 +97,9 @@ class Report:
     """The results of all parts of a trial.
 
     Attributes:
-        judged_as: ``acceptor``, ``node`` or ``class``; ``nothing`` if the program never answered.
-        results: the result for each part name. Graders may rely on these names.
+        judged_as: what the program was tested as: ``acceptor``, ``node`` or ``class``. It is
+            ``nothing`` if the program never answered.
+        results: the result of each part, by name. Grading scripts may rely on these names.
         required: the parts that must pass for the trial to pass.
     """
 
@@ -157,8 +159,9 @@ class Report:
         }
 
     def as_junit(self, width: int) -> bytes:
-        """Return JUnit XML with one test case per part. Only a passed case has no child element.
+        """Return JUnit XML with one test case per part.
 
+        Every case that did not pass contains a ``failure``, ``error`` or ``skipped`` element.
         A part that was not checked is ``skipped`` if the trial passed, and an ``error`` otherwise.
         """
         suite = ET.Element("testsuite", name="paxos-lab try", tests=str(len(self.results)))
@@ -169,7 +172,7 @@ class Report:
             case = ET.SubElement(suite, "testcase", classname=name.partition(".")[0], name=name)
             if result.outcome is not Outcome.KEPT:
                 tag = tags.get(result.outcome, "error")
-                # Many graders count skipped tests as passed.
+                # Many grading tools count a skipped test as passed, so report an error instead.
                 if tag == "skipped" and self.exit_code:
                     tag = "error"
                 why = ET.SubElement(case, tag)

@@ -1,4 +1,8 @@
-"""A simulated world that can be interrupted at an event, with access to messages in flight."""
+"""The simulated cluster behind the sandbox, in which a user can take over a running scenario.
+
+The scenario runs until its log has a given number of events and is then interrupted, so that the
+user's commands can continue from there. Those commands can also act on messages in flight.
+"""
 
 import heapq
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -20,16 +24,25 @@ from paxos.simulator.world import World
 
 _TICK_NS: Final = 1_000
 _EVENTS_A_LINE: Final = 20
-"""Simulator steps allowed per log event. This also bounds a run that logs nothing."""
+"""The number of simulator steps that a run may take for each event that its log may hold.
+
+The resulting step limit stops a run that keeps taking steps without logging anything.
+"""
 
 _SETTLE_S: Final = 15.0
 
 BY_HAND: Final = "by hand"
-"""The ``rule`` of a message filter event that a sandbox command caused."""
+"""The value of the ``rule`` field when the user drops, delays or duplicates a single message.
+
+In other events of these kinds, the field names the message filter rule that matched the message.
+"""
 
 
 class ScenarioCut(Exception):
-    """The scenario is interrupted, because the log has reached the first command's ``after``."""
+    """Raised to interrupt the scenario at the point where the user takes over.
+
+    The ``after`` field of the user's first command gives that point as a number of log events.
+    """
 
 
 class Full(Exception):
@@ -40,10 +53,11 @@ class SandboxWorld(World):
     """A world with a size limit, in which a waiting scenario can be interrupted at an event.
 
     Attributes:
-        first: the number of start-up events before the run's first event.
-        cut_at: the number of events at which a waiting scenario is interrupted.
-        remembering: the network.
-        wait_count: the number of simulator steps taken on behalf of a wait.
+        first: the number of events that the nodes logged while starting, before the run began.
+        cut_at: the scenario is interrupted once the run has logged this many events.
+        remembering: the same object as ``network``, declared with its more specific type.
+        wait_count: the number of simulator steps taken while the scenario was waiting for
+            something, such as a reply. Steps that only carry out a command are not counted.
         end_count: the number of process exits.
     """
 
@@ -85,8 +99,10 @@ class SandboxWorld(World):
     def advance(self, until_ns: int) -> bool:
         """Take the next simulator step; return ``False`` if none is due by ``until_ns``.
 
-        If ``until_ns`` is the current time, the scenario is not interrupted, because its events
-        with this timestamp may sort earlier in the merged log.
+        The scenario is interrupted only by a call that may move the clock forward. When
+        ``until_ns`` is the current time, the scenario may still log events with the current
+        timestamp. The merged log may sort those events before the interruption point, so
+        interrupting now could remove events that the user has already seen.
 
         Raises:
             ScenarioCut: the waiting scenario is interrupted.
@@ -107,10 +123,11 @@ class SandboxWorld(World):
 
     @property
     def is_cut_between(self) -> bool:
-        """Whether a step for several nodes must stop before the next node.
+        """Whether to interrupt a step that acts on several nodes before it reaches the next node.
 
-        It must not if a node has logged an event at the current time, because in the merged log
-        that event sorts after the orchestrator's events for the remaining nodes.
+        The step is not interrupted if any node has logged an event at the current time. The merged
+        log sorts such an event after the orchestrator's events for the step's remaining nodes, so
+        the step must also be applied to those nodes.
         """
         if not self.is_cut:
             return False
@@ -118,11 +135,12 @@ class SandboxWorld(World):
         return all(line["node"] == "orchestrator" for line in now)
 
     def begin_step(self) -> None:
-        """Advance by the microsecond that precedes every scenario step.
+        """Advance the clock by one microsecond, as is done before every scenario step.
 
         Raises:
-            ScenarioCut: the scenario is interrupted. The next :meth:`tick` completes the
-                microsecond, as the step would have.
+            ScenarioCut: the scenario was interrupted during this microsecond. The next call of
+                :meth:`tick` then advances only to the end of the same microsecond, so the user's
+                command runs at the time at which the scenario's step would have run.
         """
         until_ns = self._owed_ns = self.now_ns + _TICK_NS
         waited = self.wait_count
@@ -132,7 +150,7 @@ class SandboxWorld(World):
         self.wait_count = waited
 
     def tick(self) -> None:
-        """Advance by a microsecond. This is part of a command, so it is never interrupted."""
+        """Advance the clock by one microsecond as part of a user's command, without interruption."""
         until_ns = self.now_ns + _TICK_NS if self._owed_ns is None else self._owed_ns
         self._owed_ns = None
         while self.uncut(self.advance, until_ns):
@@ -174,13 +192,14 @@ class SandboxWorld(World):
                 self._note("message_duplicated", node, given, name, copies=1)
                 self.push(first[0] + self.latency_ns(), first[2], first[3])
             case _:
-                # Deliver it right after this command, by the normal path, so that it is logged.
+                # Schedule the arrival for now. The message then arrives right after this command
+                # and is logged like any other message.
                 self.push(self.now_ns, first[2], first[3])
 
     def _note(self, event: str, node: Node, given: Given, name: str, **more: Any) -> None:
         """Log what happened to a message, as an event of its recipient."""
         if not node.up:
-            raise NotPossible(f"{node.name} is down, and {name} is lost anyway")
+            raise NotPossible(f"{node.name} is down, so message {name} will be lost anyway")
         passage = Passage(given.source, node.node_id, given.kind, given.instance, name)
         node.write(passage.line(event, BY_HAND, **more))
 
@@ -224,7 +243,11 @@ class CutWorld(VirtualWorld):
         return list(self._sandbox.uncut(super().end, verb, nodes))
 
     def settle(self, node: str, limit_s: float) -> None:
-        """Let a delivery take effect, even if its own time limit is zero."""
+        """Wait, without interruption, until a node has finished handling a delivered message.
+
+        The wait may last at least ``_SETTLE_S`` simulated seconds even if ``limit_s`` is smaller,
+        so that a delivery step with a time limit of zero still takes effect.
+        """
         self._sandbox.uncut(super().settle, node, max(limit_s, _SETTLE_S))
 
 

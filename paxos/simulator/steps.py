@@ -1,11 +1,12 @@
-"""A cache of protocol transitions. Handlers are pure functions of (state, input).
+"""A cache of the protocol's state transitions, which makes simulations faster.
 
-A simulation revisits the same few states, and so do simulations with other seeds. Each state
-therefore stores, for every input that it has seen, the next state and the effects with their log
-events. An input that is new to a state always goes to the real protocol core and recorder.
+The protocol core is a pure function of a state and an input, so its results can be reused. A
+simulation visits the same few states many times, and so do simulations with other seeds. For every
+input that a state has received, the cache stores the next state and the effects with their log
+events. The first time that a state receives an input, the real protocol core computes the result.
 
-Equal states and inputs are interned, so a transition is found by identity without hashing the
-state again.
+States and inputs are interned: equal ones are represented by a single object. A transition can
+therefore be looked up by object identity, without hashing the whole state again.
 """
 
 from dataclasses import dataclass
@@ -20,16 +21,21 @@ STATE_LIMIT: Final = 5_000
 """The maximum number of cached states. The whole cache is cleared when it is full."""
 
 BLANK: Final[Line] = dict.fromkeys(HEADER) | {"v": SCHEMA_VERSION}
-"""An empty event header. Templates include it, because copying is cheaper than building."""
+"""The header fields of a log event, with only the schema version filled in.
+
+Every cached event already contains these fields. To log an event, a node copies the cached one and
+fills in the header, which is faster than building a new dictionary.
+"""
 
 
 class Given:
-    """An interned input.
+    """An interned input to the protocol core, such as a received message or a timeout.
 
     Attributes:
-        kind: the name by which failpoints match it. For a message, the message kind.
+        kind: the kind of input, such as ``prepare``. Failpoints select inputs by this name.
         source: the sender, or 0 if the input is not a message.
-        is_reply: whether it answers a request, in which case the receiver filters it.
+        is_reply: whether the input is a reply to a request. Message filter rules, such as drop
+            and delay, are applied to a reply at its receiver, and to a request at its sender.
         timer: the timer that fired, if the input is a timeout.
     """
 
@@ -60,7 +66,11 @@ class SendAct:
 
 @dataclass(slots=True, eq=False)
 class PersistAct:
-    """A record to write. It is logged after the sync or, without ``sync``, before the write."""
+    """A record to write to disk.
+
+    If ``sync`` is true, the event is logged after the record has been synced. Otherwise the event
+    is logged before the record is written.
+    """
 
     line: Line
     records: tuple[protocol.Record]
@@ -95,7 +105,11 @@ class AnswerAct:
 
 @dataclass(slots=True, eq=False)
 class PassAct:
-    """A client request to forward. It travels like a message, and the receiver renumbers it."""
+    """A client request to forward to another node.
+
+    The request crosses the network like any message. The receiving node handles it as a new
+    request, and gives it a request number of its own.
+    """
 
     line: Line
     to: protocol.NodeId
@@ -112,6 +126,7 @@ class CachedStep:
 
     Attributes:
         line: the input's log event, without its ``cause``.
+        after: the next state.
         acts: the effects, in order.
     """
 
@@ -154,7 +169,8 @@ class StepCache:
             self._givens.clear()
             self._firsts.clear()
             self.cleared_count += 1
-        # Use setdefault to hash only once: hashing costs more than building a spare State.
+        # Hashing a state is slow. setdefault hashes it once, whereas a lookup followed by an
+        # insertion would hash it twice. That saves more than an unused State object costs.
         return self._states.setdefault(instance, State(instance))
 
     def first(
@@ -228,7 +244,7 @@ class StepCache:
             case protocol.Answer():
                 return AnswerAct(line, effect)
             case _:
-                raise AssertionError(f"an effect with a line and nothing to do: {effect}")
+                raise AssertionError(f"the simulator cannot carry out this effect: {effect}")
 
 
 TABLE: Final = StepCache()

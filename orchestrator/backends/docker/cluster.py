@@ -76,8 +76,8 @@ class DockerCluster:
     """The containers of one cluster that `make up` created. Implements ``Cluster``.
 
     Args:
-        places: the location of the lock that keeps two runs from using one cluster.
-        only_look: take no lock. For callers that change nothing.
+        places: the lab directory. It holds the lock that keeps two runs from using one cluster.
+        only_look: do not take that lock. Use this if you only inspect the cluster.
         layout: the names and addresses; by default those of `make up`.
 
     Raises:
@@ -116,8 +116,13 @@ class DockerCluster:
         self.cables: Cables | None = DockerCables(self._api, self._layout, self._removed)
 
     def muster(self) -> Membership:
-        """Ask the nodes for the membership. If one is silent, inspect the volumes (slower)."""
-        # Skip the check for unsafe nodes, which must be started even on a damaged disk.
+        """Find out which nodes are available, and which of them vote.
+
+        Asking the nodes is fastest. If a node does not answer, or if the nodes report different
+        cluster IDs, their volumes are inspected instead.
+        """
+        # An "unsafe" cluster is one that allows disk faults. Its disks are not checked here,
+        # because a scenario may damage a disk on purpose to see how the node reacts at start-up.
         if not self._layout.unsafe:
             self.roster = self._by_nodes() or self._by_volumes()
         return self.roster
@@ -136,7 +141,7 @@ class DockerCluster:
         return Membership(self.world, self.members, voteless=voteless)
 
     def _by_volumes(self) -> Membership:
-        # Use the image's ID, because another checkout may have taken over its tag.
+        # Use the image's ID, because another checkout may have built a new image with the same tag.
         node = next(node for node in self.members if node not in self._removed)
         image = engine.inspect(self._api, self._container(node), node)["Image"]
         return Membership.of(
@@ -181,7 +186,7 @@ class DockerCluster:
 
     def wait_exit(self, node: str, limit_s: float) -> Exit | None:
         """Wait for the container to exit; return ``None`` on timeout."""
-        with engine.doing(f"waiting for the end of {node}"):
+        with engine.doing(f"waiting for {node} to exit"):
             try:
                 # The SDK types the timeout as an int, but requests accepts fractions.
                 answer = self._api.wait(self._container(node), timeout=max(0.05, limit_s))  # type: ignore[arg-type]
@@ -195,7 +200,7 @@ class DockerCluster:
 
     def complaint(self, node: str) -> str:
         """Return the end of a node's standard error since its last start."""
-        with contextlib.suppress(LabError), engine.doing(f"reading what {node} has said"):
+        with contextlib.suppress(LabError), engine.doing(f"reading the standard error of {node}"):
             since = datetime.fromisoformat(self._state(node)["StartedAt"][:19] + "+00:00")
             data = self._api.logs(
                 self._container(node), stdout=False, stderr=True, since=since.timestamp()
@@ -216,9 +221,13 @@ class DockerCluster:
             return copy_steadily(self._api, self._container(node), STATE_FOLDER, place)
 
     def hurt_disk(self, node: str, hurt: Callable[[Path], str]) -> str:
-        """Inject a fault into the volume of a stopped node, by editing a copy and writing it."""
+        """Inject a fault into the volume of a stopped node.
+
+        The files are copied from the volume to a temporary directory, ``hurt`` damages them
+        there, and the result is copied back into the volume.
+        """
         if self.condition(node) is not Condition.EXITED:
-            raise LabError(f"{node} runs: what is done to its disk is for a node that is down")
+            raise LabError(f"cannot change the disk of {node} while it is running: stop it first")
         with tempfile.TemporaryDirectory(prefix="paxos-lab-") as folder:
             place = Path(folder) / node
             copy_state(self._api, self._container(node), STATE_FOLDER, place)
@@ -250,10 +259,10 @@ class DockerCluster:
             finally:
                 self._api.remove_container(made, force=True)
         if code != 0:
-            raise LabError(f"removing files from the volume of {node} ended with code {code}")
+            raise LabError(f"removing files from the volume of {node} failed with exit code {code}")
 
     def close(self) -> None:
-        """Release the cluster, which keeps running."""
+        """Close the connection to Docker and release the lock. The containers keep running."""
         self._api.close()
         self._give_up_lock()
 
@@ -270,7 +279,7 @@ class DockerCluster:
             with engine.doing(f"sending {name} to {node}"):
                 self._api.kill(self._container(node), name)
         except LabError as error:
-            # It is no error if the container has just exited by itself.
+            # Docker refuses to signal a container that has just exited, which is not an error.
             cause = error.__cause__
             conflict = isinstance(cause, APIError) and cause.status_code == _CONFLICT
             if not conflict or self.condition(node) is not Condition.EXITED:
@@ -281,7 +290,12 @@ class DockerCluster:
         return exit_
 
     def _reason(self, node: str, code: int) -> str:
+        """Return why a container exited, for the ``reason`` of its ``node_exited`` event.
+
+        Stored scenarios may match these texts, so their wording must not change.
+        """
         if self._state(node)["OOMKilled"]:
+            # The kernel's out-of-memory killer ended the process.
             return "SIGKILL of the kernel: it used up its memory limit"
         with contextlib.suppress(ValueError):
             return signal.Signals(code - 128).name
@@ -290,7 +304,7 @@ class DockerCluster:
     def _confirm(self, node: str, wanted: Condition, evidence: str) -> str:
         found = self.condition(node)
         if found is not wanted:
-            raise LabError(f"{node} is {found} and not {wanted}")
+            raise LabError(f"{node} should be {wanted}, but Docker reports that it is {found}")
         return evidence
 
     def _find_removed(self) -> list[str]:
@@ -360,7 +374,8 @@ def own(places: Places, layout: Layout) -> IO[bytes]:
     """Lock a cluster until the returned file is closed.
 
     Raises:
-        LabError: another run uses it, another lab directory owns it, or the engine is remote.
+        LabError: another run is using the cluster, another lab directory owns the cluster, or
+            the Docker engine is on another machine.
     """
     engine.need_near_engine()
     with engine.connect() as api:
@@ -372,7 +387,7 @@ def copy_state(api: docker.APIClient, container: str, folder: str, target: Path)
     """Copy a state directory out of a container, which need not be running.
 
     Args:
-        folder: its path in the container.
+        folder: the path of the state directory in the container.
         target: the directory to create or replace.
 
     Raises:
@@ -387,7 +402,8 @@ def copy_state(api: docker.APIClient, container: str, folder: str, target: Path)
         fresh.mkdir(parents=True)
         with tarfile.open(fileobj=data) as archive:
             for member in archive:
-                # Skip subdirectories: they hold replaced disks, with the same file names.
+                # Copy only the top-level files. A subdirectory holds an old disk that `recover`
+                # set aside, and its files have the same names as the current ones.
                 _, _, name = member.name.partition("/")
                 is_state = member.isfile() and "/" not in name
                 content = archive.extractfile(member) if is_state else None
@@ -403,7 +419,7 @@ def write_state(api: docker.APIClient, container: str, folder: str, source: Path
     """Copy files into the state directory of a stopped container.
 
     Args:
-        folder: its path in the container.
+        folder: the path of the state directory in the container.
 
     Raises:
         LabError: the engine refused.
@@ -423,7 +439,10 @@ def write_state(api: docker.APIClient, container: str, folder: str, source: Path
 def copy_steadily(
     api: docker.APIClient, container: str, folder: str, target: Path
 ) -> dict[str, Any]:
-    """Copy and read a state directory. Retry on failure, because the node may be writing to it.
+    """Copy a state directory out of a container, and return its parsed contents.
+
+    A copy can be inconsistent if the node was writing at the time, so a copy that cannot be
+    parsed is made again.
 
     Raises:
         LabError: the engine refused, or the copy is damaged.

@@ -202,7 +202,7 @@ class LocalCluster:
     def hurt_disk(self, node: str, hurt: Callable[[Path], str]) -> str:
         """Inject a fault into the state directory of a node that is down."""
         if self.condition(node) is not base.Condition.EXITED:
-            raise LabError(f"{node} runs: what is done to its disk is for a node that is down")
+            raise LabError(f"cannot change the disk of {node} while it is running: stop it first")
         return hurt(self._folder / node)
 
     def close(self) -> None:

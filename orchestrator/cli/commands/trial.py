@@ -34,7 +34,7 @@ PARTS: Final[tuple[runner.Part, ...]] = (
 
 _START_LIMIT_S: Final = 25.0
 _TIME_FACTORS: Final = {"local": 1, "docker": 3}
-"""Factor on the default time limit for each world, because containers start slowly."""
+"""The multiplier for the default time limit. It is higher on Docker: containers start slowly."""
 
 Rows = Iterable[tuple[str, Result]]
 
@@ -42,7 +42,8 @@ Rows = Iterable[tuple[str, Result]]
 class _DashAwareCommand(click.Command):
     """A command that records whether ``--`` was given, because click drops it.
 
-    ``--`` distinguishes a script to run from a file of classes to load.
+    The distinction matters for Python files: ``try -- x.py`` runs the file as a program, whereas
+    ``try x.py`` loads the classes that the file defines.
     """
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
@@ -59,12 +60,18 @@ class _DashAwareCommand(click.Command):
     metavar="SECONDS",
     help="Total time limit. Default: about 30 for an acceptor, 90 for a node.",
 )
-@click.option("--only", multiple=True, metavar="PART", help="Run only this part or group of parts.")
+@click.option(
+    "--only",
+    multiple=True,
+    metavar="PART",
+    help="Run only this part (one test, as named in the report) or group of parts.",
+)
 @click.option(
     "--require",
     multiple=True,
     metavar="PART",
-    help="Do not pass if this part, or a part of this group, was not checked.",
+    help="Require this part or group of parts to be checked. If a required part cannot be "
+    "checked, the result is 'no verdict' instead of 'passed'.",
 )
 @click.option(
     "--junit",
@@ -117,7 +124,8 @@ def try_command(
         click.echo(write_skeleton(*skeleton), nl=False)
         return
     if image == "":
-        # Probably an unset shell variable. A container's command must not run on the host.
+        # The name probably came from an unset shell variable. Treating it as "no image" would run
+        # a command on the host that was meant to run in a container.
         raise click.UsageError("--image is empty: give the name of a Docker image.")
     if not words and not image:
         raise click.UsageError("Give a command, for example: paxos-lab try -- node acceptor.js")
@@ -126,7 +134,8 @@ def try_command(
             f"{words[0]} is a directory: give the command that runs your program."
         )
     if junit:
-        # Report a bad path at once, and leave no earlier report behind after an interrupt.
+        # Empty the report file before the tests start. An unwritable path then fails immediately,
+        # and an interrupted run does not leave an old report that looks like its result.
         junit.write_bytes(b"")
     file = None if image else _file_of_classes(words)
     names = classes.PARTS if file else [part.name for part in PARTS]

@@ -13,15 +13,15 @@ class Cores:
     """A fixed number of worker processes, which run until the pool is closed."""
 
     def __init__(self, count: int) -> None:
-        # Use spawn so that all platforms behave the same, and so that no thread of this process is
-        # forked in the middle of an operation.
+        # Start workers with "spawn", which behaves the same on all platforms. With "fork", a
+        # worker could inherit a lock that another thread of this process was holding.
         context = get_context("spawn")
         self._count = count
         self._closed = context.RawValue(c_bool, False)
         self._pool = ProcessPoolExecutor(count, context, _start, (self._closed,))
 
     def ahead(self) -> int:
-        """Return a few tasks per process."""
+        """Return how many tasks to submit in advance: three per process, so that none is idle."""
         return 3 * self._count
 
     def submit(self, task: Callable[[], T]) -> Future[T]:
@@ -29,7 +29,11 @@ class Cores:
         return self._pool.submit(task)
 
     def wait(self, future: Future[T], deadline: float) -> bool:
-        """Wait for a task, ignoring the deadline, which could pass before the processes start."""
+        """Wait until a task has finished, and return true.
+
+        The deadline is not applied. Starting the worker processes can take longer than a short
+        time limit, and the caller would then get no result at all.
+        """
         del deadline
         wait([future])
         return True
@@ -41,6 +45,7 @@ class Cores:
 
 
 def _start(closed: c_bool) -> None:
-    # Ctrl-C reaches every process of the terminal, but only the parent should stop a worker.
+    # Ctrl-C sends SIGINT to the workers as well as to the parent process. The workers ignore it,
+    # so that the parent can shut them down in an orderly way.
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     IS_CANCELLED.set(lambda: closed.value)
