@@ -73,10 +73,10 @@ export const exhibits = {
   },
   majorities: {
     title: "Majorities overlap",
-    insight: "Any two majorities share an acceptor, so 2F + 1 nodes tolerate F crashes.",
+    insight: "Any two majorities share an acceptor, so 2F+1 nodes tolerate F crashes.",
     beats: [
       "Two majorities overlap in n3. n1 and n2 cannot reach n4 and n5, but n3 reaches every node. n1, n2 and n3 have chosen apple, and now a client asks n5 to propose pear.",
-      "Three of five acceptors are enough. n4 and n5 have crashed, and apple is still chosen. To tolerate F crashes, a cluster needs 2F + 1 nodes.",
+      "Three of five acceptors are enough. n4 and n5 have crashed, and apple is still chosen. To tolerate F crashes, a cluster needs 2F+1 nodes.",
       "With a bug, two of four acceptors count as a quorum. n1 sends Accept with Promises from n1 and n2 only. n3 and n4 could form a second quorum that shares no acceptor with the first.",
       "The two halves learn different values. n1 learned apple from n1 and n2, and n4 learns pear from n3 and n4. No acceptor is in both quorums, so no Promise reported apple to n4.",
     ],
@@ -90,7 +90,7 @@ export const exhibits = {
       ],
       then: "n3 reports apple, so n5 must propose apple. n3 is the only acceptor in both majorities, and its Promise carries the chosen value from one to the other.",
     },
-    section: "§2.2: any two majorities have an acceptor in common",
+    section: "§2.2, Choosing a value",
     challenge: "Four nodes are partitioned into two pairs, and a pair counts as a quorum. Propose apple at n1 and pear at n4.",
   },
   minority: {
@@ -155,7 +155,7 @@ export const exhibits = {
       ],
       then: "n1 sends Accept(2.n1, apple). Its disk showed that round 1 was used, and the Promise of its own acceptor reported apple.",
     },
-    section: "§2.5: a proposer remembers its highest proposal number",
+    section: "§2.5, The implementation",
     challenge: "This proposer forgets its ballots when it restarts, and only n2 has accepted apple. Kill n1, restart it and propose pear there. Compare the ballots of the two Accepts.",
   },
   schemes: {
