@@ -19,11 +19,11 @@ export const words = {
   joined,
 
   // First screen
-  welcome: "How machines agree, though messages are lost and machines crash",
-  welcomeHow: "This is Paxos at work, in a run that you can play, stop and take back: a client asks n2 for lemon, and each message is drawn. Lemon is chosen once a majority has it on disk.",
-  takeTour: "Take the tour (5 minutes)",
+  welcome: "Learn Paxos by watching it run",
+  welcomeHow: "Consensus means that several computers agree on one value, even if some crash or messages are lost. Paxos is the classic algorithm for it. Here, five nodes use Paxos to agree on the value lemon.",
+  takeTour: "Take the tour (10 minutes)",
   breakIt: "Break it yourself",
-  closeWelcome: "Close this and look around",
+  closeWelcome: "Close the welcome message",
 
   // Header and sheets
   sections: { tour: "Tour", lessons: "Lessons", sandbox: "Sandbox", live: "Live cluster", runs: "Runs", bugs: "Known bugs" },

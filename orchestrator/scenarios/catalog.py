@@ -58,6 +58,7 @@ ORDER: Final = (
     "degrade",
     "sizes",
     "tour",
+    "intro",
 )
 """The teaching order, easiest first. Scenarios that are not listed here sort last."""
 

@@ -21,7 +21,7 @@ export function challengeCard(app, acts) {
         <h2 id="challenge-title">${words.challenge} <span class="muted small">${text.title}</span></h2>
         <p>${text.challenge}</p>
       </div>
-      <button @click=${() => acts.update((now) => guided(now, room, room === "tour" ? "" : id, place))}>← ${room === "tour" ? words.backToTour : words.backToExhibit}</button>
+      <button @click=${() => acts.update((now) => guided(now, room, id, place))}>← ${room === "tour" ? words.backToTour : words.backToExhibit}</button>
       <button class="close" aria-label=${words.closeChallenge} title=${words.closeChallenge} @click=${() => acts.update((now) => learned(now, { challenge: "" }))}>✕</button>
     </section>
   `;

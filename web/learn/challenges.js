@@ -5,7 +5,7 @@
 /** @import {Recipe} from "../sandbox/state.js" */
 
 import { equal } from "../log/lines.js";
-import { placesOf } from "./guides.js";
+import { TOURS, placesOf } from "./guides.js";
 
 /**
  * @typedef {object} Challenge a sandbox exercise at the end of the tour or of a lesson
@@ -22,7 +22,7 @@ import { placesOf } from "./guides.js";
  * @returns {Challenge | undefined} undefined if the id is unknown
  */
 export function challengeOf(id) {
-  const room = id === "tour" ? "tour" : "exhibit";
+  const room = TOURS.has(id) ? "tour" : "exhibit";
   const places = placesOf(room, id);
   const place = places.findIndex(({ beat }) => beat.open !== undefined);
   if (place < 0) return undefined;

@@ -8,11 +8,10 @@
 import { violationsUpTo } from "../log/timeline.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { durable } from "./figure.js";
-import { exhibitAfter, placesOf } from "./guides.js";
+import { exhibitAfter, placeIndex, placesOf, stepsOf } from "./guides.js";
 import { openVariant } from "./list.js";
 import { guided, learned, left, mayGoOn, placeOf, predicted, sceneOf, turned, wentOn } from "./state.js";
 import { withTerms } from "./terms.js";
-import { TOUR } from "./tour.js";
 import { words } from "./words.js";
 
 const LETTERS = ["A", "B", "C", "D"];
@@ -21,30 +20,30 @@ const LETTERS = ["A", "B", "C", "D"];
 export function guide(app, acts) {
   const here = placeOf(app);
   if (here === null) return nothing;
-  const { room } = app.learn;
+  const { room, exhibit } = app.learn;
   const answered = here.beat.question === undefined ? undefined : app.learn.answers[here.key];
   const text = wordsOf(room, here);
   // Once it has been answered, what was asked about is no longer so.
   const [headline, caption] = saidOf(answered === undefined ? text.beats[here.beatNumber - 1] : (text.question?.then ?? ""));
   // A term that occurs in both is marked in the body, where an underline is less intrusive.
   const marked = new Set();
-  const body = withTerms(caption, marked);
+  const body = withDefinitions(caption, marked);
   return html`
     <section class="stage guide" aria-labelledby="guide-title" data-place=${here.key} ?data-arrived=${app.learn.arrived === sceneOf(app)?.key}>
       <div class="guide-head">
-        ${room === "tour" ? steps(acts, here) : html`<span class="muted">${words.exhibit}</span>`}
+        ${room === "tour" ? steps(acts, exhibit, here) : html`<span class="muted">${words.exhibit}</span>`}
         <span class="guide-name">${text.title}</span>
         ${here.beatCount > 1 ? html`<span class="muted small">${words.beat(here.beatNumber, here.beatCount)}</span>` : nothing}
         <button class="guide-close" aria-label=${room === "tour" ? words.leaveTour : words.leaveExhibit} title=${words.leaveTitle} @click=${() => acts.update(left)}>✕</button>
       </div>
-      <h2 id="guide-title" class="say" tabindex="-1" aria-live="polite">${withTerms(headline, marked)}</h2>
+      <h2 id="guide-title" class="say" tabindex="-1" aria-live="polite">${withDefinitions(headline, marked)}</h2>
       <div class="guide-text" id="guide-text">
         ${caption === "" ? nothing : html`<p class="caption" aria-live="polite">${body}</p>`} ${here.beat.figure === "durable" ? durable() : nothing}
         ${here.beat.question === undefined || text.question === undefined ? nothing : question(app, acts, here, text.question)}
         <div role="status">
-          ${answered === undefined ? nothing : revealed(here, text, answered)} ${trouble(app)} ${brokenSoFar(app)}
+          ${answered === undefined ? nothing : revealed(here, text, answered)} ${trouble(app)} ${here.beat.simplified ? nothing : brokenSoFar(app)}
         </div>
-        ${here.beat.open === undefined ? nothing : opening(acts, here, text, room === "tour" ? room : here.id)}
+        ${here.beat.open === undefined ? nothing : opening(acts, here, text, exhibit)}
       </div>
       ${ways(app, acts, here)}
     </section>
@@ -59,17 +58,21 @@ function saidOf(text) {
   return [headline, rest];
 }
 
+/** Mark the glossary's terms, and emphasise those that the text introduces between asterisks. @param {string} text @param {Set<string>} marked */
+function withDefinitions(text, marked) {
+  return text.split(/\*([\w-]+)\*/).map((piece, index) => (index % 2 === 0 ? withTerms(piece, marked) : html`<dfn>${withTerms(piece, marked)}</dfn>`));
+}
+
 /** @param {string | null} room @param {Place} place */
 export function wordsOf(room, { id }) {
   return room === "tour" ? words.tour[id] : words.exhibits[id];
 }
 
-/** The tour's steps as a row of buttons. @param {Acts} acts @param {Place} here */
-function steps(acts, here) {
-  const first = (/** @type {number} */ step) => placesOf("tour", "").findIndex((one) => one.stepNumber === step);
+/** The tour's steps as a row of buttons. @param {Acts} acts @param {string} tour @param {Place} here */
+function steps(acts, tour, here) {
   return html`
     <ol class="plain guide-steps" aria-label=${words.progress}>
-      ${TOUR.map(({ id }, index) => {
+      ${stepsOf("tour", tour).map(({ id }, index) => {
         const number = index + 1;
         const title = words.goToStep(number, words.tour[id].title);
         return html`<li>
@@ -78,7 +81,7 @@ function steps(acts, here) {
             aria-label=${title}
             title=${title}
             aria-current=${number === here.stepNumber ? "step" : "false"}
-            @click=${() => acts.update((now) => guided(now, "tour", "", first(number)))}
+            @click=${() => acts.update((now) => guided(now, "tour", tour, placeIndex(tour, number)))}
           >
             ${number}
           </button>

@@ -1,36 +1,55 @@
-// The tour and the exhibits as one thing: guides, which are rows of places.
+// Guides: the two tours and the lessons. A guide is a sequence of places, one for each caption.
 
 /** @import {Beat} from "./scenes.js" */
+/** @import {Step} from "./tour.js" */
 
 import { EXHIBITS } from "./exhibits.js";
+import { INTRO } from "./intro.js";
 import { TOUR } from "./tour.js";
 
 /**
  * @typedef {object} Place
- * @property {string} key names it, and its question
- * @property {string} id of its step or exhibit: where its words are
+ * @property {string} key identifies the place and its question
+ * @property {string} id of its step or lesson, under which its words are found
  * @property {Beat} beat
  * @property {number} stepNumber from 1
  * @property {number} beatNumber from 1 in its step
  * @property {number} beatCount of its step
  */
 
+/** The tours, by their keys in a link. `tour` is the original one, which only links open. */
+export const TOURS = new Map([
+  ["intro", INTRO],
+  ["tour", TOUR],
+]);
+
+/** The tour that the navigation and the welcome screen start. */
+export const MAIN_TOUR = "intro";
+
 /** @type {Map<string, Place[]>} */
-const made = new Map();
+const cache = new Map();
 
 /**
- * The places of a guide, in order.
- * @param {string} room @param {string} exhibit
+ * Return the steps of a guide; none if there is no such guide.
+ * @param {string} room @param {string} name a tour's key or a lesson's ID
+ * @returns {Step[]}
+ */
+export function stepsOf(room, name) {
+  return room === "tour" ? (TOURS.get(name) ?? []) : EXHIBITS.filter((one) => one.id === name);
+}
+
+/**
+ * Return the places of a guide, in order.
+ * @param {string} room @param {string} name a tour's key or a lesson's ID
  * @returns {Place[]}
  */
-export function placesOf(room, exhibit) {
-  const name = room === "tour" ? "tour" : exhibit;
-  let places = made.get(name);
+export function placesOf(room, name) {
+  const cacheKey = `${room}/${name}`;
+  let places = cache.get(cacheKey);
   if (places === undefined) {
-    const steps = room === "tour" ? TOUR : EXHIBITS.filter((one) => one.id === exhibit);
-    places = steps.flatMap(({ id, beats }, step) =>
+    places = stepsOf(room, name).flatMap(({ id, beats }, step) =>
       beats.map((beat, index) => ({
-        key: `${room}/${id}/${index}`,
+        key: `${room === "tour" ? name : room}/${id}/${index}`,
         id,
         beat,
         stepNumber: step + 1,
@@ -38,9 +57,14 @@ export function placesOf(room, exhibit) {
         beatCount: beats.length,
       })),
     );
-    made.set(name, places);
+    cache.set(cacheKey, places);
   }
   return places;
+}
+
+/** Return the index of a place in a tour, or -1. @param {string} tour @param {number} step @param {number} [beat] */
+export function placeIndex(tour, step, beat = 1) {
+  return placesOf("tour", tour).findIndex((one) => one.stepNumber === step && one.beatNumber === beat);
 }
 
 /** @param {string} id */
@@ -48,12 +72,12 @@ export function exhibitOf(id) {
   return EXHIBITS.find((one) => one.id === id);
 }
 
-/** The exhibit that comes after a guide; undefined after the last one. @param {string | null} room @param {string} exhibit */
+/** Return the lesson that follows a guide; undefined after the last one. @param {string | null} room @param {string} exhibit */
 export function exhibitAfter(room, exhibit) {
   return room === "tour" ? EXHIBITS[0] : EXHIBITS[EXHIBITS.findIndex((one) => one.id === exhibit) + 1];
 }
 
-/** Every place of every guide: what a test walks. @returns {Place[]} */
+/** Return every place of every guide, for the tests. @returns {Place[]} */
 export function allPlaces() {
-  return [...placesOf("tour", ""), ...EXHIBITS.flatMap(({ id }) => placesOf("exhibit", id))];
+  return [...[...TOURS.keys()].flatMap((name) => placesOf("tour", name)), ...EXHIBITS.flatMap(({ id }) => placesOf("exhibit", id))];
 }

@@ -9,7 +9,7 @@ import { challengeCard } from "./challenge.js";
 import { guide } from "./guide.js";
 import { lessonList } from "./lessons.js";
 import { isList, list, readVariants } from "./list.js";
-import { placesOf } from "./guides.js";
+import { MAIN_TOUR, placesOf } from "./guides.js";
 import { followed, guided, learned, left, predicted, mayGoOn, turned } from "./state.js";
 import { variantStage } from "./variant.js";
 import { storyOf } from "./variants.js";
@@ -34,8 +34,8 @@ export function learnStage(app, acts) {
 /** Begin the tour, or go on where it was left. @param {App} app @returns {App} */
 export function startTour(app) {
   const { room, place, exhibit } = app.learn;
-  const goesOn = room === null && exhibit === "" && place > 0 && place < placesOf("tour", "").length - 1;
-  return guided({ ...app, sheet: null }, "tour", "", goesOn ? place : 0);
+  const goesOn = room === null && exhibit === MAIN_TOUR && place > 0 && place < placesOf("tour", MAIN_TOUR).length - 1;
+  return guided({ ...app, sheet: null }, "tour", MAIN_TOUR, goesOn ? place : 0);
 }
 
 /**

@@ -5,19 +5,17 @@
 
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { EXHIBITS } from "./exhibits.js";
-import { placesOf } from "./guides.js";
+import { MAIN_TOUR, placeIndex, stepsOf } from "./guides.js";
 import { guided, placeOf } from "./state.js";
-import { TOUR } from "./tour.js";
 import { openKnownBugs } from "./list.js";
 import { words } from "./words.js";
 
 /** @param {App} app @param {Acts} acts */
 export function learnPanel(app, acts) {
   const { room, exhibit, answers } = app.learn;
-  const here = room === "tour" ? placeOf(app) : null;
+  const here = room === "tour" && exhibit === MAIN_TOUR ? placeOf(app) : null;
   const go = (/** @type {"tour" | "exhibit"} */ to, /** @type {string} */ id, /** @type {number} */ at) => () =>
     acts.update((now) => guided(now, to, id, at));
-  const first = (/** @type {number} */ step) => placesOf("tour", "").findIndex((one) => one.stepNumber === step);
   const seen = (/** @type {string} */ prefix) => Object.keys(answers).some((key) => key.startsWith(prefix));
   return html`
     <div class="contents">
@@ -25,10 +23,10 @@ export function learnPanel(app, acts) {
         <h3 id="contents-tour">${words.tourTitle}</h3>
         <p class="small muted">${words.tourIntro}</p>
         <ol class="plain contents-list">
-          ${TOUR.map(({ id }, index) => {
+          ${stepsOf("tour", MAIN_TOUR).map(({ id }, index) => {
             const current = here?.stepNumber === index + 1;
             return html`<li>
-              <button class="link ${current ? "current" : ""}" aria-current=${current ? "step" : "false"} @click=${go("tour", "", first(index + 1))}>
+              <button class="link ${current ? "current" : ""}" aria-current=${current ? "step" : "false"} @click=${go("tour", MAIN_TOUR, placeIndex(MAIN_TOUR, index + 1))}>
                 ${words.goToStep(index + 1, words.tour[id].title)}
               </button>
             </li>`;

@@ -26,7 +26,8 @@ import { find, numberOf } from "./moments.js";
  */
 
 /**
- * @typedef {Scene & {question?: Question, figure?: "durable", open?: Opening}} Beat
+ * One caption of a guide. `simplified` marks a run of an incomplete protocol, whose violations the guide does not list.
+ * @typedef {Scene & {question?: Question, figure?: "durable", simplified?: boolean, open?: Opening}} Beat
  */
 
 /**

@@ -4,7 +4,7 @@
 /** @import {Scene} from "./scenes.js" */
 /** @import {Variant} from "./variants.js" */
 
-import { exhibitAfter, exhibitOf, placesOf } from "./guides.js";
+import { TOURS, exhibitAfter, exhibitOf, placeIndex, placesOf } from "./guides.js";
 
 /** @typedef {"tour" | "exhibit" | "lessons" | "variants" | "variant"} Room */
 
@@ -21,7 +21,7 @@ import { exhibitAfter, exhibitOf, placesOf } from "./guides.js";
 /**
  * @typedef {object} Learn
  * @property {Room | null} room which room is open
- * @property {string} exhibit
+ * @property {string} exhibit the guide that is or was last open: a lesson's ID or a tour's key
  * @property {number} place of a guide: in the tour or in the exhibit that is open
  * @property {Record<string, number>} answers what was predicted: by question, the number of the answer
  * @property {string} arrived the scene that was last brought to the screen
@@ -134,7 +134,7 @@ export function learnHash(app) {
   const here = placeOf(app);
   if (here === null) return "";
   const beat = here.beatNumber > 1 ? `.${here.beatNumber}` : "";
-  return room === "tour" ? `tour=${here.stepNumber}${beat}` : `exhibit=${exhibit}${beat}`;
+  return room === "tour" ? `${exhibit}=${here.stepNumber}${beat}` : `exhibit=${exhibit}${beat}`;
 }
 
 /**
@@ -143,11 +143,10 @@ export function learnHash(app) {
  * @returns {App | null} null when the link is not for this room
  */
 export function followed(app, fields) {
-  const tour = fields.get("tour");
-  if (tour !== null) {
-    const [step, beat] = tour.split(".").map(Number);
-    const at = placesOf("tour", "").findIndex((one) => one.stepNumber === step && one.beatNumber === (beat || 1));
-    return guided(app, "tour", "", at);
+  const tour = [...TOURS.keys()].find((key) => fields.has(key));
+  if (tour !== undefined) {
+    const [step, beat] = (fields.get(tour) ?? "").split(".").map(Number);
+    return guided(app, "tour", tour, placeIndex(tour, step, beat || 1));
   }
   const [exhibit, beat] = (fields.get("exhibit") ?? "").split(".");
   if (exhibitOf(exhibit) !== undefined) return guided(app, "exhibit", exhibit, Number(beat || 1) - 1);

@@ -1,5 +1,6 @@
-// The tour: six steps over one run (scenarios/tour.yaml), and the same run
-// with one line changed. Its words are in tour_words.js, by the names used here.
+// The original tour, which #tour=… links open: six steps over scenarios/tour.yaml,
+// ending with one rule broken. Its captions are in tour_words.js. The tour that the
+// navigation starts is in intro.js.
 
 /** @import {Beat} from "./scenes.js" */
 /** @import {Moment} from "./moments.js" */
@@ -11,7 +12,7 @@ const BROKEN = "tour--ignore-accepted";
 
 const FRUIT = { story: RUN, instance: "fruit" };
 
-/** The ballots of the run, as the rounds give them. */
+/** The ballots of the run, in order. */
 const [APPLE, PEAR, APPLE_AGAIN, PEAR_AGAIN, CHERRY] = ["1.n1", "1.n5", "2.n1", "3.n5", "4.n4"];
 
 /** @type {[Moment, Moment]} */
@@ -25,12 +26,12 @@ const DUEL = [
   { point: "chosen", instance: "fruit" },
 ];
 /** @type {[Moment, Moment]} */
-const MUST_PUSH = [
+const REPORTED = [
   { event: "accept_sent", instance: "fruit", ballot: APPLE_AGAIN },
   { event: "accept_sent", instance: "fruit", ballot: PEAR_AGAIN },
 ];
 /** @type {[Moment, Moment]} */
-const WALL = [
+const PARTITION = [
   { event: "prepare_sent", instance: "fruit", ballot: PEAR_AGAIN },
   { event: "propose_answered", instance: "fruit", node: "n5" },
 ];
@@ -89,9 +90,9 @@ export const TOUR = [
     beats: [
       {
         ...FRUIT,
-        // With this one it has a quorum; n3's, which reports apple, came just before.
+        // This Promise completes the quorum. n3's, which reports apple, came just before.
         at: { event: "promise_received", instance: "fruit", node: "n5", source: "n4", ballot: PEAR_AGAIN },
-        window: MUST_PUSH,
+        window: REPORTED,
         question: {
           answers: 3,
           right: 1,
@@ -103,15 +104,15 @@ export const TOUR = [
   {
     id: "wall",
     beats: [
-      { ...FRUIT, at: { event: "fault_applied", fault: "partition" }, window: WALL },
-      { ...FRUIT, at: { event: "fault_applied", fault: "kill" }, window: WALL },
+      { ...FRUIT, at: { event: "fault_applied", fault: "partition" }, window: PARTITION },
+      { ...FRUIT, at: { event: "fault_applied", fault: "kill" }, window: PARTITION },
       {
         ...FRUIT,
         at: { event: "accepted_received", instance: "fruit", node: "n5", ballot: PEAR_AGAIN, nth: 2 },
-        window: WALL,
+        window: PARTITION,
       },
-      { ...FRUIT, at: { event: "state_recovered", instance: "fruit", node: "n3" }, window: WALL },
-      { ...FRUIT, at: { event: "value_learned", instance: "fruit", node: "n5" }, window: WALL },
+      { ...FRUIT, at: { event: "state_recovered", instance: "fruit", node: "n3" }, window: PARTITION },
+      { ...FRUIT, at: { event: "value_learned", instance: "fruit", node: "n5" }, window: PARTITION },
     ],
   },
   {
@@ -145,6 +146,10 @@ export const TOUR = [
         story: BROKEN,
         instance: "fruit",
         at: { point: "chosen", instance: "fruit", nth: 2 },
+        majorities: [
+          ["n1", "n2", "n3"],
+          ["n3", "n4", "n5"],
+        ],
         window: [{ event: "accept_sent", instance: "fruit", ballot: APPLE_AGAIN }, { event: "value_learned", instance: "fruit" }],
         open: {
           recipe: { v: 1, seed: 7, nodes: 5, variant: "ignore-accepted", manual: false, scenario: "tour", settings: {}, commands: [] },

@@ -1,19 +1,19 @@
-// The English of the tour. The names of its steps are those of tour.js.
+// The captions of the original tour, by the step IDs of tour.js.
 
 /**
  * @typedef {object} Asked
  * @property {string} ask
  * @property {string[]} answers
- * @property {string[]} why for each answer, what to say to it
- * @property {string} then what is seen now
+ * @property {string[]} why for each answer, why it is right or wrong
+ * @property {string} then the caption after the answer
  */
 
 /**
  * @typedef {object} StepWords
  * @property {string} title
  * @property {string} [insight]
- * @property {string[]} beats a caption for each; its first sentence is the headline
- * @property {Asked} [question] the first beat with a question asks it
+ * @property {string[]} beats a caption for each; its first sentence is the headline, and asterisks mark a term that it introduces
+ * @property {Asked} [question] for the step's beat that has a question
  * @property {string} [section] of "Paxos Made Simple"
  * @property {string} [challenge] what to try in the sandbox
  */
@@ -23,65 +23,65 @@ export const tour = {
   alone: {
     title: "One proposer, two phases",
     beats: [
-      "Five nodes must agree on one value, though any of them may fail. Paxos is how they do it. What is once chosen must never change, though messages are lost or late. A client asks n2 to propose lemon.",
-      "n2 has heard three of five promise: a majority, and enough. In phase 1 it asked all, itself too, to promise its number 1.n2: round 1, by n2. A promise says: I will refuse lower numbers, and this is what I have accepted so far. The dots count the answers that n2 has heard; the others' are still to come.",
-      "Three disks have lemon: it is chosen, and nobody knows it yet. In phase 2 n2 asked them to accept lemon at 1.n2. A node writes to its own disk before it answers: ◇ is a promise in memory, ◆ a written one, a filled lower half a written value. Chosen means accepted by a majority at one number.",
-      "Now everyone knows that lemon is chosen. n2 heard of three acceptances, was the first to know, and told the others. A tinted upper half means: this node knows. Chosen comes first, learned comes later.",
+      "Five nodes must agree on one value. This is *consensus*, and one such decision is an *instance*. A client asks n2 for lemon, which makes n2 a *proposer*.",
+      "n2 has a *Promise* from a *majority*, three of five. In phase 1 it sent *Prepare* with its *ballot*, 1.n2 (the paper's proposal number), to every *acceptor*, the role that votes. Each promises to reject lower ballots, and reports what it last accepted.",
+      "lemon is chosen, and nobody knows it yet. With a *quorum* of Promises, which is any majority, n2 began phase 2 and sent *Accept* with lemon. Three acceptors have written it to disk, and each then replies *Accepted*.",
+      "Every node has learned that lemon is chosen. As a *learner*, n2 counted three Accepted replies, and then told the others. A value is chosen first and learned later.",
     ],
   },
   duel: {
-    title: "A duel",
+    title: "Duelling proposers",
     beats: [
-      "A second decision: n1 wants apple, and asks everyone to accept it. Lemon stays chosen for the first; each decision has its own promises. n1 has a majority for 1.n1. But its requests wait in the network: none has arrived.",
-      "n5 has outbid n1, and asks everyone to accept pear. Its number, 1.n5, is above 1.n1: in the same round the higher name wins. So the same nodes promised again. None of them had accepted a value, so n5 is free to ask for its own.",
-      "n1's requests come too late, and are refused. Each refusal names the higher number that was promised since, 1.n5. Next n1 will try 2.n1. Such a duel can put the choice off for ever, but never make it wrong.",
-      "This time n1 is in time: apple is chosen, and nobody has noticed. Its requests reached n1, n2 and n3 before n5 could outbid it. The answers are still under way. And a request at a higher number could still overwrite those disks.",
+      "In a second instance, n1 sends Accept(1.n1, apple). lemon stays chosen in the first, because instances are independent. n1 has a majority of Promises, but its Accepts will be delayed.",
+      "n5 overtakes n1, and sends Accept(1.n5, pear). Ballots are compared by round and then by node, so 1.n5 is higher and a majority promised it. No Promise reported a value, so n5 may propose its own.",
+      "n1's Accepts arrive too late and are rejected. Each *Nack* names the higher ballot, 1.n5, so n1 will try 2.n1. Such a duel can delay the decision forever, but never make it wrong.",
+      "apple is chosen, and nobody knows it yet. This time n1's Accepts reached n1, n2 and n3 before a higher Prepare did. Their Accepted replies will be delayed.",
     ],
   },
   "must-push": {
-    title: "A question for n5",
-    beats: ["n5 is back with the highest number of all, and still wants pear. Three nodes have promised 3.n5: n4, n5 itself, and n3, which said that it has accepted apple. n1 and n2 do not answer."],
+    title: "A Promise reports a value",
+    beats: ["n5 has the highest ballot, and still wants pear. n3, n4 and n5 have promised 3.n5, and n3 reported that it accepted apple. n1 and n2 have not replied."],
     question: {
-      ask: "Which value does n5 ask everybody to accept?",
-      answers: ["pear: its number is the highest", "apple: n3 reported it", "neither: it must first find out whether apple was chosen"],
+      ask: "Which value does n5 send in its Accept?",
+      answers: ["pear, because its ballot is the highest", "apple, because n3 reported it", "Neither, until it knows whether apple is chosen"],
       why: [
-        "A higher number is no right to a value of one's own. It only means that n5 must listen first, and n3 told it of apple.",
-        "This rule is the heart of Paxos.",
-        "It cannot find out, for n1 and n2 do not answer. It need not, either. Asking for apple is right if apple was chosen, and harmless if it was not.",
+        "A higher ballot does not let n5 pick the value. It must use what the Promises report.",
+        "This is the central rule of Paxos.",
+        "It does not need to know. Proposing apple is necessary if apple is chosen, and harmless if it is not.",
       ],
-      then: "Whoever is told of a value must ask for that one. Of several it takes the one that was accepted at the highest number. n5 cannot know that apple was chosen. But any majority shares a node with the one that chose it. Here that node is n3.",
+      then: "If a Promise reports a value, the proposer must propose it. Of several values, it takes the one with the highest ballot. Any two majorities share an acceptor, here n3, so a chosen value is always reported.",
     },
   },
   wall: {
-    title: "A wall, a crash, and a disk",
+    title: "A split network and a crash",
     beats: [
-      "A wall goes up, and only one side still has a majority. n1 and n2 stand on one side, n3, n4 and n5 on the other. Nothing gets through.",
-      "n3 is killed: its memory is lost, its disk is not. On this side, n3's disk is the only one with apple.",
-      "Two of five are no majority, so n5 waits. Only what is accepted at its own number counts for it: n4 and n5 itself have accepted apple at 3.n5, the others only at 2.n1. It concludes nothing from silence: nobody can tell dead from slow.",
-      "n3 is back, and knows what its disk knows. It has promised 3.n5, and accepted apple at 2.n1. Each was written before it was said, so a restart takes back nothing that others rely on.",
-      "A third disk has apple at 3.n5, and n5 learns that apple is chosen. Behind a wall and after a crash, it tells its client: apple, not your pear.",
+      "A *partition* leaves only one side with a majority. n1 and n2 are on one side, and n3, n4 and n5 on the other. No message gets across.",
+      "n3 crashes: its memory is lost, but its disk is not. On this side, only n3 has accepted apple.",
+      "Two of five are not a majority, so n5 waits. Only ballot 3.n5 counts for n5, and only n4 and n5 have accepted apple in it. n5 cannot tell whether the others have crashed or are slow.",
+      "n3 restarts and recovers its state from disk. It has promised 3.n5, and accepted apple in ballot 2.n1. It wrote each to disk before replying, so its replies still hold.",
+      "n3 accepts too, and n5 learns that apple is chosen. Despite the partition and the crash, it can tell its client that apple is chosen and pear is not.",
     ],
   },
   late: {
-    title: "A latecomer",
-    beats: ["n4 has not heard that apple is chosen, and asks for promises at 4.n4. The wall is gone. A new client wants cherry, and 4.n4 is above every number so far."],
+    title: "A late proposer",
+    beats: ["n4 has not learned that apple is chosen, and sends Prepare(4.n4). The partition has healed. A new client wants cherry, and 4.n4 is the highest ballot so far."],
     question: {
       ask: "What will n4's client be told?",
-      answers: ["cherry is chosen: nobody has a higher number", "it failed: a value is chosen already", "apple is chosen, and its cherry is not"],
+      answers: ["cherry is chosen, because 4.n4 is the highest ballot", "The request failed, because a value is already chosen", "apple is chosen, and cherry is not"],
       why: [
-        "n4 gets its promises, and every one of them reports apple.",
-        "Those who know still answer with a plain promise. n4 goes through both phases like everybody else, and they work.",
-        "The late client is answered as well as the first one.",
+        "n4 gets its Promises, and every one of them reports apple.",
+        "Acceptors reply as usual, even if they have learned the value. Both phases succeed.",
+        "A late client gets the same value as the first one.",
       ],
-      then: "n4 was told of apple, and had to ask for apple. So apple was chosen once more, at 4.n4. A higher number is not more power: whoever comes later can only choose the same value again.",
+      then: "The Promises reported apple, so n4 had to propose it. apple was chosen again, in ballot 4.n4. A higher ballot can repeat a decision, but never change it.",
     },
   },
   break: {
-    title: "Now break it",
+    title: "Break one rule",
     beats: [
-      "One rule is taken away: a proposer need not heed what promises tell it. We are back at step 3, where n3 told n5 of apple. Look at what n5 asks for.",
-      "Two values are chosen, and two clients will be told different things. Apple was on n1, n2 and n3; now pear is on n3, n4 and n5. Every promise was kept. The rule that was taken away was all that had prevented this.",
+      "Now let the proposer ignore the reports. This is step 3 again, where n3's Promise reported apple. This time, n5 sends Accept(3.n5, pear).",
+      "Two values are chosen. n1, n2 and n3 chose apple in ballot 2.n1, and n3, n4 and n5 chose pear in ballot 3.n5. Every acceptor followed the rules: the bug is n5's Accept.",
     ],
-    challenge: "Take the run into the sandbox: put faults where you like, or go back to the unbroken protocol and try to get two values chosen.",
+    challenge: "Open this run in the sandbox and add your own faults. Then switch to correct Paxos, and try to get two values chosen.",
   },
 };

@@ -3,6 +3,7 @@
 
 import { words as base } from "../words.js";
 import { exhibits } from "./exhibit_words.js";
+import { intro } from "./intro_words.js";
 import { tour } from "./tour_words.js";
 import { variantWords } from "./variant_words.js";
 
@@ -10,13 +11,13 @@ const { joined } = base;
 
 export const words = {
   joined,
-  tour,
+  tour: { ...intro, ...tour },
   exhibits,
   ...variantWords,
 
   // Controls and labels
   tourTitle: "The tour",
-  tourIntro: "Paxos in five minutes: six steps over one recorded run, and two questions.",
+  tourIntro: "Paxos in ten minutes. The tour starts from the consensus problem, and adds one idea in each step.",
   exhibitsTitle: "Lessons",
   exhibitsIntro: "Each lesson covers one idea of Paxos. Predict what happens, watch the run, then try it yourself in the sandbox.",
   exhibit: "Lesson",

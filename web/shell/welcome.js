@@ -6,6 +6,7 @@
 import { drawn } from "../field.js";
 import { framed } from "../learn/scenes.js";
 import { find } from "../learn/moments.js";
+import { withTerms } from "../learn/terms.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { words } from "../words.js";
 
@@ -54,7 +55,7 @@ export function welcomeCard(app, act) {
     <section class="welcome" aria-labelledby="welcome-title">
       <div>
         <h2 id="welcome-title">${words.welcome}</h2>
-        <p>${words.welcomeHow}</p>
+        <p>${withTerms(words.welcomeHow)}</p>
       </div>
       <div class="welcome-acts row">
         <button class="primary" @click=${act.tour}>${words.takeTour}</button>

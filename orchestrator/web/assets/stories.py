@@ -45,6 +45,7 @@ _NODES: Final = 5
 
 _VARIED: Final = (
     ("tour", "ignore-accepted"),
+    ("intro", "ignore-accepted"),
     ("basic", "strict-accept"),
     ("bridge", "accepts-once"),
     ("crash-majority", "never-retries"),

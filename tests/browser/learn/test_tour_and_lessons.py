@@ -84,6 +84,20 @@ def test_the_tour_goes_from_moment_to_moment_by_keyboard(
     expect(stage(page)).to_have_count(0)
 
 
+def test_the_main_tour_has_its_own_links_and_ends_at_the_sandbox(
+    visit: Callable[..., Page], room: dict[str, Any]
+) -> None:
+    """Only its last step lists violations, although the simplified protocol has some too."""
+    page = visit("#intro=3")
+    at_event(page, places_of(room, "intro/majority")[0]["scene"]["at"])
+    expect(stage(page).locator(".broken")).to_have_count(0)
+    stage(page).get_by_role("button", name="1. The problem").press("Enter")
+    walk(page, places_of(room, "intro"))
+    expect(page).to_have_url(re.compile(r"#intro=11\.2$"))
+    expect(stage(page).locator(".broken")).to_contain_text("R4")
+    expect(stage(page).locator("[data-learn=sandbox]")).to_be_visible()
+
+
 @pytest.mark.parametrize("exhibit", EXHIBITS if THOROUGH else EXHIBITS[::2])
 def test_an_exhibit_goes_from_question_to_challenge(
     wide: Page, room: dict[str, Any], exhibit: str

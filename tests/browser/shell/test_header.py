@@ -91,7 +91,7 @@ def test_the_latest_run_is_one_click_away(visit: Visit, address: str) -> None:
     expect(page.locator(".title")).to_have_attribute("data-run", latest["run"])
     expect(offer).to_have_count(0)
     choose(page, "Tour")
-    expect(page).to_have_url(re.compile("#tour="))
+    expect(page).to_have_url(re.compile("#intro="))
     choose(page, "Latest run")
     expect(page).to_have_url(re.compile(f"#run={latest['run']}"))
     expect(current(page)).to_have_text("Runs")

@@ -89,14 +89,14 @@ class TestLists:
 class TestTour:
     def test_it_goes_on_where_one_left(self, shared: Page) -> None:
         """At the step and the caption at which it was left."""
-        page = followed(shared, "#tour=2")
+        page = followed(shared, "#intro=2")
         expect(stage(page).locator("[aria-current=step]")).to_have_text("2")
         page.keyboard.press("n")
-        expect(page).to_have_url(re.compile(r"#tour=2\.2$"))
+        expect(page).to_have_url(re.compile(r"#intro=2\.2$"))
         page.keyboard.press("Escape")
         expect(stage(page)).to_have_count(0)
         choose(page, "Tour")
-        expect(page).to_have_url(re.compile(r"#tour=2\.2$"))
+        expect(page).to_have_url(re.compile(r"#intro=2\.2$"))
         expect(stage(page).locator("[aria-current=step]")).to_have_text("2")
 
 

@@ -27,7 +27,9 @@ class TestWelcome:
     def test_the_simplest_run_plays_once_and_rests_where_it_is_done(self, visit: Visit) -> None:
         """It ends when every node has learned, and gives no riddle of the tour away."""
         page = visit(details=False, prepare=lambda page: recording(page, PLAY))
-        expect(page.locator(".welcome")).to_contain_text("This is Paxos at work")
+        expect(page.locator(".welcome")).to_contain_text(
+            "Consensus means that several computers agree"
+        )
         expect(page.locator(".say")).to_have_text(DONE)
         expect(page.locator(PLAY)).to_have_text("Play")
         # Whoever looks late sees the end of it alone; what was shown meanwhile is kept.
@@ -49,8 +51,8 @@ class TestWelcome:
     def test_the_tour_begins_there(self, shared: Page) -> None:
         """Its first step is shown, and the card is gone for good."""
         page = reopened(shared, "")
-        page.get_by_role("button", name="Take the tour (5 minutes)").click()
-        expect(page).to_have_url(re.compile("#tour=1"))
+        page.get_by_role("button", name="Take the tour (10 minutes)").click()
+        expect(page).to_have_url(re.compile("#intro=1"))
         expect(page.locator(".guide")).to_contain_text("1")
         expect(page.locator(".welcome")).to_have_count(0)
         page.keyboard.press("Escape")
@@ -92,7 +94,7 @@ class TestWelcome:
         viewport = {"width": width, "height": 900}
         page = visit(details=False, reduced_motion="reduce", viewport=viewport)
         expect(page.locator(".say")).to_have_text(DONE)
-        for name in ("Take the tour (5 minutes)", "Break it yourself"):
+        for name in ("Take the tour (10 minutes)", "Break it yourself"):
             expect(page.get_by_role("button", name=name)).to_be_in_viewport(ratio=1)
         expect(page.locator("#ring")).to_be_in_viewport(ratio=0.9)
         # It is the same card on a desk.

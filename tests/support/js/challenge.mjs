@@ -14,7 +14,7 @@ function shown({ challenge, mode, opening, recipes }) {
 }
 
 const request = JSON.parse(readFileSync(0, "utf-8"));
-const ids = ["tour", ...EXHIBITS.map(({ id }) => id)];
+const ids = ["intro", "tour", ...EXHIBITS.map(({ id }) => id)];
 process.stdout.write(
   JSON.stringify({
     challenges: Object.fromEntries(ids.map((id) => [id, challengeOf(id) ?? null])),

@@ -3,7 +3,8 @@
 import { readFileSync } from "node:fs";
 import { EXHIBITS } from "../../../web/learn/exhibits.js";
 import { allPlaces } from "../../../web/learn/guides.js";
-import { find } from "../../../web/learn/moments.js";
+import { INTRO } from "../../../web/learn/intro.js";
+import { find, numberOf } from "../../../web/learn/moments.js";
 import { TOUR } from "../../../web/learn/tour.js";
 import { words } from "../../../web/learn/words.js";
 import { narrate } from "../../../web/log/narration.js";
@@ -24,12 +25,14 @@ function timelineOf(story) {
 }
 
 /** Where a scene's moments are. */
-function scene({ story, at, window = [], node }) {
+function scene({ story, at, window = [], node, instance, majorities }) {
   const timeline = timelineOf(story);
   const place = find(timeline, at);
   return {
     story,
     at: place,
+    instance: instance === undefined ? null : numberOf(timeline, instance),
+    majorities: majorities ?? null,
     said: place < 0 ? null : narrate(catalogue, timeline.line(place)),
     window: window.map((moment) => find(timeline, moment)),
     lane: node === undefined || timeline.lanes.includes(node),
@@ -46,6 +49,7 @@ const told = ({ id, beats }, all) => ({
   captions: all[id]?.beats.length,
   texts: all[id]?.beats,
   questions: beats.filter((beat) => beat.question).length,
+  texts: all[id]?.beats,
   asked: all[id]?.question,
 });
 
@@ -64,6 +68,7 @@ process.stdout.write(
         linked: open === undefined ? null : await unpackRecipe(await packRecipe(open.recipe)),
       };
     })),
+    intro: INTRO.map((step) => told(step, words.tour)),
     tour: TOUR.map((step) => told(step, words.tour)),
     exhibits: EXHIBITS.map((step) => told(step, words.exhibits)),
   }),

@@ -106,7 +106,7 @@ def guided(page: Page) -> Iterator[str]:
             return
         expect(guide).to_be_visible()
         place = str(guide.get_attribute("data-place"))
-        which = "tour" if place.startswith("tour") else place.rpartition("/")[0]
+        which = place.rpartition("/")[0] if place.startswith("exhibit") else place.partition("/")[0]
         if which != (first := first or which):
             return
         yield place

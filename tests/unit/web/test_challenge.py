@@ -27,7 +27,7 @@ def recipe_of(challenge: str) -> dict[str, Any]:
     return recipe
 
 
-@pytest.mark.parametrize("challenge", ["tour", *EXHIBITS])
+@pytest.mark.parametrize("challenge", ["intro", "tour", *EXHIBITS])
 def test_a_challenge_is_shown_beside_its_run_and_whatever_becomes_of_it(challenge: str) -> None:
     """While the run is made, when it is there, and after commands at its end or in its past."""
     recipe = recipe_of(challenge)

@@ -14,6 +14,8 @@ from orchestrator.web.assets.stories import variants_json
 from paxos.sandbox import run
 from tests.support.web.lessons import EXHIBITS, places_of, told, write_stories
 
+TOURS = ("intro", "tour")
+
 
 @pytest.fixture(scope="module")
 def stories(tmp_path_factory: pytest.TempPathFactory) -> Path:
@@ -70,15 +72,17 @@ def test_there_is_an_exhibit_for_each_insight(room: dict[str, Any]) -> None:
         assert one["section"].startswith("§"), one["id"]
         assert one["challenge"], one["id"]
     ends = [place for place in room["places"] if place["open"] is not None]
-    assert len(ends) == len(EXHIBITS) + 1
+    assert len(ends) == len(EXHIBITS) + len(TOURS)
 
 
 def test_every_step_has_its_words(room: dict[str, Any]) -> None:
     """A caption for each beat, an answer to each answer."""
-    for step in room["tour"] + room["exhibits"]:
+    for step in room["intro"] + room["tour"] + room["exhibits"]:
         assert step["title"], step["id"]
         assert step["captions"] == step["beats"], step["id"]
-    asked = {step["id"]: step.get("asked") for step in room["tour"] + room["exhibits"]}
+    asked = {
+        step["id"]: step.get("asked") for step in room["intro"] + room["tour"] + room["exhibits"]
+    }
     for place in room["places"]:
         if place["question"] is not None:
             words = asked[place["key"].split("/")[1]]
@@ -183,12 +187,13 @@ def test_your_turn_with_retries_outbids_three_times_each(room: dict[str, Any]) -
     assert given_up == ["n1", "n5"] * 3
 
 
-def test_the_tours_run_breaks_when_one_line_is_changed(room: dict[str, Any]) -> None:
+@pytest.mark.parametrize("tour", TOURS)
+def test_the_tours_run_breaks_when_one_line_is_changed(room: dict[str, Any], tour: str) -> None:
     """The sandbox shows what the last step shows: R4 broken, agreement, and two clients told two values."""
     (recipe,) = [
         place["open"]["recipe"]
         for place in room["places"]
-        if place["open"] and place["key"].startswith("tour/")
+        if place["open"] and place["key"].startswith(f"{tour}/")
     ]
     broken = {one["rule"] for one in run(recipe, scenario_data())["verdict"]["violations"]}
     assert broken == {"R4", "R7", "agreement"}

@@ -1,0 +1,234 @@
+"""The captions of both tours introduce each term before using it, and agree with the log."""
+
+import json
+import re
+from collections import defaultdict
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from tests.support.web.lessons import places_of, told, write_stories
+
+TERMS = {
+    *("Prepare", "Promise", "Accept", "Accepted", "Nack", "acceptor", "proposer", "learner"),
+    *("consensus", "ballot", "majority", "quorum", "partition", "instance"),
+}
+TOURS = ("intro", "tour")
+FIRST, LAST, ALL = "n1 n2 n3", "n3 n4 n5", "n1 n2 n3 n4 n5"
+
+
+@pytest.fixture(scope="module")
+def stories(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """The folder of the stories that the guides show."""
+    return write_stories(tmp_path_factory.mktemp("stories"))
+
+
+@pytest.fixture(scope="module")
+def guides(stories: Path) -> dict[str, Any]:
+    """The texts of all guides, and the positions of their moments."""
+    return told(stories)
+
+
+def screens(guides: dict[str, Any], tour: str) -> Iterator[tuple[str, str, dict[str, Any]]]:
+    """Yield the key, caption and scene of each screen. The key of an answer ends in ``!``."""
+    steps = {step["id"]: step for step in guides[tour]}
+    for place in places_of(guides, tour):
+        _, step, beat = place["key"].split("/")
+        yield f"{step}/{beat}", steps[step]["texts"][int(beat)], place["scene"]
+        if place["then"] is not None:
+            yield f"{step}/{beat}!", steps[step]["asked"]["then"], place["then"]
+
+
+def reading_order(guides: dict[str, Any], tour: str) -> str:
+    """Return all of a tour's text in the order in which a reader meets it."""
+    steps = {step["id"]: step for step in guides[tour]}
+    texts = []
+    for key, caption, _ in screens(guides, tour):
+        step = steps[key.split("/")[0]]
+        if key.endswith("!"):
+            texts += [step["asked"]["ask"], *step["asked"]["answers"], *step["asked"]["why"]]
+        # The original tour's first title names the proposer, which its first caption introduces.
+        elif key != "alone/0":
+            texts.append(step["title"])
+        texts.append(caption)
+    return "\n".join(texts)
+
+
+@pytest.mark.parametrize("tour", TOURS)
+def test_each_term_is_introduced_once_before_it_is_used(guides: dict[str, Any], tour: str) -> None:
+    """Asterisks mark an introduction."""
+    text = reading_order(guides, tour)
+    introduced = re.findall(r"\*([\w-]+)\*", text)
+    assert len(introduced) == len(set(introduced))
+    assert set(introduced) >= TERMS
+    for term in introduced:
+        stem = term.removesuffix("y")
+        first = re.search(rf"\b[{stem[0]}{stem[0].upper()}]{stem[1:]}(?:s|y|ies)?\b", text)
+        assert first is not None
+        assert text[first.start() - 1] == "*", f"{term} is used before it is introduced"
+    assert "the paper's proposal number" in text
+
+
+@pytest.mark.parametrize("tour", TOURS)
+def test_a_caption_is_a_headline_and_at_most_two_sentences(
+    guides: dict[str, Any], tour: str
+) -> None:
+    """Longer captions push the algorithm panel off the screen."""
+    for key, caption, _ in screens(guides, tour):
+        headline, *rest = re.split(r"(?<=[.?])\s+", caption)
+        assert len(headline) <= 70, key
+        assert 1 <= len(rest) <= 2, key
+
+
+def state_at(stories: Path, scene: dict[str, Any]) -> dict[str, Any]:
+    """Compute the state of a scene's instance from the log, independently of the web UI."""
+    rows = (stories / scene["story"] / "events.jsonl").read_text("utf-8").splitlines()
+    facts: dict[str, Any] = {"promised": {}, "accepted": {}, "reports": {}, "sent": {}}
+    nodes: dict[str, set[str]] = {"learned": set(), "down": set(), "rejected": set()}
+    facts |= {"partitioned": False, "asked": {}, "answers": {}}
+    votes = defaultdict(set)
+    for event in map(json.loads, rows[: scene["at"] + 1]):
+        node, kind, accepted = event["node"], event["event"], event.get("accepted")
+        proposal = accepted and f"{accepted['ballot']} {accepted['value']}"
+        if event.get("fault") == "partition":
+            facts["partitioned"] = kind == "fault_applied"
+        elif kind == "node_exited":
+            nodes["down"].add(event["of"])
+        elif event.get("instance") != scene["instance"]:
+            continue
+        elif kind == "state_recovered":
+            nodes["down"].discard(node)
+        elif kind == "state_persisted":
+            if event.get("promised"):
+                facts["promised"][node] = event["promised"]
+            if accepted:
+                facts["accepted"][node] = proposal
+                votes[proposal].add(node)
+        elif kind == "prepare_sent":
+            facts["reports"], facts["sent"][node] = {}, f"Prepare({event['ballot']})"
+        elif kind == "accept_sent":
+            facts["sent"][node] = f"Accept({event['ballot']}, {event['value']})"
+        elif kind == "promise_received":
+            facts["reports"][event["source"]] = proposal
+        elif kind in {"propose_received", "propose_answered"}:
+            facts["asked" if kind == "propose_received" else "answers"][node] = event["value"]
+        elif kind in {"value_learned", "nack_received"}:
+            nodes["learned" if kind == "value_learned" else "rejected"].add(node)
+    facts["chosen"] = {one: " ".join(sorted(by)) for one, by in votes.items() if len(by) >= 3}
+    facts["waits"] = event.get("timer") == "retry" and event["after_ms"] > 0 and node
+    return facts | {name: " ".join(sorted(found)) for name, found in nodes.items()}
+
+
+def each(nodes: str, value: str | None) -> dict[str, str | None]:
+    """Map each of the nodes to the same value."""
+    return dict.fromkeys(nodes.split(), value)
+
+
+APPLE = {"1.n1 apple": FIRST}
+HALFWAY = {**each("n1 n5", "1.n1 lemon"), "n3": "1.n3 cherry"}
+N3_REPORTS = {"n3": "1.n1 apple", **each("n4 n5", None)}
+LATE_ACCEPT = {"n1": "Accept(1.n1, apple)", "n5": "Accept(1.n5, apple)"}
+RIVAL_ACCEPT = {"n1": "Accept(1.n1, apple)", "n5": "Accept(1.n5, pear)"}
+PLUM = {"accepted": each(FIRST, "1.n1 plum"), "promised": each(ALL, "1.n1")}
+
+FACTS: dict[str, dict[str, Any]] = {
+    "problem/0": {"asked": {"n1": "apple"}, "sent": {}},
+    "problem/1": {"asked": {"n1": "apple", "n5": "pear"}, "accepted": {}},
+    "one-acceptor/0": {"sent": RIVAL_ACCEPT, "accepted": {}},
+    "one-acceptor/1": {"accepted": {"n3": "1.n1 apple"}, "down": ""},
+    "one-acceptor/1!": {"accepted": {"n3": "1.n1 apple"}, "down": "n3", "learned": ""},
+    "majority/0": {"chosen": APPLE, "down": "", "learned": ""},
+    "majority/1": {"learned": "n1"},
+    "majority/2": {"accepted": each(FIRST, "1.n1 apple")},
+    "ballots/0": {"sent": RIVAL_ACCEPT, "chosen": APPLE},
+    "ballots/1": {
+        "accepted": each(FIRST, "1.n1 apple") | each("n4 n5", "1.n5 pear"),
+        "learned": "n1",
+        "answers": {"n1": "apple"},
+    },
+    "ballots/1!": {"chosen": APPLE | {"1.n5 pear": LAST}, "reports": {}},
+    "phases/0": {"sent": {"n1": "Prepare(1.n1)"}, "promised": {}},
+    "phases/1": {"promised": each(FIRST, "1.n1"), "accepted": {}},
+    "phases/2": {"reports": each(FIRST, None), "sent": {"n1": "Accept(1.n1, apple)"}},
+    "phases/3": {"chosen": APPLE, "learned": ""},
+    "late-proposer/0": {"sent": LATE_ACCEPT | {"n5": "Prepare(1.n5)"}, "learned": "n1"},
+    "late-proposer/1": {"reports": N3_REPORTS, "sent": LATE_ACCEPT | {"n5": "Prepare(1.n5)"}},
+    "late-proposer/1!": {"asked": {"n1": "apple", "n5": "pear"}, "sent": LATE_ACCEPT},
+    "late-proposer/2": {"chosen": APPLE | {"1.n5 apple": LAST}, "answers": each("n1 n5", "apple")},
+    "two-reports/0": {"accepted": HALFWAY, "chosen": {}},
+    "two-reports/1": {"reports": HALFWAY, "asked": {"n1": "lemon", "n3": "cherry", "n5": "kiwi"}},
+    "two-reports/1!": {
+        "sent": {
+            "n1": "Accept(1.n1, lemon)",
+            "n3": "Accept(1.n3, cherry)",
+            "n5": "Accept(1.n5, cherry)",
+        }
+    },
+    "disk/0": PLUM | {"down": ""},
+    "disk/1": PLUM | {"down": "n3"},
+    "disk/1!": PLUM | {"down": ""},
+    "partition/0": {"partitioned": True, "asked": {"n1": "fig"}, "reports": each("n1 n2", None)},
+    "partition/0!": {"partitioned": True, "chosen": {"1.n4 mango": LAST}, "answers": {}},
+    "partition/1": {"partitioned": False, "answers": each("n1 n4", "mango")},
+    "duelling/0": {"sent": {"n1": "Accept(1.n1, lime)", "n5": "Accept(1.n5, peach)"}},
+    "duelling/1": {"rejected": "n1", "promised": each(ALL, "1.n5"), "accepted": {}},
+    "duelling/2": {
+        "sent": {"n1": "Accept(2.n1, lime)", "n5": "Accept(3.n5, peach)"},
+        "accepted": {},
+    },
+    "duelling/2!": {"waits": "n1", "accepted": {}},
+    "duelling/3": {
+        "sent": {"n1": "Accept(2.n1, lime)", "n5": "Accept(3.n5, peach)"},
+        "chosen": {"3.n5 peach": "n1 n4 n5"},
+    },
+    "break-a-rule/0": {"reports": N3_REPORTS, "sent": RIVAL_ACCEPT},
+    "break-a-rule/1": {"chosen": APPLE | {"1.n5 pear": LAST}},
+    # The original tour.
+    "alone/0": {"asked": {"n2": "lemon"}},
+    "alone/1": {"sent": {"n2": "Prepare(1.n2)"}},
+    "alone/2": {"sent": {"n2": "Accept(1.n2, lemon)"}, "learned": ""},
+    "alone/3": {"learned": ALL},
+    "duel/0": {"sent": {"n1": "Accept(1.n1, apple)"}},
+    "duel/1": {"sent": RIVAL_ACCEPT, "accepted": {}},
+    "duel/2": {"rejected": "n1", "promised": each(ALL, "1.n5")},
+    "duel/3": {"chosen": {"2.n1 apple": FIRST}, "learned": ""},
+    "must-push/0": {"reports": N3_REPORTS | {"n3": "2.n1 apple"}},
+    "must-push/0!": {"sent": {"n1": "Accept(2.n1, apple)", "n5": "Accept(3.n5, apple)"}},
+    "wall/0": {"partitioned": True},
+    "wall/1": {"down": "n3", "accepted": each(FIRST, "2.n1 apple")},
+    "wall/2": {"accepted": each(FIRST, "2.n1 apple") | each("n4 n5", "3.n5 apple")},
+    "wall/3": {"down": "", "promised": each("n1 n2", "2.n1") | each(LAST, "3.n5")},
+    "wall/4": {"learned": "n5", "partitioned": True},
+    "late/0": {"learned": "n1 n2 n3 n5", "partitioned": False},
+    "late/0!": {"answers": each("n1 n4 n5", "apple")},
+    "break/0": {"sent": {"n1": "Accept(2.n1, apple)", "n5": "Accept(3.n5, pear)"}},
+    "break/1": {"chosen": {"2.n1 apple": FIRST, "3.n5 pear": LAST}},
+}
+"""What each caption states, as facts about the log at the moment shown."""
+
+
+@pytest.mark.parametrize("tour", TOURS)
+def test_every_caption_is_true_of_its_moment(
+    guides: dict[str, Any], stories: Path, tour: str
+) -> None:
+    """The facts hold, and each message or instance that a caption names is the one shown."""
+    found = {}
+    for key, caption, scene in screens(guides, tour):
+        state = state_at(stories, scene)
+        found[key] = {name: state[name] for name in FACTS[key]}
+        messages = re.findall(r"(?:Prepare|Accept)\(.*?\)", caption)
+        assert set(messages) <= set(state["sent"].values()), key
+        assert set(re.findall(r"instance (\d)", caption)) <= {str(scene["instance"])}, key
+    assert found == {key: FACTS[key] for key in found}
+
+
+@pytest.mark.parametrize("tour", TOURS)
+def test_the_last_screen_outlines_the_majorities_that_chose(
+    guides: dict[str, Any], stories: Path, tour: str
+) -> None:
+    """Together with the caption, they show that the acceptors did nothing wrong."""
+    scene = places_of(guides, tour)[-1]["scene"]
+    chose = state_at(stories, scene)["chosen"].values()
+    assert scene["majorities"] == [nodes.split() for nodes in chose]

@@ -1,0 +1,156 @@
+// The captions of the tour, by the step IDs of intro.js. A caption is a headline and
+// at most two sentences. Asterisks mark a term where it is introduced.
+
+/** @type {Record<string, import("./tour_words.js").StepWords>} */
+export const intro = {
+  problem: {
+    title: "The problem",
+    beats: [
+      "Five nodes must agree on one value. This problem is called *consensus*, and Paxos solves it even though nodes crash and messages are lost or delayed. Here, a client asks n1 for the value apple.",
+      "Another client asks n5 for pear. Either value may win, but once a value is *chosen*, it must never change. One such decision is called an *instance*.",
+    ],
+  },
+  "one-acceptor": {
+    title: "One node decides",
+    beats: [
+      "First idea: let n3 decide alone. n1 is a *proposer*: it sends its value in an *Accept* message (ignore the number 1.n1 for now). n3 is the *acceptor*, the role that votes.",
+      "n3 accepts apple and replies *Accepted*. If n3 always keeps the first value that it receives, there can be only one result.",
+    ],
+    question: {
+      ask: "What if n3 crashes, and its reply never arrives?",
+      answers: ["n1 can assume that apple won", "n5 can let n4 decide instead", "Both must wait until n3 is back"],
+      why: [
+        "n1 cannot tell whether apple or pear reached n3 first.",
+        "n4 would accept pear, although n3 has accepted apple.",
+        "Only n3 knows the result, and it may never come back.",
+      ],
+      then: "With a single acceptor, one crash stops everything. No other node knows what n3 accepted, so no other node can safely take over.",
+    },
+  },
+  majority: {
+    title: "Three of five decide",
+    beats: [
+      "Second idea: all five vote, and a *majority* decides. n3 is back, and n1, n2 and n3 have accepted apple, so apple is chosen. Any three acceptors would do, so two may be down.",
+      "n1 learns that apple is chosen. It is also a *learner*: it counts Accepted replies, and now has three. Enough acceptors to decide are called a *quorum*, and in Paxos that is any majority.",
+      "Any two majorities share an acceptor. To get pear chosen, n5 needs three acceptors too. Whichever three it reaches, at least one has accepted apple: here, n3.",
+    ],
+  },
+  ballots: {
+    title: "Competing values",
+    beats: [
+      "Acceptors must be able to vote again. Otherwise three values could split the votes 2–2–1, and none would ever be chosen. So each attempt has a unique number, its *ballot* (the paper's proposal number), and a higher ballot replaces a lower one.",
+      "n5's ballot, 1.n5, is higher than 1.n1. Ballots are compared by round (here, 1) and then by node. n4 and n5 have already accepted pear.",
+    ],
+    question: {
+      ask: "What happens when n5's Accept reaches n3?",
+      answers: ["n3 rejects pear, because apple is chosen", "n3 accepts pear, and pear is chosen too", "n3 accepts pear, which cancels apple"],
+      why: [
+        "n3 knows only its own vote. It has not learned that apple is chosen.",
+        "The higher ballot replaces n3's vote, and pear has a majority.",
+        "A decision cannot be cancelled: n1 has already told its client.",
+      ],
+      then: "Two values are chosen, so this is not enough. n3 could have reported apple, but n5 never asked. A proposer needs a first phase, in which it asks a majority.",
+    },
+  },
+  phases: {
+    title: "Paxos: two phases",
+    beats: [
+      "Start again, this time with Paxos. In phase 1, n1 sends *Prepare* with its ballot, 1.n1, and no value yet. Its messages to n4 and n5 will be delayed.",
+      "n1, n2 and n3 each reply with a *Promise*. An acceptor promises to reject lower ballots from now on. It also reports what it last accepted: here, nothing.",
+      "With a quorum of Promises, n1 starts phase 2. No Promise reported a value, so n1 is free to propose its client's. It sends Accept(1.n1, apple).",
+      "apple is chosen, and nobody knows it yet. n1, n2 and n3 have accepted it in the same ballot. n1 will learn that when it has all three Accepted replies.",
+    ],
+  },
+  "late-proposer": {
+    title: "A late proposer",
+    beats: [
+      "n5 has not heard of apple, and is asked for pear. This time it must run phase 1 first, so it sends Prepare(1.n5). Its messages to n1 and n2 will be delayed.",
+      "n3, n4 and n5 have promised ballot 1.n5. n3 reports that it accepted apple in ballot 1.n1. The other two report nothing.",
+      "n5 tells its client that apple is chosen. n3, n4 and n5 have now accepted apple in ballot 1.n5. A higher ballot can repeat a decision, but never change it.",
+    ],
+    question: {
+      ask: "Which value does n5 send in its Accept?",
+      answers: ["pear, because 1.n5 is the highest ballot", "apple, because n3 reported it", "Neither, until n1 and n2 reply"],
+      why: [
+        "That is how two values were chosen in step 4.",
+        "This is necessary if apple is chosen, and harmless if it is not.",
+        "They may have crashed, and a quorum is enough.",
+      ],
+      then: "n5 wanted pear, but it must propose apple. Any two majorities share an acceptor, so a chosen value is always reported to a later proposer.",
+    },
+  },
+  "two-reports": {
+    title: "Two different reports",
+    beats: [
+      "In a new instance, two proposers got only halfway. n1 and n5 accepted lemon in ballot 1.n1, and n3 accepted cherry in ballot 1.n3. Neither value has a majority, so nothing is chosen.",
+      "n5 is asked for kiwi, and its Promises disagree. n1 and n5 report lemon from ballot 1.n1. n3 reports cherry from ballot 1.n3.",
+    ],
+    question: {
+      ask: "Which value must n5 propose?",
+      answers: ["lemon, which is reported most often", "cherry, which has the highest ballot", "kiwi, because nothing is chosen"],
+      why: [
+        "Had ballot 1.n1 chosen lemon, n3 would have had to propose lemon too.",
+        "It is the only value that may already be chosen.",
+        "n5 cannot know that, because it has not heard from n2 and n4.",
+      ],
+      then: "n5 proposes the value with the highest reported ballot. That is cherry: for all n5 knows, n2, n3 and n4 have already chosen it.",
+    },
+  },
+  disk: {
+    title: "A crash and the disk",
+    beats: [
+      "In instance 3, n1, n2 and n3 have chosen plum. An acceptor writes to its disk before it sends a Promise or an Accepted, because other nodes rely on those replies.",
+      "n3 crashes and loses its memory. A later proposer might reach only n3, n4 and n5. Of those three, only n3 has accepted plum.",
+    ],
+    question: {
+      ask: "What must n3 know when it restarts?",
+      answers: ["Nothing, because n1 and n2 have plum", "Only what it accepted", "What it accepted and what it promised"],
+      why: [
+        "Then n3, n4 and n5 would report nothing, and could choose another value.",
+        "Without its promise, n3 could accept a ballot that it promised to reject.",
+        "These two facts are all that an acceptor has to store.",
+      ],
+      then: "n3 restarts and reads both from its disk. It has promised ballot 1.n1 and accepted plum. To the other nodes, it was merely slow.",
+    },
+  },
+  partition: {
+    title: "The network splits",
+    beats: [
+      "A *partition* cuts n1 and n2 off from the rest. No message gets across. In instance 4, n1 is asked for fig, and it has two Promises.",
+      "The partition heals, and n1 learns that mango is chosen. Its client had to wait, but gets the same answer as n4's client.",
+    ],
+    question: {
+      ask: "A client now asks n4 for mango. Which side can choose a value?",
+      answers: ["Only n3, n4 and n5", "Both sides, each its own value", "Neither side, until the partition heals"],
+      why: ["Three of five are a quorum.", "A quorum is a majority of all five nodes, not of those that reply.", "Paxos never needs a reply from every node."],
+      then: "Only the side with a majority can choose. n3, n4 and n5 choose mango, while n1 waits for a third Promise. There can never be two such sides.",
+    },
+  },
+  duelling: {
+    title: "Duelling proposers",
+    beats: [
+      "In instance 5, n5 overtakes n1. n1 finished phase 1 for lime, but its Accepts are delayed. Meanwhile, a majority has promised n5's higher ballot, 1.n5.",
+      "The acceptors reject n1's Accepts. They have promised 1.n5, and say so in a *Nack*. n1 will start again with a higher ballot.",
+      "n1 overtook n5 with 2.n1, and n5 overtook n1 with 3.n5. After four ballots, no acceptor has accepted anything.",
+      "n5 finishes while n1 waits, and peach is chosen. Paxos always guarantees *safety*: at most one value is chosen. *Liveness*, that a value is chosen at all, needs a majority and one undisturbed proposer.",
+    ],
+    question: {
+      ask: "What can go wrong if this continues?",
+      answers: ["Both values could be chosen", "No value might ever be chosen", "Nothing, because n5 always wins a tie"],
+      why: [
+        "Once a value is chosen, every higher ballot must propose it.",
+        "Each Prepare can arrive just before the other proposer's Accept.",
+        "n1 can always move on to a higher round.",
+      ],
+      then: "A duel can delay the decision forever. The remedy is *back-off*: n1 is rejected again, and now waits for a random time before it retries.",
+    },
+  },
+  "break-a-rule": {
+    title: "Break one rule",
+    beats: [
+      "Now let the proposer ignore the reports. This is step 6 again, where n3's Promise reported apple. This time, n5 sends Accept(1.n5, pear).",
+      "Two values are chosen. n1, n2 and n3 chose apple in ballot 1.n1, and n3, n4 and n5 chose pear in ballot 1.n5. Every acceptor followed the rules: the bug is n5's Accept.",
+    ],
+    challenge: "Open this run in the sandbox and add your own faults. Then switch to correct Paxos, and try to get two values chosen.",
+  },
+};
