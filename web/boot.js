@@ -1,10 +1,8 @@
-// The page's first script. A browser that loses its network for a moment, as
-// it does when another network comes up, drops what it was loading. Then the
-// page would stand at its first sentence for ever; so what did not come is
-// asked for again, and when that is in vain, too, the page says what to do.
-// It stands alone: whatever it imported might not come either.
+// The page's first script, which loads main.js with retries. A browser aborts its requests when the
+// machine's networks change, and the page would then show "Loading…" forever. If the retries fail too,
+// it shows an error. It has no static imports, because they could fail as well.
 
-/** How long to wait before each further try, in milliseconds. */
+/** The delay before each retry, in milliseconds. */
 const PAUSES_MS = [300, 1000, 3000];
 const words = {
   lost: "Paxos Lab did not load: the connection was lost, or the server has stopped. Check both, then load the page again.",
@@ -16,7 +14,7 @@ const words = {
 /** @param {number} ms */
 const pause = (ms) => new Promise((done) => setTimeout(done, ms));
 
-/** Style sheets that did not come are asked for again: by now each has come or failed. */
+/** Request the style sheets that failed again. By now each has either loaded or failed. */
 function styleAgain() {
   for (const link of /** @type {NodeListOf<HTMLLinkElement>} */ (document.querySelectorAll("link[rel=stylesheet]"))) {
     if (!hasCome(link)) link.replaceWith(link.cloneNode());
@@ -28,15 +26,15 @@ function hasCome({ sheet }) {
   try {
     return sheet !== null && sheet.cssRules !== null;
   } catch {
-    // Of one that did not come a browser may show an empty shell that must not be read.
+    // For a failed sheet, a browser may provide an empty object that throws when it is read.
     return false;
   }
 }
 
-/** A file that did not come, and not one that came and is wrong. @param {unknown} error */
+/** Return whether a module could not be fetched, as opposed to being invalid. @param {unknown} error */
 const isLost = (error) => error instanceof TypeError;
 
-/** Say that the page did not come, and what to do. @param {unknown} error */
+/** Show an error with a button to reload the page. @param {unknown} error */
 function giveUp(error) {
   const sentence = document.createElement("p");
   sentence.setAttribute("role", "alert");
@@ -66,7 +64,7 @@ async function begin() {
   }
   return import("./main.js").catch((error) => {
     giveUp(error);
-    // The console has the reason.
+    // Rethrow, so that the console shows the cause.
     throw error;
   });
 }

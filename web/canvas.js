@@ -1,11 +1,11 @@
-// What every canvas of lanes needs: its size, and what the pointer means on it.
+// Helpers for canvases that show lanes: sizing, dragging and zooming.
 
 import { laneWidth } from "./view/layout.js";
 
-/** A pointer that moved less than this was a click. */
+/** A pointer that moves less than this is a click, not a drag. */
 const CLICK_PX = 4;
 
-/** A context whose units are CSS pixels. @param {HTMLCanvasElement} canvas @param {number} width @param {number} height */
+/** Resize a canvas and return a context whose units are CSS pixels. @param {HTMLCanvasElement} canvas @param {number} width @param {number} height */
 export function sized(canvas, width, height) {
   const ratio = window.devicePixelRatio || 1;
   const [w, h] = [Math.round(width * ratio), Math.round(height * ratio)];
@@ -26,7 +26,7 @@ export function placeOn(event) {
 }
 
 /**
- * The pointer is down: to drag pans, and what has not moved is a click.
+ * Handle a pressed pointer: a drag pans, and a release without movement is a click.
  * @param {PointerEvent} event @param {(px: number) => void} pan @param {(at: [number, number]) => void} click
  */
 export function grabbed(event, pan, click) {
@@ -52,10 +52,10 @@ export function grabbed(event, pan, click) {
 }
 
 /**
- * The wheel scrolls the page, as everywhere; across it moves the lanes, and with
- * Ctrl it zooms: a pinch comes as that, too.
+ * Handle the wheel. Vertical scrolling moves the page as usual, horizontal scrolling pans the lanes,
+ * and Ctrl zooms. Browsers report a pinch as Ctrl with the wheel.
  * @param {WheelEvent} event @param {(px: number) => void} pan
- * @param {(factor: number, px: number) => void} zoom about a place, from the left of the lanes
+ * @param {(factor: number, px: number) => void} zoom around `px`, measured from the left of the lanes
  */
 export function wheeled(event, pan, zoom) {
   const isAcross = Math.abs(event.deltaX) > Math.abs(event.deltaY);

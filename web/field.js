@@ -1,5 +1,5 @@
-/** What the field holds that an event speaks of. @param {Event} event */
+/** Return the value of the form field that fired an event. @param {Event} event */
 export const typed = (event) => /** @type {HTMLInputElement | HTMLSelectElement | HTMLTextAreaElement} */ (event.target).value;
 
-/** What has just been changed is on the screen then. */
+/** Resolve once the latest state change has been drawn. */
 export const drawn = () => new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)));

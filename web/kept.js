@@ -1,10 +1,10 @@
-// What the browser keeps for the page. One that keeps no site data throws where
-// it is asked; so all is kept here, too, as long as the page stays open.
+// Access to web storage. A browser that blocks site data throws on access, so values are also kept in
+// memory while the page is open.
 
 /** @type {Map<string, string>} */
 const here = new Map();
 
-/** @typedef {"localStorage" | "sessionStorage"} Where for every visit, or for this tab */
+/** @typedef {"localStorage" | "sessionStorage"} Where shared by all visits, or private to this tab */
 
 /** @param {Where} where @param {string} name @param {string} text */
 export function keep(where, name, text) {
@@ -12,7 +12,7 @@ export function keep(where, name, text) {
   try {
     window[where].setItem(name, text);
   } catch {
-    // It is kept until the page is left.
+    // The copy in memory lasts until the page is closed.
   }
 }
 

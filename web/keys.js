@@ -1,4 +1,4 @@
-// The keyboard: every gesture of the pointer has a key.
+// Keyboard shortcuts. Every pointer gesture has a keyboard equivalent.
 
 /**
  * @typedef {"play" | "next" | "previous" | "nextPoint" | "previousPoint" | "first" | "last" | "fit" | "in" | "out" | "panLeft" | "panRight"
@@ -52,16 +52,15 @@ export function inView(command, staged) {
 /** Commands whose effect is visible only in the details, so they open the details. @type {Set<Command>} */
 export const IN_DETAILS = new Set(["find", "causes", "axis", "in", "out", "future", "fit", "panLeft", "panRight"]);
 
-/** Keys that a run of the keyboard's layout may hide behind Shift are read by their place. */
+/** Digits are matched by physical key, because some layouts need Shift to type them. */
 const DIGIT = /^Digit([1-9])$/;
 
-/** What moves the knob of a scrubber, and the choice of a list. */
+/** Keys that move a slider or change the selection of a list. */
 const MOVES = new Set(["ArrowLeft", "ArrowRight", "ArrowUp", "ArrowDown", "Home", "End", "PageUp", "PageDown"]);
 
 /**
- * Whether a key means something to the field that has the focus. All keys do
- * to a text; a scrubber and a list know few, and whoever has just used one
- * with the pointer goes on with the page's own.
+ * Return whether the focused field handles a key itself. A text field takes every key. A slider or a
+ * list takes only a few, so the page's shortcuts still work after it was clicked.
  * @param {HTMLElement} target @param {KeyboardEvent} event
  */
 export function belongsTo(target, { key, shiftKey }) {
@@ -75,20 +74,20 @@ export function belongsTo(target, { key, shiftKey }) {
     case "radio":
       return key.startsWith("Arrow");
     case "select-one":
-      // Whoever types the text of an option is led to it.
+      // Typing the text of an option selects it.
       return MOVES.has(key) || key === " " || key === "Enter" || writes(/** @type {HTMLSelectElement} */ (field), key);
     default:
       return true;
   }
 }
 
-/** Whether a key is a letter of one of a list's options. @param {HTMLSelectElement} list @param {string} key */
+/** Return whether a key is a letter in one of a list's options. @param {HTMLSelectElement} list @param {string} key */
 function writes(list, key) {
   return key.length === 1 && [...list.options].some((option) => option.text.toLowerCase().includes(key.toLowerCase()));
 }
 
 /**
- * What a key asks for; null when it belongs to what has the focus.
+ * Return the command for a key, or null if the focused element handles it.
  * @param {KeyboardEvent} event
  * @returns {Command | {node: number} | {mark: number} | null}
  */
@@ -97,7 +96,7 @@ export function commandOf(event) {
   const target = /** @type {HTMLElement} */ (event.target);
   if (event.key !== "Escape" && belongsTo(target, event)) return null;
   if (event.key === " " && target.closest("button, a, summary, input:not([type=range])") !== null) return null;
-  // The arrows of a row of tabs go from tab to tab.
+  // In a tab list, the arrows move between tabs.
   if (/^Arrow/.test(event.key) && !event.shiftKey && target.closest("[role=tablist]") !== null) return null;
   if (event.shiftKey && event.key === "ArrowRight") return "nextPoint";
   if (event.shiftKey && event.key === "ArrowLeft") return "previousPoint";

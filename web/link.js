@@ -1,14 +1,14 @@
-// A link is a moment: the hash holds what is shown (a run, a story or the
-// sandbox's recipe), the line at the cursor and the instance.
+// Links to a moment of a run. The hash holds the source (a run, a story or a sandbox recipe), the
+// event at the cursor and the instance.
 
 /** @import {App} from "./state.js" */
 
 import { keep, kept } from "./kept.js";
 
-/** The token that allows commands comes in the first address; it must not stay there. */
+/** Storage key of the token that authorises commands. The token arrives in the first URL and must not stay there. */
 const TOKEN = "paxos-lab-token";
 
-/** @param {App} app @returns {string} empty when no link can lead here, or when making it takes time (the sandbox's) */
+/** @param {App} app @returns {string} empty if there is no link, or if it is built asynchronously (the sandbox's) */
 export function hashOf(app) {
   const { source, timeline } = app;
   if (source?.kind === "live") return "#live";
@@ -16,13 +16,13 @@ export function hashOf(app) {
   return momentHash(app, `${source.kind}=${encodeURIComponent(source.name)}`);
 }
 
-/** The line at the cursor, and the instance. @param {App} app @param {string} what is shown, as it stands in a link */
+/** Return the hash for the event at the cursor and the instance. @param {App} app @param {string} what is shown, as it stands in a link */
 export function momentHash({ timeline, cursor, instance }, what) {
   const at = timeline !== null && cursor > 0 ? `&at=${timeline.nameOf(cursor)}` : "";
   return `#${what}${at}${instance === 0 ? "" : `&instance=${instance}`}`;
 }
 
-/** What a link names: a run or a story by its kind, or a room by its fields; and the moment. @param {string} hash */
+/** Parse a hash into its fields, the run or story that it names, and the moment. @param {string} hash */
 export function momentOf(hash) {
   const fields = new URLSearchParams(hash.replace(/^#/, ""));
   const kind = fields.has("run") ? "run" : fields.has("story") ? "story" : null;
@@ -37,8 +37,8 @@ export function momentOf(hash) {
 }
 
 /**
- * Take the token out of the address, where a picture of the screen or a copied
- * link would give it away, and keep it for this tab.
+ * Move the token from the URL to this tab's storage, so that a screenshot or a copied link does not
+ * reveal it.
  */
 export function takeToken() {
   const fields = new URLSearchParams(location.hash.replace(/^#/, ""));

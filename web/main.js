@@ -1,6 +1,5 @@
-// The page's start: it keeps the state, draws it, and joins the rooms. What
-// can be done is in shell/, live/, sandbox/ and command/; how the state
-// changes is in state.js.
+// The entry point: creates the store, renders the page and connects the features. Actions are in
+// shell/, live/, sandbox/ and command/; state transitions are in state.js.
 
 /** @import {App} from "./state.js" */
 /** @import {Catalogue} from "./log/types.d.ts" */
@@ -45,7 +44,7 @@ const store = makeStore({ ...change.FIRST, theme: firstTheme(), details: kept("l
 const { get, update } = store;
 /** @type {Catalogue} */
 let catalogue;
-/** Done when each list has come. */
+/** Each promise resolves when its list has loaded. */
 let offers = { runs: Promise.resolve(), stories: Promise.resolve() };
 
 const opener = makeOpener(store, () => catalogue);
@@ -68,7 +67,7 @@ const show = makeStage(store, acts, player, { ...commands, delivers: sandbox.del
 
 /* --- drawing --------------------------------------------------------------------- */
 
-/** What the page itself can be asked for, beside what every room can. @typedef {typeof pageActs} PageActs */
+/** The actions of the page's templates, in addition to the shared `Acts`. @typedef {typeof pageActs} PageActs */
 const pageActs = {
   acts,
   tour: () => update((now) => ({ ...startTour(welcomed(now)), panel: /** @type {const} */ ("learn") })),
@@ -105,22 +104,22 @@ const pageActs = {
     theme: switchTheme,
   },
   canvas: canvasActs(acts, (flight) => update((now) => change.messagePicked(now, flight))),
-  /** What can be done to what is selected on the stage, to a message, and in the panel of commands. */
+  /** Commands for the selection on the stage, for a message, and for the Commands panel. */
   menu: commands.menu,
   controls: commands.controls,
   messageActs: sandbox.messageActs,
   doing: commands.panel,
-  /** What the mode has to say beside the title, and below it or where it has no run yet. @param {App} app */
+  /** The mode's own controls: `beside` goes into the run bar, and `stage` below it or in place of a run. @param {App} app */
   beside: (app) => (app.mode === "live" ? live.beside(app) : app.mode === "sandbox" ? sandbox.beside(app) : commands.forkOffer(app)),
   /** @param {App} app */
   stage: (app) => (app.mode === "live" ? live.stage(app) : app.mode === "sandbox" ? sandbox.stage(app) : ""),
-  /** What one does here, if that is out of the ordinary. */
+  /** A usage hint for the current mode, if it needs one. */
   hint: sandbox.hint,
   /** @param {App} app */
   branches: (app) => (app.mode === "sandbox" ? sandbox.branches(app) : ""),
 };
 
-/** What a guide says is about the run that it has opened. @param {() => Promise<void>} open another one */
+/** Close the tour or lesson, whose text is about the current run, and open another run. @param {() => Promise<void>} open opens that run */
 function elsewhere(open) {
   update(left);
   return open();
@@ -142,13 +141,13 @@ function draw(app) {
   const due = panels.due(app);
   if (due) render(page(app, pageActs), root);
   if (app.timeline !== null) {
-    // Of a long run lines come when they are looked at; then they are drawn.
+    // Events of a long run are loaded on demand; redraw when they arrive.
     app.timeline.core.onLoaded = redraw;
     if (due) show.drawn(app);
     paintCanvases(app, (width) => update((now) => change.resized(now, width)));
     if (due) {
       revealRow(app);
-      // The welcome is to be read; what plays behind it would talk over it.
+      // Announcing the background run would interrupt a screen reader that reads the welcome.
       if (app.welcome !== "fresh") tell(app, get);
     }
   }
@@ -158,7 +157,7 @@ function draw(app) {
   if (due) address.keep(app);
 }
 
-/* --- what a person does ------------------------------------------------------------- */
+/* --- user actions ------------------------------------------------------------------- */
 
 /** @param {import("./keys.js").Command} key */
 function obey(key) {
@@ -175,11 +174,11 @@ function obey(key) {
   if (step === undefined) return commands.obey(command);
   update((now) => step({ ...now, playing: now.playing && !STEPS.has(command) }));
   if (command === "last") live.atEnd();
-  // The field is there once the panel has been drawn.
+  // The search field exists only after the panel has been drawn.
   if (command === "find") void drawn().then(() => document.getElementById("find-text")?.focus());
 }
 
-/** Show the run in depth, or on the stage; the next visit begins the same way. @param {boolean} details */
+/** Show or hide the details, and remember the choice for the next visit. @param {boolean} details */
 function showDetails(details) {
   keep("localStorage", "details", details ? "open" : "closed");
   update((now) => ({ ...now, details, menu: false }));
@@ -205,7 +204,7 @@ function wear(theme) {
   update((now) => ({ ...now, theme }));
 }
 
-/* --- the beginning -------------------------------------------------------------------- */
+/* --- start-up ----- -------------------------------------------------------------------- */
 
 async function begin() {
   root.replaceChildren();
@@ -229,13 +228,13 @@ async function begin() {
   }
 }
 
-/** What there is to choose from. Stories may take a moment: what is opened first does not wait for them. */
+/** Fetch the lists of runs and stories. The stories can be slow, so the first run does not wait for them. */
 function fetchOffers() {
   const offers = {
     runs: getJson("runs.json").then((found) => update((now) => ({ ...now, runs: found.runs }))),
     stories: getJson("stories.json").then((found) => update((now) => ({ ...now, stories: found.stories }))),
   };
-  // Whoever waits for one is told of its failure; that nobody waits yet is none.
+  // Avoid an unhandled rejection. Code that awaits a list later still gets its error.
   for (const list of Object.values(offers)) list.catch(() => {});
   return offers;
 }

@@ -1,7 +1,6 @@
-// The page's one state object, and how it changes: functions from state to
-// state. main.js keeps the current one and draws it. Here is what concerns
-// every run, whatever its source: the cursor, the view, what is open. Each room
-// keeps its own part (live/state.js, sandbox/state.js, command/state.js, ...).
+// The page's single state object and its transitions, which are pure functions. main.js holds the
+// current state and renders it. This file covers what all runs share: the cursor, the view and the
+// open panels. Each feature defines its own part (live/state.js, sandbox/state.js, ...).
 
 /** @import {Opened} from "./log/open.js" */
 /** @import {Timeline} from "./log/timeline.js" */
@@ -19,7 +18,7 @@ import { SCALE_LEAST, SCALE_MOST, fitScale, laneWidth, layout } from "./view/lay
 
 /** @typedef {{run: string, title: string, scenario: string, world: string, verdict: string | null, partly?: boolean, files: string[], bytes?: number}} RunEntry `bytes` of the merged log */
 /**
- * @typedef {object} StoryEntry a run in virtual time that the page can always show
+ * @typedef {object} StoryEntry a built-in simulated run
  * @property {string} name
  * @property {string} title
  * @property {"scenario" | "counterexample" | "exhibit"} kind
@@ -34,51 +33,51 @@ import { SCALE_LEAST, SCALE_MOST, fitScale, laneWidth, layout } from "./view/lay
 /** @typedef {"do" | "verdict" | "learn" | "find"} Panel */
 /** @typedef {"runs" | "share" | "compare" | "learn" | "help"} Sheet */
 /** @typedef {{kind: "run" | "story" | "file" | "live" | "sandbox", name: string}} Source */
-/** @typedef {{at?: string | number, instance?: number}} Moment of a run: a line by its name, as in a link, or by its place */
+/** @typedef {{at?: string | number, instance?: number}} Moment an event of a run, by its ID or its index */
 
-/** The state, as it is to begin with: what is missing here does not exist. */
+/** The initial state. It lists every field. */
 export const FIRST = {
   /** @type {Mode} */ mode: "replay",
-  /** @type {Source | null} */ source: null, // of what is shown
-  /** @type {any} */ meta: null, // what `run.json` says of it, or null
-  /** @type {any} */ recipe: null, // the sandbox's recipe of it, or null
-  /** @type {Record<string, any>} */ parked: {}, // what the other modes have shown, to come back to
+  /** @type {Source | null} */ source: null, // where the current run comes from
+  /** @type {any} */ meta: null, // the run's `run.json`, or null
+  /** @type {any} */ recipe: null, // the run's sandbox recipe, or null
+  /** @type {Record<string, any>} */ parked: {}, // the saved state of the other modes
   /** @type {Panel} */ panel: "verdict", // which side panel is open
   /** @type {Sheet | null} */ sheet: null, // which sheet under the header is open
-  // whether the run is shown because no link led to another: its card
-  // is open and nobody has moved yet; somebody has; the card is closed; null for any other run
+  // Progress of the first screen: "fresh" until the user steps through the run, then "touched", and
+  // "closed" once the welcome card is closed. Null for a run that was opened any other way.
   /** @type {"fresh" | "touched" | "closed" | null} */ welcome: null,
-  /** @type {string | null} */ toast: null, // a short answer to what was done last
-  /** @type {RunEntry[] | null} */ runs: null, // what the server offers; null until it has answered, or when nobody serves
+  /** @type {string | null} */ toast: null, // brief feedback on the last action
+  /** @type {RunEntry[] | null} */ runs: null, // null until the server has answered, or if there is no server
   /** @type {StoryEntry[] | null} */ stories: null,
   /** @type {string | null} */ busy: null, // what is being loaded
-  progress: 0, // how much of it, from 0 to 1; 0 where that is not known
-  /** @type {string | null} */ trouble: null, // why something cannot be shown
-  /** @type {string | null} */ notice: null, // what to know about the run that is shown
+  progress: 0, // of the loading, from 0 to 1; 0 if unknown
+  /** @type {string | null} */ trouble: null, // an error message
+  /** @type {string | null} */ notice: null, // a warning about the current run
   name: "", // of the run that is shown
   /** @type {Timeline | null} */ timeline: null,
-  cursor: -1, // the last line that has happened; -1 before the first
+  cursor: -1, // index of the current event; -1 before the first
   instance: 0, // what is shown; 0 for all
   playing: false,
-  playTo: Infinity, // where playing stops by itself; Infinity for the end
+  playTo: Infinity, // where playback stops; Infinity for the end
   speed: 1,
   /** @type {"order" | "time"} */ axis: "order",
   left: 0, // the slot at the left edge
   scale: 16, // pixels per slot
   width: 1000, // of the space-time view in pixels
-  future: true, // whether what comes after the cursor is drawn
-  peeked: false, // the same where the run asks for a guess first
-  causes: false, // whether the cursor's past and future are lit
-  hover: -1, // a line under the pointer, -1 for none
+  future: true, // whether events after the cursor are drawn
+  peeked: false, // the same, while the run asks for a prediction
+  causes: false, // whether the causal history is highlighted
+  hover: -1, // the event under the pointer, -1 for none
   selected: -1, // a message, -1 for none
   /** @type {string | null} */ node: null,
   /** @type {string[]} */ picked: [], // nodes marked for one side of a partition
   /** @type {{node: string, level: "story" | "detail" | "quiet", text: string}} */ filter: { node: "", level: "detail", text: "" },
   /** @type {"light" | "dark"} */ theme: "light",
-  details: false, // whether the run is shown in depth, or on the stage
-  why: false, // whether the stage tells the reason as well
-  proof: -1, // the line of the breach whose proofs one goes through; -1 for none
-  menu: false, // whether the stage's menu is open
+  details: false, // whether the details are open
+  why: false, // whether the stage also explains the step
+  proof: -1, // the violation whose evidence is being viewed; -1 for none
+  menu: false, // whether the header's More menu is open
   algorithm: ALGORITHM_FIRST,
   live: LIVE_FIRST,
   sandbox: SANDBOX_FIRST,
@@ -91,31 +90,31 @@ export const FIRST = {
 /** @typedef {typeof FIRST} App */
 
 const RANK = { story: 0, detail: 1, quiet: 2 };
-/** A comfortable distance between events; a whole run is shown when it fits with no less than the second. */
+/** Pixels per slot by default. A whole run is shown if it fits at SCALE_FITS or more. */
 const SCALE_USUAL = 17;
 const SCALE_FITS = 11;
 
-/** Whether the stage stands alone; who wants depth has that beside it. @param {App} app */
+/** Return whether the stage is shown without the details. @param {App} app */
 export function isStaged(app) {
   return !app.details && app.timeline !== null;
 }
 
-/** Where the page stands when it shows something of this kind. @type {Record<Source["kind"], Mode>} */
+/** The mode for each kind of source. @type {Record<Source["kind"], Mode>} */
 const MODE_OF = { run: "replay", file: "replay", story: "story", live: "live", sandbox: "sandbox" };
 
-/** What belongs to a run that is shown, and comes back with it. @type {(keyof App)[]} */
+/** The fields that are saved and restored with a run when the mode changes. @type {(keyof App)[]} */
 const OF_A_RUN = ["source", "meta", "recipe", "name", "notice", "timeline", "cursor", "instance", "left", "scale", "axis", "panel", "selected"];
 
-/** The tab of the header that a mode belongs to. @param {Mode} mode @returns {"replay" | "live" | "sandbox"} */
+/** Return the group of a mode: stories and recorded runs share "replay". @param {Mode} mode @returns {"replay" | "live" | "sandbox"} */
 export function tabOf(mode) {
   return mode === "story" ? "replay" : mode;
 }
 
-/** What a person had begun with the run that was shown. @type {Partial<App>} */
+/** Resets the interactions that were in progress on the previous run. @type {Partial<App>} */
 const STILL = { playing: false, hover: -1, selected: -1, node: null, picked: [], causes: false, busy: null, trouble: null };
 
 /**
- * Go to another mode, and find there what was left there.
+ * Switch to another mode and restore its saved state.
  * @param {App} app @param {"replay" | "live" | "sandbox"} tab @returns {App}
  */
 export function modeChanged(app, tab) {
@@ -151,8 +150,8 @@ export function opened(app, { timeline, name, source, notice, meta, recipe = nul
 }
 
 /**
- * Where a run opens: where the link says, else where it is not as it should
- * be, else at its first event that matters.
+ * Return the event at which a run opens: the one in the link, else the first violation, else the
+ * first main event.
  * @param {Timeline} timeline @param {Moment} moment
  */
 function firstCursor(timeline, { at }) {
@@ -162,13 +161,13 @@ function firstCursor(timeline, { at }) {
   return violation?.at ?? Math.max(timeline.rank.indexOf(0), 0);
 }
 
-/** Where now stands in the view while a live run is followed, from the left. */
+/** Position of the newest event while following a live run, as a fraction of the view's width. */
 const NOW_PART = 0.86;
 
 /**
- * The same run with more lines.
+ * Replace the timeline with a longer one of the same run.
  * @param {App} app @param {Timeline} timeline @param {number} cursor
- * @param {boolean} following whether the view goes along with the cursor
+ * @param {boolean} following whether the view follows the cursor
  * @returns {App}
  */
 export function regrown(app, timeline, cursor, following) {
@@ -176,37 +175,37 @@ export function regrown(app, timeline, cursor, following) {
   return following ? shownAt(next, cursorSlot(next), NOW_PART) : next;
 }
 
-/** Play, or stop; from the start again where it has ended. @param {App} app @returns {App} */
+/** Play or pause. At the end, playing starts from the beginning. @param {App} app @returns {App} */
 export function playToggled(app) {
   if (app.timeline === null) return app;
   const atEnd = app.cursor >= app.timeline.length - 1;
   return { ...(atEnd && !app.playing ? moved(app, 0) : app), playing: !app.playing, playTo: Infinity };
 }
 
-/** Be at a line at once; but at a violation on the way, where playing stops. @param {App} app @param {number} to @returns {App} */
+/** Jump to an event, but stop at the first violation on the way. @param {App} app @param {number} to @returns {App} */
 export function rushed(app, to) {
   const wrong = app.timeline === null ? Infinity : violationAfter(app.timeline, app.cursor, app.instance);
   return wrong <= to ? { ...moved(app, wrong), playing: false, panel: panelOfWrong(app) } : moved(app, to);
 }
 
-/** What stands beside a violation: what proves it; but whoever gives commands keeps them, and is led there. @param {App} app @returns {Panel} */
+/** Return the panel to show at a violation: the verdict, unless the user is giving sandbox commands. @param {App} app @returns {Panel} */
 function panelOfWrong({ mode, panel }) {
   return mode === "sandbox" && panel === "do" ? panel : "verdict";
 }
 
-/** How many events playing stops at on its way to a line. @param {App} app @param {number} to */
+/** Count the events at which playback stops on its way to an event. @param {App} app @param {number} to */
 export function stopsTo(app, to) {
   let count = 0;
   for (let at = app.cursor + 1; at <= to; at += 1) if (stopsAt(app, at)) count += 1;
   return count;
 }
 
-/** Open the message of the cursor's line, or close the one that is open. @param {App} app @returns {App} */
+/** Open the message of the current event, or close the open one. @param {App} app @returns {App} */
 export function messageToggled(app) {
   return { ...app, selected: app.timeline === null || app.selected >= 0 ? -1 : app.timeline.flightAt[app.cursor] };
 }
 
-/** Select nothing, and close what is open. @param {App} app @returns {App} */
+/** Clear the selection and close whatever is open. @param {App} app @returns {App} */
 export function closed(app) {
   const clear = { selected: -1, node: null, picked: [], causes: false, sheet: null, trouble: null, menu: false };
   const command = { ...app.command, form: null, asking: null, line: null };
@@ -244,8 +243,8 @@ export function moved(app, cursor) {
 }
 
 /**
- * Go to where the run rests; from there to the very last line, which may only
- * close the log. A live run has no last line yet.
+ * Go to the last meaningful event, or from there to the very last one, which may only close the log.
+ * A live run goes straight to its newest event.
  * @param {App} app @returns {App}
  */
 export function ended(app) {
@@ -255,7 +254,7 @@ export function ended(app) {
 }
 
 /**
- * Go to the next or previous event, passing over what the filter's level leaves out.
+ * Go to the next or previous event, skipping those that the filter's level hides.
  * @param {App} app @param {1 | -1} direction @returns {App}
  */
 export function stepped(app, direction) {
@@ -274,7 +273,7 @@ function stopsAt({ timeline, filter, instance }, at) {
 }
 
 /**
- * Go to the next or previous turning point.
+ * Go to the next or previous key moment.
  * @param {App} app @param {1 | -1} direction @returns {App}
  */
 export function turned(app, direction) {
@@ -283,20 +282,20 @@ export function turned(app, direction) {
   return moved(app, at >= 0 ? at : direction > 0 ? app.timeline.length - 1 : 0);
 }
 
-/** What kinds of turning points a line is. @param {App} app @param {number} at @returns {string[]} */
+/** Return the kinds of key moment that an event is. @param {App} app @param {number} at @returns {string[]} */
 export function pointsAt({ timeline, instance }, at) {
   const points = timeline?.points ?? [];
   const here = points.slice(pointsUpTo(points, at - 1), pointsUpTo(points, at));
   return here.filter((point) => instance === 0 || point.instance === null || point.instance === instance).map(({ kind }) => kind);
 }
 
-/** One tick of playing. @param {App} app @param {boolean} jump whether to go by turning points @returns {App} */
+/** Advance playback by one tick. @param {App} app @param {boolean} jump whether to step by key moments @returns {App} */
 export function played(app, jump) {
   return reached(app, (jump ? turned(app, 1) : stepped(app, 1)).cursor);
 }
 
 /**
- * Playing has come to a line. It stops at the end, where it was to stop, and at a violation.
+ * Advance playback to an event. It stops at the end, at `playTo` and at a violation.
  * @param {App} app @param {number} at @returns {App}
  */
 export function reached(app, at) {
@@ -316,7 +315,7 @@ export function axisChanged(app, axis) {
   return followed({ ...app, axis });
 }
 
-/** A run that was shown as a whole stays so. @param {App} app @param {number} width @returns {App} */
+/** Set the view's width. A run that fitted the view still fits afterwards. @param {App} app @param {number} width @returns {App} */
 export function resized(app, width) {
   const next = { ...app, width };
   if (app.timeline === null || width === app.width) return next;
@@ -325,7 +324,7 @@ export function resized(app, width) {
   return followed(wasWhole ? refitted(next) : next);
 }
 
-/** A scale to begin with. @param {App} app @returns {App} */
+/** Choose the initial scale. @param {App} app @returns {App} */
 function refitted(app) {
   if (app.timeline === null) return app;
   const fit = fitScale(layout(app.timeline, app.instance, app.axis), app.width);
@@ -339,7 +338,7 @@ export function fitted(app) {
 }
 
 /**
- * Zoom about a place on the screen.
+ * Zoom around a point on the screen.
  * @param {App} app @param {number} factor @param {number} [px] from the left of the lanes; the middle if absent
  * @returns {App}
  */
@@ -363,12 +362,12 @@ function cursorSlot({ timeline, instance, axis, cursor }) {
   return timeline === null ? 0 : layout(timeline, instance, axis).x[Math.max(cursor, 0)];
 }
 
-/** Have a slot at a part of the view's width, from the left. @param {App} app @param {number} slot @param {number} part */
+/** Pan so that a slot is at a given fraction of the view's width. @param {App} app @param {number} slot @param {number} part */
 function shownAt(app, slot, part) {
   return panned({ ...app, left: slot - (laneWidth(app.width) / app.scale) * part }, 0);
 }
 
-/** Keep the cursor in sight. @param {App} app @returns {App} */
+/** Pan so that the cursor is visible. @param {App} app @returns {App} */
 function followed(app) {
   const slot = cursorSlot(app);
   const part = ((slot - app.left) * app.scale) / laneWidth(app.width);
@@ -376,8 +375,8 @@ function followed(app) {
 }
 
 /**
- * The instance that the table and the meters speak of: the one chosen, else
- * the one that the cursor's line, or the last before it, is about.
+ * Return the instance for the table and the meters: the selected one, else that of the latest event
+ * up to the cursor that has an instance.
  * @param {App} app
  */
 export function currentInstance({ timeline, instance, cursor }) {

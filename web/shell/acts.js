@@ -1,5 +1,4 @@
-// What a room may ask of the page. main.js makes one such object, and hands
-// the same one to every room.
+// The actions that all features share. main.js creates one such object and passes it to each.
 
 /** @import {App, Panel, Sheet} from "../state.js" */
 /** @import {Timeline} from "../log/timeline.js" */
@@ -14,14 +13,14 @@ import { words } from "../words.js";
  * @property {() => App} get the present state
  * @property {(step: (app: App) => App) => void} update
  * @property {(at: number) => void} go to a moment, and stop playing
- * @property {(name: string, at?: string | number, instance?: number) => Promise<void>} openStory at a line's name or its place
- * @property {() => void} stay with what is shown, whatever is still being opened
+ * @property {(name: string, at?: string | number, instance?: number) => Promise<void>} openStory at an event's ID or index
+ * @property {() => void} stay cancel any pending load and keep the current run
  * @property {(name: string, at?: string | number, instance?: number) => Promise<void>} openRun
  * @property {(recipe: Recipe, at?: string | number) => Promise<void>} openSandbox
- * @property {(step?: Step) => Promise<void>} fork bring what is shown into the sandbox, and command something at the cursor
- * @property {() => Promise<any>} engine the sandbox's engine, started if need be; an Error's message is a sentence
- * @property {() => void} judge let the engine judge what is shown, where nobody has
- * @property {(text: string) => void} announce say something to everyone: a screen reader hears it, others see it
+ * @property {(step?: Step) => Promise<void>} fork copy the run into the sandbox, and apply a command at the cursor
+ * @property {() => Promise<any>} engine the sandbox's engine, started on demand; an Error's message can be shown to the user
+ * @property {() => void} judge check a run that has no verdict
+ * @property {(text: string) => void} announce show a toast, which screen readers also announce
  * @property {(sentence: string) => void} trouble
  * @property {(panel: Panel) => void} panel open a side panel
  * @property {(sheet: Sheet | null) => void} sheet open a sheet, or close it
@@ -29,11 +28,11 @@ import { words } from "../words.js";
  * @property {(kind: "run" | "story", name: string) => Promise<{timeline: Timeline, meta: any, name: string}>} load a run without showing it
  */
 
-/** How long a short answer stays on the screen. */
+/** How long a toast stays on the screen. */
 const TOAST_MS = 6000;
 
 /**
- * The acts that need nothing but the state.
+ * Create the actions that need only the store.
  * @param {Store} store
  */
 export function plainActs({ get, update }) {
@@ -57,7 +56,7 @@ export function plainActs({ get, update }) {
   };
 }
 
-/** A failure as a sentence. @param {unknown} error */
+/** Return an error as a message for the user. @param {unknown} error */
 export function sentenceOf(error) {
   return error instanceof Error ? error.message : words.wentWrong(String(error));
 }

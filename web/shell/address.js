@@ -1,4 +1,4 @@
-// The address: what it names is opened, and it follows what is shown.
+// Keeps the URL and the page in sync: opens what the hash names, and updates the hash.
 
 /** @import {App} from "../state.js" */
 /** @import {Acts} from "./acts.js" */
@@ -16,15 +16,14 @@ import { sentenceOf } from "./acts.js";
 import { FIRST_STORY } from "./open.js";
 
 /**
- * Browsers count how often a page writes its address: beyond 100 times in half a
- * minute one refuses, and another forgets. So it is written at once only so often
- * in that time, and then with pauses.
+ * Browsers limit history updates: beyond 100 in 30 seconds, one throws and another ignores them. So
+ * only AT_ONCE updates in that time are immediate, and later ones are spaced out.
  */
 const AT_ONCE = 35;
 const COUNTED_MS = 30_000;
 const PAUSE_MS = 500;
 
-/** What an address shows, whichever moment of it. @param {string} hash */
+/** Return what a hash shows, ignoring the moment. @param {string} hash */
 function placeOf(hash) {
   const { fields, kind, name } = momentOf(hash);
   // Without a link the first story is shown.
@@ -35,26 +34,26 @@ function placeOf(hash) {
 /**
  * @param {Acts} acts
  * @param {ReturnType<typeof import("../live/room.js").makeLive>} live
- * @param {() => {runs: Promise<void>, stories: Promise<void>}} lists done when each has come
- * @param {() => void} welcome what to do once the first story is shown because nothing else was asked for
+ * @param {() => {runs: Promise<void>, stories: Promise<void>}} lists resolve when each list has loaded
+ * @param {() => void} welcome called when the first story is shown because there was no link
  */
 export function makeAddress(acts, live, lists, welcome) {
   const { get, update } = acts;
-  /** The sandbox's hash is made apart, because packing takes a moment. */
+  /** The sandbox's hash is cached, because packing a recipe is asynchronous. */
   let packed = { recipe: /** @type {unknown} */ (null), text: "" };
-  /** Counts what was followed; what is followed last is what counts. */
+  /** Counts the links followed. Only the latest may change the page. */
   let latest = 0;
   let settled = false;
-  /** The hash that this page has read or written last. Another one was entered by a person, and is not answered yet. */
+  /** The hash that this page last read or wrote. Any other was entered by the user and is not handled yet. */
   let known = location.hash;
-  /** When it was written lately. @type {number[]} */
+  /** The times of recent history updates. @type {number[]} */
   let writtenMs = [];
-  /** Whether nothing has been written since an address was followed: what comes of that one takes its place. */
+  /** True until the first update after following a link. That update replaces the history entry. */
   let isFollowed = true;
-  /** Will write it when a pause is over. @type {number | undefined} */
+  /** The timer of a delayed update. @type {number | undefined} */
   let late;
 
-  /** Open what the address names, or something to begin with. */
+  /** Open what the hash names, or the first screen. */
   async function follow() {
     latest += 1;
     const ticket = latest;
@@ -65,18 +64,18 @@ export function makeAddress(acts, live, lists, welcome) {
     try {
       await followed(momentOf(hash), () => ticket === latest);
     } catch (error) {
-      // What went wrong with an address that is no longer wanted concerns nobody.
+      // Ignore errors of a link that was superseded.
       if (ticket !== latest) return;
       update((now) => ({ ...now, busy: null, trouble: sentenceOf(error), sheet: now.timeline === null ? "runs" : now.sheet }));
     }
     if (ticket === latest) settled = true;
   }
 
-  /** @param {ReturnType<typeof momentOf>} moment @param {() => boolean} wanting whether nobody has asked for something else since */
+  /** @param {ReturnType<typeof momentOf>} moment @param {() => boolean} wanting whether this is still the latest request */
   async function followed({ fields, kind, name, at, instance }, wanting) {
-    // A sheet belongs to what was shown; a link to a comparison opens its own.
+    // Close the sheet of the previous run. A link to a comparison opens its own.
     update((now) => ({ ...now, sheet: null }));
-    // What is compared may be any run that is offered.
+    // A comparison may name any run in the list.
     if (fields.has("compare")) await lists().runs;
     if (!wanting()) return;
     if ((await learnFollow(fields, acts)) || compareFollow(fields, acts)) return wanting() ? standBehind(wanting) : undefined;
@@ -96,7 +95,7 @@ export function makeAddress(acts, live, lists, welcome) {
     if (source?.kind === kind && source.name === name && timeline !== null) {
       const place = at === undefined ? 0 : Math.max(timeline.at(at), 0);
       acts.stay();
-      // What was wrong with the last address is not wrong with this one.
+      // Clear the previous link's error.
       return update((now) => change.moved(change.narrowed({ ...now, trouble: null }, instance ?? 0), place));
     }
     if (kind === "run") await lists().runs;
@@ -110,24 +109,24 @@ export function makeAddress(acts, live, lists, welcome) {
   }
 
   /**
-   * A list of variants needs no run; but whoever closes it should find one.
+   * Load a run behind a list that needs none, so that closing the list does not leave an empty page.
    * @param {() => boolean} wanting as above
    */
   async function standBehind(wanting) {
     const empty = () => change.tabOf(get().mode) === "replay" && get().timeline === null && bare(get());
-    // Whoever has chosen a variant meanwhile is shown that one's run.
+    // If the user has chosen a variant meanwhile, its run is shown instead.
     if (empty()) await showFirst(() => wanting() && empty(), () => {});
   }
 
   /**
-   * Something to see at once: a story, else the newest run, else the choice.
+   * Show the first story, else any story, else the newest run, else the list of runs.
    * @param {() => boolean} [wanting] as above
    * @param {() => void} [greet] what to do once the first story is shown
    */
   async function showFirst(wanting = () => true, greet = welcome) {
     const { trouble } = get();
     await acts.openStory(FIRST_STORY);
-    // Whoever has gone to another mode meanwhile finds it on coming back.
+    // If the user has switched mode meanwhile, the story is there when they return.
     if (change.tabOf(get().mode) !== "replay") return;
     if (wanting() && get().timeline === null) await Promise.all([lists().runs, lists().stories]);
     if (!wanting()) return;
@@ -140,7 +139,7 @@ export function makeAddress(acts, live, lists, welcome) {
     else update((now) => ({ ...now, sheet: "runs" }));
   }
 
-  /** Let the address name what is shown; but never write over what a person has entered. @param {App} app */
+  /** Update the hash to match the state, but never overwrite one that the user has entered. @param {App} app */
   function keep(app) {
     if (!settled || location.hash !== known) return;
     const hash = wanted(app);
@@ -151,12 +150,12 @@ export function makeAddress(acts, live, lists, welcome) {
     const left = writtenMs.length < AT_ONCE ? 0 : writtenMs[writtenMs.length - 1] + PAUSE_MS - nowMs;
     window.clearTimeout(late);
     if (left > 0) {
-      // Whoever steps fast gets the address of where they rest.
+      // During fast stepping, write only the final position.
       late = window.setTimeout(() => keep(get()), left);
       return;
     }
     writtenMs.push(nowMs);
-    // Whoever goes elsewhere finds the way back; who steps through a run leaves no trail.
+    // Opening something else adds a history entry; stepping through a run does not.
     const leads = isFollowed || placeOf(known) === placeOf(hash) ? "replaceState" : "pushState";
     isFollowed = false;
     history[leads](null, "", hash === "" ? location.pathname : hash);
@@ -168,7 +167,7 @@ export function makeAddress(acts, live, lists, welcome) {
     const room = learnHash(app) || compareHash(app);
     if (room !== "") return `#${room}`;
     if (app.timeline === null) return app.mode === "live" ? "#live" : null;
-    // Whoever has done nothing yet and loads the page again is as new to it.
+    // Keep the URL empty on the untouched first screen, so that a reload shows it again.
     if (app.welcome === "fresh") return "";
     if (app.mode !== "sandbox") return hashOf(app);
     if (packed.recipe !== app.recipe) void pack(app.recipe);
@@ -200,7 +199,7 @@ export function makeAddress(acts, live, lists, welcome) {
   }
 
   window.addEventListener("hashchange", () => {
-    // Of two changes at once, both events come when the second has been made.
+    // After two quick changes, both events fire with the second hash.
     if (location.hash !== known) void follow();
   });
 

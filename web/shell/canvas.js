@@ -1,6 +1,5 @@
-// The two canvases of the space-time view: painted once a frame, and the
-// pointer on them. What is drawn is view/spacetime.js's; what it means to
-// point at it is view/pointing.js's.
+// Painting and pointer handling for the two canvases of the space-time view. view/spacetime.js does
+// the drawing, and view/pointing.js the hit testing.
 
 /** @import {App} from "../state.js" */
 /** @import {Acts} from "./acts.js" */
@@ -27,7 +26,7 @@ const OVERVIEW_HEIGHT = 34;
  */
 let lit = null;
 
-/** The line under the pointer, or the cursor's, with its causes and consequences, if they are lit. @param {App} app */
+/** Return the causes and effects of the hovered or current event, if they are highlighted. @param {App} app */
 export function litIn({ timeline, hover, causes, cursor }) {
   const at = hover >= 0 ? hover : causes ? cursor : -1;
   if (at < 0 || timeline === null) return null;
@@ -42,7 +41,7 @@ export function litIn({ timeline, hover, causes, cursor }) {
 
 /* --- painting ------------------------------------------------------------------------ */
 
-/** What is to come is drawn faint, or not at all. @param {App} app @returns {App} */
+/** Return the state to draw. Later events are faint or hidden. @param {App} app @returns {App} */
 function asSeen(app) {
   return app.future && (hidesFuture(app) || !seesFuture(app)) ? { ...app, future: false } : app;
 }
@@ -68,7 +67,7 @@ export function paintCanvases(app, resized) {
 /** The run that was drawn last. @type {WeakRef<object> | null} */
 let drawn = null;
 
-/** Leave a mark when a run stands there for the first time: tests/benchmarks/web_ui.py reads it. @param {object} run */
+/** Set a performance mark when a run is first drawn. tests/benchmarks/web_ui.py reads it. @param {object} run */
 function markFirst(run) {
   if (drawn?.deref() === run) return;
   drawn = new WeakRef(run);
@@ -99,7 +98,7 @@ export function canvasActs({ get, update, go }, pickMessage) {
 
   /** @param {PointerEvent} event */
   function move(event) {
-    // Whoever drags moves the lanes, and points at nothing.
+    // A drag pans the lanes and hovers over nothing.
     if (event.pointerType === "touch" || event.buttons !== 0) return;
     const found = under(placeOn(event));
     if (found === null) return;
@@ -113,7 +112,7 @@ export function canvasActs({ get, update, go }, pickMessage) {
     down: (/** @type {PointerEvent} */ event) => grabbed(event, pan, pickAt),
     wheel: (/** @type {WheelEvent} */ event) => wheeled(event, pan, (factor, px) => update((now) => change.zoomed(now, factor, px))),
     leave: () => update((now) => (now.hover < 0 ? now : { ...now, hover: -1 })),
-    /** Show the place of the run that is pointed at, while the pointer is down. @param {PointerEvent} event */
+    /** While the pointer is down on the overview, pan the view to that position. @param {PointerEvent} event */
     overview(event) {
       if (event.buttons === 0) return;
       const canvas = /** @type {HTMLElement} */ (event.currentTarget);

@@ -7,7 +7,7 @@ import { commandOf } from "../keys.js";
 import { learnKey } from "../learn/index.js";
 import { nodeMarked } from "../state.js";
 
-/** Commands that mean something where no run is shown. */
+/** Commands that work even if no run is shown. */
 const ALWAYS = new Set(["help", "close", "now", "fullScreen"]);
 
 /** @param {Acts} acts @param {{obey: (command: Command) => void, node: (node: string) => void}} act */

@@ -1,5 +1,5 @@
-// Opening runs: served ones, stories, dropped files. Whatever is wrong with
-// one becomes a sentence on the page, and what was shown stays.
+// Opens served runs, stories and dropped files. On an error, the page shows a message and keeps the
+// current run.
 
 /** @import {App, Moment, Source} from "../state.js" */
 /** @import {Opened} from "../log/open.js" */
@@ -13,14 +13,14 @@ import { withWhy } from "../log/timeline.js";
 import * as change from "../state.js";
 import { words } from "../words.js";
 
-/** What the page opens with: the idea of Paxos in one run. */
+/** The story on the first screen. */
 export const FIRST_STORY = "tour";
 
 /**
- * @param {Store} store @param {() => Catalogue} catalogue once it has come
+ * @param {Store} store @param {() => Catalogue} catalogue available once it has loaded
  */
 export function makeOpener({ get, update }, catalogue) {
-  /** Counts what was asked for. */
+  /** Counts the requests. Only the latest may change the page. */
   let latest = 0;
   const progress = (/** @type {number} */ part) => update((now) => ({ ...now, progress: part }));
 
@@ -29,7 +29,7 @@ export function makeOpener({ get, update }, catalogue) {
     const { runs, stories } = get();
     if (kind === "story") {
       const story = stories?.find((one) => one.name === name);
-      // What a link names is opened before the list of stories has come.
+      // A linked story may be opened before the list of stories has loaded.
       if (stories !== null && story === undefined) throw new LogError(words.noSuchStory(name));
       return openAt(catalogue(), folderOf(kind, name), story?.files ?? [MERGED, ...COMPANIONS], name);
     }
@@ -45,21 +45,21 @@ export function makeOpener({ get, update }, catalogue) {
   async function show(what, load, kind, moment) {
     latest += 1;
     const [ticket, tab] = [latest, change.tabOf(get().mode)];
-    // A sheet about what was shown does not fit what is chosen now; the choice itself stays until that is here.
+    // Close sheets about the previous run. The list of runs stays until the new run has loaded.
     const kept = (/** @type {App} */ now) => (now.timeline === null || now.sheet === "runs" ? now.sheet : null);
     update((now) => ({ ...now, playing: false, sheet: kept(now), busy: words.loading(what), progress: 0, trouble: null }));
     try {
       const read = await load();
-      // Whoever has asked for something else meanwhile gets that.
+      // A newer request has superseded this one.
       if (ticket !== latest) return;
       const source = { kind, name: read.name };
       update((now) => {
         const opened = change.opened(now, { ...read, source }, moment);
-        // And whoever has gone elsewhere stays there, and finds this when they come back.
+        // If the user has switched mode meanwhile, stay there and save this run for their return.
         return change.tabOf(now.mode) === tab ? opened : change.modeChanged(opened, change.tabOf(now.mode));
       });
     } catch (error) {
-      // Whoever has asked for something else meanwhile waits for that, and not for this.
+      // Ignore errors of a superseded request.
       if (ticket !== latest) return;
       update((now) => ({ ...now, busy: null, trouble: troubleOf(what, error), sheet: now.timeline === null ? "runs" : now.sheet }));
     }
@@ -74,8 +74,8 @@ export function makeOpener({ get, update }, catalogue) {
   const openStory = (name, at, instance) => show(name, () => load("story", name), "story", { at, instance });
 
   /**
-   * Have the server say why, where a run's folder does not hold the answers yet:
-   * it may be older than they are. The run is shown meanwhile.
+   * Ask the server for explanations if the run's folder has no why.json, as in older runs. The run is
+   * shown meanwhile.
    * @param {string} name of the run
    */
   async function explain(name) {
@@ -83,7 +83,7 @@ export function makeOpener({ get, update }, catalogue) {
     const entry = runs?.find((one) => one.run === name);
     if (timeline === null || source?.kind !== "run" || source.name !== name) return;
     if (entry?.bytes === undefined || entry.bytes > MEMORY_BYTES || entry.files.includes("why.json")) return;
-    // Without them the page lacks nothing else.
+    // The page works without explanations, so ignore a failure.
     const why = await getJson(`${folderOf("run", name)}/why.json`).catch(() => null);
     if (why === null) return;
     update((now) => (now.timeline?.core === timeline.core ? { ...now, timeline: withWhy(now.timeline, why) } : now));
@@ -111,8 +111,8 @@ export function makeOpener({ get, update }, catalogue) {
 }
 
 /**
- * What was wrong, as a sentence. That nobody foresaw it is the page's own fault:
- * it must not wait for ever for that, and whoever looks for it finds it in the console.
+ * Return the message for a failed load. An unexpected error is a bug in the page: it is shown, so
+ * that the page does not wait forever, and logged to the console.
  * @param {string} what was to be opened @param {unknown} error
  */
 function troubleOf(what, error) {

@@ -1,5 +1,5 @@
-// The page: header, sheets, and what is shown of a run with its side panels.
-// Templates only; what a click does is handed in.
+// The page's templates: the header, the sheets, and the run with its side panels. Actions are passed
+// in.
 
 /** @import {App, Sheet} from "../state.js" */
 /** @import {PageActs} from "../main.js" */
@@ -81,13 +81,13 @@ const SHEETS = {
   help,
 };
 
-/** While a run is on its way: its place, and what can be said without it. @param {App} app @param {unknown} aside */
+/** A placeholder for a run that is loading, with any text that does not depend on it. @param {App} app @param {unknown} aside */
 function waits(app, aside) {
   if (app.busy === null || change.tabOf(app.mode) !== "replay") return aside;
   return html`<section class="show waits"><div class="ring" aria-hidden="true"></div><div class="says">${aside}</div></section>`;
 }
 
-/** The same moment in depth. @param {App} app @param {PageActs} act */
+/** The details of the current event. @param {App} app @param {PageActs} act */
 function depth(app, act) {
   const { acts } = act;
   const timeline = /** @type {Timeline} */ (app.timeline);

@@ -1,14 +1,13 @@
-// Whether the panels need to be drawn with this frame, or the canvases alone.
-// To pan or zoom moves nothing but the canvases; and while lines rush in,
-// nobody reads panels that change with every frame.
+// Decides whether a frame must render the panels or only the canvases. Panning and zooming change only
+// the canvases, and while events stream in, panels are rendered at a limited rate.
 
 /** @import {App} from "../state.js" */
 
-/** What only the canvases show. */
+/** State fields that only the canvases show. */
 const VIEW = new Set(["left", "scale"]);
-/** What changes beside it as lines come. */
+/** State fields that change when events arrive. */
 const GROWTH = new Set([...VIEW, "timeline", "cursor"]);
-/** So long panels rest between two drawings while a run grows, in milliseconds. */
+/** The minimum time between two renderings while a run grows, in milliseconds. */
 const REST_MS = 100;
 
 /**
@@ -17,7 +16,7 @@ const REST_MS = 100;
  *   `spoil`: draw them with the next frame, whatever has changed
  */
 export function makePanels(redraw) {
-  /** What they show now. @type {App | null} */
+  /** The state that the panels show. @type {App | null} */
   let shown = null;
   let at = 0;
   /** @type {number | undefined} */
@@ -46,10 +45,10 @@ export function makePanels(redraw) {
   return { due, spoil: () => (shown = null) };
 }
 
-/** Whether the timeline has more lines, and that is all. @param {App} before @param {App} after */
+/** Return whether the only change is that the timeline has more events. @param {App} before @param {App} after */
 function hasGrown(before, after) {
   const [was, is] = [before.timeline, after.timeline];
   if (was === null || is === null || was.core !== is.core || was.said !== is.said || is.length <= was.length) return false;
-  // A person who looks back sees their step at once.
+  // A step by the user is rendered at once.
   return after.live.following || before.cursor === after.cursor;
 }

@@ -50,7 +50,7 @@ function tab(app, panel, open) {
   </button>`;
 }
 
-/** The arrows go from tab to tab, as is usual. @param {KeyboardEvent} event @param {App} app @param {(panel: Panel) => void} open */
+/** Move between tabs with the arrow keys. @param {KeyboardEvent} event @param {App} app @param {(panel: Panel) => void} open */
 function walk(event, app, open) {
   const by = { ArrowRight: 1, ArrowLeft: -1 }[event.key];
   if (by === undefined || event.shiftKey) return;

@@ -1,4 +1,4 @@
-// Where the present state is kept, and how a change of it reaches the screen.
+// The store: holds the current state and schedules rendering.
 
 /** @import {App} from "../state.js" */
 

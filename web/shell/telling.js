@@ -1,12 +1,12 @@
-// What the drawing leaves to do: the list follows the cursor, and a screen
-// reader is told what happens, not too often and the last of it always.
+// Work after rendering: scrolls the event list to the cursor, and announces events to screen readers.
+// Announcements are throttled, but the last one is always made.
 
 /** @import {App} from "../state.js" */
 
 import { rowAt, rowsOf } from "../view/events.js";
 import { told, toldAt } from "../view/happening.js";
 
-/** A screen reader is told at most this often. */
+/** The minimum time between two announcements. */
 const LIVE_MS = 900;
 
 const live = /** @type {HTMLElement} */ (document.getElementById("live"));

@@ -1,4 +1,4 @@
-// Light and dark: the system's choice until a person has made one.
+// The light or dark theme. It follows the system until the user chooses one.
 
 import { kept } from "../kept.js";
 
@@ -10,7 +10,7 @@ export function firstTheme() {
   return chosen === "light" || chosen === "dark" ? chosen : dark.matches ? "dark" : "light";
 }
 
-/** Call when the system's theme changes and nobody has chosen one. @param {(theme: "light" | "dark") => void} wear */
+/** Call `wear` when the system's theme changes, unless the user has chosen one. @param {(theme: "light" | "dark") => void} wear */
 export function followSystem(wear) {
   dark.addEventListener("change", () => {
     if (kept("localStorage", "theme") === null) wear(firstTheme());

@@ -1,5 +1,5 @@
-// The acceptors of one instance, memory beside disk; the quorum meters of its
-// ballots; and the moment of choice beside the moment each node learns.
+// The state of one instance: the acceptors' memory and disk, a quorum meter for each ballot, and when
+// the value was chosen and learned.
 
 /** @import {App} from "../state.js" */
 /** @import {BallotView, InstanceView, Memory, Proposal, State, Value} from "../log/types.d.ts" */
@@ -13,7 +13,7 @@ import { voter } from "./signs.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { words } from "../words.js";
 
-/** How many ballots the meters show; the latest are what matters. */
+/** The meters show this many of the latest ballots. */
 const BALLOTS_SHOWN = 3;
 
 /**
@@ -56,7 +56,7 @@ function row(app, state, view, node, pick) {
   const acceptor = view.acceptors[node];
   const status = state.nodes[node]?.status ?? "up";
   const disk = acceptor?.disk ?? { promised: NO_BALLOT, accepted: null };
-  // A node that is down remembers nothing, also of instances that it never met.
+  // A crashed node has no memory, even for instances that it never saw.
   const memory = status === "down" ? null : acceptor === undefined ? disk : acceptor.memory;
   const active = timeline.nodeOf(app.cursor) === node;
   const how = state.nodes[node]?.ended_by ?? "";
@@ -75,7 +75,7 @@ function row(app, state, view, node, pick) {
   `;
 }
 
-/** @param {Memory | null} memory @param {(one: Memory) => unknown} show @param {boolean} saved whether the disk says the same */
+/** @param {Memory | null} memory @param {(one: Memory) => unknown} show @param {boolean} saved whether the disk has the same state */
 function cell(memory, show, saved) {
   if (memory === null) return html`<td><i>${words.lost}</i></td>`;
   if (saved) return html`<td>${show(memory)}</td>`;
@@ -83,8 +83,8 @@ function cell(memory, show, saved) {
 }
 
 /**
- * Whether somebody has looked at the disk of a node since it went down. What a
- * power loss took is in no line: it shows when the disk is read, then or at a start.
+ * Return whether a node's disk has been read since it crashed. No event records what a power loss
+ * destroyed; that shows only when the disk is inspected or the node restarts.
  * @param {Timeline} timeline @param {number} cursor @param {string} node that is down
  */
 function diskRead(timeline, cursor, node) {
@@ -110,8 +110,8 @@ function pairText(timeline, pair) {
 }
 
 /**
- * What an acceptor has said that it accepted, and its disk does not have: a
- * restart would take its word back.
+ * Return the proposal for which an acceptor replied Accepted without having it on disk, if any. A
+ * restart would lose it.
  * @param {InstanceView} view @param {string} node @param {Memory} disk @returns {Proposal | null}
  */
 function saidBeyond(view, node, disk) {
@@ -128,8 +128,8 @@ function ahead(timeline, pair) {
 }
 
 /**
- * Those of a choice's acceptors whose disk did not have it at that moment. Of
- * a long run the moment is not at hand: there it is their disk of now.
+ * Return the acceptors of a chosen value whose disk did not have it at that moment. For a long run
+ * that state is not available, so the current disk is used.
  * @param {Timeline} timeline @param {State} state @param {number} instance @param {InstanceView["chosen"][number]} choice
  */
 function byWord(timeline, state, instance, { ballot, acceptors: by, line }) {
@@ -213,7 +213,7 @@ function dots(state, name, kind, done, heard, refused) {
 }
 
 /**
- * When the value was chosen, and when each node came to know it.
+ * Show when the value was chosen, and when each node learned it.
  * @param {App} app @param {State} state @param {number} instance @param {(at: number) => void} go
  */
 export function choice(app, state, instance, go) {
@@ -222,7 +222,7 @@ export function choice(app, state, instance, go) {
   const learned = view.learned_at.map(({ node, value, line }) => ({ node, value, at: timeline.at(line) }));
   const missing = state.members.filter((node) => view.learned[node] === undefined && !learned.some((one) => one.node === node));
   const first = view.chosen[0];
-  // Where only one value is about, it need not be said whose it is.
+  // If there is only one value, do not repeat it for each node.
   const told = [...view.chosen, ...learned].map(({ value }) => value);
   const several = first === undefined || told.some((value) => !sameValue(value, first.value));
   return html`
@@ -254,8 +254,7 @@ export function choice(app, state, instance, go) {
 }
 
 /**
- * How long after its value was chosen a node learned it; a value that nobody
- * has chosen has no such moment.
+ * Show how long after its value was chosen a node learned it, or that the value was never chosen.
  * @param {Timeline} timeline @param {InstanceView} view @param {Value} value that it learned @param {number} at
  */
 function since(timeline, view, value, at) {
@@ -265,6 +264,6 @@ function since(timeline, view, value, at) {
   const late = ms - timeline.ms[timeline.at(choice.line)];
   const early = at < timeline.at(choice.line);
   if (early) return html`<span class="bad">${words.learnedEarly(words.ms(-late))}</span>`;
-  // The order is that of causes; clocks may say otherwise of what no message joins.
+  // Events are in causal order. Clocks may disagree about events that no message connects.
   return html`<span class="muted">${late < 0 ? words.soonerByClock(words.ms(-late)) : words.later(words.ms(late))}</span>`;
 }

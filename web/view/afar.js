@@ -1,4 +1,4 @@
-// Ballots as bars, where arrows would stand upright.
+// Draws ballots as bars when the view is zoomed out too far for arrows.
 
 /** @import {BallotSpan} from "../log/timeline.js" */
 /** @import {Geometry} from "./layout.js" */
@@ -34,7 +34,7 @@ export function ballots(ctx, geo, scene, palette, now) {
   choicesOnBars(ctx, geo, scene, palette);
 }
 
-/** The value that a ballot has got chosen, on its bar. @param {CanvasRenderingContext2D} ctx @param {Geometry} geo @param {Scene} scene @param {Palette} palette */
+/** Draw each chosen value on the bar of its ballot. @param {CanvasRenderingContext2D} ctx @param {Geometry} geo @param {Scene} scene @param {Palette} palette */
 function choicesOnBars(ctx, geo, { timeline, cursor, future }, palette) {
   /** @type {Map<string, number>} */
   const free = new Map();
@@ -54,8 +54,8 @@ function choicesOnBars(ctx, geo, { timeline, cursor, future }, palette) {
 const EDGE = 1.6;
 
 /**
- * One ballot as a bar: phase 1 thin, phase 2 thick and hollow, filled where it
- * got its value chosen; and a cross at its head where it was refused.
+ * Draw one ballot as a bar: phase 1 thin, phase 2 thick and hollow, or filled if its value was
+ * chosen. A cross at its end marks a rejection.
  * @param {CanvasRenderingContext2D} ctx @param {Geometry} geo @param {BallotSpan} span
  * @param {number} from @param {number} to @param {number} y @param {Palette} palette
  */

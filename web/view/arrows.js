@@ -1,5 +1,5 @@
-// Messages as arrows: request solid with a filled head, reply dashed with a
-// hollow one, and what a message carries.
+// Draws messages as arrows, with their contents. A request is solid with a filled head, and a reply is
+// dashed with a hollow head.
 
 /** @import {Flight} from "../log/timeline.js" */
 /** @import {Geometry} from "./layout.js" */
@@ -26,15 +26,15 @@ export const STROKES = /** @satisfies {Record<string, {colour: keyof Palette, wi
   status: { colour: "quiet", width: 1, dash: [], filled: true },
 });
 
-/** Below this many pixels per slot the arms of a broadcast lie so close that they are drawn as one fan. */
+/** Below this many pixels per slot, the arrows of a broadcast are drawn as one fan. */
 const SCALE_OF_FANS = 13;
-/** A broadcast to fewer is no fan. */
+/** The minimum number of receivers for a fan. */
 const FAN_LEAST = 3;
 const FAN_ALPHA = 0.16;
 
-/** @typedef {{place: number, flight: Flight, way: NonNullable<ReturnType<typeof wayOf>>, alpha: number, fan: number}} Drawn `fan`: the first line of its broadcast, -1 where it stands alone */
+/** @typedef {{place: number, flight: Flight, way: NonNullable<ReturnType<typeof wayOf>>, alpha: number, fan: number}} Drawn `fan`: the first event of its broadcast, or -1 if there is none */
 
-/** What matters most lies on top. */
+/** Drawing order: more important messages are on top. */
 const RANK = /** @type {Record<string, number>} */ ({ status: 0, learned: 0, learn: 1, nack: 2, prepare: 3, promise: 3, accept: 4, accepted: 4 });
 
 /**
@@ -45,7 +45,7 @@ export function arrows(ctx, geo, scene, palette, now, places) {
   const drawn = inSight(geo, scene, places);
   drawn.sort((one, other) => RANK[one.flight.kind] - RANK[other.flight.kind] || one.place - other.place);
   if (geo.scale < SCALE_OF_FANS) fans(ctx, geo, scene, palette, now, drawn);
-  // A picture that is written as text tells which message a shape belongs to.
+  // The SVG export records which message a shape belongs to.
   const about = /** @type {{about?: (id: string | null) => void}} */ (/** @type {unknown} */ (ctx));
   for (const one of drawn) {
     about.about?.(one.flight.id);
@@ -56,7 +56,7 @@ export function arrows(ctx, geo, scene, palette, now, places) {
   ctx.globalAlpha = 1;
 }
 
-/** That of the value which a message carries, or else an ink. @param {Scene} scene @param {Palette} palette @param {Flight} flight */
+/** Return the colour of a message's value, or a neutral colour if it has none. @param {Scene} scene @param {Palette} palette @param {Flight} flight */
 function colourOf({ timeline }, palette, { kind, value }) {
   if (value === null) return palette[STROKES[/** @type {keyof typeof STROKES} */ (kind)].colour];
   return asLine(styleOf(timeline.values, value).colour);
@@ -79,7 +79,7 @@ function inSight(geo, scene, places) {
 }
 
 /**
- * The arms of a broadcast as one fan: a wedge, with thin arms on it.
+ * Draw a broadcast as a wedge with a thin line for each receiver.
  * @param {CanvasRenderingContext2D} ctx @param {Geometry} geo @param {Scene} scene @param {Palette} palette @param {number} now @param {Drawn[]} drawn
  */
 function fans(ctx, geo, scene, palette, now, drawn) {
@@ -132,8 +132,7 @@ function message(ctx, geo, scene, palette, now, { place, flight, way, alpha, fan
   };
   ctx.globalAlpha = alpha;
   if (endOf(scene, flight, way) <= scene.cursor) return crossed();
-  // That a message gets lost is told when it is lost, and not when it is sent:
-  // until then it is under way as any other.
+  // Until the event at which it is lost, a message is drawn like any other.
   const draw = way.lost === Infinity ? crossed : () => arrow(ctx, way.under, style, true);
   const [from, to] = [way.points[0][0], way.points[way.points.length - 1][0]];
   split(ctx, geo, from, to, now, way.lost === Infinity && scene.future, (base) => {
@@ -146,7 +145,7 @@ function message(ctx, geo, scene, palette, now, { place, flight, way, alpha, fan
 }
 
 /**
- * The line at which a message has its end, or the last word about it is said.
+ * The event at which the message ends, or the last event that mentions it.
  * @param {Scene} scene @param {Flight} flight @param {Drawn["way"]} way
  */
 function endOf({ timeline }, flight, way) {
@@ -155,9 +154,8 @@ function endOf({ timeline }, flight, way) {
 }
 
 /**
- * What a message carries: the value that a Promise reports, biggest of all,
- * and the higher ballot of a refusal. It is seen once the message has got so
- * far: hung beyond the cursor it would tell where the message is to arrive.
+ * Draw a message's contents: the value that a Promise reports, or the higher ballot of a Nack. They
+ * appear only when the cursor reaches them, so that they do not reveal where the message will arrive.
  * @param {CanvasRenderingContext2D} ctx @param {Geometry} geo @param {Scene} scene @param {Palette} palette @param {number} now
  * @param {Flight} flight @param {[number, number][]} points @param {number} alpha
  */
@@ -167,7 +165,7 @@ function decorate(ctx, geo, scene, palette, now, flight, points, alpha) {
   const flat = from[1] === to[1];
   const told = flight.kind === "promise" ? flight.accepted : flight.kind === "nack" && geo.scale >= 9 ? flight.promised : null;
   if (told === null) return;
-  // A value stands between the lanes, where nothing else does.
+  // Put a value between the lanes, where there is free space.
   const [x, y] = flat ? place(0.5) : place(typeof told === "string" ? 0.45 : (geo.gap * 0.5) / Math.abs(to[1] - from[1]));
   const reached = flight.ended <= scene.cursor || (flight.sent <= scene.cursor && x <= now);
   if (!reached && !scene.future) return;

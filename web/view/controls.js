@@ -1,4 +1,4 @@
-// Time: play, step, turning points, the scrubber, and how the view is laid out.
+// The playback controls, the scrubber and the view's options.
 
 /** @import {App} from "../state.js" */
 /** @import {Timeline} from "../log/timeline.js" */

@@ -1,6 +1,5 @@
-// A long run from afar: how much happened where. Counts per lane and kind in
-// bins along the axis, kept beside the layout, so that a frame costs the same
-// however long the run is.
+// Draws message density for a long run that is zoomed out. Counts per lane and kind are cached in bins
+// along the axis, so that the cost of a frame does not depend on the run's length.
 
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {Geometry, Layout} from "./layout.js" */
@@ -10,21 +9,21 @@
 import { choicesIn } from "./seen.js";
 import { styleOf } from "../log/values.js";
 
-/** So many bins are kept, whatever the length; when they are full they grow twice as wide. */
+/** The fixed number of bins. When they are full, each bin doubles in width. */
 const BINS = 16_384;
-/** Up to so many lines in sight they are counted one by one. */
+/** Up to this many visible events are counted directly, without bins. */
 const DIRECT = 60_000;
 /** In pixels. */
 const BAR = 3;
 
-/** What is told apart from afar, and in which colours; from the lane outwards. @type {(keyof Palette)[]} */
+/** The groups of messages that are drawn separately, from the lane outwards. @type {(keyof Palette)[]} */
 export const GROUPS = ["prepare", "accepted", "learn", "nack"];
 /** @type {Record<string, number>} */
 const GROUP_OF = { prepare: 0, promise: 0, accept: 1, accepted: 1, learn: 2, learned: 2, nack: 3 };
 
-/** How wide each group's bars are, in pixels: as lines, phase 1 is thin and phase 2 a surface. */
+/** The width of each group's bars in pixels: phase 1 is thin lines, and phase 2 a solid area. */
 const WIDTHS = [1, BAR, 1.8];
-/** Refusals are dots. */
+/** Nacks are dotted. */
 const DOTTED = GROUPS.indexOf("nack");
 const DOT = 1.3;
 
@@ -62,7 +61,7 @@ class Bins {
 /** @type {WeakMap<ArrayBufferLike, Bins>} */
 const made = new WeakMap();
 
-/** The bins of a layout, as far as it has grown. @param {Timeline} timeline @param {Layout} where */
+/** Return the bins of a layout, updated with any new events. @param {Timeline} timeline @param {Layout} where */
 export function binsOf({ core, length }, where) {
   let bins = made.get(where.x.buffer);
   if (bins === undefined || bins.nodeCount !== core.known.nodes.length) {
@@ -125,8 +124,7 @@ function countsInSight(timeline, geo, bars) {
 }
 
 /**
- * A strip per lane: what lies above and below the lane tells how much was sent
- * and received there, of which kind.
+ * Draw a histogram around each lane of the messages sent and received there, by kind.
  * @param {CanvasRenderingContext2D} ctx @param {Geometry} geo @param {Scene} scene @param {Palette} palette @param {number} now
  * @param {number} faint how visible the future is
  */
@@ -183,7 +181,7 @@ function dots(ctx, x, y, from, to) {
   }
 }
 
-/** Where values were chosen, of every instance: a tick in the value's colour. @param {CanvasRenderingContext2D} ctx @param {Geometry} geo @param {Scene} scene @param {Palette} palette @param {number} faint */
+/** Draw a tick in the value's colour wherever a value was chosen, in any instance. @param {CanvasRenderingContext2D} ctx @param {Geometry} geo @param {Scene} scene @param {Palette} palette @param {number} faint */
 export function choiceTicks(ctx, geo, { timeline, cursor, future, instance }, palette, faint) {
   let free = 0;
   for (const choice of choicesIn(timeline, geo)) {

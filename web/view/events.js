@@ -1,5 +1,4 @@
-// The list of events: every line in words, filterable; the accessible twin of
-// the space-time view.
+// The filterable list of events. It is the text alternative to the space-time view.
 
 /** @import {App} from "../state.js" */
 /** @import {Rows} from "./rows.js" */
@@ -14,7 +13,7 @@ import { words } from "../words.js";
 
 export { rowAt, rowsOf };
 
-/** How many entries stand in the page at once, around the cursor. */
+/** How many entries around the cursor are in the DOM at once. */
 const WINDOW = 160;
 
 /**
@@ -25,7 +24,7 @@ export function events(app, act) {
   const timeline = /** @type {Timeline} */ (app.timeline);
   const rows = /** @type {Rows} */ (rowsOf(app));
   const { place: current, length } = rows.standing(app.cursor, app.cursor === timeline.length - 1 && rows.grows);
-  // The window moves in half steps, so that it rarely changes under a reader.
+  // The window moves by half its size, so that it rarely changes while the user reads.
   const half = WINDOW / 2;
   const start = Math.max(0, (Math.floor(current / half) - 1) * half);
   const shown = Math.max(Math.min(WINDOW, length - start), 0);
@@ -88,7 +87,7 @@ function counted(rows, length, events) {
 
 /** @type {{rows: Rows | null, entries: Map<string, unknown>}} */
 let kept = { rows: null, entries: new Map() };
-/** So many entries are kept as they were written. */
+/** The size of the cache of rendered entries. */
 const KEPT = 1_000;
 
 /**
@@ -98,7 +97,7 @@ const KEPT = 1_000;
 function entry(timeline, rows, place, pins, current, future, go) {
   const row = rows.row(place);
   if (kept.rows !== rows || kept.entries.size > KEPT) kept = { rows, entries: new Map() };
-  // Of a run that goes on, a line that comes next may ask for another digit.
+  // In a growing run, the next event may require another digit in this one's time.
   const time = timeOf(timeline, row.at);
   const pin = [...pins].find(([at]) => at >= row.at && at <= row.end)?.[1];
   const key = `${pin ?? ""} ${row.at} ${row.count} ${time} ${current ? 1 : 0} ${future ? 1 : 0}`;

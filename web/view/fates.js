@@ -1,34 +1,34 @@
-// What is under way, and when a message counts as lost. The log may tell it late, or never: nobody
-// writes a line about what was sent to a node that is down.
+// Decides which messages are in flight and which are lost. The log may record a loss late or never,
+// because a crashed node logs nothing about messages sent to it.
 
 /** @import {State} from "../log/types.d.ts" */
 /** @import {Flight, Timeline} from "../log/timeline.js" */
 
 import { spansOf } from "./seen.js";
 
-/** A message that was lost in silence is taken for lost after so many lines. */
+/** A message with no logged outcome counts as lost after this many events. */
 const PATIENCE_LINES = 40;
 
-/** @typedef {{place: number, flight: Flight, held: string | null}} Flying `held`: the node whose gate holds it */
+/** @typedef {{place: number, flight: Flight, held: string | null}} Flying `held`: the node whose message filter holds it */
 
 /**
- * The line at which a message is lost: where the log tells it, and at once
- * where it leaves for a node that is down, however long its sender waits.
+ * Return the event at which a message is lost: the one that logs the loss, or its departure if the
+ * receiver is down, however long the sender waits.
  * @param {Timeline} timeline @param {Flight} flight
- * @returns {number} Infinity for what arrives, and for what is still under way
+ * @returns {number} Infinity if it arrives or is still in flight
  */
 export function lostAt(timeline, flight) {
   if (flight.fate === "received") return Infinity;
   const told = flight.fate === "open" ? Infinity : flight.ended;
-  // What a gate holds has not left yet.
+  // A held message has not left yet.
   const left = flight.holds.reduce((latest, hold) => Math.max(latest, hold.to), flight.sent);
   const down = spansOf(timeline, flight.to, "down").some((span) => span.from <= left && left < span.to);
   return down ? Math.min(left, told) : told;
 }
 
 /**
- * What is under way at the cursor, and how many messages are lost: those of
- * the state, and those of which no line has told it so far.
+ * Return the messages in flight at the cursor and the number lost, including losses that are not
+ * logged yet.
  * @param {Timeline} timeline @param {State} state @param {number} cursor
  * @returns {{flying: Flying[], lost: number}}
  */
@@ -49,12 +49,12 @@ export function flightsNow(timeline, state, cursor) {
 }
 
 /**
- * How many messages were taken for lost up to the cursor, and arrive all the
- * same: at a node that had just started, for one.
+ * Count the messages that were considered lost up to the cursor but do arrive, for example at a node
+ * that has just restarted.
  * @param {Timeline} timeline @param {number} cursor
  */
 function givenUp(timeline, cursor) {
   const { late } = timeline.core.tables;
-  // What is received once more is no loss.
+  // A duplicate delivery is not a loss.
   return late.columns.at.subarray(0, late.count).filter((/** @type {number} */ at) => at <= cursor && !timeline.eventOf(at).endsWith("_received")).length;
 }

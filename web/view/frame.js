@@ -1,4 +1,4 @@
-// What stands around a run: the bar above it, the choice of a run, and help.
+// Templates around a run: the run bar, the list of runs, and the help.
 
 /** @import {App, RunEntry, Sheet, StoryEntry} from "../state.js" */
 
@@ -11,8 +11,7 @@ import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { words } from "../words.js";
 
 /**
- * What is shown: where it comes from, the verdict, and what this mode has to
- * say and to offer beside it.
+ * The run bar: the run's origin, its verdict and the current mode's controls.
  * @param {App} app @param {(instance: number) => void} narrow show one instance, or all with 0 @param {unknown} beside
  */
 export function runBar(app, narrow, beside) {
@@ -38,12 +37,12 @@ export function titleOf({ timeline, meta, name, mode }) {
   return text(started?.title) || text(meta?.title) || name;
 }
 
-/** Files hold what strangers wrote: only text is shown. @param {unknown} value */
+/** Files are untrusted, so only strings are shown. @param {unknown} value */
 function text(value) {
   return typeof value === "string" ? value : "";
 }
 
-/** More instances than these are asked for by number. */
+/** With more instances than this, a number field replaces the list. */
 const LISTED = 300;
 
 /** @param {App} app @param {number[]} numbers @param {(instance: number) => void} narrow */
@@ -174,7 +173,7 @@ function verdictText(verdict) {
   return html`<span class="chip verdict-${verdict}">${words.ruleMarks[verdict] ?? "?"} ${words.verdicts[verdict] ?? verdict}</span>`;
 }
 
-/** The keys. */
+/** The shortcuts and the legend. */
 export function help() {
   return html`
     <div class="help stack">
@@ -191,7 +190,7 @@ export function help() {
 }
 
 /**
- * A sheet: something that needs the page's whole width for a while.
+ * A sheet: a temporary panel as wide as the page.
  * @param {Sheet} name @param {unknown} body @param {() => void} close
  */
 export function sheetCard(name, body, close) {

@@ -1,5 +1,5 @@
-// What is happening at the cursor: the sentence, what it changes, why it
-// happens and what it leads to; and a message with both its ends.
+// Describes the current event: its sentence, state changes, causes and effects. Also shows a selected
+// message with its sender and receiver.
 
 /** @import {App} from "../state.js" */
 /** @import {Line, State} from "../log/types.d.ts" */
@@ -17,14 +17,14 @@ import { wordPicture } from "./signs.js";
 import { timeOf } from "./time.js";
 import { words } from "../words.js";
 
-/** @typedef {{go: (at: number) => void, unselect: () => void, hush: () => void, message: (flight: number) => unknown}} HappeningActs `hush`: hide again what is to come */
+/** @typedef {{go: (at: number) => void, unselect: () => void, hush: () => void, message: (flight: number) => unknown}} HappeningActs `hush`: hide later events again */
 
-/** Whether the run asks, at the cursor, what will come of it. @param {App} app */
+/** Return whether the run asks for a prediction at the cursor. @param {App} app */
 export function asksNow({ timeline, cursor, mode }) {
   return mode !== "live" && mode !== "sandbox" && timeline !== null && Boolean(timeline.run?.predict) && timeline.eventOf(Math.max(cursor, 0)) === "run_started";
 }
 
-/** Whether what is to come is drawn: not beside a question that it answers, unless somebody wants it so. @param {App} app */
+/** Return whether later events are drawn. They are hidden during a prediction unless the user shows them. @param {App} app */
 export function seesFuture(app) {
   return app.future && (app.peeked || !asksNow(app));
 }
@@ -59,12 +59,12 @@ export function happening(app, act) {
   `;
 }
 
-/** How far back a live view looks for something worth telling. */
+/** How many events a live view searches backwards for one to describe. */
 const LOOK_BACK = 400;
 
 /**
- * The line that is told: the cursor's. While a live run is followed that is
- * the newest one that is more than a timer or a write.
+ * Return the event to describe: the cursor's, or while following a live run, the newest that is not a
+ * timer or a disk write.
  * @param {App} app
  */
 export function toldAt({ timeline, cursor, mode, live }) {
@@ -74,8 +74,8 @@ export function toldAt({ timeline, cursor, mode, live }) {
 }
 
 /**
- * What is told of the cursor. At the end of a start without a command, that
- * every gate is open would be the last event, and mean nothing to anyone.
+ * Return the sentence for the cursor. An idle new cluster gets its own, because its last event only
+ * resets the message filters.
  * @param {App} app
  */
 export function told(app) {
@@ -86,7 +86,7 @@ export function told(app) {
 }
 
 /**
- * The sentence of a line; of a fan-out, that of all its lines that have happened.
+ * Return the sentence for an event. For a broadcast, it covers all its messages sent so far.
  * @param {Timeline} timeline @param {number} at
  */
 export function sentenceAt(timeline, at) {
@@ -96,15 +96,15 @@ export function sentenceAt(timeline, at) {
   return sentence(timeline.catalogue, run);
 }
 
-/** The first thing worth telling that a received message makes its node do. @param {Timeline} timeline @param {number} at */
+/** Return the first significant event that a received message causes at its node. @param {Timeline} timeline @param {number} at */
 function decisionOf(timeline, at) {
   if (!timeline.eventOf(at).endsWith("_received")) return undefined;
   return neighbours(timeline, at).leadsTo.find((next) => timeline.level(next) !== "quiet");
 }
 
 /**
- * What a received message makes its node do, in the words of what it then did:
- * "receives a message" alone would tell a newcomer nothing.
+ * Show what a received message caused its node to do, because "receives a message" alone explains
+ * nothing.
  * @param {Timeline} timeline @param {number} at
  */
 function consequence(timeline, at) {
@@ -114,13 +114,13 @@ function consequence(timeline, at) {
 }
 
 /**
- * Why a line is as it is, from the rules' own evidence.
+ * Show the checker's explanations of an event.
  * @param {Timeline} timeline @param {number} at @param {(at: number) => void} go
  */
 function whys(timeline, at, go) {
   const found = timeline.why?.get(at) ?? [];
   if (found.length === 0) return nothing;
-  // Where one rule is broken, that another is kept is no answer to "why?".
+  // If a rule is violated, the rules that hold do not justify the event.
   const broken = found.filter((why) => !why.ok);
   const justified = broken.length === 0 ? words.why : words.whyBeside;
   return html`
@@ -167,12 +167,12 @@ function differences(line) {
   return found;
 }
 
-/** So deep are foreign fields told, and no deeper. */
+/** Nested fields of other implementations are shown up to this depth. */
 const DEEPEST = 4;
 
 /**
- * A field of a node's memory. What a proposer or a learner keeps, the format
- * leaves to the program that wrote the log: whatever shape it has is told.
+ * Format a field of a node's memory. The log format does not define the state of proposers and
+ * learners, so any shape is accepted.
  * @param {any} field @param {number} [depth] @returns {string}
  */
 function shown(field, depth = 0) {
@@ -204,7 +204,7 @@ function isNames(field) {
 /** @param {Timeline} timeline @param {number} cursor @param {(at: number) => void} go */
 function reasons(timeline, cursor, go) {
   const { because, leadsTo } = neighbours(timeline, cursor);
-  /** One entry for each fan-out. */
+  /** One entry for each broadcast. */
   const decided = decisionOf(timeline, cursor);
   const told = decided === undefined ? -1 : timeline.head[decided];
   const heads = [...new Map(leadsTo.map((at) => [timeline.head[at], at])).values()].filter((at) => timeline.head[at] !== told);
@@ -242,12 +242,12 @@ function message(app, flight, act) {
 }
 
 /**
- * One end of a message: its line, and the node's state before and after.
+ * One end of a message: its event, and the node's state before and after.
  * @param {Timeline} timeline @param {string} title @param {string} node @param {number} at
  * @param {Flight} flight @param {(at: number) => void} go
  */
 function end(timeline, title, node, at, flight, go) {
-  // What a reply's sender did is told by the input that it answers.
+  // For a reply, the sender's state changed when it received the request.
   const cause = title === words.sent ? neighbours(timeline, at).because : at;
   const [before, after] = [stateAt(timeline, (cause < 0 ? at : cause) - 1), stateAt(timeline, at)];
   const rows = /** @type {[string, (state: State) => string][]} */ ([

@@ -1,6 +1,5 @@
-// What the checker says of the run at the moment of the cursor: each rule,
-// what has broken one with the events that prove it, and a way to the shortest
-// run that breaks the same.
+// The Verdict panel: the result of each rule at the cursor, each violation with its evidence, and a
+// link to the shortest counterexample.
 
 /** @import {App} from "../state.js" */
 /** @import {Acts} from "../shell/acts.js" */
@@ -16,8 +15,8 @@ import { words } from "../words.js";
 /** @typedef {"ok" | "violated" | "unknown"} Mark */
 
 /**
- * What holds at the cursor. A rule counts as broken from the violation on;
- * agreement also where two values are chosen and nobody has judged yet.
+ * Return the results at the cursor. A rule counts as violated from its violation onwards. Agreement
+ * also does if two values are chosen in a part that is not checked yet.
  * @param {App} app
  * @returns {{mark: Mark | "", broken: Map<string, Violation>, violations: Violation[], disagree: boolean, over: boolean}}
  */
@@ -27,7 +26,7 @@ export function marksAt({ timeline, cursor, mode, live }) {
   const violations = violationsUpTo(now, cursor);
   const broken = new Map(violations.toReversed().map((violation) => [violation.rule, violation]));
   const disagree = disagreedBy(now, cursor);
-  // A live run is not over before it has been ended, whatever its last line is.
+  // A live run is over only when it has been ended.
   const over = cursor >= now.length - 1 && (mode !== "live" || live.ended !== null);
   const bad = violations.length > 0 || disagree;
   const mark = bad ? "violated" : verdict === null || nothingYet({ timeline: now, mode }) ? "" : verdict.verdict === "unknown" ? "unknown" : "ok";
@@ -35,9 +34,8 @@ export function marksAt({ timeline, cursor, mode, live }) {
 }
 
 /**
- * Whether this is a cluster in which nobody has asked anything yet: the log
- * holds no event that a rule could judge. A recorded run that holds none may
- * have lost them; one that goes on has only begun.
+ * Return whether nothing has been proposed to this cluster yet, so that no rule applies. This is
+ * never true of a recorded run, which may have lost those events.
  * @param {Pick<App, "timeline" | "mode">} app
  */
 export function nothingYet({ timeline, mode }) {
@@ -45,12 +43,12 @@ export function nothingYet({ timeline, mode }) {
   return mode === "sandbox" || (mode === "live" && timeline.core.known.values.length === 0);
 }
 
-/** Whether a verdict looked at lines of which no rule is about any. @param {Verdict} verdict */
+/** Return whether a verdict covers no event to which a rule applies. @param {Verdict} verdict */
 const isOfNothing = ({ verdict, events }) => verdict === "unknown" && events === 0;
 
 /**
- * What has been judged. A live run's verdict comes some lines behind: what it
- * said while there was nothing to judge is none of what has been asked since.
+ * Return the verdict. A live run's verdict lags behind, so an empty one is ignored: it says nothing
+ * about later proposals.
  * @param {Pick<App, "timeline" | "mode">} app @returns {Verdict | null}
  */
 function verdictOf({ timeline, mode }) {
@@ -58,13 +56,13 @@ function verdictOf({ timeline, mode }) {
   return mode === "live" && verdict !== null && isOfNothing(verdict) ? null : verdict;
 }
 
-/** When two values had been chosen in one instance, if they ever were. @type {WeakMap<object, {count: number, at: number, values: Map<number, string>}>} */
+/** Cache of the first event at which an instance had two chosen values. @type {WeakMap<object, {count: number, at: number, values: Map<number, string>}>} */
 const disagreements = new WeakMap();
 
-/** Whether two values were chosen in one instance by then, where nobody has judged yet. @param {Timeline} timeline @param {number} cursor */
+/** Return whether an instance has two chosen values at the cursor, in a part that is not checked yet. @param {Timeline} timeline @param {number} cursor */
 function disagreedBy({ core, chosen, judged }, cursor) {
   const known = disagreements.get(core) ?? { count: 0, at: Infinity, values: new Map() };
-  // Choices are in the order of the log, and only ever added.
+  // The list is in log order and only grows.
   for (; known.count < chosen.length; known.count += 1) {
     const { instance, value, at } = chosen[known.count];
     const [text, other] = [JSON.stringify(value), known.values.get(instance)];
@@ -88,7 +86,7 @@ export function judgement(app, acts) {
   `;
 }
 
-/** What holds at the cursor, as a chip. @param {App} app */
+/** The result at the cursor, as a chip. @param {App} app */
 export function stateChip(app) {
   const { mark, over } = marksAt(app);
   if (mark === "") return html`<span class="chip">${nothingYet(app) ? words.nothingYet : words.noVerdict}</span>`;
@@ -96,7 +94,7 @@ export function stateChip(app) {
   return html`<span class="chip verdict-${mark}">${words.ruleMarks[mark]} ${text}</span>`;
 }
 
-/** Of the whole run; of the moment the header speaks. @param {Verdict | null} verdict */
+/** The result of the whole run, as a chip. The header shows the result at the cursor. @param {Verdict | null} verdict */
 export function verdictChip(verdict) {
   if (verdict === null) return html`<span class="chip">${words.noVerdict}</span>`;
   return html`<span class="chip verdict-${verdict.verdict}">${words.wholeRun} ${words.verdicts[standingOf(verdict)]}</span>`;
@@ -158,16 +156,16 @@ function broke(app, timeline, violations, acts) {
   `;
 }
 
-/** @param {Timeline} timeline @param {number} cursor @param {number} count how many are to come @param {Acts} acts */
+/** @param {Timeline} timeline @param {number} cursor @param {number} count of later violations @param {Acts} acts */
 function next(timeline, cursor, count, acts) {
   const first = violationAfter(timeline, cursor, 0);
   return html`<p class="small"><button class="link" @click=${() => acts.go(first)}>${words.nextViolation(count)}</button></p>`;
 }
 
-/** How the shortest way of a variant is called. */
+/** The suffix of the name of a variant's shortest counterexample. */
 const SHORTEST = "-shortest";
 
-/** The story that breaks the same in the fewest steps, if this one is another. @param {App} app @returns {string | null} */
+/** Return the shortest counterexample for the run's variant, unless it is already shown. @param {App} app @returns {string | null} */
 function shortestOf(app) {
   const own = app.stories?.find((story) => app.source?.kind === "story" && story.name === app.source.name);
   const variant = own?.variant ?? app.recipe?.variant ?? app.meta?.variant ?? null;
@@ -175,7 +173,7 @@ function shortestOf(app) {
   const same = (app.stories ?? []).filter(
     (story) => story.kind === "counterexample" && (variant === null ? scenario !== "" && story.scenario === `${scenario}-shortest` : story.variant === variant),
   );
-  // Of some variants another way is told beside the shortest.
+  // Some variants have more than one counterexample.
   const found = same.find((story) => story.name.endsWith(SHORTEST)) ?? same[0];
   return found === undefined || found.name === own?.name ? null : found.name;
 }
@@ -189,7 +187,7 @@ function unknown(verdict) {
     </ul>`;
 }
 
-/** At the end only: before it they would tell how it ends. @param {Verdict} verdict @param {Acts} acts */
+/** Shown only at the end of a run, because they reveal its outcome. @param {Verdict} verdict @param {Acts} acts */
 function expectations(verdict, acts) {
   if (verdict.expectations.length === 0) return nothing;
   return html`<h3>${words.expectations}</h3>

@@ -1,5 +1,5 @@
-// Where things stand in the space-time view: lanes, places along the axis,
-// and the way of every message. Pure geometry; spacetime.js draws it.
+// Geometry of the space-time view: lanes, positions along the axis, and the path of each message.
+// spacetime.js draws it.
 
 /** @import {Timeline, Flight} from "../log/timeline.js" */
 /** @import {Core} from "../log/core.js" */
@@ -10,31 +10,31 @@ import { restOf } from "../log/timeline.js";
 import { lostAt } from "./fates.js";
 import { spansOf } from "./seen.js";
 
-/** How far lines stand apart, in slots. */
+/** Distances between events, in slots. */
 const STEP = 1;
 const STEP_SAME_NODE = 0.62;
 const STEP_QUIET = 0.14;
-/** The first start of a node is no news. */
+/** A node's first start needs little room. */
 const STEP_FIRST_START = 0.3;
 /** How far a message that never arrives is drawn. */
 export const LOST_SLOTS = 2.4;
-/** Of so many layouts the columns are kept. */
+/** How many layouts are cached. */
 const LAYOUTS = 4;
-/** The lines of a fan-out share a place, and others may slip between them: at most so many. */
+/** The events of a broadcast share a position. At most this many other events may lie between them. */
 const FAN_REACH = 256;
 
 const START = SHAPES.indexOf("start");
 
 /**
  * @typedef {object} Layout
- * @property {Float64Array} x per line, in slots
- * @property {Float64Array} place the same before fan-outs were put together: it never goes back
- * @property {Uint8Array} shown per line: whether it belongs to what is shown
+ * @property {Float64Array} x per event, in slots
+ * @property {Float64Array} place the same before broadcasts were merged; never decreases
+ * @property {Uint8Array} shown per event: whether it is shown
  * @property {number} width in slots
  */
 
 /**
- * A layout that goes on as its timeline grows.
+ * A layout that is extended as its timeline grows.
  * @typedef {object} Growing
  * @property {string} name
  * @property {number} count
@@ -44,7 +44,7 @@ const START = SHAPES.indexOf("start");
  * @property {number} last the place reached
  * @property {number} previous the node of the last line that was shown
  * @property {number} slotsPerMs 0: by order
- * @property {number} times which times it was made of
+ * @property {number} times the version of the timestamps that it is based on
  * @property {Layout | null} cut
  */
 
@@ -52,8 +52,7 @@ const START = SHAPES.indexOf("start");
 const made = new WeakMap();
 
 /**
- * Lines along the axis: in the order of the log, where every line has its
- * place and dense moments don't overlap, or by time.
+ * Position the events along the axis, either in log order, where they never overlap, or by time.
  * @param {Timeline} timeline
  * @param {number} instance 0 for all
  * @param {"order" | "time"} axis
@@ -62,7 +61,7 @@ const made = new WeakMap();
 export function layout(timeline, instance, axis) {
   const order = extendedLayout(timeline, `${instance}`, instance, 0);
   if (axis === "order" || timeline.length === 0) return cutOf(order, timeline.length);
-  // Lines that only close the log come long after all else: they would leave no room for it.
+  // Events that only close the log come much later, and would squeeze the others together.
   const last = timeline.ms[restOf(timeline)];
   if (last <= 0) return cutOf(order, timeline.length);
   // A run that grows keeps its scale, until it no longer fits at all.
@@ -89,7 +88,7 @@ function extendedLayout(timeline, name, instance, slotsPerMs) {
   return grown;
 }
 
-/** @param {Timeline} timeline @param {Growing} grown @param {number} instance @param {number} rest the last line that does not only close the log */
+/** @param {Timeline} timeline @param {Growing} grown @param {number} instance @param {number} rest the last event that does not only close the log */
 function extend({ core, length, ours, ms }, grown, instance, rest) {
   if (length > grown.x.length) {
     const room = Math.max(length, roomier(grown.x.length));
@@ -158,12 +157,12 @@ function cutOf(grown, length) {
  * @property {Layout} layout
  * @property {Map<string, number>} lane y of each node
  * @property {Float64Array} laneOf y by a node's number in the columns; NaN where it has no lane
- * @property {[number, number]} span the lines in sight: the first, and the one after the last
+ * @property {[number, number]} span the visible events: the first, and the one after the last
  */
 
 export const SCALE_LEAST = 0.0002;
 export const SCALE_MOST = 60;
-/** Below this many pixels per slot arrows would stand upright: ballots are drawn instead. */
+/** Below this many pixels per slot, arrows would be vertical, so ballots are drawn instead. */
 export const SCALE_OF_BALLOTS = 4;
 
 /**
@@ -179,7 +178,7 @@ export function geometry(timeline, { instance, axis, left, scale }, width) {
   const lane = new Map(timeline.lanes.map((node, index) => [node, top + gap * index]));
   const where = layout(timeline, instance, axis);
   const slots = (/** @type {number} */ px) => left + (px - gutter - 14) / scale;
-  // A little more than what is in sight: signs have a width, and the lines of a fan-out stand at its first.
+  // Include a margin: signs have a width, and a broadcast is drawn at its first event.
   const first = firstAt(where.place, slots(gutter - 40));
   const end = firstAt(where.place, slots(width + 40));
   return {
@@ -198,7 +197,7 @@ export function geometry(timeline, { instance, axis, left, scale }, width) {
   };
 }
 
-/** The first line at or behind a place. @param {ArrayLike<number>} place in order @param {number} slot */
+/** Return the first event at or after a position. @param {ArrayLike<number>} place in order @param {number} slot */
 export function firstAt(place, slot) {
   let [low, high] = [0, place.length];
   while (low < high) {
@@ -229,7 +228,7 @@ export function fitScale(where, width) {
 }
 
 /**
- * The line whose place is nearest to an x, among those that are shown.
+ * Return the shown event that is nearest to an x coordinate.
  * @param {Geometry} geo @param {number} px
  */
 export function lineNear(geo, px) {
@@ -237,7 +236,7 @@ export function lineNear(geo, px) {
   const slot = (px - geo.gutter - 14) / geo.scale + geo.left;
   const low = Math.min(firstAt(place, slot), place.length - 1);
   let best = low;
-  // Of one instance only some lines are shown, and they may lie apart.
+  // With one instance selected, the shown events may be far apart.
   const reach = shown[low] ? 8 : 4_000;
   for (let at = Math.max(0, low - reach); at <= Math.min(x.length - 1, low + reach); at += 1) {
     if (shown[at] && (!shown[best] || Math.abs(x[at] - slot) < Math.abs(x[best] - slot))) best = at;
@@ -248,13 +247,13 @@ export function lineNear(geo, px) {
 /**
  * @typedef {object} Way
  * @property {[number, number][]} points from its sender's lane to where it ends
- * @property {number} lost the line at which it is lost; Infinity for what arrives or is still under way
+ * @property {number} lost the event at which it is lost; Infinity if it arrives or is still in flight
  * @property {[number, number][]} under what is drawn of it before it is lost
  */
 
 /**
- * The way of a message: from its sender's lane to where it ends. It runs along
- * a lane where a gate holds it or where a paused node lets it wait.
+ * Return a message's path from its sender's lane to its end. The path follows a lane while the
+ * message is held or waits for a paused node.
  * @param {Timeline} timeline @param {Geometry} geo @param {Flight} flight
  * @returns {Way | null} null when a lane is missing
  */
@@ -288,7 +287,7 @@ export function wayOf(timeline, geo, flight) {
 }
 
 /**
- * Between which neighbouring lanes a wall stands, and whether it stops one direction only.
+ * Return the neighbouring lanes that a partition separates, and whether it blocks only one direction.
  * @param {string[]} lanes @param {string[]} cuts
  * @returns {{above: number, oneWay: boolean}[]} `above` is the place of the upper lane
  */
@@ -300,14 +299,14 @@ export function wallsBetween(lanes, cuts) {
   });
 }
 
-/** How far from its addressee's lane something is lost or under way, in gaps between lanes. */
+/** How far from the receiver's lane a lost or in-flight message ends, in gaps between lanes. */
 const OFF_LANE = { walled: 0.5, dropped: 0.35, failed: 0.35, died: 0.15, open: 0.5, received: 0 };
-/** The same for what a node sends to itself: how much of its way it gets. */
+/** For a message from a node to itself: the fraction of its loop that is drawn. */
 const OF_LOOP = { walled: 0.5, dropped: 0.5, failed: 0.86, died: 0.94, open: 0.7, received: 1 };
 
 /**
- * The way of what does not arrive, as far as it gets: straight, and as steep as
- * the lanes lie apart.
+ * Return the path of a message that does not arrive: a straight line whose slope depends on the
+ * distance between the lanes.
  * @param {Timeline} timeline @param {Geometry} geo @param {Flight} flight
  * @param {number} x0 @param {number} y0 @param {number} y1 @returns {Way}
  */
@@ -320,8 +319,8 @@ function stub(timeline, geo, flight, x0, y0, y1) {
 }
 
 /**
- * Which part of its way a message gets that does not arrive. It never ends on
- * the lane of a third node: that would tell of something there.
+ * Return the fraction of its path that an undelivered message covers. It never ends on a third node's
+ * lane, where it would look like an event of that node.
  * @param {Timeline} timeline @param {Geometry} geo @param {Flight} flight
  * @param {number} y0 @param {number} y1
  */
@@ -329,14 +328,14 @@ function lostPart(timeline, geo, flight, y0, y1) {
   if (y0 === y1) return OF_LOOP[flight.fate];
   if (flight.fate === "walled") return wallPart(timeline, geo, flight, y0, y1);
   const off = (OFF_LANE[flight.fate] * geo.gap) / Math.abs(y1 - y0);
-  // A request is dropped at its sender's gate, a reply at its addressee's.
+  // A request is dropped by its sender's message filter, and a reply by its receiver's.
   if (flight.fate === "dropped" && REQUESTS.has(flight.kind)) return off;
   const dead = lostAt(timeline, flight) < Infinity && spansOf(timeline, flight.to, "down").some((span) => span.from <= flight.ended && span.to >= flight.sent);
   return dead ? 0.97 : 1 - off;
 }
 
 /**
- * How far a message gets before the first wall on its way.
+ * Return how far a message gets before the first partition on its path.
  * @param {Timeline} timeline @param {Geometry} geo @param {Flight} flight @param {number} y0 @param {number} y1
  */
 function wallPart(timeline, geo, flight, y0, y1) {
@@ -344,23 +343,23 @@ function wallPart(timeline, geo, flight, y0, y1) {
   const parts = wallsBetween(timeline.lanes, span?.cuts ?? [])
     .map(({ above }) => (geo.top + geo.gap * (above + 0.5) - y0) / (y1 - y0))
     .filter((part) => part > 0 && part < 1);
-  // Where there is a way round for others no wall stands between two lanes.
+  // If only single links are cut, no partition is drawn between the lanes.
   return parts.length === 0 ? 1 - (OFF_LANE.walled * geo.gap) / Math.abs(y1 - y0) : Math.min(...parts);
 }
 
-/** Whether a line wears a sign on its lane. @param {Timeline} timeline @param {number} at */
+/** Return whether an event has a sign on its lane. @param {Timeline} timeline @param {number} at */
 export function hasSign({ core }, at) {
   return core.tables.lines.columns.shape[at] >= FIRST_SIGN;
 }
 
-/** Call with every ballot that may be seen. @param {Timeline} timeline @param {Geometry} geo @param {(place: number) => void} take */
+/** Call `take` for every ballot that may be visible. @param {Timeline} timeline @param {Geometry} geo @param {(place: number) => void} take */
 export function eachBallot({ core }, geo, take) {
   const { from } = core.tables.ballots.columns;
   const [first, end] = geo.span;
   core.ballotEnds.each(firstFrom(from, core.tables.ballots.count, end), first, take);
 }
 
-/** How many of the first `count` entries are below a line. @param {ArrayLike<number>} column @param {number} count @param {number} at */
+/** Count how many of the first `count` entries come before an event. @param {ArrayLike<number>} column @param {number} count @param {number} at */
 function firstFrom(column, count, at) {
   let [low, high] = [0, count];
   while (low < high) {
@@ -371,11 +370,11 @@ function firstFrom(column, count, at) {
   return low;
 }
 
-/** Call with every message that may be seen. @param {Timeline} timeline @param {Geometry} geo @param {(place: number) => void} take */
+/** Call `take` for every message that may be visible. @param {Timeline} timeline @param {Geometry} geo @param {(place: number) => void} take */
 export function eachFlight({ core }, geo, take) {
   const { sent } = core.tables.flights.columns;
   const [first, end] = geo.span;
-  // What never arrives is drawn as a stub behind its beginning.
+  // A message that never arrives is drawn as a stub after its start.
   const reached = firstAt(geo.layout.place, geo.layout.place[Math.min(first, geo.layout.place.length - 1)] - LOST_SLOTS - 12 / geo.scale);
   core.reaches.each(firstFrom(sent, core.tables.flights.count, end), reached, take);
 }

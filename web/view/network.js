@@ -1,4 +1,4 @@
-// The network in words: what is under way, and which of its faults are in force.
+// The network's state as text: messages in flight and active faults.
 
 /** @import {App} from "../state.js" */
 /** @import {State} from "../log/types.d.ts" */
@@ -8,7 +8,7 @@ import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { words } from "../words.js";
 import { flightsNow } from "./fates.js";
 
-/** What ends or stops a process is seen at its node. */
+/** Faults that end or pause a process are shown at the node instead. */
 const OF_NODES = new Set(["kill", "stop", "power_loss", "pause"]);
 
 /** @param {App} app @param {State} state */

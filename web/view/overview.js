@@ -1,5 +1,4 @@
-// The strip above the space-time view: the whole run at a glance, its turning
-// points, and which part of it is in sight.
+// The overview above the space-time view: the whole run, its key moments and the visible part.
 
 /** @import {App} from "../state.js" */
 /** @import {Timeline} from "../log/timeline.js" */
@@ -15,11 +14,11 @@ import { pointSign } from "./points.js";
 import { pointsOfKind } from "./seen.js";
 
 const HEIGHT = 34;
-/** Of so many turning points only the rare kinds can be told apart. */
+/** With more key moments than this, only the rare kinds are drawn. */
 const MANY = 150;
 const RARE = new Set(["kill", "restart", "wall", "heal", "pause", "violation"]);
 
-/** Where a search has found something. @param {CanvasRenderingContext2D} ctx @param {App} app @param {Timeline} timeline @param {Layout} where @param {(slot: number) => number} px @param {Palette} palette */
+/** Draw a tick for each search result. @param {CanvasRenderingContext2D} ctx @param {App} app @param {Timeline} timeline @param {Layout} where @param {(slot: number) => number} px @param {Palette} palette */
 function foundTicks(ctx, app, timeline, where, px, palette) {
   const mask = findMask(app);
   if (mask === null) return;
@@ -34,24 +33,24 @@ function foundTicks(ctx, app, timeline, where, px, palette) {
   }
 }
 
-/** A turning point wears the value that its line wears on the lanes. @param {Timeline} timeline @param {{at: number, kind: string}} point @param {Palette} palette */
+/** A key moment has the colour of its event's value. @param {Timeline} timeline @param {{at: number, kind: string}} point @param {Palette} palette */
 function colourOf({ core, values }, { at, kind }, palette) {
   if (kind === "violation") return palette.bad;
   const worn = core.tables.lines.columns.value[at];
   return worn < 0 || kind === "quorum" ? palette.ink : asLine(styleOf(values, core.known.values[worn]).colour);
 }
 
-/** How long counts hold while lines come, in milliseconds. */
+/** How long counts are cached while events arrive, in milliseconds. */
 const REST_MS = 150;
 
 /** @type {{buffer: unknown, count: number, at: number, width: number, counts: Float64Array}} */
 let counted = { buffer: null, count: 0, at: 0, width: 0, counts: new Float64Array(0) };
 
-/** How much happened in each bar of the strip. @param {Timeline} timeline @param {Layout} where @param {number} width */
+/** Count the events in each bar of the overview. @param {Timeline} timeline @param {Layout} where @param {number} width */
 function countsOf(timeline, where, width) {
   const same = counted.buffer === where.x.buffer && counted.width === width;
   const now = performance.now();
-  // Of a run that grows the strip changes too little to be counted in every frame.
+  // A growing run changes the overview too little to count again in every frame.
   if (same && (counted.count === timeline.length || now - counted.at < REST_MS)) return counted.counts;
   const counts = new Float64Array(Math.ceil(width / 3) + 1);
   const bins = binsOf(timeline, where);
@@ -87,7 +86,7 @@ export function paintOverview(ctx, app, timeline, palette) {
     if (point.at > app.cursor && !app.future) break;
     if (app.instance !== 0 && point.instance !== null && point.instance !== app.instance) continue;
     const x = px(where.x[point.at]);
-    // Of a long run many fall on one place; a violation is always shown.
+    // In a long run many key moments share a position. A violation is always drawn.
     if (many && x < free && point.kind !== "violation") continue;
     free = x + 2;
     ctx.globalAlpha = point.at <= app.cursor ? 1 : 0.45;

@@ -1,6 +1,6 @@
-// The inks and the typeface of the canvas, as style.css has them. Colour is the values' own.
+// The canvas's colours and typeface, read from style.css. Only values are coloured.
 
-/** Which of the page's inks each part of a drawing takes where it carries no value. */
+/** The CSS colour of each part of the drawing that has no value. */
 const INKS = {
   ink: "ink",
   muted: "muted",
@@ -20,7 +20,7 @@ const INKS = {
 
 /** @typedef {typeof INKS & {fillAlpha: number}} Palette */
 
-/** A picture that is opened where Inter is not falls back on the others. */
+/** The fallbacks are for exported pictures, opened where Inter is not installed. */
 export const FACE = "Inter, system-ui, sans-serif";
 
 /** @param {(ink: string) => string} colourOf @param {number} fillAlpha @returns {Palette} */
@@ -29,12 +29,12 @@ export function paletteOf(colourOf, fillAlpha) {
   return { ...Object.fromEntries(colours), fillAlpha };
 }
 
-/** The palette of the theme in force. */
+/** Read the palette of the current theme. */
 export function readPalette() {
   const style = getComputedStyle(document.documentElement);
   const read = (/** @type {string} */ name) => style.getPropertyValue(`--${name}`).trim();
   return paletteOf(read, Number(read("fill-alpha")));
 }
 
-/** A thin line of yellow cannot be seen on white: it takes a deeper one. @param {string} colour a value's */
+/** A thin yellow line is invisible on white, so use a darker yellow. @param {string} colour a value's */
 export const asLine = (colour) => (colour === "#F0E442" ? "#BFB000" : colour);

@@ -1,4 +1,4 @@
-// What the pointer points at in the space-time view.
+// Hit testing in the space-time view.
 
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {Geometry} from "./layout.js" */

@@ -1,6 +1,5 @@
-// The signs of turning points on the strip above the space-time view. Each
-// kind has a shape of its own. The legend draws the same
-// shapes, from the same points.
+// The signs of key moments. Each kind has its own shape, which the overview, the strip below the ring
+// and the legend all use.
 
 /** @typedef {{points: [number, number][], closed: boolean, filled: boolean}} Part in units of which a sign is about eight wide, around 0, 0 */
 /** @typedef {{parts: Part[]}} PointSign */
@@ -24,7 +23,7 @@ function round(radius, from = 0, to = 1) {
 /** @type {[number, number][]} */
 const BOX = [[-3.2, -3.2], [3.2, -3.2], [3.2, 3.2], [-3.2, 3.2]];
 
-/** By kind of turning point; where the space-time view has a sign for it, that one. @type {Record<string, PointSign>} */
+/** By kind of key moment. A kind that has a sign in the space-time view uses the same one here. @type {Record<string, PointSign>} */
 export const POINT_SIGNS = {
   propose: { parts: [solid([-4, -3], [4, -3], [0, 4])] },
   quorum: { parts: [solid([0, -4.4], [4.4, 0], [0, 4.4], [-4.4, 0])] },
@@ -67,7 +66,7 @@ export function pointSign(ctx, kind, x, y, colour) {
   }
 }
 
-/** The same as the path of an SVG. @param {Part} part @param {number} x @param {number} y */
+/** Return a part as SVG path data. @param {Part} part @param {number} x @param {number} y */
 export function pathOf({ points, closed }, x, y) {
   return `M${points.map(([dx, dy]) => `${x + dx} ${y + dy}`).join(" L")}${closed ? " Z" : ""}`;
 }

@@ -1,5 +1,5 @@
-// The entries of the list of events, found as the log is scanned: a long log
-// is scanned in slices, and one that grows goes on where it was.
+// Builds the entries of the event list incrementally. A long log is scanned in time slices, and the
+// scan of a growing log resumes where it stopped.
 
 /** @import {App} from "../state.js" */
 /** @import {Timeline} from "../log/timeline.js" */
@@ -9,16 +9,16 @@ import { findMask } from "../find/search.js";
 import { sameFanOut, sentence } from "../log/narration.js";
 
 const RANKS = { story: 0, detail: 1, quiet: 2 };
-/** So long is scanned at once, in milliseconds: a frame must not wait. */
+/** The length of one slice in milliseconds, short enough not to delay a frame. */
 const SLICE_MS = 8;
-/** The clock is looked at after so many lines. */
+/** Check the clock after this many events. */
 const CLOCK_EVERY = 256;
-/** How long a list that grows with every frame stands still, in milliseconds. */
+/** How long a fast-growing list is frozen between updates, in milliseconds. */
 const REST_MS = 250;
-/** Lists for so many filters are kept. */
+/** The lists of this many filters are cached. */
 const LISTS = 3;
 
-/** @typedef {{at: number, end: number, count: number}} Row `at` is its first line, `end` its last */
+/** @typedef {{at: number, end: number, count: number}} Row `at` is its first event, `end` its last */
 
 export class Rows {
   /** @param {Timeline} timeline @param {App["filter"]} filter @param {number} instance @param {Uint8Array | null} mask */
@@ -37,20 +37,20 @@ export class Rows {
     this.count = new Int32Array(0);
     this.scanned = 0;
     this.total = timeline.length;
-    /** The entry that the next line may still join. @type {Row | null} */
+    /** The entry that the next event may still join. @type {Row | null} */
     this.open = null;
     /** Whether the last entry is the open one, as far as it is known. */
     this.tentative = false;
     this.grewAt = -Infinity;
-    /** What the list shows while it rests. @type {{place: number, length: number, until: number} | null} */
+    /** What the list shows while it is frozen. @type {{place: number, length: number, until: number} | null} */
     this.rest = null;
   }
 
   /**
-   * The place of the last entry that has begun at the cursor, and how many
-   * entries there are. A list that grows with every frame rests in between:
-   * nobody reads it at that speed, and to write it anew costs more than to draw.
-   * @param {number} cursor @param {boolean} follows whether the cursor goes with the end
+   * Return the index of the last entry that has started at the cursor, and the number of entries. A
+   * list that grows with every frame is frozen between updates, because it is unreadable at that
+   * speed and expensive to render.
+   * @param {number} cursor @param {boolean} follows whether the cursor follows the newest event
    */
   standing(cursor, follows) {
     const now = performance.now();
@@ -59,15 +59,15 @@ export class Rows {
     return this.rest;
   }
 
-  /** Whether lines have come a moment ago. */
+  /** Whether events have arrived recently. */
   get grows() {
     return performance.now() - this.grewAt < REST_MS;
   }
 
-  /** Scan on, for a slice of time. @param {Timeline} timeline */
+  /** Continue the scan for one time slice. @param {Timeline} timeline */
   extend(timeline) {
     const now = performance.now();
-    // It grows while lines keep coming: a recorded run does so only once.
+    // Only repeated growth counts. A recorded run grows once, when it is loaded.
     if (timeline.length > this.total && this.total > 0) this.grewAt = now;
     this.total = timeline.length;
     if (this.scanned === this.total) return;
@@ -99,14 +99,15 @@ export class Rows {
     if (this.instance !== 0 && instance[at] !== 0 && instance[at] !== this.instance) return false;
     if (this.node === "" || this.core.known.nodes[node[at]] === this.node) return true;
     if (this.core.known.nodes[node[at]] !== "orchestrator") return false;
-    // What was done to a node is told by the runner.
+    // Faults injected into a node are logged by the orchestrator.
     const line = this.core.lineAt(at);
     return line !== undefined && (line.of === this.node || line.targets?.includes(this.node) === true);
   }
 
   /** @param {Timeline} timeline @param {Row} open @param {number} at */
   #joins(timeline, open, at) {
-    // Of a long log the lines are not here: a fan-out that nothing has slipped into is told by the columns.
+    // A long log's events are not in memory, so an uninterrupted broadcast is recognised from the
+    // columns.
     const [last, line] = timeline.growing === null ? [] : [this.core.lineAt(open.end), this.core.lineAt(at)];
     if (last === undefined || line === undefined) return timeline.head[at] !== at && timeline.head[at] === timeline.head[open.at];
     return sameFanOut(timeline.catalogue, last, line);
@@ -142,7 +143,7 @@ export class Rows {
     return { at: this.at[place], end: this.end[place], count: this.count[place] };
   }
 
-  /** The places of an entry's lines. @param {Timeline} timeline @param {Row} row */
+  /** Return the indices of an entry's events. @param {Timeline} timeline @param {Row} row */
   lines(timeline, { at, end, count }) {
     if (count === 1) return [at];
     const places = [];
@@ -165,8 +166,8 @@ let waiting;
 let resting;
 
 /**
- * The entries that a filter leaves, neighbours of one fan-out joined; as many
- * as have been found yet. While there is more to scan, the page is drawn again.
+ * Return the entries found so far that match the filter, with each broadcast as one entry. While the
+ * scan is incomplete, the page is redrawn.
  * @param {App} app @returns {Rows | null}
  */
 export function rowsOf(app) {
@@ -180,7 +181,7 @@ export function rowsOf(app) {
     made = [rows, ...made.slice(0, LISTS - 1)];
   }
   rows.extend(timeline);
-  // What has come while the list stood still is shown when no more comes.
+  // Events that arrived while the list was frozen are shown once no more arrive.
   if (rows.grows && resting === undefined) {
     resting = window.setTimeout(() => {
       resting = undefined;
@@ -197,7 +198,7 @@ export function rowsOf(app) {
 }
 
 /**
- * The place of the entry that the list shows as the current one; -1 for none.
+ * Return the index of the current entry, or -1.
  * @param {Rows | null} rows @param {number} cursor
  */
 export function rowAt(rows, cursor) {

@@ -1,4 +1,4 @@
-// What of a run is in sight, found by searching instead of looking at all of it.
+// Finds the visible parts of a run without scanning all of it.
 
 /** @import {Choice, NodeSpan, Point, Timeline} from "../log/timeline.js" */
 /** @import {Geometry} from "./layout.js" */
@@ -6,7 +6,7 @@
 import { styleOf } from "../log/values.js";
 
 /**
- * Entries in the order of lines, cut to those in sight.
+ * Return the visible entries of a list that is in log order.
  * @template {{at: number}} T @param {T[]} entries @param {Geometry} geo
  * @returns {T[]}
  */
@@ -14,7 +14,7 @@ function inSight(entries, { span: [first, end] }) {
   return entries.slice(before(entries, first), before(entries, end));
 }
 
-/** How many entries stand before a line. @param {{at: number}[]} entries @param {number} at */
+/** Count the entries before an event. @param {{at: number}[]} entries @param {number} at */
 export function before(entries, at) {
   let [low, high] = [0, entries.length];
   while (low < high) {
@@ -30,12 +30,12 @@ export function choicesIn(timeline, geo) {
   return inSight(timeline.chosen, geo);
 }
 
-/** Points of some kinds, looked for once as they come. @typedef {{count: number, found: Point[]}} Found */
+/** Cache of the key moments of given kinds, extended as they arrive. @typedef {{count: number, found: Point[]}} Found */
 /** @type {WeakMap<Point[], Map<Set<string>, Found>>} */
 const sorted = new WeakMap();
 
 /**
- * The turning points of some kinds.
+ * Return the key moments of the given kinds.
  * @param {Timeline} timeline @param {Set<string>} kinds always the same set for the same kinds
  * @returns {Point[]}
  */
@@ -62,7 +62,7 @@ export function violationsIn(timeline, geo) {
 const spans = new WeakMap();
 
 /**
- * When a node had a status: its spans, in order.
+ * Return the intervals in which a node had a status, in order.
  * @param {Timeline} timeline @param {string} node @param {string} status
  * @returns {NodeSpan[]}
  */
@@ -83,7 +83,7 @@ export function spansOf({ nodeSpans }, node, status) {
 /** @type {WeakMap<object, {count: number, values: Map<string, import("../log/types.d.ts").Value>}>} */
 const byBallot = new WeakMap();
 
-/** The colour of the value that a ballot got chosen, if it did. @param {Timeline} timeline @param {number} instance @param {string} ballot */
+/** Return the colour of the value that was chosen in a ballot, if any. @param {Timeline} timeline @param {number} instance @param {string} ballot */
 export function chosenColour({ core, chosen, values }, instance, ballot) {
   const known = byBallot.get(core) ?? { count: 0, values: new Map() };
   byBallot.set(core, known);

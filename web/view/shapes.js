@@ -15,8 +15,8 @@ import { FACE } from "./palette.js";
  */
 
 /**
- * A line through points, with a head where it arrives. Between two points of
- * one lane it bows, so that a node's message to itself can be seen.
+ * Draw a line through points, with an optional arrowhead. It curves between two points of the same
+ * lane, so that a node's message to itself is visible.
  * @param {CanvasRenderingContext2D} ctx @param {[number, number][]} points @param {Stroke} stroke @param {boolean} headed
  */
 export function arrow(ctx, points, stroke, headed) {
@@ -90,7 +90,7 @@ export function hatch(ctx, x, y, width, height, colour, sparse) {
   ctx.lineWidth = 2.2;
   ctx.setLineDash([]);
   const step = sparse ? 13 : 6;
-  // Only what can be seen: a wall may be much longer than the screen is wide.
+  // Draw only the visible part: a partition may be much wider than the screen.
   const [first, last] = [Math.max(x, -20), Math.min(x + width, 6000)];
   ctx.beginPath();
   for (let at = first - height - (first % step); at < last; at += step) {
@@ -122,7 +122,7 @@ export function square(ctx, x, y, half, colour, edge, letter) {
   ctx.fillText(letter, x, y + half * 0.53);
 }
 
-/** Whoever measures a label measures it in this. */
+/** Use this font to measure labels too. */
 export const LABEL_FONT = `600 11px ${FACE}`;
 
 /**
@@ -142,7 +142,7 @@ export function label(ctx, text, x, y, colour, halo, align) {
 }
 
 /**
- * What happens on a lane.
+ * Draw an event's mark on a lane.
  * @param {CanvasRenderingContext2D} ctx @param {string} shape @param {number} x @param {number} y
  * @param {Palette} palette @param {ValueStyle | null} value
  */

@@ -1,11 +1,11 @@
-// The signs of the lanes and of turning points, in the page's text and in its legend.
+// The signs of lanes, key moments and quorum meters, for inline use and for the legend.
 
 import { STROKES } from "./arrows.js";
 import { TURN_SIGNS, pathOf } from "./points.js";
 import { html, svg } from "../vendor/lit-html/lit-html.js";
 import { words } from "../words.js";
 
-/** Beside words, in their colour. @param {string} kind */
+/** A key moment's sign, in the colour of the surrounding text. @param {string} kind */
 export function wordPicture(kind) {
   const pictures = TURN_SIGNS[kind].parts.map((part) =>
     part.filled
@@ -20,7 +20,7 @@ export function voter(node, standing) {
   return html`<span class="voter" data-standing=${standing}>${node}</span>`;
 }
 
-/** The signs of the space-time view, drawn as they are drawn there. */
+/** The legend. Each sign is drawn as it is in the views. */
 export function legend() {
   const point = (/** @type {string} */ kind) =>
     TURN_SIGNS[kind].parts.map((part) => svg`<path class=${kind === "violation" ? "bad" : part.filled ? "" : "stroke"} d=${pathOf(part, 17, 8)} />`);
@@ -71,7 +71,7 @@ const SIGNS = [
   ["chosen", svg`<path stroke-dasharray="5 3" d="M17 0 V16" />`],
 ];
 
-/** How a run looks from far out. @type {[string, unknown][]} */
+/** The signs of the zoomed-out view. @type {[string, unknown][]} */
 const AFAR = [
   ["openBallot", svg`<rect x="1" y="5.5" width="14" height="5" /><rect class="stroke" x="16" y="3" width="16" height="10" />`],
   ["chosenBallot", svg`<rect x="1" y="5.5" width="14" height="5" /><rect class="sv0" x="15" y="2" width="18" height="12" />`],

@@ -1,6 +1,5 @@
-// Draws the space-time view on a canvas: a pure function of the page's state,
-// but for the pixels. layout.js says where things stand, palette.js in which
-// colours; the encodings (weight, dash, head, shape) are listed in signs.js.
+// Draws the space-time view on a canvas, from the page's state alone. layout.js computes the positions
+// and palette.js the colours. signs.js lists the encodings (weight, dash, head, shape).
 
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {Geometry} from "./layout.js" */
@@ -21,7 +20,7 @@ import { shortText, styleOf } from "../log/values.js";
 import { words } from "../words.js";
 
 /**
- * What of the page's state the drawing depends on.
+ * The part of the page's state that the drawing depends on.
  * @typedef {object} Scene
  * @property {Timeline} timeline
  * @property {number} cursor
@@ -29,15 +28,15 @@ import { words } from "../words.js";
  * @property {number} instance the one whose learning fills the lanes
  * @property {string | null} node the selected one
  * @property {number} selected a message, -1 for none
- * @property {Uint8Array | null} related what is lit, by causality
- * @property {Map<number, number>} [pins] lines that prove a breach, with their numbers
+ * @property {Uint8Array | null} related the highlighted causal history
+ * @property {Map<number, number>} [pins] a violation's evidence: events and their numbers
  */
 
-/** Of more arrows, or of so many lines, only their density can be seen. */
+/** With more arrows or events than this, only their density is drawn. */
 const ARROWS_MOST = 4_000;
 const LINES_MOST = 40_000;
 const CHOICE_FONT = `600 12.5px ${FACE}`;
-/** Fewer letters of a chapter tell nothing. */
+/** A step's title is omitted if fewer letters than this fit. */
 const CHAPTER_LEAST = 14;
 
 /**
@@ -60,7 +59,7 @@ export function paint(ctx, geo, scene, palette) {
   lanes(ctx, geo, scene, palette, now);
   choices(ctx, geo, scene, palette);
   const broken = violationsShown(geo, scene);
-  // Behind what proves it, which must stay legible.
+  // Drawn behind the evidence, which must stay legible.
   violationBands(ctx, geo, palette, broken);
   const places = flightsInSight(geo, scene);
   if (places === null) {
@@ -94,13 +93,13 @@ function flightsInSight(geo, { timeline, cursor, future }) {
   return places.length > ARROWS_MOST ? null : places;
 }
 
-/** The cursor stands just behind its line. @param {Geometry} geo @param {number} cursor */
+/** The cursor is drawn just after its event. @param {Geometry} geo @param {number} cursor */
 export function nowX(geo, cursor) {
   return cursor < 0 ? geo.gutter + 4 : xOf(geo, cursor) + Math.min(8, Math.max(2, geo.scale * 0.4));
 }
 
 /**
- * How visible something of the line at `at` is.
+ * Return the opacity of a shape that belongs to the event at `at`.
  * @param {Scene} scene @param {number} at
  */
 function weight(scene, at) {
@@ -110,7 +109,7 @@ function weight(scene, at) {
 
 /* --- behind everything ------------------------------------------------------------ */
 
-/** From one label of the axis to the next, in pixels: the longest is shorter. */
+/** The distance between axis labels in pixels, which exceeds the longest label. */
 const LABEL_ROOM = 110;
 
 /** @param {CanvasRenderingContext2D} ctx @param {Geometry} geo @param {Scene} scene @param {Palette} palette */
@@ -131,7 +130,7 @@ function axis(ctx, geo, { timeline, cursor, future }, palette) {
     labels.push({ at, x });
     free = x + LABEL_ROOM;
   }
-  // One number of digits for all of them: so many that each differs from the next one.
+  // All labels get the same number of digits, enough to distinguish neighbours.
   const apart = labels.slice(1).map(({ at }, place) => Math.abs(timeline.ms[at] - timeline.ms[labels[place].at]));
   const least = Math.min(...apart.filter((ms) => ms > 0));
   for (const { at, x } of labels) {
@@ -166,7 +165,7 @@ function steps(ctx, geo, { timeline, cursor, future }, palette) {
 }
 
 /**
- * As much of a text as there is room for.
+ * Shorten the text to the available width.
  * @param {CanvasRenderingContext2D} ctx @param {string} text @param {number} room
  */
 function cutTo(ctx, text, room) {
@@ -203,7 +202,7 @@ function learnedFills(ctx, geo, { timeline, instance, future }, palette, now) {
 /** @type {{core: unknown, instance: number, count: number, places: number[]}} */
 let learnedPlaces = { core: null, instance: 0, count: 0, places: [] };
 
-/** Where learners of one instance know its value. @param {Timeline} timeline @param {number} instance */
+/** Find where each learner learned the value of one instance. @param {Timeline} timeline @param {number} instance */
 function learnedOf({ core }, instance) {
   if (learnedPlaces.core !== core || learnedPlaces.instance !== instance) learnedPlaces = { core, instance, count: 0, places: [] };
   const of = core.tables.learned.columns.instance;
@@ -270,14 +269,14 @@ function choices(ctx, geo, scene, palette) {
   ctx.globalAlpha = 1;
 }
 
-/** The room of a letter alone, and what a text takes beside its own. */
+/** The width of a value's letter alone, and the padding that a text needs. */
 const LETTER_WIDE = 18;
 const TEXT_MORE = 24;
 
 /**
- * Where a choice is told, and in how many words: at its line, where nothing is
- * told yet and nothing is cut off; on its left where it would cover the line of
- * the next choice, which is to be told, too; by its letter alone if there is no room.
+ * Choose the position and text of a "chosen" label. It goes at its event if that space is free and on
+ * screen, to the left if it would cover the next such label's line, and shrinks to its letter if
+ * there is no room.
  * @param {CanvasRenderingContext2D} ctx @param {Geometry} geo @param {string[]} texts the longest first
  * @param {number} x @param {number} free where words may begin @param {number} next the line of the next choice
  */
@@ -325,7 +324,7 @@ function marks(ctx, geo, scene, palette) {
       const wish = shape === "wish";
       ctx.font = LABEL_FONT;
       const wide = ctx.measureText(text).width;
-      // What is told last is told at the edge: it moves in rather than being cut.
+      // A label near the right edge moves inwards instead of being clipped.
       const wanted = pushed !== null ? x + 11 : wish ? x + 10 : x - 4;
       const left = Math.max(Math.min(wanted, geo.width - wide - 6), geo.gutter + (pushed !== null ? 18 : 2));
       if (pushed !== null) square(ctx, left - 10, y - 20, 6, pushed.colour, palette.ink, pushed.letter);
@@ -337,15 +336,15 @@ function marks(ctx, geo, scene, palette) {
   ctx.globalAlpha = 1;
 }
 
-/** How far above its lane a wish is told: beside its triangle, or above an answer's. */
+/** How far above its lane a client request's label is: beside its triangle, or above a reply's. */
 const WISH_UP = 10;
 const WISH_RAISED = 19;
-/** Half of an answer's triangle, in pixels. */
+/** Half the width of a reply's triangle, in pixels. */
 const ANSWER_HALF = 8;
 
 /**
- * Whether the client's answer stands where its wish would be written.
- * @param {Scene} scene @param {Geometry} geo @param {number} at of the wish @param {number} end of its words, in pixels
+ * Return whether the reply's triangle is where the request's label would be.
+ * @param {Scene} scene @param {Geometry} geo @param {number} at of the request @param {number} end of its label, in pixels
  */
 function answersWithin({ timeline, cursor, future }, geo, at, end) {
   const { shape, node } = timeline.core.tables.lines.columns;
@@ -357,7 +356,8 @@ function answersWithin({ timeline, cursor, future }, geo, at, end) {
 }
 
 /**
- * The few words that a mark wears: a ballot where one begins, a value where it is pushed or wished for.
+ * Return a mark's label: the ballot where one starts, or the value that is requested, proposed or
+ * learned.
  * @param {Timeline} timeline @param {number} at
  */
 function caption(timeline, at) {

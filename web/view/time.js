@@ -1,4 +1,4 @@
-// Past and future in the space-time view, and what is in sight at all.
+// Draws the past and the future of the space-time view at different opacities.
 
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {Geometry} from "./layout.js" */
@@ -7,12 +7,12 @@ import { apartAt } from "../log/timeline.js";
 import { words } from "../words.js";
 import { xOf } from "./layout.js";
 
-/** How visible the future is. */
+/** The opacity of later events. */
 export const FAINT = 0.17;
 /** The same for what is clipped at the cursor. */
 export const FUTURE = FAINT + 0.05;
 
-/** When a line was written, told apart from the lines around it. @param {Timeline} timeline @param {number} at */
+/** Format an event's time with enough digits to distinguish it from its neighbours. @param {Timeline} timeline @param {number} at */
 export function timeOf(timeline, at) {
   return words.ms(timeline.ms[at], apartAt(timeline, at));
 }
@@ -38,7 +38,7 @@ export function split(ctx, geo, from, to, now, future, draw) {
     draw(alpha);
     ctx.restore();
   };
-  // Clipping is slow: what lies on one side of the cursor goes without.
+  // Clipping is slow, so skip it for shapes that are entirely on one side of the cursor.
   if (to <= now || (from >= now && future)) {
     const alpha = to <= now ? 1 : FUTURE;
     ctx.globalAlpha = alpha;
@@ -50,7 +50,7 @@ export function split(ctx, geo, from, to, now, future, draw) {
   ctx.globalAlpha = 1;
 }
 
-/** The log's end runs on to the edge. @param {Timeline} timeline @param {Geometry} geo @param {number} at */
+/** An interval that lasts to the end of the log extends to the edge. @param {Timeline} timeline @param {Geometry} geo @param {number} at */
 export function endX(timeline, geo, at) {
   return at >= timeline.length - 1 ? xOf(geo, at) + 14 : xOf(geo, at);
 }

@@ -1,5 +1,4 @@
-// Violations in the space-time view: a red band behind what proves them, and a
-// name below the lanes.
+// Violations in the space-time view: a red band behind the evidence, and a label below the lanes.
 
 /** @import {Geometry} from "./layout.js" */
 /** @import {Palette} from "./palette.js" */
@@ -11,7 +10,7 @@ import { violationsIn } from "./seen.js";
 import { LABEL_FONT, hatch, label } from "./shapes.js";
 import { visible } from "./time.js";
 
-/** Where violations in sight are, in pixels, in their order. @param {Geometry} geo @param {Scene} scene @returns {{x: number, past: boolean}[]} */
+/** Return the x coordinates of the visible violations, in order. @param {Geometry} geo @param {Scene} scene @returns {{x: number, past: boolean}[]} */
 export function violationsShown(geo, { timeline, cursor, future }) {
   return violationsIn(timeline, geo)
     .filter((point) => point.at <= cursor || future)
@@ -29,7 +28,7 @@ export function violationBands(ctx, geo, palette, broken) {
 }
 
 /**
- * Below the lanes: above them stand chapters, choices and what is pushed.
+ * Below the lanes, because step titles and values are above them.
  * @param {CanvasRenderingContext2D} ctx @param {Geometry} geo @param {Palette} palette @param {{x: number, past: boolean}[]} broken
  */
 export function violationNames(ctx, geo, palette, broken) {
@@ -48,7 +47,7 @@ export function violationNames(ctx, geo, palette, broken) {
 
 const PIN = 9;
 
-/** The lines that prove the breach that is looked at. @param {CanvasRenderingContext2D} ctx @param {Geometry} geo @param {Scene} scene @param {Palette} palette */
+/** Number the events that are evidence for the current violation. @param {CanvasRenderingContext2D} ctx @param {Geometry} geo @param {Scene} scene @param {Palette} palette */
 export function proofs(ctx, geo, { timeline, pins = new Map() }, palette) {
   for (const [at, number] of pins) {
     const y = geo.lane.get(timeline.nodeOf(at));

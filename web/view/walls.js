@@ -1,5 +1,5 @@
-// Walls in the space-time view. Lanes keep their order for the whole run, so a
-// wall may stand in several places, and its text says who is on which side.
+// Partitions in the space-time view. Lanes keep their order for the whole run, so one partition may
+// need several bands, and its label names the nodes on each side.
 
 /** @import {WallSpan} from "../log/timeline.js" */
 /** @import {Geometry} from "./layout.js" */
@@ -13,11 +13,11 @@ import { wallsBetween, xOf } from "./layout.js";
 import { LABEL_FONT, hatch, label } from "./shapes.js";
 import { FAINT, endX, split, visible } from "./time.js";
 
-/** Below this many pixels a wall is a stroke. */
+/** A partition narrower than this many pixels is drawn as a line. */
 const HATCH_LEAST = 8;
-/** In pixels: a wall that is shorter than this is on its way up or down. */
+/** In pixels. A shorter partition is a transient state while links are cut or healed. */
 const WALL_LEAST = 24;
-/** More ways than these are counted, not named. */
+/** With more cut directions than this, the label gives only their number. */
 const NAMED = 2;
 
 /** @param {CanvasRenderingContext2D} ctx @param {Geometry} geo @param {Scene} scene @param {Palette} palette @param {number} now */
@@ -30,10 +30,10 @@ export function walls(ctx, geo, { timeline, cursor, future }, palette, now) {
       y: geo.top + geo.gap * (above + 0.5),
       oneWay,
     }));
-    // Gates are set one after another, and each step has its own cuts for a
-    // moment: what is no wall yet is not worth a sign of its own.
+    // Message filters are set one after another, so there are brief intermediate states. These get no
+    // sign of their own.
     if (between.length === 0 && to - from < WALL_LEAST) continue;
-    // Cables that are no neighbours in the drawing still show that something is cut.
+    // Cut links between lanes that are not neighbours still get a mark.
     const bands = between.length > 0 ? between : [{ y: geo.top + geo.gap * (timeline.lanes.length - 1) + 16, oneWay: true }];
     split(ctx, geo, from, to, now, future, () => {
       ctx.fillStyle = palette.wall;
@@ -50,20 +50,20 @@ export function walls(ctx, geo, { timeline, cursor, future }, palette, now) {
 }
 
 /**
- * Who is parted from whom, where there is room; else that there is a wall.
+ * Label a partition with its sides, or with just "partition" if there is no room.
  * @param {CanvasRenderingContext2D} ctx @param {Geometry} geo @param {string} text @param {number} left
- * @param {number} to where the wall ends @param {number} y @param {Palette} palette
+ * @param {number} to where the partition ends @param {number} y @param {Palette} palette
  * @returns {number} where the next one may begin
  */
 function wallName(ctx, geo, text, left, to, y, palette) {
   ctx.font = LABEL_FONT;
-  // A wall that has just gone up is as narrow as its first moment: its name may reach over it.
+  // A partition that has just started is narrow, so its label may extend beyond it.
   const room = Math.max(to - left, WALL_LEAST * 8);
   const shown = to - left < WALL_LEAST ? undefined : [text, words.wall].find((one) => ctx.measureText(one).width <= room);
   if (shown === undefined) return left;
   const wide = ctx.measureText(shown).width;
   const x = Math.max(Math.min(left, geo.width - wide - 6), geo.gutter + 4);
-  // It may stand on the hatching itself.
+  // The label may overlap the hatching.
   ctx.fillStyle = palette.card;
   ctx.fillRect(x - 3, y - 10, wide + 6, 13);
   label(ctx, shown, x, y, palette.wall, palette.card, "left");
@@ -83,8 +83,7 @@ function wallText(members, wall) {
 }
 
 /**
- * Who cannot reach whom: the sides of a wall, or the ways that are cut where
- * there is a way round.
+ * Describe who cannot reach whom: the sides of a partition, or else the cut links.
  * @param {string[]} members @param {string[]} cuts
  */
 export function cutText(members, cuts) {
@@ -96,7 +95,7 @@ export function cutText(members, cuts) {
 
 /** @typedef {{from: string[], to: string[], both: boolean}} Way */
 
-/** The cut directions, put together by who is cut off from the same nodes. @param {string[]} cuts @returns {Way[]} */
+/** Group the cut directions by the set of nodes that cannot be reached. @param {string[]} cuts @returns {Way[]} */
 function waysOf(cuts) {
   const cut = new Set(cuts);
   /** @type {Map<string, Way>} by the nodes that cannot be reached */
