@@ -30,7 +30,7 @@ def test_kill_button_kills_a_container_and_the_web_ui_shows_it(browser: Browser,
     ):
         page = visit(f"#token={site.token}")
         choose(page, "Live cluster")
-        page.get_by_role("button", name="Begin a live run").click()
+        page.get_by_role("button", name="Start a live run").click()
         expect(page.locator(".run-title")).to_have_text("A live run of 3 containers")
         expect(page.locator("#panel")).to_contain_text("real containers")
         select(page, "n1")

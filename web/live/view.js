@@ -1,6 +1,7 @@
 // What live mode shows beside the title, and where there is no run yet.
 
 /** @import {App} from "../state.js" */
+/** @import {LiveInfo} from "./state.js" */
 
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { prose } from "../shell/prose.js";
@@ -22,8 +23,13 @@ export function liveBeside(app, act) {
       ? html`<span class="muted small" role="status">${busy}</span>`
       : going
         ? live.token ? html`<button @click=${act.end}>${said.end}</button>` : nothing
-        : live.info?.available && live.token ? html`<button class="primary" @click=${act.begin}>${said.begin}</button>` : nothing}
+        : live.info?.available && live.token ? html`<button class="primary" @click=${act.begin}>${beginLabel(live.info)}</button>` : nothing}
   `;
+}
+
+/** @param {LiveInfo | null} info */
+function beginLabel(info) {
+  return info?.world === "local" ? said.beginLocal(info.members?.length ?? 0) : said.begin;
 }
 
 /** @param {App} app @param {{goLive: () => void}} act */
@@ -47,7 +53,7 @@ export function liveStage({ live, timeline }, act) {
   }
   if (timeline !== null) return token ? nothing : html`<p class="card notice">${said.noToken}</p>`;
   const waits = info === null ? said.asking : (busy ?? (info.run ? said.waiting : null));
-  const begin = token ? html`<button class="primary" @click=${act.begin}>${said.begin}</button>` : html`<p class="notice">${said.noToken}</p>`;
+  const begin = token ? html`<button class="primary" @click=${act.begin}>${beginLabel(info)}</button>` : html`<p class="notice">${said.noToken}</p>`;
   return html`
     <section class="card start" aria-labelledby="live-title">
       <h2 id="live-title">${said.startTitle}</h2>

@@ -5,7 +5,9 @@ import { words } from "../words.js";
 export const live = {
   /** @param {number} count as the server calls it */
   instance: (count) => `live-${count}`,
-  begin: "Begin a live run",
+  begin: "Start a live run",
+  /** @param {number} count */
+  beginLocal: (count) => `Start ${words.counted(count, "local node")}`,
   end: "End the run",
   goLive: "Go live",
   live: "Live",

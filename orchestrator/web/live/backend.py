@@ -1,7 +1,8 @@
 """The cluster that a live run uses.
 
 It is either the containers of ``make up``, or local processes or containers that are created
-for the run. Disk faults are allowed only on a cluster that was created for the run.
+for the run. Unless a world is requested, it is the containers if they are up, and local processes
+otherwise. Disk faults are allowed only on a cluster that was created for the run.
 """
 
 from typing import TYPE_CHECKING, Final
@@ -23,14 +24,15 @@ if TYPE_CHECKING:
 # ruff: noqa: PLC0415
 
 _INSTEAD: Final = typed("`make up` starts a cluster; `make web WORLD=local` uses local processes")
+_CONTAINERS_INSTEAD: Final = typed("To use Docker containers instead, run `make up` first.")
 _NO_ENGINE: Final = f"Docker is not responding: start it ({_INSTEAD})"
 
 
 class LabWorld:
-    """Running containers, or local processes if requested. Implements ``World``.
+    """Running containers, or local processes. Implements ``World``.
 
     Args:
-        world: ``docker``, ``local``, or ``None`` to use containers if any are up.
+        world: ``docker``, ``local``, or ``None`` for containers if any are up, and else local.
         node_count: the cluster size; ``None`` for 5, or the size of the cluster that is up.
         disk_faults: create containers for each run, so that disk faults are allowed.
             Temporary local processes always allow them.
@@ -52,7 +54,8 @@ class LabWorld:
         self._world = world
         self._count = node_count
         self._disk_faults = disk_faults or bool(unsafe)
-        is_made = disk_faults or (world == "local" and port_base is None)
+        is_made = disk_faults or (world != "docker" and port_base is None)
+        # This applies only to nodes that a run creates, never to the containers of `make up`.
         self._unsafe = Unsafe.live(unsafe or ("disk-faults" if is_made else ""))
         self._port_base = port_base
 
@@ -65,15 +68,24 @@ class LabWorld:
         """Return the size of the ``make up`` cluster, or ``None`` if a run creates its own nodes.
 
         Raises:
-            LabError: no cluster is up.
+            LabError: Docker was requested, and no cluster is up.
         """
-        return None if self._world == "local" or self._disk_faults else self._up()
+        if self._world == "local" or self._disk_faults:
+            return None
+        try:
+            return self._up()
+        except LabError:
+            if self._world is None:
+                return None
+            raise
 
     def offer(self) -> Offer:
         """Describe the cluster that a live run would use."""
         count = self._count or DEFAULT_NODE_COUNT
+        world = "docker"
+        local = f"A live run starts {count} local processes, and stops them when it ends."
         if self._world == "local":
-            why = f"A live run starts {count} local processes, and stops them when it ends."
+            world, why = "local", local
         elif self._disk_faults:
             if not engine_answers():
                 return Offer(False, f"{_NO_ENGINE}.")
@@ -83,20 +95,24 @@ class LabWorld:
             )
         else:
             try:
-                count = self._up()
+                up = self.containers_up()
             except LabError as error:
                 return Offer(False, typed(f"{error}.".replace("..", ".")))
-            why = f"A cluster of {count} containers is up."
+            if up is None:
+                world, why = "local", f"{local} {_CONTAINERS_INSTEAD}"
+            else:
+                count, why = up, f"A cluster of {up} containers is up."
         members = tuple(f"n{number}" for number in range(1, count + 1))
-        return Offer(True, why, "local" if self._world == "local" else "docker", members)
+        return Offer(True, why, world, members)
 
     def begin(self, bells: Bells) -> "LiveRun":
         """Start a live run."""
         from orchestrator.backends.rpc import Clients
         from orchestrator.web.live.run import LiveRun
 
-        cluster = self._cluster()
-        kind = {"hurts_disks": bool(self._unsafe), "manual": self._unsafe.manual}
+        up = self.containers_up()
+        cluster = self._cluster(up)
+        kind = {"hurts_disks": up is None and bool(self._unsafe), "manual": self._unsafe.manual}
         return LiveRun(self._places, cluster, Clients(cluster), bells, **kind)
 
     def _up(self) -> int:
@@ -113,14 +129,16 @@ class LabWorld:
             raise LabError(f"No cluster of {sized}containers is up: {_INSTEAD}")
         return DEFAULT_NODE_COUNT if DEFAULT_NODE_COUNT in fitting else fitting[0]
 
-    def _cluster(self) -> Cluster:
+    def _cluster(self, containers_up: int | None) -> Cluster:
         count = self._count or DEFAULT_NODE_COUNT
-        if self._world != "local":
-            from orchestrator.web.live.containers import MadeContainers, OwnContainers
+        if containers_up is not None:
+            from orchestrator.web.live.containers import OwnContainers
 
-            if self._disk_faults:
-                return MadeContainers(self._places, count, self._unsafe)
-            return OwnContainers(self._places, self._up())
+            return OwnContainers(self._places, containers_up)
+        if self._world != "local" and self._disk_faults:
+            from orchestrator.web.live.containers import MadeContainers
+
+            return MadeContainers(self._places, count, self._unsafe)
         from orchestrator.backends.local.cluster import LocalCluster
 
         cluster = LocalCluster(self._places, count, self._unsafe, port_base=self._port_base)

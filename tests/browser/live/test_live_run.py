@@ -329,7 +329,7 @@ def test_a_run_is_begun_and_ended_from_the_page(
         page = visit(f"#token={site.token}")
         choose(page, "Live cluster")
         expect(page.locator(".start")).to_contain_text("A live run starts 3 local processes")
-        page.get_by_role("button", name="Begin a live run").click()
+        page.get_by_role("button", name="Start 3 local nodes").click()
         expect(page.locator(".run-bar .now")).to_be_visible()
         expect(page.locator(".run-title")).to_have_text("A live run of 3 processes")
         select(page, "n1")

@@ -9,11 +9,11 @@ from tests.support.web.server import lab_web
 __all__ = ["terminal"]
 
 
-def test_a_page_that_is_open_finds_the_run(terminal, browser):
-    """Without a click, and it hears of its end."""
+def test_open_page_finds_the_run(terminal, browser):
+    """The page shows the start and the end of the run without a click."""
     with lab_web(terminal.home) as (site, _), visiting(browser, site.url) as visit:
         page = visit(f"#live&token={site.token}")
-        expect(page.locator(".card.start")).to_contain_text("Docker is not responding")
+        expect(page.locator(".card.start")).to_contain_text("Start 5 local nodes")
         terminal.done(UP)
         expect(page.locator(".run-bar .now")).to_be_visible()
         terminal.done("down")

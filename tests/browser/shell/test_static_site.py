@@ -113,7 +113,7 @@ class TestInTheBrowser:
         page.get_by_role("navigation").get_by_role("button", name="Live cluster").click()
         expect(page.locator(".start")).to_contain_text("This is a published copy of the web UI")
         expect(page.locator(".start")).to_contain_text("make web")
-        expect(page.get_by_role("button", name="Begin a live run")).to_have_count(0)
+        expect(page.get_by_role("button", name=re.compile(r"Start (a live|\d local)"))).to_have_count(0)
 
     def test_its_sandbox_is_broken_by_oneself(self, opened: Published) -> None:
         """From the first card on: Python starts, a value is proposed by a button, and is chosen."""

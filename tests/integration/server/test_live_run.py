@@ -18,6 +18,7 @@ from orchestrator.harness.network import Network
 from orchestrator.scenarios.files import read_scenario
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import HOME_VARIABLE, Places
+from orchestrator.web.live import backend
 from orchestrator.web.live.backend import LabWorld
 from orchestrator.web.live.controller import AtWork, Live, LiveController
 from orchestrator.web.live.feed import Bells, Feed
@@ -555,13 +556,47 @@ class TestCommand:
         assert "starts 7 local processes" in printed
         assert "\x1b" not in printed
 
-    def test_without_docker_it_says_what_to_do(
+    @pytest.mark.parametrize("engine_answers", [False, True])
+    def test_without_containers_it_starts_local_nodes(
+        self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, engine_answers: bool
+    ) -> None:
+        """Either there is no Docker engine, or it has no cluster."""
+        monkeypatch.setenv("DOCKER_HOST", f"unix://{tmp_path}/no-engine.sock")
+        if engine_answers:
+            monkeypatch.setattr(backend, "engine_answers", lambda: True)
+        places = Places(tmp_path)
+        with serving_desk(places.logs, LiveController(LabWorld(places, None, 3))) as site:
+            live = site.live()
+            assert (live["available"], live["world"]) == (True, "local")
+            assert live["why"].startswith("A live run starts 3 local processes")
+            with live_run(site):
+                assert site.live()["world"] == "local"
+                assert "disk_fault" in site.live()["commands"]
+
+    def test_containers_that_are_up_are_preferred_and_get_no_disk_faults(
+        self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    ) -> None:
+        """Their disks outlive the run."""
+        monkeypatch.setattr(backend, "engine_answers", lambda: True)
+        monkeypatch.setattr(backend, "clusters_up", lambda: [3])
+        world = LabWorld(Places(tmp_path), None, None)
+        assert (world.offer().world, len(world.offer().members)) == ("docker", 3)
+        with (
+            patch("orchestrator.web.live.containers.OwnContainers") as containers,
+            patch("orchestrator.backends.rpc.Clients"),
+            patch("orchestrator.web.live.run.LiveRun") as started,
+        ):
+            world.begin(Bells())
+        assert started.call_args.args[1] is containers.return_value
+        assert started.call_args.kwargs["hurts_disks"] is False
+
+    def test_requested_docker_without_an_engine_says_what_to_do(
         self, home: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
         """Everything except live runs works."""
         monkeypatch.setenv("DOCKER_HOST", f"unix://{home}/no-engine.sock")
         places = Places(home / "engine")
-        with serving_desk(places.logs, LiveController(LabWorld(places, None, None))) as site:
+        with serving_desk(places.logs, LiveController(LabWorld(places, "docker", None))) as site:
             live = site.live()
             assert live["available"] is False
             assert live["why"].startswith("Docker is not responding")
