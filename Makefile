@@ -44,7 +44,7 @@ scenarios: setup ## Run all scenarios (WORLD=docker|local|sim SEED=)
 
 .PHONY: web
 web: setup ## Serve the web UI (PORT= WORLD= NODES= DISK_FAULTS=1)
-	@[ -d web/pyodide/node_modules ] || $(PY) -m orchestrator.web.assets.pyodide || true
+	@[ -d web/pyodide/node_modules ] || ! command -v npm >/dev/null || $(PY) -m orchestrator.web.assets.pyodide || true
 	@$(LAB) web $(port) $(world) $(nodes) $(disk_faults)
 
 .PHONY: pyodide

@@ -7,6 +7,7 @@ In reading order:
 ``files``        static files, the list of runs, and the files of a run;
 ``derived``      files computed from a run's log on demand: ``why.json``, ``columns.bin``;
 ``generated``    stories, variants and the sandbox's files, built by ``assets``;
+``_sandbox``     the sandbox on the server, for a machine without Pyodide;
 ``live``         live runs on a real cluster;
 ``serve``        the server process: HTTP on a thread, the live run on the main thread;
 ``daemon``       the same server in the background, for a cluster started by ``up``;

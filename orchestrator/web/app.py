@@ -18,6 +18,7 @@ from starlette.routing import Route
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from orchestrator.web import files, security
+from orchestrator.web._sandbox import _ServerSandbox
 from orchestrator.web.derived import NAMES, CannotMake, Derived
 from orchestrator.web.generated import Made, on_thread
 from orchestrator.web.live.controller import STREAM_LIMIT_COUNT, LiveController, NoWorld
@@ -46,7 +47,7 @@ def create_app(
     Args:
         logs: the directory that contains the run directories. It need not exist yet.
         desk: the controller of the live run. Without it, live runs are unavailable.
-        token: the token that every POST must carry. If empty, a random one is generated.
+        token: the token that every command must carry. If empty, a random one is generated.
         host_names: host names to accept in addition to the loopback names.
         shared: handles the ``terminal/`` routes, which the CLI uses.
         relay: forwards live-run requests to a daemon.
@@ -57,11 +58,13 @@ def create_app(
     desk = desk or LiveController(NoWorld("This server has no cluster to show."))
     token = token or secrets.token_urlsafe()
     made = Made()
+    sandbox = _ServerSandbox(host_names)
     app = Starlette(
         routes=[
             *_live_routes(desk, token, host_names, shared, relay),
             *_run_routes(logs),
             *made.routes(),
+            sandbox.route(),
             *_page_routes(),
         ],
         middleware=[
@@ -81,6 +84,7 @@ def create_app(
     )
     app.state.desk = desk
     app.state.made = made
+    app.state.sandbox = sandbox
     return app
 
 

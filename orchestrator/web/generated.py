@@ -1,7 +1,7 @@
 """Routes for generated content: stories, variants, and the files that the sandbox loads.
 
-Content is generated on a server thread at the first request, and then cached. If something is
-unavailable (Pyodide was not fetched), the response says so and the rest of the web UI works.
+Content is generated on a server thread at the first request, and then cached. If Pyodide was
+not fetched, ``sandbox.json`` tells the web UI to send its sandbox requests to the server.
 """
 
 import asyncio
@@ -119,10 +119,14 @@ def _start_ahead() -> None:
 
 
 def sandbox_state() -> dict[str, Any]:
-    """Return the content of ``sandbox.json``."""
-    from orchestrator.web.assets.pyodide import sandbox_json
+    """Return the content of ``sandbox.json``. Without Pyodide, the server is the engine."""
+    from orchestrator.web.assets.pyodide import _why_not_used, sandbox_json
 
-    return sandbox_json()
+    state = sandbox_json()
+    if state["available"]:
+        return {**state, "engine": "pyodide"}
+    why = f"The sandbox runs on this server. {_why_not_used()}"
+    return {**state, "available": True, "engine": "server", "why": why}
 
 
 class Made:

@@ -13,6 +13,8 @@ able to use the server. Each of these defences stops most attacks on its own:
 - No response has CORS headers, and requests that the browser marks as cross-site are rejected.
 - The content security policy allows only the web UI's own files, and requires Trusted Types.
 
+A sandbox request (``_sandbox``) changes nothing, so it needs no token. It has its own limits.
+
 See ``docs/explanation/security.md``.
 """
 
@@ -230,9 +232,7 @@ async def read_command(
     """
     _check_origin(request.headers, host_names)
     _check_token(request.headers, token)
-    kind = request.headers.get("content-type", "").partition(";")[0].strip().lower()
-    if kind != "application/json":
-        raise Refusal(415, "The Content-Type of a command must be application/json.")
+    _check_json_type(request.headers)
     try:
         found = json.loads(await _body(request))
     except (ValueError, RecursionError) as error:
@@ -253,6 +253,12 @@ def _check_origin(headers: Headers, host_names: Sequence[str]) -> None:
         raise Refusal(403, "Only the web UI may send commands: the Origin is missing or wrong.")
     if headers.get("sec-fetch-site", "same-origin") != "same-origin":
         raise Refusal(403, "Only the web UI may send commands: this one came from another site.")
+
+
+def _check_json_type(headers: Headers) -> None:
+    kind = headers.get("content-type", "").partition(";")[0].strip().lower()
+    if kind != "application/json":
+        raise Refusal(415, "The Content-Type of a command must be application/json.")
 
 
 def _check_token(headers: Headers, token: str) -> None:

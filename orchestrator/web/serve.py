@@ -108,10 +108,12 @@ class Server(uvicorn.Server):
     """A uvicorn server that closes the event streams before it waits for its connections."""
 
     async def shutdown(self, sockets: list[socket.socket] | None = None) -> None:
-        """End every event stream, then shut down."""
+        """End every event stream and sandbox process, then shut down."""
         app = self.config.app
         assert isinstance(app, Starlette), "the configuration holds the application itself"
         app.state.desk.send_away()
+        if sandbox := getattr(app.state, "sandbox", None):
+            sandbox.close()
         await super().shutdown(sockets)
 
 

@@ -15,6 +15,7 @@ from typing import Any, Final
 import click
 
 from orchestrator.results.index.file import ColumnsError, write_columns
+from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import compact
 from orchestrator.web.assets import stories
@@ -212,6 +213,10 @@ def _write_stories(out: Path) -> int:
 def _write_sandbox(out: Path) -> Mapping[str, Any]:
     state = sandbox_json()
     files = pyodide_files()
+    if not state["available"]:
+        # A static site has no server that could compute recipes instead.
+        rebuild = typed("Then run `make site` again.")
+        state = {**state, "why": f"This site was built without the sandbox. {files} {rebuild}"}
     _place(out, "sandbox.json").write_bytes(compact(state))
     if not isinstance(files, str):
         _place(out, "core.zip").write_bytes(core_zip())
@@ -227,7 +232,7 @@ def _write_readme(out: Path, story_count: int, runs: int, sandbox: Mapping[str, 
     held = (
         f"a sandbox (Pyodide {sandbox['pyodide']})."
         if sandbox["available"]
-        else f"no sandbox. {sandbox['why']}"
+        else f"no sandbox.\n{sandbox['why']}"
     )
     text = _README.format(
         name=out.name,

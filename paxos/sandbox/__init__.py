@@ -19,7 +19,7 @@ In reading order:
 ``whatif``    model checking from a point in a run;
 ``ways``      a counterexample as a recipe;
 ``repair``    checking of a user's fix for a broken variant, which ``handler`` loads;
-``border``    the JSON interface for the web worker.
+``border``    the JSON interface for the web worker and the server.
 """
 
 from collections.abc import Mapping

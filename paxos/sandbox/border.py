@@ -1,4 +1,4 @@
-"""The sandbox's JSON interface, which is the only code that the web worker calls.
+"""The sandbox's JSON interface, which is all that the web worker and the server call.
 
 A request is an object with ``do`` and named arguments. A response is
 ``{"ok": true, "result": ...}`` or ``{"ok": false, "error": message}``. A run's log can be large,
@@ -7,7 +7,7 @@ so it is returned separately as bytes, which avoids copying it.
 
 import json
 from collections.abc import Callable, Mapping
-from typing import Any
+from typing import Any, Final
 
 from paxos.sandbox.logs import judge
 from paxos.sandbox.recipe import SandboxError, Stories, quoted
@@ -17,6 +17,8 @@ from paxos.sandbox.stories import bundled_stories
 from paxos.sandbox.whatif import whatif
 
 Answered = tuple[dict[str, Any], bytes]
+
+_OUT_OF_MEMORY: Final = '{"ok":false,"error":"The sandbox ran out of memory."}'
 
 
 def answer(request: str, stories: Stories | None = None) -> tuple[str, bytes]:
@@ -35,6 +37,8 @@ def answer(request: str, stories: Stories | None = None) -> tuple[str, bytes]:
         response: dict[str, Any] = {"ok": True, "result": result}
     except SandboxError as error:
         response = {"ok": False, "error": _sentence(str(error))}
+    except MemoryError:
+        return _OUT_OF_MEMORY, b""
     except RecursionError:
         response = {"ok": False, "error": "The request is nested too deeply."}
     except Exception as error:

@@ -1,12 +1,12 @@
-// The engine of the sandbox: started once, in the background, when somebody
-// first needs it. The page never waits for it.
+// Starts the sandbox's engine in the background when it is first needed, and reports its
+// progress. `sandbox.json` says whether the engine is Pyodide or the lab's server.
 
 /** @import {Sandbox} from "./state.js" */
 
 import { sentenceOf } from "../shell/acts.js";
 import { sandbox as said } from "./words.js";
 
-/** How much of the start each stage takes, roughly. @type {Record<string, [number, number]>} */
+/** The approximate start and length of each stage, as fractions of the start-up. @type {Record<string, [number, number]>} */
 const PARTS = { pyodide: [0, 0.5], core: [0.5, 0.05], python: [0.55, 0.45], ready: [1, 0] };
 
 /** @param {(part: Partial<Sandbox>) => void} set */
@@ -14,21 +14,22 @@ export function makeEngine(set) {
   /** @type {Promise<any> | null} */
   let starting = null;
 
-  /** Whether the server offers one; where not, why. */
+  /** Fetch `sandbox.json`, and record which engine is available or why there is none. */
   async function offered() {
     const response = await fetch("sandbox.json").catch(() => null);
     const offer = response?.ok ? await response.json() : { available: false, why: said.missing };
-    if (!offer.available) set({ engine: "missing", stage: offer.why });
+    if (offer.available) set({ runsOn: offer.engine === "server" ? "server" : "pyodide" });
+    else set({ engine: "missing", stage: offer.why, runsOn: null });
     return offer;
   }
 
   async function start() {
-    const { available, why } = await offered();
+    const { available, why, engine } = await offered();
     if (!available) throw new Error(why);
-    set({ engine: "starting", progress: 0, stage: "pyodide" });
+    set({ engine: "starting", progress: 0, stage: engine === "server" ? "python" : "pyodide" });
     try {
       const { Engine } = await import("./engine.js");
-      return await Engine.start(progress);
+      return await (engine === "server" ? Engine.onServer(why, progress) : Engine.start(progress));
     } catch (error) {
       set({ engine: "failed", stage: sentenceOf(error) });
       throw error;
@@ -44,10 +45,10 @@ export function makeEngine(set) {
 
   return {
     offered,
-    /** @returns {Promise<any>} an Error's message is a sentence */
+    /** @returns {Promise<any>} rejects with an Error whose message is meant for the user */
     engine() {
       starting ??= start().catch((error) => {
-        // It may be tried again: a server may have been started meanwhile.
+        // Allow a retry, because the server may be back by then.
         starting = null;
         throw error;
       });

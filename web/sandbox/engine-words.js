@@ -1,14 +1,17 @@
-// The English of the sandbox's engine: what it says when it cannot start.
+// The error messages of the sandbox's engine.
 
 export const ENGINE_WORDS = {
-  noWorker: "This browser, or the way the page was opened, allows no worker; serve the page with any web server.",
-  noWasm: "The page's policy, or this browser, compiles no WebAssembly, so there is no Python here.",
+  noWorker: "The browser cannot start a web worker. If you opened the page as a file, serve it with a web server instead.",
+  noWasm: "The sandbox needs WebAssembly, which this browser or the page's content security policy does not allow.",
   /** @param {string} file @param {string} why */
-  notLoaded: (file, why) => `${file} could not be loaded (${why}), so there is no sandbox here.`,
+  notLoaded: (file, why) => `The sandbox cannot start, because ${file} could not be loaded (${why}).`,
   /** @param {string} why */
   notStarted: (why) => `Python did not start in this tab: ${why}`,
   /** @param {string} why */
-  broke: (why) => `The sandbox broke down and was started anew: ${why}`,
+  broke: (why) => `The sandbox crashed and was restarted: ${why}`,
   cancelled: "Cancelled.",
-  noClose: "this worker is not to be closed",
+  noClose: "edited code may not close the worker",
+  noServer: "The server that computes the sandbox is not responding. Check that it is still running, and try again.",
+  /** @param {number} status */
+  serverFailed: (status) => `The server could not compute the request (HTTP status ${status}). See its terminal for details.`,
 };

@@ -1,22 +1,22 @@
-// The sandbox's engine: the page's side of the worker, as promises.
+// The sandbox's engine: a promise-based client of the Pyodide worker or the lab's server.
 //
-// Requests are answered one at a time, in their order, by a worker, so that
-// the page never waits. JSON and bytes cross the border, no proxies. A request
-// that takes too long is cancelled by ending the worker and starting another.
-// A start that fails is tried again, at once and with the next request: a browser
-// drops what it loads when the machine's networks change, as containers make them.
+// A worker answers requests one at a time and in order, so the page never blocks. Only JSON
+// and bytes are exchanged, never proxies. A request is cancelled by terminating the worker and
+// starting another. A failed start is retried at once and on the next request, because browsers
+// abort downloads when the machine's networks change, as they do when containers start.
 
 import { workerAt } from "../log/trusted.js";
 import { ENGINE_WORDS as WORDS } from "./engine-words.js";
+import { ServerWorker } from "./server-worker.js";
 
 /**
  * @typedef {{stage: "pyodide" | "core" | "python" | "ready", loaded: number, total: number}} Progress
- *   How far the start is; `loaded` and `total` in bytes, `total` 0 where unknown.
- * @typedef {{id: number, request: string, spends: boolean, resolve: (result: any) => void, reject: (error: unknown) => void}} Asked
- *   A request, in JSON, that waits for its answer; `spends`: the worker is not to be used again after it.
+ *   Start-up progress. `loaded` and `total` are in bytes; `total` is 0 if unknown.
+ * @typedef {{id: number, request: string, taints: boolean, resolve: (result: any) => void, reject: (error: unknown) => void}} Pending
+ *   A pending request, as JSON. If `taints` is set, the worker is replaced afterwards.
  */
 
-/** What the sandbox says instead of an answer: `message` is a sentence for a person. */
+/** A failed request. Its `message` is meant for the user. */
 class EngineError extends Error {
   /** @param {string} sentence @param {boolean} [cancelled] */
   constructor(sentence, cancelled = false) {
@@ -26,10 +26,10 @@ class EngineError extends Error {
   }
 }
 
-/** How often a start is tried before it is said to have failed. */
+/** The number of attempts to start a worker. */
 const TRIES = 3;
 
-/** A worker that is ready to be asked. @param {(progress: Progress) => void} onProgress @returns {Promise<Worker>} */
+/** Start a Pyodide worker, and wait until it is ready. @param {(progress: Progress) => void} onProgress @returns {Promise<Worker>} */
 async function started(onProgress, tries = TRIES) {
   /** @type {Worker} */
   let worker;
@@ -52,13 +52,15 @@ async function started(onProgress, tries = TRIES) {
 }
 
 export class Engine {
-  /** Null while none is ready. @type {Worker | null} */
+  /** Null while no worker is ready. @type {Worker | ServerWorker | null} */
   #worker = null;
   #isStarting = false;
   #count = 0;
-  /** Where a worker is ready, the first is under way. @type {Asked[]} */
+  /** If a worker is ready, the first request is in progress. @type {Pending[]} */
   #queue = [];
   #onProgress;
+  /** If the server is the engine, the reason why edited code cannot run. @type {string | null} */
+  #noCode = null;
 
   /** @param {(progress: Progress) => void} onProgress */
   constructor(onProgress) {
@@ -66,7 +68,7 @@ export class Engine {
   }
 
   /**
-   * Start the worker; done when it can be asked.
+   * Start an engine that runs Pyodide in a worker.
    *
    * @param {(progress: Progress) => void} [onProgress]
    * @returns {Promise<Engine>} rejects with an EngineError
@@ -78,17 +80,30 @@ export class Engine {
   }
 
   /**
-   * Play a recipe.
+   * Start an engine that sends its requests to the lab's server.
+   *
+   * @param {string} noCode the error message of `repair`, which says how to get Pyodide
+   * @param {(progress: Progress) => void} [onProgress]
+   */
+  static async onServer(noCode, onProgress = () => {}) {
+    const engine = new Engine(onProgress);
+    engine.#noCode = noCode;
+    await engine.#begin();
+    return engine;
+  }
+
+  /**
+   * Run a recipe.
    *
    * @param {import("./state.js").Recipe} recipe
-   * @returns {Promise<Record<string, any> & {lines: string}>} what paxos/sandbox/running.py tells of its run
+   * @returns {Promise<Record<string, any> & {lines: string}>} the result of `run` in paxos/sandbox/running.py
    */
   run(recipe) {
     return this.#ask({ do: "run", recipe });
   }
 
   /**
-   * Explore from a line of a run: `{recipe, at, ...}` or `{jsonl, run, at, ...}`.
+   * Run the model checker from an event of a run: `{recipe, at, ...}` or `{jsonl, run, at, ...}`.
    *
    * @param {Record<string, unknown>} request
    * @returns {Promise<any>}
@@ -98,7 +113,7 @@ export class Engine {
   }
 
   /**
-   * Judge a log that was dropped on the page.
+   * Check a log that was dropped on the page.
    *
    * @param {string} jsonl
    * @param {object | null} [run] the content of its run.json
@@ -114,39 +129,40 @@ export class Engine {
   }
 
   /**
-   * Try an edited handler; it is what the person typed, never out of a link.
-   * It may have changed anything in its worker, the rules included: whatever
-   * is asked next is asked of another one.
+   * Check an edited handler. The source must come from the editor, never from a link, and it is
+   * never sent to the server. It may modify anything in its worker, including the checker, so
+   * the next request gets a new worker.
    *
    * @param {string} variant
    * @param {string} source
-   * @param {AbortSignal} [signal] ends it, even where it never comes to an end
+   * @param {AbortSignal} [signal] cancels the request, even if the handler loops forever
    * @returns {Promise<any>}
    */
   repair(variant, source, signal) {
+    if (this.#noCode !== null) return Promise.reject(new EngineError(this.#noCode));
     return this.#ask({ do: "repair", variant, source }, true, signal);
   }
 
-  /** End the request whose turn it is, and start the worker anew; the others wait for it. */
+  /** Cancel the request in progress and restart the worker. Queued requests are kept. */
   cancel() {
-    if (this.#queue.length > 0) this.#callOff(this.#queue[0]);
+    if (this.#queue.length > 0) this.#abort(this.#queue[0]);
   }
 
-  /** Start a worker in the place of the last one; where that fails, so does all that waits. */
+  /** Replace the worker. If that fails, all queued requests are rejected. */
   async #begin() {
     this.#worker?.terminate();
     this.#worker = null;
     this.#isStarting = true;
     try {
-      this.#worker = await started(this.#onProgress);
+      this.#worker = await (this.#noCode === null ? started(this.#onProgress) : new ServerWorker());
     } catch (error) {
       for (const asked of this.#queue.splice(0)) asked.reject(error);
       throw error;
     } finally {
       this.#isStarting = false;
     }
-    this.#worker.onmessage = ({ data }) => this.#answered(data);
-    this.#worker.onerror = (event) => {
+    this.#worker.onmessage = (/** @type {MessageEvent} */ { data }) => this.#answered(data);
+    this.#worker.onerror = (/** @type {ErrorEvent} */ event) => {
       event.preventDefault();
       this.#queue.shift()?.reject(new EngineError(WORDS.broke(event.message ?? "")));
       this.#restart();
@@ -156,7 +172,7 @@ export class Engine {
   }
 
   #restart() {
-    // Whoever waits for an answer is told; nobody waits for the start itself.
+    // #begin reports a failure to the queued requests, so it can be ignored here.
     if (!this.#isStarting) this.#begin().catch(() => {});
   }
 
@@ -170,28 +186,28 @@ export class Engine {
     const [asked] = this.#queue;
     if (asked === undefined || asked.id !== id) return;
     this.#queue.shift();
-    if (asked.spends) this.#restart();
+    if (asked.taints) this.#restart();
     else this.#sendFirst();
     const { ok, result, error } = JSON.parse(answer);
     if (ok) asked.resolve(lines.byteLength === 0 ? result : { ...result, lines: new TextDecoder().decode(lines) });
     else asked.reject(new EngineError(error));
   }
 
-  /** @param {Record<string, unknown>} request @param {boolean} [spends] @param {AbortSignal} [signal] @returns {Promise<any>} */
-  #ask(request, spends = false, signal) {
+  /** @param {Record<string, unknown>} request @param {boolean} [taints] @param {AbortSignal} [signal] @returns {Promise<any>} */
+  #ask(request, taints = false, signal) {
     return new Promise((resolve, reject) => {
       this.#count += 1;
-      const asked = { id: this.#count, request: JSON.stringify(request), spends, resolve, reject };
-      if (signal?.aborted) return this.#callOff(asked);
-      signal?.addEventListener("abort", () => this.#callOff(asked), { once: true });
+      const asked = { id: this.#count, request: JSON.stringify(request), taints, resolve, reject };
+      if (signal?.aborted) return this.#abort(asked);
+      signal?.addEventListener("abort", () => this.#abort(asked), { once: true });
       this.#queue.push(asked);
       if (this.#worker === null) this.#restart();
       else if (this.#queue.length === 1) this.#sendFirst();
     });
   }
 
-  /** End one request and no other, whether it is under way or waits. @param {Asked} asked */
-  #callOff(asked) {
+  /** Cancel one request, whether it is in progress or queued. @param {Pending} asked */
+  #abort(asked) {
     if (asked === this.#queue[0]) this.#restart();
     this.#queue = this.#queue.filter((one) => one !== asked);
     asked.reject(new EngineError(WORDS.cancelled, true));

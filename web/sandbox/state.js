@@ -47,6 +47,7 @@
 
 export const SANDBOX_FIRST = {
   /** @type {"off" | "starting" | "ready" | "missing" | "failed"} */ engine: "off",
+  /** @type {"pyodide" | "server" | null} */ runsOn: null, // null until known, or if there is no engine; only Pyodide runs edited code
   progress: 0, // from 0 to 1, while it starts
   stage: "", // what it is doing, or why it cannot
   /** @type {string | null} */ busy: null, // what the engine is computing

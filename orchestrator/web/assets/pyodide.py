@@ -24,6 +24,7 @@ FOLDER: Final = PROJECT / "web" / "pyodide"
 _PLACE: Final = Path("node_modules") / "pyodide"
 _SUMS: Final = "SHA256SUMS"
 _TO_DO: Final = typed("run `make pyodide` (needs npm) to fetch it")
+_NEEDED_FOR: Final = "only edited code and the sandbox of a static site need it"
 
 
 def version(folder: Path = FOLDER) -> str:
@@ -51,10 +52,10 @@ def pyodide_files(folder: Path = FOLDER) -> dict[str, Path] | str:
         try:
             status = path.stat()
         except OSError:
-            return f"The sandbox is unavailable because Pyodide is not installed: {_TO_DO}."
+            return f"Pyodide is not installed: {_TO_DO}."
         if _digest(path, status.st_size, status.st_mtime_ns) != digest:
             return (
-                f"The sandbox is unavailable because {path.relative_to(folder.parent.parent)} "
+                f"The file {path.relative_to(folder.parent.parent)} "
                 f"does not match its pinned SHA-256: {_TO_DO} again."
             )
         found[name] = path
@@ -62,13 +63,21 @@ def pyodide_files(folder: Path = FOLDER) -> dict[str, Path] | str:
 
 
 def sandbox_json(folder: Path = FOLDER) -> dict[str, Any]:
-    """Return the content of ``sandbox.json``: whether the sandbox is available, and why."""
+    """Return the content of ``sandbox.json``: whether Pyodide is available, and why."""
     found = pyodide_files(folder)
     if isinstance(found, str):
         return {"available": False, "why": found, "pyodide": version(folder)}
     size = sum(path.stat().st_size for path in found.values())
     why = f"The sandbox runs in the browser on Pyodide {version(folder)} ({size / 1e6:.1f} MB)."
     return {"available": True, "why": why, "pyodide": version(folder)}
+
+
+def _why_not_used() -> str:
+    """Say what needs Pyodide and how to get it. Only a damaged copy is reported as a problem."""
+    found = pyodide_files()
+    if isinstance(found, str) and (FOLDER / _PLACE).exists():
+        return f"Running edited code needs Pyodide. {found}"
+    return f"Running edited code needs Pyodide, which is optional: {_TO_DO}."
 
 
 def fetch(folder: Path = FOLDER) -> str | None:
@@ -78,7 +87,7 @@ def fetch(folder: Path = FOLDER) -> str | None:
         return None
     npm = shutil.which("npm")
     if npm is None:
-        return "npm is not installed, so Pyodide cannot be fetched; only the sandbox needs it"
+        return f"npm is not installed, so Pyodide cannot be fetched; {_NEEDED_FOR}"
     # npm trusts its own metadata and would not replace a modified file.
     shutil.rmtree(folder / "node_modules", ignore_errors=True)
     options = (
@@ -90,7 +99,7 @@ def fetch(folder: Path = FOLDER) -> str | None:
     )
     done = subprocess.run([npm, "ci", *options], cwd=folder, check=False)
     if done.returncode != 0:
-        return f"npm could not fetch Pyodide {version(folder)}; only the sandbox needs it"
+        return f"npm could not fetch Pyodide {version(folder)}; {_NEEDED_FOR}"
     found = pyodide_files(folder)
     return found if isinstance(found, str) else None
 

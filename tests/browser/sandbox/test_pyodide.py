@@ -294,7 +294,7 @@ class TestTrouble:
             route.fulfill(response=answer, headers=headers)
 
         told = self.start(browser, address, "**/worker.js", forbid)
-        assert "compiles no WebAssembly" in told
+        assert "needs WebAssembly" in told
 
 
 def test_the_planted_difference_is_seen(tab: Tab) -> None:

@@ -116,11 +116,12 @@ class TestMaking:
         state = {"available": False, "why": why, "pyodide": "1"}
         monkeypatch.setattr(static_site, "sandbox_json", lambda: state)
         made = static_site.make_site(bare, bare.parent / "logs")
-        assert json.loads((bare / "sandbox.json").read_bytes()) == state
+        why = f"This site was built without the sandbox. {why} Then run `make site` again."
+        assert json.loads((bare / "sandbox.json").read_bytes()) == {**state, "why": why}
         assert not (bare / "core.zip").exists()
         assert not (bare / "pyodide" / "pyodide.mjs").exists()
         text = (bare / "README.md").read_text("utf-8")
-        assert f"no sandbox. {why}" in text
+        assert f"no sandbox.\n{why}" in text
         assert "Mozilla" not in text
         assert made.core_byte_count == 0
 
