@@ -1,117 +1,159 @@
-// Where nodes and messages stand on the stage, in pixels. Pure geometry.
+// Positions of nodes and message routes on the ring, in pixels. No DOM access.
 
-/** @typedef {{x: number, y: number, angle: number, r: number}} Spot */
+/** @typedef {{x: number, y: number}} Point */
+/** @typedef {Point & {r: number}} Circle */
+/** @typedef {{width: number, height: number}} Size */
+/** @typedef {Point & Size} Box `x` and `y` are its centre */
 /**
  * @typedef {object} Geometry
  * @property {number} width
  * @property {number} height
  * @property {number} cx
  * @property {number} cy
- * @property {number} outer the radius of the circle around all
- * @property {number} ring the radius on which nodes stand
  * @property {number} r the radius of a node
- * @property {number} middle the radius of the circle in which the choice stands
- * @property {number} font the size of a message's words
- * @property {boolean} small whether there is room for what matters only
- * @property {Map<string, Spot>} spots by node
+ * @property {number} font the font size of a message label
+ * @property {number} tagFont the font size of a tag on a node's edge
+ * @property {number} margin the free space around the nodes
+ * @property {boolean} small whether the ring is about as small as on a phone
+ * @property {[Box, Box]} corners reserved at the top: left for the current instance, right for the other instances
+ * @property {Map<string, Circle>} spots by node, in clockwise order
  */
 
-/** Of the side of the square, by how many nodes there are: a node's radius. @type {[number, number][]} */
-const NODE_PARTS = [[4, 0.13], [5, 0.112], [7, 0.09], [9, 0.074], [Infinity, 0.062]];
-const NODE_PART_SMALL = 0.01;
-/** Below this many pixels there is little room. */
+/** A node's radius as a fraction of the ring's side, by number of nodes. @type {[number, number][]} */
+const NODE_FRACTIONS = [[4, 0.125], [5, 0.112], [7, 0.095], [9, 0.083], [Infinity, 0.066]];
+/** Added on a small ring, so that the words inside a node stay readable. */
+const SMALL_EXTRA = 0.02;
 const SMALL_PX = 480;
-const FONT_LEAST_PX = 11.5;
-/** A guest asks, and keeps nothing: it is smaller. */
-const GUEST = 0.62;
+const MIN_FONT_PX = 11;
+/** An external client has no acceptor state, so its circle is smaller. */
+const GUEST_SCALE = 0.62;
+/** The ring may become an ellipse with up to this ratio, to use a space that is not square. */
+const MAX_STRETCH = 1.2;
 
 /**
- * @param {number} width @param {number} height @param {string[]} lanes in the order of the ring
+ * @param {number} width @param {number} height @param {string[]} lanes the nodes, in clockwise order
  * @returns {Geometry}
  */
 export function geometry(width, height, lanes) {
   const side = Math.min(width, height);
   const small = side < SMALL_PX;
-  const edge = small ? 5 : 16;
-  const count = lanes.length;
-  const part = /** @type {[number, number]} */ (NODE_PARTS.find(([most]) => count <= most))[1];
-  const r = side * (part + (small ? NODE_PART_SMALL : 0));
-  const outer = side / 2 - edge;
-  const ring = outer - r - side * 0.02;
-  const [cx, cy] = [width / 2, height / 2];
-  const spots = new Map(
-    lanes.map((node, index) => {
-      const angle = (index / count) * 2 * Math.PI - Math.PI / 2;
-      return [node, { angle, x: cx + ring * Math.cos(angle), y: cy + ring * Math.sin(angle), r: node.startsWith("g") ? r * GUEST : r }];
-    }),
-  );
-  const middle = Math.min(ring * 0.262, (ring - r) * 0.5);
-  return { width, height, cx, cy, outer, ring, r, middle, font: Math.max(FONT_LEAST_PX, side * 0.0263 * (count > 5 ? 0.85 : 1)), small, spots };
+  const font = Math.max(MIN_FONT_PX, side * 0.0215);
+  const margin = font * 1.05;
+  const corner = { width: Math.min(font * 12.5, width * 0.35), height: font * 4.4 };
+  /** @type {[Box, Box]} */
+  const corners = [
+    { ...corner, x: margin / 2 + corner.width / 2, y: corner.height / 2 },
+    { ...corner, x: width - margin / 2 - corner.width / 2, y: corner.height / 2 },
+  ];
+  const fraction = /** @type {[number, number]} */ (NODE_FRACTIONS.find(([most]) => lanes.length <= most))[1] + (small ? SMALL_EXTRA : 0);
+  // Move the top of the ring down until the nodes and their tags clear both corners.
+  for (let top = 0; ; top += 4) {
+    const r = Math.min(width, height - top) * fraction;
+    const seats = seated(lanes, r, { x: width / 2, y: (height + top) / 2, width: width - 2 * margin, height: height - top - 2 * margin });
+    const isClear = [...seats.spots.values()].every((spot) =>
+      corners.every((box) => gapTo(box, spot) > margin / 2 && !overlap(box, { x: spot.x, y: spot.y - spot.r, width: tagWidth(spot), height: margin * 2 })),
+    );
+    if (isClear || top > corner.height + margin) return { width, height, r, font, tagFont: Math.min(font * 0.88, r * 0.25), margin, small, corners, ...seats };
+  }
 }
 
-/** @typedef {{x: number, y: number, before: string, whole: string, tip: string}} Way where a message is, what it has behind it, and all of it */
+/** The maximum width of a tag on a node's edge. @param {Circle} spot */
+export const tagWidth = ({ r }) => r * 2.1;
+
+/** Spread the nodes over an ellipse that fills `area`. @param {string[]} lanes @param {number} r @param {Box} area */
+function seated(lanes, r, area) {
+  const units = lanes.map((_, index) => {
+    const angle = (index / lanes.length) * 2 * Math.PI;
+    return { x: Math.sin(angle), y: -Math.cos(angle) };
+  });
+  const [right, bottom] = [Math.max(...units.map(({ x }) => x), 0.5), Math.max(...units.map(({ y }) => y), 0.5)];
+  const [fitX, fitY] = [(area.width / 2 - r) / right, (area.height - 2 * r) / (1 + bottom)];
+  const [rx, ry] = [Math.min(fitX, fitY * MAX_STRETCH), Math.min(fitY, fitX * MAX_STRETCH)];
+  const [cx, cy] = [area.x, area.y + (ry * (1 - bottom)) / 2];
+  const spots = new Map(lanes.map((node, index) => [node, { x: cx + rx * units[index].x, y: cy + ry * units[index].y, r: node.startsWith("g") ? r * GUEST_SCALE : r }]));
+  return { cx, cy, spots };
+}
+
+/** @param {Point} one @param {Point} other */
+export const distance = (one, other) => Math.hypot(one.x - other.x, one.y - other.y);
+
+/** @param {Point} one @param {Point} other @param {number} fraction @returns {Point} */
+export const between = (one, other, fraction) => ({ x: one.x + (other.x - one.x) * fraction, y: one.y + (other.y - one.y) * fraction });
+
+/** The point `length` pixels from `from` in the direction of `to`. @param {Point} from @param {Point} to @param {number} length */
+export const towards = (from, to, length) => between(from, to, length / (distance(from, to) || 1));
+
+/** @param {Point[]} points @returns {Point} */
+export const centreOf = (points) => ({ x: points.reduce((sum, { x }) => sum + x, 0) / points.length, y: points.reduce((sum, { y }) => sum + y, 0) / points.length });
+
+/** The distance from a box to a circle or a point; negative if a circle reaches into the box. @param {Box} box @param {Point & {r?: number}} circle */
+export function gapTo(box, { x, y, r = 0 }) {
+  return Math.hypot(Math.max(Math.abs(box.x - x) - box.width / 2, 0), Math.max(Math.abs(box.y - y) - box.height / 2, 0)) - r;
+}
+
+/** Whether two boxes are closer than `gap`. @param {Box} one @param {Box} other */
+export function overlap(one, other, gap = 0) {
+  return Math.abs(one.x - other.x) < (one.width + other.width) / 2 + gap && Math.abs(one.y - other.y) < (one.height + other.height) / 2 + gap;
+}
+
+/** A point as SVG path coordinates. @param {Point} point */
+export const xy = ({ x, y }) => `${x.toFixed(1)} ${y.toFixed(1)}`;
+
+/** @typedef {{start: Point, control: Point, end: Point, points: Point[]}} Route a quadratic curve; `points` are samples along it */
+
+const SAMPLES = 32;
 
 /**
- * The way between two nodes. A question and its answer go on lanes of their
- * own, and both bend around the middle.
- * @param {Geometry} geo @param {Spot} from @param {Spot} to @param {number} part how much of it is behind the message
- * @returns {Way}
+ * The route of a message. It keeps to the right, so that a request and its reply do not coincide,
+ * and bends towards the centre if another node is in the way. A message from a node to itself
+ * stays at one point beside the node.
+ * @param {Geometry} geo @param {Circle} from @param {Circle} to @param {number} [lane] how many messages already use this route
+ * @returns {Route}
  */
-export function way(geo, from, to, part) {
-  if (from === to) return beside(from, geo);
-  const [dx, dy] = [to.x - from.x, to.y - from.y];
-  const length = Math.hypot(dx, dy) || 1;
-  const [ux, uy] = [dx / length, dy / length];
-  const start = [from.x + ux * (from.r + 3), from.y + uy * (from.r + 3)];
-  const end = [to.x - ux * (to.r + 3), to.y - uy * (to.r + 3)];
-  const [mx, my] = [(from.x + to.x) / 2, (from.y + to.y) / 2];
-  const [ox, oy] = [mx - geo.cx, my - geo.cy];
-  const off = Math.hypot(ox, oy);
-  const clockwise = (from.x - geo.cx) * (to.y - geo.cy) > (from.y - geo.cy) * (to.x - geo.cx);
-  const side = geo.outer * 2;
-  // Neighbours talk near the rim; whoever sits far apart talks past the middle.
-  const near = off > geo.ring * 0.6;
-  const bend = side * (near ? (clockwise ? -0.05 : 0.09) : clockwise ? 0.045 : geo.small ? 0.11 : 0.14);
-  const [nx, ny] = off < 1 ? [-uy, ux] : [ox / off, oy / off];
-  const control = [mx + nx * bend, my + ny * bend];
-  const [p, q] = [between(start, control, part), between(control, end, part)];
-  const [x, y] = between(p, q, part);
-  return { x, y, before: `M${at(start)}Q${at(p)} ${at([x, y])}`, whole: `M${at(start)}Q${at(control)} ${at(end)}`, tip: tip(end, control, geo.r * 0.13) };
+export function route(geo, from, to, lane = 0) {
+  const centre = { x: geo.cx, y: geo.cy };
+  if (from === to) {
+    const point = towards(from, centre, from.r + geo.font * 1.3);
+    return { start: point, control: point, end: point, points: [point] };
+  }
+  const shift = (geo.r * (0.12 + 0.24 * Math.min(lane, 3))) / distance(from, to);
+  const middle = between(from, to, 0.5);
+  const others = [...geo.spots.values()].filter((spot) => spot !== from && spot !== to);
+  for (let bend = 0; ; bend += 0.2) {
+    const bent = between(middle, centre, bend);
+    const aside = (/** @type {Point} */ { x, y }) => ({ x: x - (to.y - from.y) * shift, y: y + (to.x - from.x) * shift });
+    const control = aside(bent);
+    const edge = (/** @type {Circle} */ spot) => towards(spot, aside(towards(spot, bent, spot.r)), spot.r + 3);
+    const curve = { start: edge(from), control, end: edge(to) };
+    const points = Array.from({ length: SAMPLES + 1 }, (_, step) => along(curve, step / SAMPLES));
+    if (bend >= 1 || others.every((spot) => points.every((point) => distance(point, spot) > spot.r * 1.15))) return { ...curve, points };
+  }
 }
 
-/** What a node sends to itself waits at its inner side. @param {Spot} spot @param {Geometry} geo @returns {Way} */
-function beside({ x, y, r, angle }, { font }) {
-  const [dx, dy] = [Math.cos(angle), Math.sin(angle)];
-  return { x: x - dx * (r + font * 1.2), y: y - dy * (r + font * 1.2), before: "", whole: "", tip: "" };
+/** @param {Omit<Route, "points">} route @param {number} fraction */
+export const along = ({ start, control, end }, fraction) => between(between(start, control, fraction), between(control, end, fraction), fraction);
+
+/** The SVG paths of an arrow's shaft and head. @param {Route} route @param {number} size the length of the head */
+export function arrow({ start, control, end }, size) {
+  const base = towards(end, control, size);
+  const [dx, dy] = [(end.y - base.y) * 0.45, (base.x - end.x) * 0.45];
+  return { shaft: `M${xy(start)}Q${xy(control)} ${xy(base)}`, head: `M${xy(end)}L${xy({ x: base.x + dx, y: base.y + dy })}L${xy({ x: base.x - dx, y: base.y - dy })}Z` };
 }
 
-/** @param {number[]} one @param {number[]} other @param {number} part */
-function between(one, other, part) {
-  return [one[0] + (other[0] - one[0]) * part, one[1] + (other[1] - one[1]) * part];
+/** The SVG path of the part of a circle above or below a horizontal chord. @param {Circle} circle @param {number} offset of the chord below the centre @param {"below" | "above"} part */
+export function segment({ x, y, r }, offset, part) {
+  const half = Math.sqrt(r * r - offset * offset);
+  const large = (part === "below") === offset < 0 ? 1 : 0;
+  return `M${xy({ x: x - half, y: y + offset })}A${r.toFixed(1)} ${r.toFixed(1)} 0 ${large} ${part === "below" ? 0 : 1} ${xy({ x: x + half, y: y + offset })}Z`;
 }
 
-/** @param {number[]} point */
-function at([x, y]) {
-  return `${x.toFixed(1)} ${y.toFixed(1)}`;
-}
-
-/** The head of an arrow. @param {number[]} end @param {number[]} from @param {number} size */
-function tip([x, y], [u, v], size) {
-  const length = Math.hypot(x - u, y - v) || 1;
-  const [a, b] = [((x - u) / length) * size, ((y - v) / length) * size];
-  return `M${at([x - a * 1.5 - b * 0.7, y - b * 1.5 + a * 0.7])}L${at([x, y])}L${at([x - a * 1.5 + b * 0.7, y - b * 1.5 - a * 0.7])}`;
-}
-
-/** Part of a circle around the middle. @param {Geometry} geo @param {number} radius @param {number} from @param {number} to angles */
-export function arc({ cx, cy }, radius, from, to) {
-  const point = (/** @type {number} */ angle) => at([cx + radius * Math.cos(angle), cy + radius * Math.sin(angle)]);
-  return `M${point(from)}A${radius.toFixed(1)} ${radius.toFixed(1)} 0 ${to - from > Math.PI ? 1 : 0} 1 ${point(to)}`;
-}
-
-/** What lies above or below a chord of a node's circle. @param {Spot} spot @param {number} height of the chord, from the circle's middle downwards @param {"below" | "above"} part */
-export function segment({ x, y, r }, height, part) {
-  const h = Math.max(-r * 0.999, Math.min(r * 0.999, height));
-  const half = Math.sqrt(r * r - h * h);
-  const large = (part === "below") === h < 0 ? 1 : 0;
-  return `M${at([x - half, y + h])}A${r.toFixed(1)} ${r.toFixed(1)} 0 ${large} ${part === "below" ? 0 : 1} ${at([x + half, y + h])}Z`;
+/** The SVG path of a rounded outline at a distance of `radius` around points. @param {Point[]} points convex, in clockwise order @param {number} radius */
+export function outline(points, radius) {
+  const corners = points.length === 1 ? [points[0], { x: points[0].x + 0.1, y: points[0].y }] : points;
+  const sides = corners.map((from, index) => {
+    const to = corners[(index + 1) % corners.length];
+    const scale = radius / distance(from, to);
+    return [from, to].map(({ x, y }) => xy({ x: x + (to.y - from.y) * scale, y: y - (to.x - from.x) * scale }));
+  });
+  return `M${sides[0][0]}${sides.map(([, end], index) => `L${end}A${radius.toFixed(1)} ${radius.toFixed(1)} 0 0 1 ${sides[(index + 1) % sides.length][0]}`).join("")}Z`;
 }

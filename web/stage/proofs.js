@@ -1,24 +1,54 @@
-// What proves a breach: its lines are 1 and 2 wherever the run is shown, and
-// stay so while one goes through them.
+// The events that prove a violation. They have the same numbers in every view, and keep them while
+// the user steps through them.
 
 /** @import {App} from "../state.js" */
-/** @import {Quoted, Violation} from "../log/verdict.js" */
+/** @import {Choice, Timeline} from "../log/timeline.js" */
+/** @import {Violation} from "../log/verdict.js" */
 
+import { compareBallots, compareNodes, sameValue } from "../log/lines.js";
+import { shortText } from "../log/values.js";
 import { proofOf } from "../log/verdict.js";
+import { ring as said } from "./ring_words.js";
 
-/** The breach that is looked at: at the cursor, or whose proofs one goes through. @param {Pick<App, "timeline" | "cursor" | "proof">} app @returns {Violation | null} */
+/** @typedef {{at: number, choice?: Choice, text?: string}} Evidence `choice`: the event completes this majority; `text`: replaces the event's own sentence */
+
+/** The violation at the cursor, or the one whose proof the user is stepping through. @param {Pick<App, "timeline" | "cursor" | "proof">} app @returns {Violation | null} */
 export function breachAt({ timeline, cursor, proof }) {
-  const all = timeline?.verdict?.violations ?? [];
-  return all.find((one) => one.at === cursor) ?? all.find((one) => one.at === proof && provedBy(one).some(({ at }) => at === cursor)) ?? null;
+  if (timeline === null) return null;
+  const all = timeline.verdict?.violations ?? [];
+  return all.find((one) => one.at === cursor) ?? all.find((one) => one.at === proof && provedBy(timeline, one).some(({ at }) => at === cursor)) ?? null;
 }
 
-/** The lines that prove a breach, as far as they are in this log. @param {Violation} breach @returns {Quoted[]} */
-export function provedBy(breach) {
-  return proofOf(breach).filter(({ at }) => at >= 0);
+/** @type {WeakMap<Violation, Evidence[]>} */
+const cache = new WeakMap();
+
+/** The events in this log that prove a violation. @param {Timeline} timeline @param {Violation} breach @returns {Evidence[]} */
+export function provedBy(timeline, breach) {
+  const evidence = cache.get(breach) ?? twoChoices(timeline, breach) ?? proofOf(breach).filter(({ at }) => at >= 0);
+  cache.set(breach, evidence);
+  return evidence;
 }
 
-/** From each line that proves the breach that is looked at to its number. @param {Pick<App, "timeline" | "cursor" | "proof">} app @returns {Map<number, number>} */
+/**
+ * Prove that two values are chosen by both majorities and the mistake that allowed the second one.
+ * The checker's own first two events are the two acceptances of one acceptor, which are legal.
+ * @param {Timeline} timeline @param {Violation} breach @returns {Evidence[] | null} null for any other violation
+ */
+function twoChoices(timeline, breach) {
+  if (breach.rule !== "agreement") return null;
+  const [first, ...later] = timeline.chosen.filter(({ instance, at }) => instance === breach.instance && at <= breach.at);
+  const second = later.find(({ value }) => !sameValue(value, first.value));
+  if (second === undefined) return null;
+  const earlier = (timeline.verdict?.violations ?? []).filter(({ instance, at }) => instance === breach.instance && at >= 0 && at < second.at);
+  const ballot = compareBallots(first.ballot, second.ballot) > 0 ? first.ballot : second.ballot;
+  // If the proposer followed its rule, the fault is an acceptor's or a disk's.
+  const cause = earlier.find(({ request, at }) => request !== null && timeline.line(at).ballot === ballot) ?? earlier[0];
+  const choices = [first, second].map((choice) => ({ at: choice.at, choice, text: said.choice(shortText(choice.value), choice.acceptors.toSorted(compareNodes), choice.ballot) }));
+  return [...choices, ...(cause === undefined || cause.at === first.at ? [] : [{ at: cause.at }])].sort((one, other) => one.at - other.at);
+}
+
+/** The number of each event in the current proof, by the event's index. @param {Pick<App, "timeline" | "cursor" | "proof">} app @returns {Map<number, number>} */
 export function pinsOf(app) {
   const breach = breachAt(app);
-  return new Map(breach === null ? [] : provedBy(breach).map(({ at }, index) => [at, index + 1]));
+  return new Map(breach === null || app.timeline === null ? [] : provedBy(app.timeline, breach).map(({ at }, index) => [at, index + 1]));
 }

@@ -14,15 +14,14 @@ import * as change from "../state.js";
 import { render } from "../vendor/lit-html/lit-html.js";
 import { keepFocus } from "./focus.js";
 import { geometry } from "./geometry.js";
-import { breachAt, pinsOf } from "./proofs.js";
+import { breachAt } from "./proofs.js";
 import { ring } from "./ring.js";
 import { drawLine, sides } from "./parting.js";
-import { inTheAir } from "./scene.js";
+import { sceneFor } from "./scene.js";
 import { fitScreen } from "./screen.js";
 import { speedChanged } from "./speed.js";
 import { makeTime } from "./time.js";
 import { turnAt, turnsOf } from "./turns.js";
-import { wishesOf } from "./wishes.js";
 
 /** In a smaller place there is nothing to be seen. */
 const LEAST_PX = 60;
@@ -36,6 +35,8 @@ export function makeStage(store, acts, player, commands) {
   const { get, update } = store;
   /** @type {Geometry | null} */
   let geo = null;
+  /** Whether the user has asked for the messages that the caption does not mention. */
+  let expanded = false;
 
   const algorithm = makeAlgorithm(store);
   const time = makeTime(store, paint);
@@ -48,6 +49,10 @@ export function makeStage(store, acts, player, commands) {
   document.addEventListener("fullscreenchange", redraw);
 
   const ringActs = {
+    expand() {
+      expanded = !expanded;
+      redraw();
+    },
     node: (/** @type {string} */ node) => update((now) => change.nodePicked({ ...now, selected: -1, playing: false }, node)),
     message: (/** @type {number} */ flight) => commands.delivers(flight) || update((now) => change.messagePicked({ ...now, node: null, playing: false }, flight)),
   };
@@ -67,18 +72,13 @@ export function makeStage(store, acts, player, commands) {
     if (Math.min(width, height) < LEAST_PX) return;
     geo = geometry(width, height, timeline.lanes);
     element.setAttribute("viewBox", `0 0 ${width} ${height}`);
-    const instance = change.currentInstance(app);
-    const state = stateAt(timeline, app.cursor, instance);
-    // That two values are chosen is no node's own fault.
-    const isShared = breachAt(app)?.rule === "agreement";
-    const pins = [...pinsOf(app)].map(([at, number]) => ({ node: isShared ? "" : timeline.nodeOf(at), number }));
-    const wishes = wishesOf(state, instance, geo);
-    const scene = { app, state, instance, geo, wishes, ...inTheAir(app, state, instance, geo, ms, now, wishes, commands.waits), pins, still: !app.playing };
+    const scene = sceneFor(app, geo, { ms, now }, { isManual: commands.waits, expanded });
+    if (scene.count === null) expanded = false;
     const hadFocus = element.contains(document.activeElement);
-    const heal = state.cuts.length > 0 && commands.splits(app) ? commands.heal : null;
+    const heal = scene.state.cuts.length > 0 && commands.splits(app) ? commands.heal : null;
     render([sides(app, geo), ring(scene, { ...ringActs, heal })], /** @type {any} */ (element));
-    const note = scene.notes.find(({ place }) => place === app.selected);
-    beside(geo, note === undefined ? geo.spots.get(app.node ?? "") : { ...note.way, r: note.height / 2 });
+    const message = scene.messages.find(({ place }) => place === app.selected);
+    beside(geo, message === undefined ? geo.spots.get(app.node ?? "") : { ...message.dot, r: geo.font });
     if (change.isStaged(app)) keepFocus(app, element, hadFocus);
   }
 

@@ -1,231 +1,208 @@
-// What is in the air at one moment of stage time, and where: each message's
-// place on its way, what it says, and whether it still matters.
+// Lays out one frame of the ring: selects what is shown, and gives each label a free place.
+// Labels are placed in order of importance, so a crowded ring drops the least important ones.
 
 /** @import {App} from "../state.js" */
-/** @import {InstanceView, State, Value} from "../log/types.d.ts" */
-/** @import {Flight, Timeline} from "../log/timeline.js" */
-/** @import {Geometry, Way} from "./geometry.js" */
+/** @import {Timeline} from "../log/timeline.js" */
+/** @import {Exhibit, Majority} from "./evidence.js" */
+/** @import {Box, Circle, Geometry, Point, Route} from "./geometry.js" */
+/** @import {Label, Placed} from "./labels.js" */
+/** @import {Clock, Message} from "./messages.js" */
 
-import { compareBallots } from "../log/lines.js";
-import { ANSWERED_BY } from "../log/messages.js";
 import { instanceOf } from "../log/reducer.js";
-import { shortText } from "../log/values.js";
-import { flightsNow, lostAt } from "../view/fates.js";
-import { words as said } from "../words.js";
-import { way } from "./geometry.js";
-import { FLIGHT_MS } from "./pace.js";
-import { breachAt } from "./proofs.js";
-import { proposersOf } from "./proposers.js";
-import { widthOf } from "./text.js";
+import { stateAt } from "../log/timeline.js";
+import { currentInstance } from "../state.js";
+import { attentionOf } from "./attention.js";
+import { badgesOf, placeProgress } from "./badges.js";
+import { evidenceOf } from "./evidence.js";
+import { along, centreOf, gapTo, route, towards } from "./geometry.js";
+import { measured, messageRows } from "./labels.js";
+import { lossesOf, messagesOf } from "./messages.js";
+import { nodesOf } from "./nodes.js";
+import { restMs } from "./pace.js";
+import { ring as said } from "./ring_words.js";
+import { Space, crossings } from "./space.js";
+import { wallOf } from "./walls.js";
+
+/** @typedef {Message & {route: Route}} Routed */
+/** @typedef {Routed & {dot: Point, text: string}} Drawn a message with the position of its dot and the text of its label */
+/** @typedef {ReturnType<typeof sceneFor>} Scene */
+
+/** Positions along a route, best first. */
+const LABEL_FRACTIONS = [0.5, 0.42, 0.58, 0.34, 0.66, 0.26, 0.74, 0.18, 0.82];
+const DOT_SHIFTS = Array.from({ length: 41 }, (_, index) => Math.ceil(index / 2) * (index % 2 === 0 ? -0.04 : 0.04));
 
 /**
- * @typedef {object} Note a message as it is drawn
- * @property {number} place of its flight
- * @property {Flight} flight
- * @property {string} words what it says
- * @property {Value | null} value whose colour it wears
- * @property {Value | null} report what a promise tells besides
- * @property {boolean} answer
- * @property {string | null} held the node whose gate holds it
- * @property {boolean} late it will be refused: who gets it has promised a higher number
- * @property {boolean} dot there is no room for its words, or no use in them
- * @property {number} part of its way
- * @property {Way} way
- * @property {number} width
- * @property {number} height
+ * @param {App} app @param {Geometry} geo @param {Clock} clock
+ * @param {{isManual: (place: number) => boolean, expanded: boolean}} options `expanded`: also show the messages that the caption does not mention
  */
-/** @typedef {{x: number, y: number, age: number}} Loss where a message was lost, and how long ago, from 0 to 1 */
-
-/** Kinds that a newcomer need not know: what a learner confirms, and what one asks who was away. */
-const SMALL_TALK = new Set(["learned", "status"]);
-const ANSWERS = new Set([...ANSWERED_BY.prepare, ...ANSWERED_BY.accept]);
-/** A wall stands in the middle of the way; a node that is down at its end. */
-const LOST_PARTS = { walled: 0.5, others: 0.86 };
-/** So long a loss is seen. */
-const LOSS_MS = 1100;
-/** So many lines back one looks for losses. */
-const LOSS_LINES = 120;
-/** A gate at the sender lets nothing out; one at the receiver lets nothing in. */
-const HELD_PARTS = { out: 0.3, in: 0.72 };
-const VALUE_LETTERS = 10;
-
-/**
- * @param {App} app @param {State} state @param {number} instance @param {Geometry} geo
- * @param {Float64Array} ms when each line happens @param {number} now @param {import("./wishes.js").Wish[]} wishes
- * @param {(place: number) => boolean} waits whether a message waits for a hand
- * @returns {{notes: Note[], losses: Loss[]}}
- */
-export function inTheAir(app, state, instance, geo, ms, now, wishes, waits) {
+export function sceneFor(app, geo, clock, { isManual, expanded }) {
   const timeline = /** @type {Timeline} */ (app.timeline);
+  const instance = currentInstance(app);
+  const state = stateAt(timeline, app.cursor, instance);
   const view = instanceOf(state, instance);
-  const known = { ...view, proposers: proposersOf(view) };
-  // Beside what proves a breach all else is by the way.
-  const proving = breachAt(app) !== null;
-  const notes = flightsNow(timeline, state, app.cursor).flying.flatMap(({ place, flight, held }) => {
-    const [from, to] = [geo.spots.get(flight.source), geo.spots.get(flight.to)];
-    if (from === undefined || to === undefined || ((from === to || SMALL_TALK.has(flight.kind)) && held === null && !waits(place))) return [];
-    if (flight.instance !== null && flight.instance !== 0 && flight.instance !== instance) return [];
-    const part = partOf(flight, held, ms, now);
-    // What changes nothing any more is shown to whoever can let it go.
-    // What a stranger still waits for, nobody knows.
-    const stale = !timeline.witnessed && isStale(flight, known);
-    if (stale && !waits(place)) return [];
-    const dot = stale || proving;
-    const note = { place, flight, held, part, ...saying(flight), answer: ANSWERS.has(flight.kind), late: isLate(flight, view), dot };
-    return [{ ...note, way: way(geo, from, to, part), ...(dot ? dotOf(geo) : sizeOf(note, geo)) }];
+  const moving = app.playing || Math.abs(clock.now - restMs(clock.ms, app.cursor)) > 60;
+
+  const { majorities, exhibits } = evidenceOf(app, geo);
+  const proving = exhibits.length > 0 || majorities.some(({ pin }) => pin > 0);
+  const attention = attentionOf(app, view, moving);
+  const inProof = exhibits.flatMap(({ flights }) => flights);
+  const all = messagesOf(timeline, app.cursor, state, instance, clock, isManual);
+  const isMentioned = (/** @type {Message} */ message) =>
+    message.manual || message.place === app.selected || (proving ? inProof.includes(message.place) : attention.mentions(message));
+  const [mentioned, others] = [all.filter(isMentioned), all.filter((message) => !isMentioned(message))];
+  const routed = withRoutes(expanded ? all : mentioned, geo);
+  const bright = proving || expanded ? null : attention.nodes(mentioned);
+
+  const badges = badgesOf(timeline, app.cursor, state, instance, geo);
+  const shared = majorities.length === 2 ? majorities[0].nodes.filter((node) => majorities[1].nodes.includes(node)) : [];
+  const nodes = nodesOf(state, instance, geo, badges, shared);
+  const wall = wallOf(state, geo);
+  const space = new Space(geo, [...geo.corners, ...nodes.flatMap(({ tags }) => tags.map(({ box }) => box))]);
+  space.circles.push(...(wall?.ends ?? []).map((end) => ({ ...end, r: geo.r * 0.1 })));
+  space.circles.push(...badges.filter(({ timer }) => timer !== null).map(({ spot }) => ({ ...spot, r: spot.r * 1.08 })));
+  const lines = [...routed.map((one) => one.route.points), ...exhibits.flatMap(({ routes }) => routes.map(({ points }) => points)), wall?.points ?? []];
+
+  const count = others.length === 0 ? null : placeCount(others, expanded, space);
+  const wallLabel = wall === null ? null : placeWallLabel(wall, space, lines);
+  const exhibited = exhibits.map((exhibit) => ({ ...exhibit, ...placeExhibit(exhibit, space, lines) }));
+  const outlined = majorities.map((majority) => ({ ...majority, placed: placeMajority(majority, shared, space, lines) }));
+  const active = proving ? [] : badges.filter(({ node }) => bright?.includes(node) ?? true);
+  const outside = active.map((badge) => placeProgress(badge, space, true));
+  // Messages that wait for a click need their dots more than their labels.
+  const early = new Map(routed.filter(({ manual }) => manual).map((message) => [message, placeDot(message, space)]));
+  const labels = grouped(routed.filter(({ place }) => !inProof.includes(place))).flatMap((group) => {
+    const placed = placeGroup(group, space, lines);
+    return placed === null ? [] : [{ ...placed, messages: group }];
   });
-  return { notes: apart(notes, geo, wishes.map(({ x, y, width, height }) => ({ x: x + width / 2, y, width, height }))), losses: lossesOf(timeline, app.cursor, geo, ms, now) };
+  const progress = active.flatMap((badge, index) => outside[index] ?? placeProgress(badge, space, false) ?? []);
+  /** @type {Drawn[]} */
+  const messages = routed.map((message) => ({
+    ...message,
+    text: textOf(message, geo),
+    // A moving dot passes under the labels instead of jumping over them.
+    dot: early.get(message) ?? (app.playing && !message.held ? along(message.route, message.progress) : placeDot(message, space)),
+  }));
+  const losses = lossesOf(timeline, app.cursor, geo, clock);
+  return { app, timeline, geo, instance, state, view, nodes, bright, wall, wallLabel, majorities: outlined, exhibits: exhibited, progress, messages, labels, count, expanded, losses };
 }
 
-/** How much of its way is behind a message. @param {Flight} flight @param {string | null} held @param {Float64Array} ms @param {number} now */
-function partOf(flight, held, ms, now) {
-  if (held !== null) return held === flight.source ? HELD_PARTS.out : HELD_PARTS.in;
-  const let_go = flight.holds.filter((hold) => hold.to < ms.length && ms[hold.to] <= now);
-  const begun = let_go.length === 0 ? flight.sent : let_go[let_go.length - 1].to;
-  const ends = flight.ended < ms.length ? ms[flight.ended] : Infinity;
-  const reach = flight.fate === "received" || flight.fate === "open" ? 1 : lostPart(flight);
-  // Of what has not arrived yet nobody knows when it will.
-  const part = ends === Infinity ? Math.min((now - ms[begun]) / FLIGHT_MS, 0.5) : (now - ms[begun]) / Math.max(ends - ms[begun], 1);
-  return eased(Math.min(Math.max(part, 0), 1)) * reach;
+/** @param {Message[]} messages @param {Geometry} geo @returns {Routed[]} */
+function withRoutes(messages, geo) {
+  /** @type {Map<string, number>} */
+  const lanes = new Map();
+  return messages.map((message) => {
+    const { source, to } = message.flight;
+    const lane = lanes.get(`${source}>${to}`) ?? 0;
+    lanes.set(`${source}>${to}`, lane + 1);
+    return { ...message, route: route(geo, spotOf(geo, source), spotOf(geo, to), lane) };
+  });
 }
 
-/** It leaves quickly, can be read in mid-air, and arrives quickly. @param {number} part */
-function eased(part) {
-  const off = 2 * part - 1;
-  return 0.5 + 0.5 * Math.sign(off) * Math.abs(off) ** 2.4;
-}
+/** @param {Geometry} geo @param {string} node */
+const spotOf = ({ spots }, node) => /** @type {Circle} */ (spots.get(node));
 
-/** @param {Flight} flight */
-const lostPart = ({ fate }) => (fate === "walled" ? LOST_PARTS.walled : LOST_PARTS.others);
+/** @param {Message} message @param {Geometry} geo */
+const textOf = ({ flight }, geo) => messageRows(flight, geo).map(({ text }) => text).join(", ");
 
-const MARKS = { learned: " ✓", status: " ?", prepare: " ?", promise: " ✓", accept: " ?", accepted: " ✓", learn: " !" };
+/** The node that the messages of a group have in common: the sender of a request, or the receiver of a reply. @param {Message} message */
+const hubOf = ({ flight }) => (["prepare", "accept", "learn", "status"].includes(flight.kind) ? flight.source : flight.to);
 
-/** @param {Flight} flight @returns {Pick<Note, "words" | "value" | "report">} */
-function saying({ kind, ballot, value, accepted, promised }) {
-  const mark = MARKS[/** @type {keyof typeof MARKS} */ (kind)];
-  if (kind === "nack") return { words: said.refusedFor(promised ?? ballot ?? ""), value: null, report: null };
-  if (value !== null && kind !== "prepare" && kind !== "promise") return { words: shortText(value, VALUE_LETTERS) + mark, value, report: null };
-  return { words: (ballot ?? "") + mark, value: null, report: accepted?.value ?? null };
-}
-
-/** @param {Flight} flight @param {InstanceView} view */
-function isLate({ kind, to, ballot }, { acceptors }) {
-  const promised = acceptors[to]?.memory?.promised;
-  return (kind === "prepare" || kind === "accept") && ballot !== null && promised !== undefined && compareBallots(promised, ballot) > 0;
-}
-
-/** Whether it changes nothing any more, whenever it arrives. @param {Flight} flight @param {InstanceView} view */
-function isStale({ kind, source, to, ballot }, view) {
-  const proposer = view.proposers[to];
-  const other = ballot !== null && proposer?.ballot !== ballot;
-  switch (kind) {
-    case "promise":
-      return other || proposer?.phase !== "preparing";
-    case "accepted":
-      return other || view.learned[to] !== undefined;
-    case "nack":
-      return other;
-    case "learn":
-      return view.learned[to] !== undefined;
-    default: {
-      // Its own proposer has gone on to a higher number.
-      const latest = view.proposers[source]?.ballot ?? ballot;
-      return ballot !== null && latest !== null && compareBallots(latest, ballot) > 0;
-    }
+/** Group the messages that share a label: a broadcast, or equal replies to one node. The most important group comes first. @param {Routed[]} messages */
+function grouped(messages) {
+  /** @type {Map<string, Routed[]>} */
+  const groups = new Map();
+  for (const message of messages.toSorted((one, other) => Number(one.obsolete) - Number(other.obsolete) || one.flight.sent - other.flight.sent)) {
+    const { kind, ballot, value, accepted, promised } = message.flight;
+    const key = JSON.stringify([hubOf(message), kind, ballot, value, accepted, promised]);
+    groups.set(key, [...(groups.get(key) ?? []), message]);
   }
+  return [...groups.values()];
 }
 
-/** @param {Geometry} geo */
-const dotOf = ({ font }) => ({ width: font * 0.7, height: font * 0.7 });
-
-/** @param {Pick<Note, "words" | "report">} note @param {Geometry} geo */
-function sizeOf({ words, report }, { font }) {
-  const wide = Math.max(widthOf(words, font), report === null ? 0 : widthOf(shortText(report, VALUE_LETTERS), font));
-  return { width: wide + font * 1.15, height: font * (report === null ? 1.75 : 3) };
+/** @param {Routed[]} group @param {Space} space @param {Point[][]} lines @returns {Placed | null} */
+function placeGroup(group, space, lines) {
+  const { geo } = space;
+  const [late, held] = [group.some((one) => one.late), group.every((one) => one.held && !one.manual)];
+  const note = late && held ? said.staleAndDelayed : late ? said.stale : held ? said.delayed : "";
+  const shapes = [false, true].map((narrow) => measured([...messageRows(group[0].flight, geo, narrow), ...(note === "" ? [] : [{ text: note, minor: true }])], geo.font));
+  return placeOnRoutes(shapes, group.map((one) => one.route), spotOf(geo, hubOf(group[0])), space, lines);
 }
-
-/** Who touches another by so much covers none of its words. */
-const TOUCH_PX = 5;
-/** How far a message may give way to another, as parts of its way. */
-const SHIFTS = [0, 0.07, -0.07, 0.14, -0.14, 0.21, -0.21, 0.28, -0.28, 0.35, -0.35, 0.42, -0.42, 0.5, -0.5];
 
 /**
- * Move messages along their ways until none covers another, a node or the
- * middle. What was sent last comes first; of what is left without room a dot
- * stands there.
- * @param {Note[]} notes @param {Geometry} geo @param {Box[]} boxes of what else stands there @returns {Note[]}
+ * Place a label on as many of its own routes and as few other lines as possible. If there is no room
+ * on them, place it nearby with a leader line.
+ * @param {Label[]} shapes the same label, widest first @param {Route[]} routes @param {Circle} hub @param {Space} space @param {Point[][]} lines
+ * @returns {Placed | null}
  */
-function apart(notes, geo, boxes) {
-  const taken = [...boxes];
-  const placed = notes.toSorted((one, other) => other.flight.sent - one.flight.sent).map((note) => {
-    const small = { ...note, dot: true, ...dotOf(geo) };
-    const here = (note.dot ? null : freest(note, geo, taken)) ?? freest(small, geo, taken) ?? beside(small, geo, taken);
-    taken.push(boxOf(here, geo));
-    return here;
-  });
-  return placed.reverse();
-}
-
-/** The message at a place near its own where it covers nothing; null where there is none. @param {Note} note @param {Geometry} geo @param {Box[]} taken @returns {Note | null} */
-function freest(note, geo, taken) {
-  const [from, to] = [geo.spots.get(note.flight.source), geo.spots.get(note.flight.to)];
-  if (from === undefined || to === undefined) return null;
-  for (const shift of from === to ? [0] : SHIFTS) {
-    const part = note.part + shift;
-    if (shift !== 0 && (part < 0.06 || part > 0.94)) continue;
-    const moved = shift === 0 ? note : { ...note, part, way: way(geo, from, to, part) };
-    if (coveredBy(moved, taken, geo) < TOUCH_PX) return moved;
+function placeOnRoutes(shapes, routes, hub, space, lines) {
+  const { font, cx, cy } = space.geo;
+  const own = routes.map(({ points }) => points);
+  const foreign = lines.filter((points) => !own.includes(points));
+  const fan = routes.length < 2 ? [] : [3, 4, 5, 6, 7, 8].map((ems) => towards(hub, { x: cx, y: cy }, hub.r + ems * font));
+  const stops = LABEL_FRACTIONS.flatMap((fraction) => routes.map((one) => along(one, fraction)));
+  const candidates = [...fan, ...stops].map((point, index, { length }) => ({ ...point, cost: index / length }));
+  for (const label of shapes) {
+    const box = space.take(label, candidates, (place) => {
+      const touched = crossings(place, own);
+      // A label that hides a whole arrow also hides its direction.
+      const hidden = own.filter((points) => gapTo(place, points[points.length - 1]) < font * 0.7).length;
+      return touched === 0 || hidden > 0 ? Infinity : (own.length - touched) * 0.4 + crossings(place, foreign) * 0.6;
+    });
+    if (box !== null) return { label, box, leader: null };
+  }
+  const middle = routes.length === 0 ? hub : along(routes[0], 0.5);
+  for (const label of shapes) {
+    const box = space.takeNear(label, middle, { penalty: (place) => crossings(place, lines) * font });
+    if (box !== null) return { label, box, leader: routes.length === 0 ? towards(hub, box, hub.r) : nearest(own.flatMap((points) => (points.length > 8 ? points.slice(8, -8) : points)), box) };
   }
   return null;
 }
 
-/** A dot without room on its way stands next to it, where it covers least. @param {Note} note @param {Geometry} geo @param {Box[]} taken @returns {Note} */
-function beside(note, geo, taken) {
-  const steps = [0, 1, -1, 2, -2].map((step) => step * geo.font);
-  const places = steps.flatMap((dx) => steps.map((dy) => ({ ...note, way: { ...note.way, x: note.way.x + dx, y: note.way.y + dy } })));
-  const covered = places.map((place) => coveredBy(place, taken, geo));
-  return places[covered.indexOf(Math.min(...covered))];
+/** @param {Point[]} points @param {Box} box */
+const nearest = (points, box) => points.reduce((best, point) => (gapTo(box, point) < gapTo(box, best) ? point : best));
+
+/** A place for a message's dot where it can be clicked: on its route if possible. @param {Routed} message @param {Space} space @returns {Point} */
+function placeDot({ route: path, progress }, space) {
+  const size = { width: space.geo.font * 0.7, height: space.geo.font * 0.7 };
+  const stops = DOT_SHIFTS.filter((shift) => shift === 0 || Math.abs(progress + shift - 0.48) < 0.42).map((shift) => ({ ...along(path, progress + shift), cost: Math.abs(shift) }));
+  return space.take(size, stops) ?? space.takeNear(size, stops[0]) ?? stops[0];
 }
 
-/** @typedef {{x: number, y: number, width: number, height: number}} Box around its middle */
-
-/** What a message covers; one that is held says so above. @param {Note} note @param {Geometry} geo @returns {Box} */
-function boxOf({ way: { x, y }, width, height, held, dot }, { font, small }) {
-  const above = held === null || dot || small ? 0 : font * 1.1;
-  return { x, y: y - above / 2, width, height: height + above };
+/** @param {Exhibit} exhibit @param {Space} space @param {Point[][]} lines @returns {{placed: Placed | null, point: Point}} `point`: where the number goes if there is no label */
+function placeExhibit({ rows, pin, routes, spot }, space, lines) {
+  const { font } = space.geo;
+  const placed = rows.length === 0 ? null : placeOnRoutes([measured(rows, font, pin)], routes, spot, space, lines);
+  return { placed, point: placed?.box ?? space.takeNear({ width: font * 1.5, height: font * 1.5 }, spot) ?? spot };
 }
 
-/** How much of it lies on something else, in pixels. @param {Note} note @param {Box[]} taken @param {Geometry} geo */
-function coveredBy(note, taken, geo) {
-  const { x, y, width, height } = boxOf(note, geo);
-  let covered = 0;
-  for (const other of taken) {
-    const across = (width + other.width) / 2 + 3 - Math.abs(x - other.x);
-    const down = (height + other.height) / 2 + 3 - Math.abs(y - other.y);
-    if (across > 0 && down > 0) covered += Math.min(across, down);
-  }
-  for (const round of [...geo.spots.values(), { x: geo.cx, y: geo.cy, r: geo.middle }]) {
-    const [dx, dy] = [Math.max(Math.abs(x - round.x) - width / 2, 0), Math.max(Math.abs(y - round.y) - height / 2, 0)];
-    covered += Math.max(round.r - Math.hypot(dx, dy), 0);
-  }
-  return covered;
+/** @param {Majority} majority @param {string[]} shared @param {Space} space @param {Point[][]} lines @returns {Placed | null} */
+function placeMajority({ nodes, rows, pin }, shared, space, lines) {
+  const { geo } = space;
+  const label = measured(rows, geo.font, pin);
+  const own = nodes.filter((node) => !shared.includes(node));
+  const origin = centreOf((own.length === 0 ? nodes : own).map((node) => spotOf(geo, node)));
+  const box = space.takeNear(label, origin, { penalty: (place) => crossings(place, lines) * geo.font });
+  return box === null ? null : { label, box, leader: null };
 }
 
-/** What was lost a moment ago. @param {Timeline} timeline @param {number} cursor @param {Geometry} geo @param {Float64Array} ms @param {number} now @returns {Loss[]} */
-function lossesOf(timeline, cursor, geo, ms, now) {
-  /** @type {Map<number, Loss>} */
-  const found = new Map();
-  for (let at = cursor; at > Math.max(cursor - LOSS_LINES, -1) && now - ms[at] < LOSS_MS; at -= 1) {
-    const place = timeline.flightAt[at];
-    if (place < 0 || found.has(place)) continue;
-    const flight = timeline.flight(place);
-    // The lab's own guests hear every reply, though no line says so.
-    if (timeline.witnessed && flight.to.startsWith("g")) continue;
-    if (flight.fate === "received" || SMALL_TALK.has(flight.kind) || lostAt(timeline, flight) !== at) continue;
-    const [from, to] = [geo.spots.get(flight.source), geo.spots.get(flight.to)];
-    if (from === undefined || to === undefined || from === to) continue;
-    const { x, y } = way(geo, from, to, lostPart(flight));
-    found.set(place, { x, y, age: (now - ms[at]) / LOSS_MS });
+/** @param {import("./walls.js").Wall} wall @param {Space} space @param {Point[][]} lines @returns {Placed | null} */
+function placeWallLabel({ rows, anchor, points }, space, lines) {
+  const { font } = space.geo;
+  const arrows = lines.filter((line) => line !== points);
+  for (const shown of [rows, rows.slice(0, 1)]) {
+    const label = measured(shown, font * 0.92);
+    const box = space.takeNear(label, anchor, { penalty: (place) => (points.length === 0 ? crossings(place, arrows) * font * 6 : 3 * gapTo(place, nearest(points, place))) });
+    if (box !== null) return { label, box, leader: null };
   }
-  return [...found.values()];
+  return null;
+}
+
+/** The count of collapsed messages, in the bottom left corner. @param {Message[]} messages @param {boolean} expanded @param {Space} space @returns {Placed | null} */
+function placeCount(messages, expanded, space) {
+  const { font, height } = space.geo;
+  const delayed = messages.filter(({ held }) => held).length;
+  const text = expanded ? said.collapse(messages.length) : said.collapsed(delayed, messages.length - delayed);
+  const label = measured([{ text }], font * 0.92);
+  const box = space.takeNear(label, { x: label.width / 2 + 4, y: height - label.height / 2 - 2 });
+  return box === null ? null : { label, box, leader: null };
 }

@@ -1,17 +1,17 @@
-// How wide a text is in the page's own typeface.
+// Measures text in the page's typeface.
 
 const context = /** @type {CanvasRenderingContext2D} */ (document.createElement("canvas").getContext("2d"));
 const WEIGHT = 650;
 let family = "";
 
-/** @param {string} text @param {number} size in pixels */
+/** @param {string} text @param {number} size the font size in pixels */
 export function widthOf(text, size) {
   family ||= getComputedStyle(document.body).fontFamily;
   context.font = `${WEIGHT} ${size}px ${family}`;
   return context.measureText(text).width;
 }
 
-/** The size at which a text fits a width: the wanted one, or less. @param {string} text @param {number} size @param {number} width */
+/** The largest font size, up to `size`, at which a text fits into `width`. @param {string} text @param {number} size @param {number} width */
 export function fitting(text, size, width) {
   return size * Math.min(1, width / Math.max(widthOf(text, size), 1));
 }

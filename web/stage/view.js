@@ -103,9 +103,9 @@ function parting({ command: { line }, picked }, members) {
 /** @param {Timeline} timeline @param {Violation} breach @param {StageActs} act */
 function proofs(timeline, breach, act) {
   return html`<ol class="plain proofs">
-    ${provedBy(breach).map(
-      ({ at }, index) => html`<li>
-        <button @click=${() => act.proof(at)}><span class="number" aria-hidden="true">${index + 1}</span> <span>${narrate(timeline.catalogue, timeline.told(at))}</span></button>
+    ${provedBy(timeline, breach).map(
+      ({ at, text }, index) => html`<li>
+        <button @click=${() => act.proof(at)}><span class="number" aria-hidden="true">${index + 1}</span> <span>${text ?? narrate(timeline.catalogue, timeline.told(at))}</span></button>
       </li>`,
     )}
   </ol>`;

@@ -1,56 +1,99 @@
-// Walls on the ring: where neighbours are on different sides, one across it;
-// where nothing but single cables is cut, a bar across each.
+// Network faults on the ring. A partition is a dashed line between its sides. If only some links
+// are cut, each is a short stub that ends in a cross, because a line between two nodes would look
+// like a connection. Both have a label.
 
 /** @import {State} from "../log/types.d.ts" */
-/** @import {Timeline} from "../log/timeline.js" */
-/** @import {Geometry} from "./geometry.js" */
+/** @import {Circle, Geometry, Point} from "./geometry.js" */
+/** @import {Row} from "./labels.js" */
 
 import { sidesOf } from "../log/timeline.js";
-import { nothing, svg } from "../vendor/lit-html/lit-html.js";
+import { between, distance, towards, xy } from "./geometry.js";
+import { ring as said } from "./ring_words.js";
 
-/** Where the wall of nodes that are no neighbours begins: the middle stays open, for they still talk across it. */
-const STUB = 0.55;
+/**
+ * @typedef {object} Wall
+ * @property {string} line the SVG path of the partition; empty if there is none
+ * @property {string} stubs the SVG path of the other cut links; empty if there are none
+ * @property {Point[]} ends of the stubs
+ * @property {Point[]} points samples along the line
+ * @property {Point} anchor where the label should be
+ * @property {Row[]} rows of the label
+ */
 
-/** @param {Timeline} timeline @param {State} state @param {Geometry} geo */
-export function walls(timeline, state, geo) {
-  const ringed = timeline.lanes.filter((node) => state.members.includes(node));
-  const sides = sidesOf(ringed, state.cuts);
+const MAX_ROWS = 3;
+
+/** @param {State} state @param {Geometry} geo @returns {Wall | null} */
+export function wallOf({ members, cuts }, geo) {
+  if (cuts.length === 0) return null;
+  const nodes = [...geo.spots.keys()].filter((node) => members.includes(node));
+  const spotOf = (/** @type {string} */ node) => /** @type {Circle} */ (geo.spots.get(node));
+  const sides = sidesOf(nodes, cuts);
   const sideOf = (/** @type {string} */ node) => sides.findIndex((side) => side.includes(node));
-  const gaps = ringed.flatMap((node, index) => {
-    const next = ringed[(index + 1) % ringed.length];
-    return sideOf(node) === sideOf(next) ? [] : [gap(geo, node, next)];
+  const gaps = nodes.flatMap((node, index) => {
+    const next = nodes[(index + 1) % nodes.length];
+    return sideOf(node) === sideOf(next) ? [] : [{ point: gapAfter(spotOf(node), spotOf(next), geo), side: sideOf(next) }];
   });
-  if (gaps.length === 2) return wall(gaps[0], gaps[1], geo);
-  const begin = gaps.length > sides.length ? STUB : geo.middle / geo.outer;
-  if (gaps.length > 2) return gaps.map(([x, y]) => wall([geo.cx + (x - geo.cx) * begin, geo.cy + (y - geo.cy) * begin], [x, y], geo));
-  return state.cuts.map((cut) => bar(cut, state.cuts, geo));
+  // Enclose each run of neighbours that is not on the largest side.
+  const curves = gaps.flatMap(({ point, side }, index) => (side === 0 ? [] : [curve(point, gaps[(index + 1) % gaps.length].point, geo)]));
+  const links = cuts.map((cut) => cut.split(">")).filter(([from, to]) => nodes.includes(from) && nodes.includes(to) && sideOf(from) === sideOf(to));
+  const stubs = links.map(([from, to]) => stub(spotOf(from), spotOf(to), geo));
+  const points = curves.flat();
+  const details = [...(gaps.length > 2 ? [said.sides(sides)] : []), ...linkTexts(links)];
+  return {
+    line: curves.map((samples) => `M${samples.map(xy).join("L")}`).join(""),
+    stubs: stubs.map(({ path }) => path).join(""),
+    ends: stubs.map(({ end }) => end),
+    points,
+    anchor: curves.length === 0 ? { x: geo.cx, y: geo.cy } : curves.flatMap((samples) => [samples[0], samples[samples.length - 1]]).reduce((low, end) => (end.y > low.y ? end : low)),
+    rows: [{ text: curves.length === 0 ? said.linksCut : said.partition }, ...details.slice(0, MAX_ROWS).map((text, row) => ({ minor: true, text: row === MAX_ROWS - 1 && details.length > MAX_ROWS ? "…" : text }))],
+  };
 }
 
-/** Between two neighbours, on the rim. @param {Geometry} geo @param {string} one @param {string} other @returns {[number, number]} */
-function gap({ cx, cy, outer, spots }, one, other) {
-  const [a, b] = [spots.get(one), spots.get(other)];
-  if (a === undefined || b === undefined) return [cx, cy];
-  const angle = Math.atan2((a.y + b.y) / 2 - cy, (a.x + b.x) / 2 - cx);
-  return [cx + outer * Math.cos(angle), cy + outer * Math.sin(angle)];
+/** The point between a node and its clockwise neighbour. @param {Point} one @param {Point} next @param {Geometry} geo @returns {Point} */
+function gapAfter(one, next, { cx, cy, r }) {
+  const middle = between(one, next, 0.5);
+  // The middle of two opposite nodes is the centre, which gives no direction.
+  return distance(middle, { x: cx, y: cy }) > r / 2 ? middle : towards(middle, { x: middle.x + next.y - one.y, y: middle.y - next.x + one.x }, r);
 }
 
-/** With room around it to be clicked. @param {[number, number]} from @param {[number, number]} to @param {Geometry} geo */
-function wall([x, y], [u, v], { r }) {
-  return svg`<rect fill="transparent" y=${-r / 4} width=${Math.hypot(u - x, v - y)} height=${r / 2} transform="translate(${x} ${y}) rotate(${(Math.atan2(v - y, u - x) * 180) / Math.PI})" />
-    <path class="wall" stroke-width=${r * 0.2} stroke-dasharray="${r * 0.06} ${r * 0.09}" d="M${x} ${y}L${u} ${v}" />`;
+/** Samples of a line that enters the ring at one gap and leaves it at another. @param {Point} from @param {Point} to @param {Geometry} geo @returns {Point[]} */
+function curve(from, to, geo) {
+  const centre = { x: geo.cx, y: geo.cy };
+  const [inFrom, inTo] = [from, to].map((point) => between(centre, point, 0.45));
+  const bend = Array.from({ length: 33 }, (_, step) => {
+    const t = step / 32;
+    const middle = between(inFrom, inTo, t);
+    return between(between(between(from, inFrom, t), middle, t), between(middle, between(inTo, to, t), t), t);
+  });
+  const tail = (/** @type {Point} */ gap) =>
+    Array.from({ length: 8 }, (_, step) => towards(gap, centre, -geo.r * 0.16 * (step + 1))).filter(
+      ({ x, y }) => x > 2 && x < geo.width - 2 && y > geo.corners[0].height && y < geo.height - 2,
+    );
+  return [...tail(from).reverse(), ...bend, ...tail(to)];
 }
 
-/** @param {string} cut @param {string[]} cuts @param {Geometry} geo */
-function bar(cut, cuts, { spots, r }) {
-  const [source, to] = cut.split(">");
-  const both = cuts.includes(`${to}>${source}`);
-  const [a, b] = [spots.get(source), spots.get(to)];
-  if (a === undefined || b === undefined || (both && source > to)) return nothing;
-  const part = both ? 0.5 : 0.66;
-  const [x, y] = [a.x + (b.x - a.x) * part, a.y + (b.y - a.y) * part];
-  const length = Math.hypot(b.x - a.x, b.y - a.y) || 1;
-  const [nx, ny] = [(-(b.y - a.y) / length) * r * 0.3, ((b.x - a.x) / length) * r * 0.3];
-  return svg`
-    <path class="cut" d="M${a.x} ${a.y}L${b.x} ${b.y}" />
-    <path class="wall" stroke-width=${r * 0.1} d="M${x - nx} ${y - ny}L${x + nx} ${y + ny}" />`;
+/** @param {Circle} from @param {Circle} to @param {Geometry} geo */
+function stub(from, to, { r }) {
+  const length = Math.min(r * 0.4, (distance(from, to) - from.r - to.r) * 0.3);
+  const [start, end] = [towards(from, to, from.r), towards(from, to, from.r + length)];
+  // The cross is turned with the stub, so that neither of its strokes continues the stub.
+  const unit = towards({ x: 0, y: 0 }, { x: to.x - from.x, y: to.y - from.y }, r * 0.07);
+  const stroke = (/** @type {number} */ dx, /** @type {number} */ dy) => `M${xy({ x: end.x - dx, y: end.y - dy })}L${xy({ x: end.x + dx, y: end.y + dy })}`;
+  return { end, path: `M${xy(start)}L${xy(end)}${stroke(unit.x - unit.y, unit.y + unit.x)}${stroke(unit.x + unit.y, unit.y - unit.x)}` };
+}
+
+/** Describe cut links, grouping the senders that have lost the same receivers. @param {string[][]} links each as sender and receiver */
+function linkTexts(links) {
+  const isCut = (/** @type {string} */ from, /** @type {string} */ to) => links.some((link) => link[0] === from && link[1] === to);
+  /** @type {Map<string, {from: string[], to: string[], both: boolean}>} */
+  const groups = new Map();
+  const senders = [...new Set(links.map(([from]) => from))].sort();
+  for (const both of [true, false]) {
+    for (const from of senders) {
+      const to = links.filter((link) => link[0] === from && isCut(link[1], from) === both && (!both || from < link[1])).map((link) => link[1]).sort();
+      const key = `${both} ${to}`;
+      if (to.length > 0) groups.set(key, { from: [...(groups.get(key)?.from ?? []), from], to, both });
+    }
+  }
+  return [...groups.values()].map(({ from, to, both }) => said.cannotReach(from, to, both));
 }

@@ -7,6 +7,7 @@ import { nothingYet, stateChip, verdictChip } from "./judgement.js";
 import { asksNow } from "./happening.js";
 import { legend } from "./signs.js";
 import { PICKED } from "../log/forms.js";
+import { ring as ringWords } from "../stage/ring_words.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { words } from "../words.js";
 
@@ -182,7 +183,7 @@ export function help() {
       </dl>
       <h3>${words.legendOfRing}</h3>
       <dl class="columns small">
-        ${words.ringSigns.map(([sign, what]) => html`<div><dt><strong>${sign}</strong></dt><dd>${what}</dd></div>`)}
+        ${ringWords.legend.map(([sign, what]) => html`<div><dt><strong>${sign}</strong></dt><dd>${what}</dd></div>`)}
       </dl>
       ${legend()}
     </div>

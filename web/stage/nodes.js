@@ -1,0 +1,122 @@
+// Draws a node: the acceptor's state inside the circle, the proposer's badge on the top edge, and
+// the node's status on the bottom edge.
+
+/** @import {Timeline} from "../log/timeline.js" */
+/** @import {Memory, State} from "../log/types.d.ts" */
+/** @import {Badge} from "./badges.js" */
+/** @import {Box, Circle, Geometry} from "./geometry.js" */
+
+import { NO_BALLOT } from "../log/lines.js";
+import { instanceOf } from "../log/reducer.js";
+import { shortText, styleOf } from "../log/values.js";
+import { nothing, svg } from "../vendor/lit-html/lit-html.js";
+import { badgeTexts } from "./badges.js";
+import { segment, tagWidth } from "./geometry.js";
+import { colourOf, valueIn } from "./labels.js";
+import { ring as said } from "./ring_words.js";
+import { fitting, widthOf } from "./text.js";
+
+/** @typedef {{kind: string, text: string, font: number, box: Box}} Tag */
+/**
+ * @typedef {object} NodeShape
+ * @property {string} name
+ * @property {Circle} spot
+ * @property {string} status
+ * @property {boolean} isGuest
+ * @property {Memory} memory for a node that is down, the same as `disk`
+ * @property {Memory} disk
+ * @property {import("../log/types.d.ts").Value | null} learned
+ * @property {Badge | undefined} badge
+ * @property {Tag[]} tags
+ */
+
+/** Where the line between `promised` and `accepted` runs, as a fraction of the radius below the centre. */
+const CHORD = 0.06;
+
+/** @param {State} state @param {number} instance @param {Geometry} geo @param {Badge[]} badges @param {string[]} shared the nodes that are in both majorities @returns {NodeShape[]} */
+export function nodesOf(state, instance, geo, badges, shared) {
+  const view = instanceOf(state, instance);
+  return [...geo.spots].map(([name, spot]) => {
+    const { status = "up", ended_by = null } = state.nodes[name] ?? {};
+    const disk = view.acceptors[name]?.disk ?? { promised: NO_BALLOT, accepted: null };
+    const memory = status === "down" ? disk : (view.acceptors[name]?.memory ?? disk);
+    const learned = view.learned[name]?.value ?? null;
+    const badge = badges.find(({ node }) => node === name);
+    const below = /** @type {[boolean, string, string][]} */ ([
+      [status === "down", "halted", ended_by === "stop" ? said.stopped : said.crashed],
+      [status === "paused", "halted", said.paused],
+      [shared.includes(name), "shared", said.inBoth],
+      [memory.promised !== disk.promised || memory.accepted?.ballot !== disk.accepted?.ballot, "volatile", said.notOnDisk],
+      [learned !== null, "learned", said.learned(valueIn(learned ?? "", geo))],
+    ]).find(([applies]) => applies);
+    const tags = [...(badge === undefined ? [] : [tag("proposer", badge.text, spot, -1, geo)]), ...(below === undefined ? [] : [tag(below[1], below[2], spot, 1, geo)])];
+    return { name, spot, status, isGuest: !state.members.includes(name), memory, disk, learned, badge, tags };
+  });
+}
+
+/** @param {string} kind @param {string} text @param {Circle} spot @param {1 | -1} side bottom or top edge @param {Geometry} geo @returns {Tag} */
+function tag(kind, text, spot, side, { tagFont }) {
+  const font = fitting(text, tagFont, tagWidth(spot) - tagFont);
+  return { kind, text, font, box: { x: spot.x, y: spot.y + side * (spot.r + tagFont * 0.1), width: widthOf(text, font) + tagFont, height: tagFont * 1.55 } };
+}
+
+/** @param {Timeline} timeline @param {NodeShape} node @param {{picked: boolean, dimmed: boolean}} look @param {(name: string) => void} pick */
+export function drawNode(timeline, node, { picked, dimmed }, pick) {
+  const { name, spot, status, isGuest, memory, learned, badge } = node;
+  const { x, y, r } = spot;
+  const pair = memory.accepted === null ? null : { ballot: memory.accepted.ballot, text: shortText(memory.accepted.value) };
+  const label = said.nodeLabel(name, status, memory.promised === NO_BALLOT ? "" : memory.promised, pair, learned === null ? null : shortText(learned), badge === undefined ? [] : badgeTexts(badge));
+  return svg`
+    <circle class="backing" cx=${x} cy=${y} r=${r} />
+    <g class="node ${status} ${picked ? "picked" : ""} ${dimmed ? "dimmed" : ""} ${isGuest ? "guest" : ""}" role="button" tabindex="0"
+      aria-pressed=${picked} aria-label=${label} data-node=${name} @click=${() => pick(name)}>
+      <circle class="body" cx=${x} cy=${y} r=${r} />
+      ${learned === null ? nothing : svg`<path class="knows v${styleOf(timeline.values, learned).index}" d=${segment(spot, r * CHORD, "above")} />`}
+      <text class="name" x=${x} y=${y - r * (isGuest ? 0.2 : 0.52)} font-size=${r * (isGuest ? 0.5 : 0.35)}>${name}</text>
+      ${isGuest ? svg`<text class="minor" x=${x} y=${y + r * 0.32} font-size=${r * 0.32}>${said.guest}</text>` : [promised(node), accepted(timeline, node)]}
+      <circle class="edge" cx=${x} cy=${y} r=${r} stroke-width=${Math.max(r * (badge === undefined ? 0.022 : 0.04), 1.2)} />
+      ${badge?.timer ? timerArc(spot, badge.timer) : nothing}
+      ${node.tags.map(drawTag)}
+    </g>`;
+}
+
+/** The font size of `promised` and `accepted`. @param {number} r */
+const wordSize = (r) => Math.min(Math.max(r * 0.195, 11), r * 0.235);
+
+/** @param {NodeShape} node */
+function promised({ spot: { x, y, r }, memory, disk }) {
+  const top = y - r * 0.14;
+  if (memory.promised === NO_BALLOT) return svg`<text class="minor" x=${x} y=${top} font-size=${wordSize(r)}>${said.nothingPromised}</text>`;
+  const size = fitting(`${said.promised} ${memory.promised}`, wordSize(r), r * 1.8);
+  return svg`<text class="state ${memory.promised === disk.promised ? "" : "volatile"}" x=${x} y=${top} font-size=${size}>${said.promised} <tspan class="ballot">${memory.promised}</tspan></text>`;
+}
+
+/** The lower half: filled with the value's colour once it is on disk, and dashed before that. @param {Timeline} timeline @param {NodeShape} node */
+function accepted(timeline, { spot, memory, disk }) {
+  const { x, y, r } = spot;
+  const shown = disk.accepted ?? memory.accepted;
+  if (shown === null) {
+    return svg`<path class="chord" d="M${x - r} ${y + r * CHORD}h${2 * r}" />
+      <text class="minor" x=${x} y=${y + r * 0.34} font-size=${fitting(said.nothingAccepted, wordSize(r), r * 1.75)}>${said.nothingAccepted}</text>`;
+  }
+  const text = shortText(shown.value, 10);
+  const unsaved = memory.accepted?.ballot === disk.accepted?.ballot ? null : memory.accepted;
+  const tone = disk.accepted === null ? "volatile" : "on-value";
+  return svg`
+    ${disk.accepted === null ? nothing : svg`<path class="lower v${styleOf(timeline.values, disk.accepted.value).index}" d=${segment(spot, r * CHORD, "below")} />`}
+    ${unsaved === null ? nothing : svg`<path class="unsaved ${colourOf(timeline, unsaved.value)}" stroke-width=${r * 0.06} stroke-dasharray="${r * 0.1} ${r * 0.07}" d=${segment({ ...spot, r: r * 0.95 }, r * CHORD, "below")} />`}
+    <text class="state ${tone}" x=${x} y=${y + r * 0.26} font-size=${fitting(`${said.accepted} ${shown.ballot}`, wordSize(r), r * 1.72)}>${said.accepted} <tspan>${shown.ballot}</tspan></text>
+    <text class="value ${tone}" x=${x} y=${y + r * 0.56} font-size=${fitting(text, r * 0.29, r * 1.36)}>${text}</text>`;
+}
+
+/** An arc around the node that shrinks as the timer runs. @param {Circle} spot @param {import("./timers.js").Timer} timer */
+function timerArc({ x, y, r }, { timer, leftMs, totalMs }) {
+  const radius = r * 1.075;
+  const length = 2 * Math.PI * radius;
+  return svg`<circle class="timer ${timer}" cx=${x} cy=${y} r=${radius} stroke-width=${r * 0.045} stroke-dasharray="${(length * leftMs) / totalMs} ${length}" transform="rotate(-90 ${x} ${y})" />`;
+}
+
+/** @param {Tag} tag */
+function drawTag({ kind, text, font, box: { x, y, width, height } }) {
+  return svg`<g class="tag ${kind}"><rect x=${x - width / 2} y=${y - height / 2} width=${width} height=${height} rx=${height / 2} /><text x=${x} y=${y} font-size=${font}>${text}</text></g>`;
+}

@@ -1,0 +1,78 @@
+// The top corners of the ring: the current instance and what it has chosen on the left, and the
+// results of other instances on the right. This is the observer's view; a node may not know it yet.
+
+/** @import {Timeline} from "../log/timeline.js" */
+/** @import {InstanceView, Value} from "../log/types.d.ts" */
+/** @import {Geometry} from "./geometry.js" */
+
+import { compareNodes, sameValue } from "../log/lines.js";
+import { pointsUpTo } from "../log/timeline.js";
+import { nothing, svg } from "../vendor/lit-html/lit-html.js";
+import { colourOf, valueIn } from "./labels.js";
+import { ring as said } from "./ring_words.js";
+import { fitting, widthOf } from "./text.js";
+
+const OTHERS_SHOWN = 2;
+/** The space above the first row, in font sizes. */
+const TOP = 0.3;
+
+/** @param {Timeline} timeline @param {number} cursor @param {number} instance @param {InstanceView} view @param {Geometry} geo */
+export function drawResults(timeline, cursor, instance, view, geo) {
+  const { font, corners: [left, right] } = geo;
+  const x = left.x - left.width / 2;
+  const line = (/** @type {string} */ name, /** @type {string} */ text, /** @type {number} */ y, /** @type {number} */ size) =>
+    svg`<text class=${name} x=${x} y=${font * (TOP + y)} font-size=${fitting(text, size, left.width)}>${text}</text>`;
+  const [first] = view.chosen;
+  const second = view.chosen.find(({ value }) => !sameValue(value, first.value));
+  const chosen = (/** @type {(string | {value: Value})[]} */ ...parts) => phrase(timeline, geo, [said.chosen, ...parts], x, font * (TOP + 2.2), font, "start");
+  const minor = Math.max(font * 0.84, 10);
+  const { shown, more } = otherResults(timeline, cursor, instance);
+  const end = right.x + right.width / 2;
+  return svg`<g class="results">
+    ${line("instance", said.instance(instance), 0.8, font * 1.2)}
+    ${
+      first === undefined
+        ? svg`<g class="middle-empty">${line("minor", said.nothingChosen, 2.2, font)}</g>`
+        : second === undefined
+          ? svg`<g class="middle-chosen">${chosen(first)}${line("minor", said.chosenBy(first.acceptors.toSorted(compareNodes), first.ballot), 3.5, minor)}</g>`
+          : svg`<g class="middle-broken">${chosen(first, said.and, second)}${line("violated", said.twoChosen, 3.5, minor)}</g>`
+    }
+    <g class="other-instances">
+      ${shown.map((choice, row) => svg`<g>${phrase(timeline, geo, [said.instanceChose(choice.instance), choice], end, font * (TOP + 0.8 + row * 1.4), minor, "end")}</g>`)}
+      ${more === 0 ? nothing : svg`<text class="minor end" x=${end} y=${font * (TOP + 3.5)} font-size=${minor}>${said.moreChosen(more)}</text>`}
+    </g>
+  </g>`;
+}
+
+/** The latest choices of other instances up to the cursor, and how many more there are. @param {Timeline} timeline @param {number} cursor @param {number} instance */
+function otherResults({ chosen }, cursor, instance) {
+  const count = pointsUpTo(chosen, cursor);
+  const shown = [];
+  let rest = count;
+  for (; rest > 0 && (shown.length < OTHERS_SHOWN || chosen[rest - 1].instance === instance); rest -= 1) {
+    if (chosen[rest - 1].instance !== instance) shown.push(chosen[rest - 1]);
+  }
+  return { shown, more: rest };
+}
+
+/**
+ * One row of words and values, scaled to fit a corner. Each value is on its colour.
+ * @param {Timeline} timeline @param {Geometry} geo @param {(string | {value: Value})[]} parts
+ * @param {number} x @param {number} y @param {number} font @param {"start" | "end"} anchor
+ */
+function phrase(timeline, geo, parts, x, y, font, anchor) {
+  const pieces = parts.map((part) => {
+    const [text, value] = typeof part === "string" ? [part, null] : [valueIn(part.value, geo), part.value];
+    return { text, value, ems: widthOf(text, font) / font + (value === null ? 0 : 0.7) };
+  });
+  const space = 0.25;
+  const ems = pieces.reduce((sum, piece) => sum + piece.ems + space, -space);
+  const size = Math.min(font, geo.corners[0].width / ems);
+  let left = anchor === "start" ? x : x - ems * size;
+  return pieces.map(({ text, value, ems: wide }) => {
+    const [from, width] = [left, wide * size];
+    left += width + space * size;
+    if (value === null) return svg`<text class="word" x=${from} y=${y} font-size=${size}>${text}</text> `;
+    return svg`<rect class="band ${colourOf(timeline, value)}" x=${from} y=${y - size * 0.66} width=${width} height=${size * 1.32} rx=${size * 0.35} /><text class="strong on-value" x=${from + width / 2} y=${y} font-size=${size}>${text}</text> `;
+  });
+}

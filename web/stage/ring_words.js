@@ -1,0 +1,119 @@
+// The English on the ring.
+
+/** @import {Flight} from "../log/timeline.js" */
+
+import { words } from "../words.js";
+
+/** @param {string[]} nodes */
+const list = (nodes) => nodes.join(", ");
+/** @param {number} ms */
+const duration = (ms) => (ms < 1000 ? `${Math.round(ms)} ms` : `${Number((ms / 1000).toFixed(1))} s`);
+
+export const ring = {
+  // Instances
+  /** @param {number} number 0 before the first client request */
+  instance: (number) => (number === 0 ? "No instance yet" : `Instance ${number}`),
+  nothingChosen: "nothing chosen yet",
+  chosen: "chosen:",
+  and: "and",
+  /** @param {string[]} acceptors @param {string} ballot */
+  chosenBy: (acceptors, ballot) => `by ${acceptors.length > 3 ? `${acceptors.length} acceptors` : list(acceptors)} at ${ballot}`,
+  twoChosen: "agreement is violated",
+  /** @param {number} number */
+  instanceChose: (number) => `instance ${number} chose`,
+  /** @param {number} count */
+  moreChosen: (count) => `and ${count.toLocaleString("en")} more`,
+
+  // Nodes
+  promised: "promised",
+  accepted: "accepted",
+  nothingPromised: "no promise",
+  nothingAccepted: "nothing accepted",
+  guest: "external",
+  crashed: "crashed",
+  stopped: "stopped",
+  paused: "paused",
+  notOnDisk: "not on disk yet",
+  /** @param {string} value */
+  learned: (value) => `learned ${value}`,
+  /** @param {string} node @param {string} status @param {string} promised @param {{ballot: string, text: string} | null} accepted @param {string | null} learned @param {string[]} more */
+  nodeLabel: (node, status, promised, accepted, learned, more) =>
+    [
+      words.nodeLabel(node, words.statuses[status], promised),
+      ...(accepted === null ? [] : [`has accepted ${accepted.text} ${words.at(accepted.ballot)}`]),
+      ...(learned === null ? [] : [`has learned ${learned}`]),
+      ...more,
+    ].join(", "),
+
+  // Proposers
+  /** @param {string} value */
+  proposer: (value) => `proposer: ${value}`,
+  /** @param {string} kind of the replies @param {string} ballot */
+  replies: (kind, ballot) => `${kind === "promise" ? "Promises" : "Accepted"} for ${ballot}`,
+  /** @param {number} have @param {number} need */
+  replyCount: (have, need) => `${have} received, ${need} needed`,
+  /** @param {string} timer @param {number} ms the time that is left */
+  timer: (timer, ms) => `${timer === "retry" ? "back-off" : "phase timeout"}: ${duration(ms)}`,
+
+  // Messages
+  /** @param {string} kind @param {string[]} fields @returns {[string, string]} the name and the arguments */
+  message: (kind, fields) => [words.kinds[kind] ?? kind, fields.length === 0 ? "" : `(${list(fields)})`],
+  /** @param {string} ballot @param {string} value */
+  reports: (ballot, value) => `reports (${ballot}, ${value})`,
+  /** @param {string} ballot */
+  hasPromised: (ballot) => `promised ${ballot}`,
+  delayed: "delayed",
+  stale: "stale ballot",
+  staleAndDelayed: "stale, delayed",
+  /** @param {Flight} flight @param {string} text of its label @param {boolean} held */
+  messageLabel: ({ kind, source, to }, text, held) => `${words.messageTitle(words.kinds[kind], source, to)}: ${text}${held ? ", delayed" : ""}`,
+  /** @param {number} delayed @param {number} flying */
+  collapsed: (delayed, flying) => [...(delayed > 0 ? [`${delayed} delayed`] : []), ...(flying > 0 ? [`${flying} in flight`] : [])].join(", "),
+  /** @param {number} count */
+  collapse: (count) => `hide ${count}`,
+  collapsedHow: "Show or hide the messages that the caption does not mention",
+
+  // Partitions
+  partition: "partition",
+  linksCut: "links cut",
+  /** @param {string[][]} sides */
+  sides: (sides) => sides.map((side) => side.join(" ")).join(" | "),
+  /** @param {string[]} from @param {string[]} to @param {boolean} both whether both directions are cut */
+  cannotReach: (from, to, both) => `${list(from)} cannot ${both ? "reach" : "send to"} ${list(to)}`,
+  heal: "Heal the network",
+
+  // Majorities and proofs
+  /** @param {string[]} nodes @param {boolean} isMajority */
+  group: (nodes, isMajority) => `${isMajority ? "majority" : "no majority:"} ${list(nodes)}`,
+  inBoth: "in both",
+  /** @param {string} value @param {string} ballot */
+  chosenAt: (value, ballot) => `${value} chosen at ${ballot}`,
+  /** @param {string} value @param {string[]} acceptors @param {string} ballot */
+  choice: (value, acceptors, ballot) => `${value} is chosen: the majority ${list(acceptors)} accepted it at ballot ${ballot}.`,
+  wrongAccept: "unjustified Accept",
+  received: "received",
+  sentAgain: "sent again",
+  /** @param {string} ballot @param {string} value */
+  hasAccepted: (ballot, value) => `accepted ${ballot} ${value}`,
+  /** @param {string} value */
+  replied: (value) => `to client: ${value}`,
+
+  legend: /** @type {[string, string][]} */ ([
+    ["Prepare(1.n5)", "a message with its ballot and value; a broadcast has one label and one arrow per receiver"],
+    ["dot on an arrow", "one message; click it to select it"],
+    ["reports (1.n1, apple)", "the proposal that the sender of a Promise accepted last"],
+    ["stale ballot", "a receiver has already promised a higher ballot"],
+    ["delayed, dashed arrow", "the network is holding the message back"],
+    ["4 delayed", "messages that the caption does not mention; click to show them"],
+    ["promised, accepted", "the acceptor's state; dashed while it is not on disk yet"],
+    ["learned", "this node knows which value is chosen"],
+    ["proposer", "this node is handling a client request"],
+    ["● ● ○", "the replies that a proposer has received, out of the majority that it needs"],
+    ["arc around a node", "the time left on the proposer's phase timeout or back-off"],
+    ["crashed, paused", "the node is not running; it keeps what is on its disk"],
+    ["faded node", "the caption does not mention this node"],
+    ["partition, links cut", "no message passes; in your own cluster, click the label to heal the network"],
+    ["red ✕", "a lost message"],
+    ["red 1, 2", "the events that prove a violation"],
+  ]),
+};
