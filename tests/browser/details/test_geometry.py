@@ -10,6 +10,7 @@ from playwright.sync_api import Page, expect
 from tests.support.web import lessons
 from tests.support.web.page import awaited, settled
 from tests.support.web.replay import reopened, shared
+from tests.support.web.stage import show_all_messages
 
 __all__ = ["shared"]
 
@@ -21,7 +22,7 @@ _SEATS: Final = """() => [...document.querySelectorAll(".ring .node")].map(node 
     const body = node.querySelector(".body");
     return [node.querySelector(".name").textContent.trim(), body.cx.baseVal.value, body.cy.baseVal.value];
 })"""
-_MESSAGES: Final = """() => [...document.querySelectorAll(".ring .flight > text")].map(words => {
+_MESSAGES: Final = """() => [...document.querySelectorAll(".ring .message-label > text")].map(words => {
     const { left, top, right, bottom } = words.getBoundingClientRect();
     return [left, top, right, bottom];
 })"""
@@ -101,6 +102,7 @@ def test_messages_on_the_ring_do_not_lie_on_each_other(shared: Page, hash_: str)
     """What each says is read, also where several wait together."""
     page = reopened(shared, hash_)
     expect(page.locator(".network")).to_contain_text("messages in flight")
+    show_all_messages(page)
     expect(page.locator(".ring .flight").first).to_be_attached()
     settled(page)
     near = [
@@ -116,12 +118,13 @@ def test_messages_on_the_ring_do_not_lie_on_each_other(shared: Page, hash_: str)
 def test_each_message_that_is_held_can_be_opened(shared: Page) -> None:
     """By a click on it, wherever it waits."""
     page = reopened(shared, "#tour=4")
+    show_all_messages(page)
     held = page.locator(".ring .flight.held")
     names = held.evaluate_all("all => all.map(one => one.getAttribute('aria-label'))")
     assert len(names) > 3
     for place, name in enumerate(names):
         held.nth(place).click()
-        expect(page.locator("#message-title")).to_contain_text(name.removesuffix(", held"))
+        expect(page.locator("#message-title")).to_contain_text(name.partition(":")[0])
         held.nth(place).click()
         expect(page.locator("#message-title")).to_have_count(0)
 

@@ -89,7 +89,7 @@ def test_each_command_to_nodes_and_network(cluster: Page, by: str) -> None:
         for key in ("Shift+3", "Shift+4", "x"):
             page.keyboard.press(key)
     expect(page.locator("#ring .wall")).to_have_count(1)
-    expect(page.locator(".more")).to_contain_text("Click the wall")
+    expect(page.locator(".more")).to_contain_text("Click the partition")
     assert_accessible(page)
     use(page.get_by_role("button", name="Heal the network"), by)
     expect(page.locator("#ring .wall")).to_have_count(0)
@@ -175,7 +175,7 @@ def test_each_of_a_pile_of_messages_can_be_clicked(sandbox: Page) -> None:
     wishes = [propose(value, f"n{at}") for at, value in enumerate(("apple", "pear", "fig"), 1)]
     open_recipe(sandbox, recipe(nodes=5, manual=True, commands=wishes))
     hidden = """all => all.filter(one => {
-        const { x, y, width, height } = one.querySelector(".pill, .dot").getBoundingClientRect();
+        const { x, y, width, height } = one.querySelector(".dot").getBoundingClientRect();
         return !one.contains(document.elementFromPoint(x + width / 2, y + height / 2));
     }).map(one => one.ariaLabel)"""
     try:
@@ -205,11 +205,11 @@ def test_a_recorded_run_is_taken_into_the_sandbox(sandbox: Page, by: str) -> Non
 def test_a_live_cluster_is_seen_as_it_happens(browser: Browser, site: Site) -> None:
     """Real processes decide in milliseconds; on the stage their messages fly all the same."""
     with live_run(site), visiting(browser, site.url) as visit:
-        watch = partial(recording, selector="#ring .flight.accept text")
+        watch = partial(recording, selector="#ring .message-label.accept text")
         page = visit(f"#live&token={site.token}", details=False, prepare=watch)
         expect(say(page)).to_contain_text("Click a node")
         command(node(page, "n2"), "Propose…", "pointer")
         page.get_by_label("Value").fill("cherry")
         page.keyboard.press("Enter")
         expect(page.locator("#ring .middle-chosen")).to_contain_text("cherry")
-        assert "cherry ?" in recorded_texts(page)
+        assert "Accept(1.n2, cherry)" in recorded_texts(page)

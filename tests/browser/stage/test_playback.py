@@ -152,18 +152,20 @@ def test_every_sign_of_the_ring_is_explained(visit: Visit) -> None:
     page = visit("#story=basic", **CALM)
     page.keyboard.press("?")
     for sign in (
-        "1.n5 ?",
-        "✓",
-        "no: 1.n5",
-        "!",
-        "◇",
-        "◆",
-        "✕",
-        "‖",
-        "ribbed",
+        "Prepare(1.n5)",
+        "reports",
+        "stale ballot",
+        "delayed",
+        "promised, accepted",
+        "learned",
+        "proposer",
+        "arc",
+        "crashed",
+        "paused",
+        "faded",
+        "partition",
         "dot",
-        "waits",
-        "faint",
+        "✕",
     ):
         expect(page.locator(".help dt", has_text=sign).first).to_be_visible()
 

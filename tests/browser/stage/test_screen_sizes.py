@@ -1,4 +1,4 @@
-"""The stage from a phone to a projector: nothing is covered or cut, and it shows what it says."""
+"""The stage at four screen sizes: no text is covered or clipped, and the ring fits the caption."""
 
 import os
 import subprocess
@@ -16,12 +16,23 @@ from tests.support.web.lessons import EXHIBITS
 from tests.support.web.page import Visit
 from tests.support.web.sandbox import played, propose, recipe
 from tests.support.web.server import scripted, serving, write_run
-from tests.support.web.stage import CALM, ON_DISK, SIZES, flaws, guided, node, ready, walk
+from tests.support.web.stage import (
+    CALM,
+    ON_DISK,
+    SIZES,
+    flaws,
+    guided,
+    labels,
+    node,
+    open_at,
+    ready,
+    walk,
+)
 
 STORIES = [story["name"] for story in list_stories()] if THOROUGH else ["tour"]
-"""All of them are gone through in CI, and elsewhere the longest."""
+"""CI steps through every story; a local run only through the longest."""
 SHARES = min(len(STORIES), 19)
-"""So many tests share them, so that none is long."""
+"""The stories are split over this many tests, to keep each test short."""
 LONG = ("W" * 200, "a wish of very many words " * 7)
 
 
@@ -71,10 +82,12 @@ def test_every_stop_of_every_story(visit: Visit, size: str, share: int) -> None:
         assert_clean(page, "light")
 
 
-@pytest.mark.parametrize("nodes", [3, 7, 9])
-@pytest.mark.parametrize("size", SIZES if THOROUGH else ["phone"])
+@pytest.mark.parametrize(
+    ("size", "nodes"),
+    [(size, n) for size in SIZES for n in (3, 7, 9) if THOROUGH or n != 7 or size == "phone"],
+)
 def test_ten_instances_on_other_numbers_of_nodes(visit: Visit, size: str, nodes: int) -> None:
-    """The ring shows the instance that is spoken of: its disks are counted ten times."""
+    """The ring shows the caption's instance, so the disks match in each of the ten."""
     page = visit(f"#run=of-{nodes}", viewport=SIZES[size], **CALM)
     expect(page.locator("#ring .node")).to_have_count(nodes)
     assert len({said for said in walk(page) if ON_DISK.match(said)}) == 10
@@ -84,14 +97,14 @@ def test_ten_instances_on_other_numbers_of_nodes(visit: Visit, size: str, nodes:
 @pytest.mark.parametrize("nodes", [5, 9])
 @pytest.mark.parametrize("size", SIZES)
 def test_long_values_are_shortened(visit: Visit, size: str, nodes: int) -> None:
-    """Two neighbours want the longest that one can type."""
+    """Two neighbours propose values of the maximum length."""
     page = visit(f"#run=long-{nodes}", viewport=SIZES[size], **CALM)
     assert any("WWW…" in said for said in walk(page))
 
 
 @pytest.mark.parametrize("size", SIZES)
-def test_a_guest_has_a_seat_and_no_disk(visit: Visit, size: str) -> None:
-    """It keeps no log: it is known from what the others say."""
+def test_an_external_client_is_drawn_without_acceptor_state(visit: Visit, size: str) -> None:
+    """It writes no log, so it is known only from the events of the nodes."""
     page = visit("#run=guest", viewport=SIZES[size], **CALM)
     assert any(map(ON_DISK.match, walk(page)))
     expect(node(page, "g1")).to_be_visible()
@@ -99,24 +112,19 @@ def test_a_guest_has_a_seat_and_no_disk(visit: Visit, size: str) -> None:
 
 
 def test_the_duel_shows_its_messages_on_a_phone(visit: Visit) -> None:
-    """Those of both, with their words; what has been outbid is faint."""
-    page = visit("#tour=2", viewport=SIZES["phone"], **CALM)
-    alive, outbid = set(), set()
-    for place in guided(page):
-        if "/duel/" not in place:
-            break
-        assert flaws(page) == []
-        alive |= {*page.locator("#ring .flight:not(.late) text").all_text_contents()}
-        outbid |= {*page.locator("#ring .flight.late text").all_text_contents()}
-    assert {"apple ?", "pear ?"} <= alive
-    assert "apple ?" in outbid
+    """Both proposers' Accepts have full labels, and the preempted one is marked as stale."""
+    page = open_at(visit, "tour", "accept_sent", "phone", ballot="1.n5")
+    page.locator("#ring .collapsed").click()
+    assert flaws(page) == []
+    assert any("(1.n5, pear)" in text for text in labels(page, ".message-label:not(.late)"))
+    assert any("(1.n1, apple)" in text for text in labels(page, ".message-label.late"))
 
 
 def test_a_phone_shows_what_the_tour_counts(visit: Visit) -> None:
-    """All five have apple: only numbers and dots tell why n5 waits."""
-    page = visit("#tour=4.3", viewport=SIZES["phone"], **CALM)
-    expect(node(page, "n3")).to_contain_text("2.n1")
-    expect(page.locator("#ring .wish .heard")).to_have_count(2)
+    """All five have accepted apple, so only the ballots and the reply count show why n5 waits."""
+    page = open_at(visit, "tour", "accepted_received", "phone", ballot="3.n5", source="n4")
+    expect(node(page, "n3")).to_contain_text("accepted 2.n1")
+    expect(page.locator('#ring .progress[data-of="n5"] .heard')).to_have_count(2)
 
 
 GUIDES = [("tour=1", zoom) for zoom in ([0.5, 1, 2] if THOROUGH else [2])]
@@ -132,7 +140,7 @@ def projected(visit: Visit, link: str, zoom: float) -> Page:
     page.keyboard.press("f")
     expect(page.locator(":root:fullscreen")).to_have_count(1)
     ready(page)
-    box = page.locator("#ring .rim").bounding_box()
+    box = page.locator("#ring .nodes").bounding_box()
     assert box is not None
     assert box["height"] * zoom > 800
     return page

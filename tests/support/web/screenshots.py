@@ -82,7 +82,7 @@ def live(page: Page) -> None:
     page.get_by_role("button", name="Propose…").click()
     page.get_by_label("Value").fill("cherry")
     page.keyboard.press("Enter")
-    expect(page.locator("#ring .flight.accepted .pill").first).to_be_visible(timeout=60_000)
+    expect(page.locator("#ring .message-label.accepted").first).to_be_visible(timeout=60_000)
 
 
 _RIVALS: Final = recipe(nodes=5, commands=[propose("apple"), propose("pear", "n4", 30)])

@@ -1,5 +1,6 @@
-"""The stage in a browser, for its tests: what stands where on the ring."""
+"""Helpers for browser tests of the stage: step through a run and check the ring's layout."""
 
+import json
 import re
 from collections.abc import Iterator
 from typing import Any, Final
@@ -7,7 +8,7 @@ from typing import Any, Final
 from playwright.sync_api import Locator, Page, ViewportSize, expect
 
 from paxos.events import CATALOGUE
-from tests.support.web.page import settled
+from tests.support.web.page import Visit, settled
 from tests.support.web.sandbox import Recipe, packed, recipe
 
 SIZES: Final[dict[str, ViewportSize]] = {
@@ -17,11 +18,11 @@ SIZES: Final[dict[str, ViewportSize]] = {
     "phone": {"width": 390, "height": 844},
 }
 CALM: Final[dict[str, Any]] = {"details": False, "reduced_motion": "reduce"}
-"""How the stage is opened where nothing should glide; see ``visit`` in conftest.py."""
+"""Options that open the stage without animation; see ``visit`` in conftest.py."""
 
 _FLAWS: Final = """() => {
     const all = selector => [...document.querySelectorAll(selector)]
-        .map(one => ({ one, text: (one.textContent || one.parentNode.ariaLabel || "").trim(), box: one.getBoundingClientRect() }))
+        .map(one => ({ one, text: (one.textContent || one.parentNode.ariaLabel || one.parentNode.textContent).trim(), box: one.getBoundingClientRect() }))
         .filter(({ text, box }) => text !== "" && box.width > 1);
     const texts = all("#ring text, .say > span, .go button, .line button, .turn-name");
     const covered = texts.flatMap((first, place) => texts.slice(place + 1).filter(({ box }) => {
@@ -42,12 +43,17 @@ _FLAWS: Final = """() => {
 
     const piled = all("#ring .pill").flatMap(({ text, box }) => all("#ring .node .body").filter(({ box: node }) => {
         const [x, y] = [node.x + node.width / 2, node.y + node.height / 2];
-        return Math.hypot(Math.max(box.left - x, x - box.right, 0), Math.max(box.top - y, y - box.bottom, 0)) < node.width * 0.35;
+        return Math.hypot(Math.max(box.left - x, x - box.right, 0), Math.max(box.top - y, y - box.bottom, 0)) < node.width * 0.49;
     }).map(node => `${text} lies on ${node.text}`));
+    const boxes = all("#ring :is(.pill, .tag rect, .progress rect)");
+    const stacked = boxes.flatMap((first, place) => boxes.slice(place + 1)
+        .filter(({ box }) => Math.min(first.box.right, box.right) - Math.max(first.box.left, box.left) > 1
+            && Math.min(first.box.bottom, box.bottom) - Math.max(first.box.top, box.top) > 1)
+        .map(({ text }) => `${first.text} covers ${text}`));
     const empty = document.querySelector("#ring .node") === null ? ["the ring is empty"] : [];
-    return [...covered, ...cut, ...piled, ...empty].map(wrong => `${location.hash.slice(0, 70)}: ${wrong}`);
+    return [...covered, ...cut, ...piled, ...stacked, ...empty].map(wrong => `${location.hash.slice(0, 70)}: ${wrong}`);
 }"""
-"""Texts that lie on each other or are cut off at any side, and messages that lie on nodes."""
+"""Lists texts that overlap or are clipped, and labels that cover a node or each other."""
 
 _WALK: Final = """async flaws => {
     const stops = [];
@@ -77,14 +83,14 @@ def ready(page: Page) -> None:
 
 
 def flaws(page: Page) -> list[str]:
-    """What is covered or cut at this moment."""
+    """List the texts and labels that are covered or clipped at this moment."""
     ready(page)
     found: list[str] = page.evaluate(_FLAWS)
     return found
 
 
 def walk(page: Page) -> list[str]:
-    """Go through a run: nothing is covered or cut, and disks are as it says. Its sentences."""
+    """Step through a run, check the layout and the disks at each stop, and return the captions."""
     page.keyboard.press("Home")
     ready(page)
     stops = page.evaluate(f"({_WALK})({_FLAWS})")
@@ -123,6 +129,36 @@ def open_recipe(page: Page, made: Recipe) -> Page:
     # A cluster that rests has a form open.
     page.keyboard.press("Escape")
     settled(page)
+    return page
+
+
+def show_all_messages(page: Page) -> None:
+    """Expand the messages that the ring has collapsed into a count, if there are any."""
+    ready(page)
+    for count in page.locator('#ring .collapsed[aria-expanded="false"]').all():
+        count.click()
+    settled(page)
+
+
+def labels(page: Page, selector: str = ".message-label") -> list[str]:
+    """Return the text of each matching label on the ring, with its rows joined by " / "."""
+    ready(page)
+    found: list[str] = page.locator(f"#ring {selector}").evaluate_all(
+        """all => all.map(one =>
+            [...one.querySelectorAll("text")].map(row => row.textContent).join(" / "))"""
+    )
+    return found
+
+
+def open_at(visit: Visit, story: str, event: str, size: str = "laptop", **fields: Any) -> Page:
+    """Open a story at the last event of this name that has these fields."""
+    page = visit(f"#story={story}", viewport=SIZES[size], **CALM)
+    log = page.request.get(f"{page.url.partition('#')[0]}stories/{story}/events.jsonl").text()
+    wanted = {"event": event, **fields}.items()
+    *_, line = (line for line in map(json.loads, log.splitlines()) if wanted <= line.items())
+    at = f"{line['node']}/{line['incarnation']}/{line['seq']}"
+    page = visit(f"#story={story}&at={at}", viewport=SIZES[size], **CALM)
+    ready(page)
     return page
 
 
