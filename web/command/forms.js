@@ -1,4 +1,4 @@
-// The small forms behind the buttons that need more than a click.
+// The forms of the commands that need input.
 
 /** @import {App} from "../state.js" */
 /** @import {World, CommandActs} from "./steps.js" */
@@ -12,18 +12,18 @@ import { offers } from "./verbs.js";
 import { command as said } from "./words.js";
 
 /**
- * The forms that are more than the inputs of their verb.
+ * The verbs that have a custom form.
  * @type {Record<string, (app: App, world: World, act: CommandActs, verb: Offer, node: string) => unknown>}
  */
 const OWN = { propose, partition, cut, rule, release, disk_fault: oneClick, configure };
 
-/** The name of a verb's form; null where a click is enough. @param {Offer} verb */
+/** Return the name of a verb's form, or null if it needs no input. @param {Offer} verb */
 export function formOf({ name, button }) {
   if (button.group === "rule") return "rule";
   return name in OWN || button.inputs.length > 0 ? name : null;
 }
 
-/** The form that is open, if it is that of one of these. @param {Offer[]} verbs @param {App} app @param {World} world @param {string | null} node @param {CommandActs} act @returns {unknown} */
+/** Render the open form, if it belongs to one of these verbs. @param {Offer[]} verbs @param {App} app @param {World} world @param {string | null} node @param {CommandActs} act @returns {unknown} */
 export function forms(verbs, app, world, node, act) {
   const name = app.command.form ?? "";
   const verb = verbs.find((one) => formOf(one) === name);
@@ -37,10 +37,10 @@ export function forms(verbs, app, world, node, act) {
   );
 }
 
-/** Options that are called what they are. @param {string[]} names @returns {[string, string][]} */
+/** Make options whose labels are their names. @param {string[]} names @returns {[string, string][]} */
 const plain = (names) => names.map((name) => [name, name]);
 
-/** @param {() => void} submit it asks for what is filled in by then, for the last of it may not be drawn yet @param {unknown} body */
+/** @param {() => void} submit must read the current state, because the last input may not be rendered yet @param {unknown} body */
 function form(submit, body) {
   const send = (/** @type {Event} */ event) => {
     event.preventDefault();
@@ -56,7 +56,7 @@ function giveIf(step, act) {
 
 /**
  * @param {App} app @param {CommandActs} act @param {string} name @param {string} label
- * @param {[string, string][]} options @param {string} [first] which is chosen at first
+ * @param {[string, string][]} options @param {string} [first] the default
  */
 function select(app, act, name, label, options, first) {
   const chosen = app.command.fields[name] ?? (first || options[0][0]);
@@ -68,7 +68,7 @@ function select(app, act, name, label, options, first) {
   </span>`;
 }
 
-/** What a verb asks for. @param {App} app @param {World} world @param {CommandActs} act @param {Offer} verb */
+/** Render the inputs of a verb. @param {App} app @param {World} world @param {CommandActs} act @param {Offer} verb */
 function inputs(app, world, act, verb) {
   return verb.button.inputs.map((input) => {
     const { label, blank, first, hint } = input;
@@ -140,7 +140,7 @@ function cut(app, world, act) {
   );
 }
 
-/** Mark nodes, as Shift and a digit do. @param {App} app @param {World} world @param {CommandActs} act @param {string} how */
+/** Render buttons that mark nodes, like Shift and a digit. @param {App} app @param {World} world @param {CommandActs} act @param {string} how */
 function marks(app, world, act, how) {
   return html`
     <p class="small muted">${how}</p>
@@ -200,14 +200,14 @@ function oneClick(_app, world, act, verb, node) {
   `;
 }
 
-/** Settings, each as it is unless it is filled in. @param {App} app @param {World} world @param {CommandActs} act @param {Offer} verb */
+/** The settings form. An empty field keeps its setting. @param {App} app @param {World} world @param {CommandActs} act @param {Offer} verb */
 function configure(app, world, act, verb) {
   const step = (/** @type {App} */ now) => formStep(verb, now.command.fields, null);
   const isEmpty = (/** @type {App} */ now) => Object.keys(step(now)[verb.name]).length === 0;
   const send = () => {
     if (isEmpty(act.now())) return;
     act.give(step(act.now()));
-    // They are in force now: the next change begins with none of them.
+    // The settings are applied, so clear the form.
     for (const input of verb.button.inputs) act.fill(keyOf(input), "");
   };
   return form(

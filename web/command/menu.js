@@ -1,4 +1,4 @@
-// The menu at a node of the stage: what one does most, the rest a click away.
+// A node's menu on the stage: the common commands first, and the others under "More".
 
 /** @import {App} from "../state.js" */
 /** @import {State} from "../log/types.d.ts" */
@@ -14,7 +14,7 @@ const OFTEN = new Set(["propose", "kill", "start", "pause", "resume"]);
 
 /**
  * @param {App} app @param {State | null} state @param {World} world @param {string} node @param {CommandActs} act
- * @param {unknown} held what waits for a hand
+ * @param {unknown} held the list of held messages and timers
  */
 export function nodeMenu(app, state, world, node, act, held) {
   const buttons = nodeButtons(app, state, world, node, act);

@@ -1,5 +1,5 @@
-// The panel of commands: the same for real containers, processes and the
-// sandbox. A button makes a step; who carries it out is the caller's.
+// The command panel, shared by containers, local processes and the sandbox. A button builds a step, and the
+// caller executes it.
 
 /** @import {App} from "../state.js" */
 /** @import {State} from "../log/types.d.ts" */
@@ -15,7 +15,7 @@ import { command as said } from "./words.js";
 
 /**
  * @param {App} app @param {State | null} state @param {World} world @param {CommandActs} act
- * @param {unknown} [held] what waits for a hand, where that is what one does: it stands above all else
+ * @param {unknown} [held] the held messages and timers, shown first with manual delivery
  */
 export function commandPanel(app, state, world, act, held = nothing) {
   const node = app.node !== null && world.members.includes(app.node) ? app.node : null;
@@ -43,7 +43,7 @@ function picker(app, world, act) {
 }
 
 /**
- * What can be done to a node as it is, each with its button.
+ * List the verbs that apply to a node in its current status, each with its button.
  * @param {App} app @param {State | null} state @param {World} world @param {string} node @param {CommandActs} act
  * @returns {{verb: Offer, button: unknown}[]}
  */
@@ -58,7 +58,7 @@ export function nodeButtons(app, state, world, node, act) {
 /** @param {string} title @param {Offer[]} verbs @param {App} app @param {World} world @param {CommandActs} act */
 function section(title, verbs, app, world, act) {
   if (verbs.length === 0) return nothing;
-  // The rules of the gates share a form, and so a button.
+  // The message faults share one form, and therefore one button.
   const others = offers(world, "rule").slice(1);
   return html`
     <h3>${title}</h3>
@@ -66,13 +66,13 @@ function section(title, verbs, app, world, act) {
   `;
 }
 
-/** It opens the verb's form, or gives the step where there is nothing to ask. @param {Offer} verb @param {App} app @param {World} world @param {string | null} node @param {CommandActs} act */
+/** Render a button that opens the verb's form, or gives the step if it needs no input. @param {Offer} verb @param {App} app @param {World} world @param {string | null} node @param {CommandActs} act */
 function button(verb, app, world, node, act) {
   const { group, label, hint } = verb.button;
   const idle = group === "network" && verb.role === "repair" && world.faults.length === 0;
   const form = formOf(verb);
   if (form !== null) return html`<button ?disabled=${idle} aria-expanded=${app.command.form === form} @click=${() => act.open(form)}>${group === "rule" ? said.rule : label}</button>`;
-  // A form that closes moves the buttons of a node: the second half of a double click is no order.
+  // Ignore the second click of a double click: closing a form moves another button under the pointer.
   const click = (/** @type {MouseEvent} */ event) => (node === null || event.detail < 2 ? order(formStep(verb, {}, node), world, act) : undefined);
   return html`<button ?disabled=${idle} title=${hint || nothing} @click=${click}>${label}</button>`;
 }
@@ -92,7 +92,7 @@ export function asking(app, world, act) {
   `;
 }
 
-/** What became of the last commands: the newest in full, the others behind a click. @param {App} app */
+/** Render the outcome of the latest command, with the earlier ones collapsed. @param {App} app */
 function answers({ command }) {
   const [last, ...earlier] = command.sent;
   return html`

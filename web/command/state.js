@@ -1,6 +1,6 @@
-// What a person is about to command, and what became of what was commanded.
+// The state of the command controls: the open form, and the outcomes of recent commands.
 
-/** @typedef {Record<string, any>} Step one step of a scenario, as docs/reference/scenario-format.md has it */
+/** @typedef {Record<string, any>} Step one step of a scenario, as defined in docs/reference/scenario-format.md */
 
 /**
  * @typedef {object} Sent a command that was given
@@ -8,24 +8,24 @@
  * @property {Step} step
  * @property {string} text the command in words
  * @property {"pending" | "done" | "refused"} state
- * @property {string} answer what the world said to it
+ * @property {string} answer the reply of the server or the sandbox
  */
 
-/** @typedef {{from: [number, number], to: [number, number], side: string[]}} Line in the ring's own pixels, and who stands on one side of it */
+/** @typedef {{from: [number, number], to: [number, number], side: string[]}} Line a dragged line in the ring's pixels, and the nodes on one side of it */
 
 /**
  * @typedef {object} Commanding
  * @property {string | null} form the verb whose form is open
- * @property {Record<string, string>} fields what has been filled in, by name
- * @property {{step: Step, text: string} | null} asking what waits for a yes, because it hits real containers
+ * @property {Record<string, string>} fields the form's values, by name
+ * @property {{step: Step, text: string} | null} asking a command that needs confirmation, because it affects real containers
  * @property {Sent[]} sent the newest first
- * @property {Line | null} line that is being drawn across the ring
+ * @property {Line | null} line the line that is being dragged across the ring
  */
 
 /** @type {Commanding} */
 export const COMMAND_FIRST = { form: null, fields: {}, asking: null, sent: [], line: null };
 
-/** How many answers stay in sight. */
+/** The number of recent commands to keep. */
 const KEPT = 6;
 
 /** Open the form of a verb, or close it when it is open. @param {Commanding} now @param {string | null} form @returns {Commanding} */

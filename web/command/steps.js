@@ -1,5 +1,5 @@
-// Commands as steps of a scenario (docs/reference/scenario-format.md), made of what a form
-// holds. The live server and the sandbox read the very same steps.
+// Builds scenario steps (docs/reference/scenario-format.md) from form values. The live server and the sandbox
+// accept the same steps.
 
 /** @import {App} from "../state.js" */
 /** @import {Step} from "./state.js" */
@@ -8,36 +8,36 @@
 import { verbOf } from "./verbs.js";
 
 /**
- * @typedef {object} World what can be commanded here
+ * @typedef {object} World the cluster that takes commands
  * @property {string[]} members
- * @property {(verb: string) => boolean} knows whether it can be done here
- * @property {boolean} real whether it hits something outside of this page
+ * @property {(verb: string) => boolean} knows whether it supports a verb
+ * @property {boolean} real whether commands affect real containers
  * @property {string} kind "docker", "local" or "sandbox"
- * @property {string[]} instances names that a proposal may go to; empty when there is only one
- * @property {{name: string, text: string, held: boolean}[]} faults in force
- * @property {boolean} manual whether every message waits for a hand
+ * @property {string[]} instances the names of the instances that a proposal can target; empty when there is only one
+ * @property {{name: string, text: string, held: boolean}[]} faults the active network faults
+ * @property {boolean} manual whether delivery is manual
  */
 
 /**
  * @typedef {object} CommandActs
- * @property {() => App} now the present state, which may not be drawn yet
+ * @property {() => App} now returns the current state, which may not be rendered yet
  * @property {(step: Step) => void} give
- * @property {(step: Step) => void} ask give it once it has been confirmed
+ * @property {(step: Step) => void} ask gives the step after confirmation
  * @property {() => void} confirm
  * @property {() => void} leave
  * @property {(form: string | null) => void} open a form
  * @property {(name: string, value: string) => void} fill
- * @property {(node: string) => void} node select it
- * @property {(node: string) => void} mark put it on the other side
+ * @property {(node: string) => void} node selects a node
+ * @property {(node: string) => void} mark moves a node to the other side of a partition
  */
 
-/** Do it, or ask first when it would hit something real. @param {Step} step @param {World} world @param {CommandActs} act */
+/** Give a step, after confirmation if it is destructive and affects real containers. @param {Step} step @param {World} world @param {CommandActs} act */
 export function order(step, world, act) {
   if (world.real && verbOf(step)?.button?.confirmed) act.ask(step);
   else act.give(step);
 }
 
-/** The nodes that a step acts on, as far as it names any. @param {Step} step @returns {string[]} */
+/** List the nodes that a step names. @param {Step} step @returns {string[]} */
 export function targetsOf(step) {
   const body = step[verbOf(step)?.name ?? ""];
   if (typeof body === "string") return [body];
@@ -60,15 +60,15 @@ export function partitionStep(side, members) {
   return one.length === 0 || other.length === 0 ? null : { partition: [one, other] };
 }
 
-/** @param {string[]} ends @returns {Step | null} null where they are not the two ends of a cable */
+/** @param {string[]} ends @returns {Step | null} null unless there are exactly two nodes */
 export function cutStep(ends) {
   return ends.length === 2 ? { cut: ends } : null;
 }
 
-/** Under which name a form keeps what is filled in. @param {Input} input */
+/** Return the key under which a form stores an input's value. @param {Input} input */
 export const keyOf = ({ key, field }) => key || field;
 
-/** What can be chosen; nothing where it is typed. @param {Input} input @param {Field} field @param {string[]} members @returns {Option[]} */
+/** List the options of an input; empty for a text or number field. @param {Input} input @param {Field} field @param {string[]} members @returns {Option[]} */
 export function optionsOf({ options }, { kind, many, schema }, members) {
   if (options.length > 0) return options;
   if (kind === "truth") return [false, true].map((value) => ({ name: String(value), label: String(value), value }));
@@ -78,9 +78,9 @@ export function optionsOf({ options }, { kind, many, schema }, members) {
 }
 
 /**
- * The step of a button, or of its form. What is left blank is left out.
+ * Build the step of a button or form. Blank inputs are omitted.
  * @param {Offer} verb @param {Record<string, string>} filled by the keys of its inputs
- * @param {string | null} node the one that it is done to @param {string[]} [members]
+ * @param {string | null} node the target @param {string[]} [members]
  * @returns {Step}
  */
 export function formStep({ name, bare, fields, button }, filled, node, members = []) {
@@ -93,20 +93,20 @@ export function formStep({ name, bare, fields, button }, filled, node, members =
     const options = optionsOf(input, field, members);
     const text = filled[keyOf(input)]?.trim() || input.first || (input.blank ? "" : options[0]?.name);
     if (!text) continue;
-    const value = field.kind === "whole" ? whole(text, input, field) : (options.find((one) => one.name === text)?.value ?? text);
+    const value = field.kind === "whole" ? parseInteger(text, input, field) : (options.find((one) => one.name === text)?.value ?? text);
     if (value !== false || field.schema.default !== false) body[input.field] = field.many ? [value] : value;
   }
   return { [name]: bare !== null && bare in body ? body[bare] : body };
 }
 
 /** @param {string} text @param {Input} input @param {Field} field */
-function whole(text, { first }, { schema }) {
+function parseInteger(text, { first }, { schema }) {
   const number = Number.parseInt(text, 10);
   return Math.min(Math.max(Number.isInteger(number) ? number : Number(first), schema.minimum), schema.maximum);
 }
 
 /**
- * A name for a rule that nobody else has: `drop-1`, `drop-2`, ...
+ * Return an unused name for a message fault: `drop-1`, `drop-2`, ...
  * @param {string} verb @param {string[]} taken
  */
 export function freeName(verb, taken) {

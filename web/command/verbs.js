@@ -1,5 +1,5 @@
-// The table of verbs (paxos/scenario/verbs.py, which comes as verbs.json), and
-// a step in its words. paxos/scenario/verb.py says what each entry means.
+// The table of verbs (paxos/scenario/verbs.py, served as verbs.json), and the description of a step.
+// paxos/scenario/verb.py documents the entries.
 
 /** @import {Step} from "./state.js" */
 
@@ -18,7 +18,7 @@ import { command as said } from "./words.js";
 /** @type {Verb[]} */
 let table = [];
 
-/** Once, before a run is opened. @param {Verb[]} verbs */
+/** Set the table. Called once, before any run is opened. @param {Verb[]} verbs */
 export function setVerbs(verbs) {
   table = verbs;
 }
@@ -26,33 +26,33 @@ export function setVerbs(verbs) {
 /** @param {Step} step */
 export const verbOf = (step) => table.find(({ name }) => name in step);
 
-/** The verbs that have a button in one of these groups, and can be done here. @param {{knows: (verb: string) => boolean}} world @param {string[]} groups */
+/** List the verbs of these button groups that the cluster supports. @param {{knows: (verb: string) => boolean}} world @param {string[]} groups */
 export const offers = (world, ...groups) => /** @type {Offer[]} */ (table.filter(({ name, button }) => groups.includes(button?.group ?? "") && world.knows(name)));
 
-/** Whether the sandbox can do it. @param {string} name @param {boolean} manual whether every message waits for a hand */
+/** Whether the sandbox supports a verb. @param {string} name @param {boolean} manual whether delivery is manual */
 export const inRecipe = (name, manual) => table.some((verb) => verb.name === name && verb.places.includes("recipe") && verb.manual !== !manual);
 
-const HOLE = /\{(\w+)(\?)?\}/g;
+const PLACEHOLDER = /\{(\w+)(\?)?\}/g;
 
-/** A step in words. @param {Step} step */
+/** Describe a step in words. @param {Step} step */
 export function told(step) {
   const verb = verbOf(step);
   if (!verb?.told) return JSON.stringify(step);
   const given = verb.bare === null ? step[verb.name] : { [verb.bare]: step[verb.name] };
-  const fits = (/** @type {string} */ part) => [...part.matchAll(HOLE)].every(([, name]) => given[name]);
+  const fits = (/** @type {string} */ part) => [...part.matchAll(PLACEHOLDER)].every(([, name]) => given[name]);
   return verb.told
     .replace(/\[(.*?)\]/g, (_, parts) => parts.split("|").find(fits) ?? "")
-    .replace(HOLE, (_, name, silent) => (silent ? "" : valueTold(verb, name, given[name] ?? verb.fields[name].schema.default)));
+    .replace(PLACEHOLDER, (_, name, silent) => (silent ? "" : describeValue(verb, name, given[name] ?? verb.fields[name].schema.default)));
 }
 
 /** @param {Verb} verb @param {string} name */
 const inputOf = (verb, name) => verb.button?.inputs.find(({ field }) => field === name);
 
 /** @param {Verb} verb @param {string} name of a field @param {any} value @returns {string} */
-function valueTold(verb, name, value) {
+function describeValue(verb, name, value) {
   const { kind = "text", words: own = {} } = verb.fields[name] ?? {};
   if (kind === "groups") return value.map((/** @type {string[]} */ side) => [side].flat().join(" ")).join(" | ");
-  if (kind === "settings") return words.joined(Object.keys(value).map((one) => said.setting(inputOf(verb, one)?.label ?? one, valueTold(verb, one, value[one]))));
+  if (kind === "settings") return words.joined(Object.keys(value).map((one) => said.setting(inputOf(verb, one)?.label ?? one, describeValue(verb, one, value[one]))));
   if (Array.isArray(value)) return kind === "choice" ? value.join(", ") : words.joined(value);
   if (Object.hasOwn(own, value)) return own[value];
   const option = inputOf(verb, name)?.options.find((one) => (one.value ?? one.name) === value);

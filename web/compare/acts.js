@@ -1,4 +1,4 @@
-// What a person does in the comparison: choose runs, go about.
+// The actions of the comparison: choosing runs, and navigating.
 
 /** @import {App} from "../state.js" */
 /** @import {Acts} from "../shell/acts.js" */
@@ -21,7 +21,7 @@ const SCALE_MOST = 60;
 export const changed = (part) => (app) => ({ ...app, compare: { ...app.compare, ...part } });
 
 /**
- * Take something for one of the two sides; whatever is wrong with it becomes a sentence.
+ * Load one side. A failure is shown as a message.
  * @param {Acts} acts @param {"a" | "b"} which @param {string} name @param {() => Promise<Side> | Side} load
  */
 export async function take(acts, which, name, load) {
@@ -38,7 +38,7 @@ export async function take(acts, which, name, load) {
   }
 }
 
-/** Put the two beside each other, and go to where they first differ. @param {Acts} acts */
+/** Align the two runs, and go to their first difference. @param {Acts} acts */
 export async function compare(acts) {
   const { a, b, by, exact } = acts.get().compare;
   if (a === null || b === null) return acts.update(changed({ busy: null }));
@@ -48,14 +48,14 @@ export async function compare(acts) {
   const diff = { ...lines, sides: { a, b }, places: shared(lines, a.timeline, b.timeline), worn: dressed(a.timeline, b.timeline) };
   acts.update((app) => {
     const now = app.compare;
-    // Another choice may have been made meanwhile: its own comparison is under way.
+    // The choice may have changed meanwhile, in which case a newer comparison is running.
     if (now.a !== a || now.b !== b || now.by !== by || now.exact !== exact) return app;
     const first = diff.hunks.find((hunk) => !hunk.moved) ?? diff.hunks[0];
     return moved(changed({ diff, busy: null })(app), first?.from ?? 0);
   });
 }
 
-/** Go to a row, and keep it in sight. @param {App} app @param {number} row @returns {App} */
+/** Go to a row, and scroll it into view. @param {App} app @param {number} row @returns {App} */
 export function moved(app, row) {
   const now = app.compare;
   if (now.diff === null) return app;
@@ -81,7 +81,7 @@ export function panned(app, px) {
   return changed({ left: Math.min(Math.max(now.left + px / now.scale, 0), most) })(app);
 }
 
-/** @param {App} app @param {number} factor @param {number} [px] from the left of the lanes; else the cursor stays where it is @returns {App} */
+/** @param {App} app @param {number} factor @param {number} [px] the fixed point, from the left of the lanes; the cursor by default @returns {App} */
 export function zoomed(app, factor, px) {
   const now = app.compare;
   if (now.diff === null) return app;
@@ -90,11 +90,11 @@ export function zoomed(app, factor, px) {
   return panned(changed({ scale, left: now.left + fixed / now.scale - fixed / scale })(app), 0);
 }
 
-/* --- links, and other rooms -------------------------------------------------------------------- */
+/* --- links and the sandbox --------------------------------------------------------------------- */
 
 const LINKABLE = new Set(["run", "story"]);
 
-/** @param {App} app @returns {string} the whole hash without its sign, while a comparison is open that a link can lead to */
+/** @param {App} app @returns {string} the URL fragment without "#", if the open comparison can be linked to */
 export function compareHash(app) {
   const { a, b, by, exact, link } = app.compare;
   if (app.sheet === "compare" && link !== null) return link;
@@ -103,7 +103,7 @@ export function compareHash(app) {
   return `compare=${sides}${by === "order" ? "&by=order" : ""}${exact ? "&exact=1" : ""}`;
 }
 
-/** @param {URLSearchParams} fields @param {Acts} acts @returns {boolean} whether it is about a comparison */
+/** @param {URLSearchParams} fields @param {Acts} acts @returns {boolean} whether the link names a comparison */
 export function compareFollow(fields, acts) {
   const wanted = fields.get("compare");
   if (wanted === null) return false;
@@ -111,16 +111,16 @@ export function compareFollow(fields, acts) {
   const now = acts.get().compare;
   acts.sheet("compare");
   if (sides.length !== 2 || !sides.every((side) => /^(run|story):./.test(side))) {
-    // The page opens something else then, under the sheet that says why.
+    // The default run then opens behind the sheet that shows the error.
     acts.update(changed({ trouble: words.badLink }));
     return false;
   }
   const [a, b] = sides;
   const [by, exact] = [/** @type {"order" | "lines"} */ (fields.get("by") === "order" ? "order" : "lines"), fields.get("exact") === "1"];
-  // The page writes the hash, too: what it says may be open already.
+  // The UI also writes the fragment, so this comparison may already be open.
   const open = now.a !== null && now.b !== null && nameOf(now.a) === a && nameOf(now.b) === b;
   if (open && now.by === by && now.exact === exact) return true;
-  // Until both are here the link stays as it came.
+  // Keep the link unchanged until both runs have loaded.
   acts.update(changed({ a: null, b: null, diff: null, by, exact, link: String(fields) }));
   void followed(acts, a, b);
   return true;
@@ -132,13 +132,13 @@ async function followed(acts, a, b) {
   if (acts.get().compare.trouble === null) await take(acts, "b", b, () => sideOf(b, acts));
   acts.update(changed({ link: null }));
   if (acts.get().timeline !== null) return;
-  // Behind the sheet stands the first of the two.
+  // Show the first run behind the sheet.
   const shown = acts.get().compare.a;
   if (shown === null) await acts.openStory(FIRST_STORY);
   else await (shown.kind === "run" ? acts.openRun : acts.openStory)(shown.name);
 }
 
-/** Put another branch of the sandbox beside what is shown. @param {Acts} acts @param {import("../sandbox/state.js").Branch} branch */
+/** Compare a sandbox branch with the current run. @param {Acts} acts @param {import("../sandbox/state.js").Branch} branch */
 export async function compareWith(acts, branch) {
   acts.sheet("compare");
   await take(acts, "a", words.first, () => shownSide(acts));

@@ -1,18 +1,17 @@
-// Puts the lines of two logs beside each other, and says where they differ.
-// Pure.
+// Aligns the events of two logs and finds their differences. Pure functions.
 
 import { addTo, countWhile } from "../log/lists.js";
 import { pace } from "../share/pace.js";
 
-/** Fields that tell when, how long it took, or in which run: they differ between any two runs in real time. */
+/** Times, durations and run identity, which differ between any two real runs. */
 const TIMES = ["at_ns", "elapsed_ms", "after_ms", "identity"];
-/** Fields that count or name lines and starts: one more earlier changes them all, and says nothing new. */
+/** Sequence numbers, incarnations and event IDs. One extra event shifts all later ones, which is no real difference. */
 const COUNTS = ["incarnation", "seq", "cause", "message", "behind", "number", "token", "request", "operation", "evidence"];
-/** Each run takes fresh instances: the first of one is beside the first of the other. */
+/** Each run uses new instance numbers, so instances are matched by their order. */
 const INSTANCES = ["instance", "first_instance", "last_instance"];
 
 /**
- * How a run is called and which lines belong to it, in its first line and in the one that closes it.
+ * The fields of a run's first and last events that describe the run itself.
  * @type {Record<string, string[]>}
  */
 const TABLES = {
@@ -21,28 +20,28 @@ const TABLES = {
 };
 
 /** @typedef {"order" | "lines"} By */
-/** @typedef {{from: number, to: number, moved: boolean}} Hunk rows from–to (the last one included) that differ; `moved`: all of them stand elsewhere in the other run */
+/** @typedef {{from: number, to: number, moved: boolean}} Hunk an inclusive range of differing rows; `moved` if they all occur elsewhere in the other run */
 /**
  * @typedef {object} Diff
- * @property {Int32Array} a per row: which line of the first run stands there; -1 for none
- * @property {Int32Array} b the same of the second
+ * @property {Int32Array} a per row, the event of the first run; -1 for none
+ * @property {Int32Array} b the same for the second run
  * @property {Uint8Array} same per row
  * @property {Hunk[]} hunks
- * @property {Int32Array} rowOfA per line of the first run: its row
+ * @property {Int32Array} rowOfA the row of each event of the first run
  * @property {Int32Array} rowOfB
  */
 
-/** Which fields are set aside where bytes are not asked for. @param {By} by @returns {(name: string, field: any) => boolean} */
+/** Return a test for the fields that are ignored unless the comparison is exact. @param {By} by @returns {(name: string, field: any) => boolean} */
 export function asideOf(by) {
   const names = new Set(by === "order" ? TIMES : [...TIMES, ...COUNTS]);
-  // How far the lab had read when it wrote a line is a matter of time. Of a message
-  // that was overtaken the field of this name says by which.
+  // As a list, `behind` says how far the orchestrator had read, which depends on timing. On an overtaken
+  // message it names the overtaking message, which is a real difference.
   return (name, field) => names.has(name) || (name === "behind" && Array.isArray(field));
 }
 
 /**
- * By what lines are told apart.
- * @param {string[]} rows the log, a line each
+ * Compute the key by which each event is compared.
+ * @param {string[]} rows the lines of the log
  * @param {number[]} instances of the run, in order
  * @param {By} by @param {boolean} exact
  * @returns {Promise<string[]>}
@@ -57,7 +56,7 @@ export async function keysOf(rows, instances, by, exact) {
   const keys = [];
   for (const row of rows) {
     const line = JSON.parse(row);
-    // What a run is called is no event of it; its table of instances is told by the lines about them.
+    // Ignore the run's name, and its table of instances, which their own events repeat.
     const own = (TABLES[line.event] ?? []).filter((field) => !strict || field !== "instances");
     const told = Object.entries(line).filter(([name, field]) => !isAside(name, field) && !own.includes(name));
     keys.push(JSON.stringify(strict ? told : told.map(([field, value]) => [field, INSTANCES.includes(field) ? (rank.get(value) ?? value) : value])));
@@ -67,12 +66,12 @@ export async function keysOf(rows, instances, by, exact) {
 }
 
 /**
- * @param {string[]} a keys of the first run's lines @param {string[]} b
+ * @param {string[]} a the keys of the first run's events @param {string[]} b
  * @param {By} by
  * @returns {Diff}
  */
 export function aligned(a, b, by) {
-  const pairs = by === "order" ? woven([], a.length, b.length) : matched(a, b);
+  const pairs = by === "order" ? withUnmatched([], a.length, b.length) : matched(a, b);
   const diff = {
     a: Int32Array.from(pairs, ([one]) => one),
     b: Int32Array.from(pairs, ([, other]) => other),
@@ -89,7 +88,7 @@ export function aligned(a, b, by) {
 
 /** @param {Pick<Diff, "a" | "b" | "same">} diff @param {string[]} keysA @param {string[]} keysB @returns {Hunk[]} */
 function hunksOf({ a, b, same }, keysA, keysB) {
-  /** How often a key stands unmatched in the one run more than in the other. @type {Map<string, number>} */
+  /** For each key, the unmatched occurrences in one run minus those in the other. @type {Map<string, number>} */
   const left = new Map();
   const count = (/** @type {string} */ key, /** @type {number} */ by) => left.set(key, (left.get(key) ?? 0) + by);
   same.forEach((equal, row) => {
@@ -112,22 +111,21 @@ function hunksOf({ a, b, same }, keysA, keysB) {
   return hunks;
 }
 
-/* --- matching lines ------------------------------------------------------------------------- */
+/* --- matching events ------------------------------------------------------------------------ */
 
-/** So many pairs of equal lines are looked through; of runs that have more only what the second has once is matched. */
+/** The limit on pairs of equal events. Above it, only events that are unique in the second run are matched. */
 const PAIRS_MOST = 1_000_000;
 
 /**
- * Lines that are equal beside each other, in the order of both: what begins and
- * ends alike, and between them the longest common sequence, found among all
- * pairs of equal lines (Hunt and Szymanski).
+ * Match equal events in order: the common prefix and suffix, and between them the longest common subsequence
+ * (Hunt and Szymanski).
  * @param {string[]} a @param {string[]} b @returns {[number, number][]}
  */
 export function matched(a, b) {
   let [start, end, endB] = [0, a.length, b.length];
   while (start < end && start < endB && a[start] === b[start]) start += 1;
   for (; end > start && endB > start && a[end - 1] === b[endB - 1]; end -= 1) endB -= 1;
-  /** Where each line stands in the second run, the last first: so a line has one partner in what rises. @type {Map<string, number[]>} */
+  /** Each key's positions in the second run, in descending order, so that an increasing subsequence uses an event only once. @type {Map<string, number[]>} */
   const places = new Map();
   for (let at = endB - 1; at >= start; at -= 1) addTo(places, b[at], at);
   const between = a.slice(start, end).map((key) => places.get(key) ?? []);
@@ -139,14 +137,14 @@ export function matched(a, b) {
   });
   const alike = (/** @type {number} */ from, /** @type {number} */ to, /** @type {number} */ by) =>
     Array.from({ length: to - from }, (_, index) => /** @type {[number, number]} */ ([from + index, from + index + by]));
-  return woven([...alike(0, start, 0), ...rising(pairs), ...alike(end, a.length, endB - end)], a.length, b.length);
+  return withUnmatched([...alike(0, start, 0), ...rising(pairs), ...alike(end, a.length, endB - end)], a.length, b.length);
 }
 
 /**
- * What matches, with what is between: that stands side by side as it comes.
+ * Return all rows: the matched pairs, and the unmatched events between them, paired by position.
  * @param {[number, number][]} anchors @param {number} countA @param {number} countB @returns {[number, number][]}
  */
-function woven(anchors, countA, countB) {
+function withUnmatched(anchors, countA, countB) {
   /** @type {[number, number][]} */
   const rows = [];
   let [i, j] = [0, 0];
@@ -158,9 +156,9 @@ function woven(anchors, countA, countB) {
   return rows;
 }
 
-/** The longest part in which the second numbers rise, too. @param {[number, number][]} pairs @returns {[number, number][]} */
+/** Return the longest subsequence whose second numbers also increase. @param {[number, number][]} pairs @returns {[number, number][]} */
 function rising(pairs) {
-  /** Ends of the best rows of each length, and who came before whom. @type {number[]} */
+  /** The last element of the best subsequence of each length, and each element's predecessor. @type {number[]} */
   const ends = [];
   const before = new Int32Array(pairs.length).fill(-1);
   pairs.forEach(([, value], index) => {
@@ -174,9 +172,9 @@ function rising(pairs) {
   return row.reverse();
 }
 
-/* --- going about ------------------------------------------------------------------------------ */
+/* --- navigation ------------------------------------------------------------------------------- */
 
-/** The last line of a run at or above a row; -1 for none. @param {Int32Array} lines per row @param {number} row */
+/** Return a run's last event at or before a row, or -1. @param {Int32Array} lines per row @param {number} row */
 export function lineAtRow(lines, row) {
   for (let at = Math.min(row, lines.length - 1); at >= 0; at -= 1) if (lines[at] >= 0) return lines[at];
   return -1;

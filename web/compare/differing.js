@@ -1,5 +1,5 @@
-// In what two lines differ that say the same: a sentence tells what happened,
-// and not all that the line keeps of it. Pure.
+// Finds the fields that differ between two events with the same description, because a description omits some
+// fields. Pure functions.
 
 /** @import {Line} from "../log/types.d.ts" */
 
@@ -7,14 +7,14 @@ import { equal } from "../log/lines.js";
 import { asideOf } from "./align.js";
 import { compareWords as words } from "./words.js";
 
-/** @typedef {{name: string, a: string, b: string}} Difference a field, and what it holds in the first and in the second */
+/** @typedef {{name: string, a: string, b: string}} Difference a field, and its value in each run */
 
-/** A longer field would hide what is told beside it. */
+/** Longer values are truncated, so that they do not hide the rest of the sentence. */
 const MOST_LETTERS = 80;
 
 /**
- * Where two lines of different runs differ, beside what is set aside: their own
- * fields first, then the node's memory after and before.
+ * List the differences between two events, apart from ignored fields: their own fields first, then the node's
+ * state after and before the event.
  * @param {Line} a @param {Line} b @param {import("./align.js").By} by @param {boolean} exact
  * @returns {Difference[]}
  */
@@ -35,7 +35,7 @@ function inMemory(a, b, when) {
   );
 }
 
-/** The fields of either, in order. @param {object} a @param {object} b */
+/** List the field names of both objects, in order. @param {object} a @param {object} b */
 function namesOf(a, b) {
   return [...new Set([...Object.keys(a), ...Object.keys(b)])];
 }

@@ -1,4 +1,4 @@
-// Draws the two space-time views of a comparison, one cursor in both.
+// Draws the two space-time views of a comparison, with a shared cursor.
 
 /** @import {App} from "../state.js" */
 /** @import {Palette} from "../view/palette.js" */
@@ -17,7 +17,7 @@ import { lineAtRow } from "./align.js";
 import { geometryOf } from "./view.js";
 import { compareWords as words } from "./words.js";
 
-/** What was drawn last on each canvas, so that a frame without news costs nothing. @type {WeakMap<HTMLCanvasElement, unknown[]>} */
+/** The inputs of each canvas's last drawing, so that an unchanged frame is skipped. @type {WeakMap<HTMLCanvasElement, unknown[]>} */
 const drawn = new WeakMap();
 
 /** @param {App} app @param {(width: number) => void} resized */
@@ -38,7 +38,7 @@ export function drawBoth(app, resized) {
 }
 
 /**
- * Both runs as they are, but for one thing: a value has the same colour and letter in both.
+ * Return both timelines with shared value styles, so that a value has the same colour and letter in both.
  * @param {Timeline} a @param {Timeline} b
  */
 export function dressed(a, b) {
@@ -58,8 +58,8 @@ function drawOne(canvas, compare, diff, which, width) {
   const palette = readPalette();
   const here = lineAtRow(diff[which], compare.row);
   const instance = timeline.current[Math.max(here, 0)];
-  // All of both runs is drawn in full: what is to come is what may differ. So
-  // the view's own cursor stands at the end, and looks like nothing but that.
+  // Draw both runs in full, because later events may differ. The view's own cursor is therefore placed at the
+  // end.
   const cursor = timeline.length - 1;
   const quiet = { ...palette, cursor: palette.line };
   paint(ctx, geo, { timeline, cursor, future: true, instance, node: null, selected: -1, related: null }, quiet);
@@ -69,8 +69,7 @@ function drawOne(canvas, compare, diff, which, width) {
 }
 
 /**
- * What differs, under the lanes of both: a bar for each difference, and a line
- * across all lanes where the first begins.
+ * Draw a bar below the lanes for each difference, and a line across the lanes at the first one.
  * @param {CanvasRenderingContext2D} ctx @param {import("../view/layout.js").Geometry} geo @param {Diff} diff
  * @param {Float64Array} x per row @param {{left: number, scale: number}} view @param {Palette} palette
  */
@@ -85,7 +84,7 @@ function differences(ctx, geo, diff, x, { left, scale }, palette) {
     const [from, to] = [px(hunk.from) - 4, px(hunk.to) + 4];
     if (to < geo.gutter || from > geo.width) continue;
     ctx.fillStyle = hunk.moved ? palette.muted : palette.ink;
-    // Only in order: a thin bar. Else a thick one.
+    // A thin bar if only the order differs, or else a thick one.
     ctx.fillRect(from, bottom + (hunk.moved ? 2 : 0), to - from, hunk.moved ? 3 : 6);
     if (place > 0) continue;
     ctx.strokeStyle = ctx.fillStyle;

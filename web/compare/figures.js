@@ -1,4 +1,4 @@
-// What can be counted of a run, to put beside another one's. Pure.
+// Summary statistics of a run, for the comparison table. Pure functions.
 
 /** @import {Timeline} from "../log/timeline.js" */
 
@@ -11,7 +11,7 @@ import { compareWords as words } from "./words.js";
 
 /**
  * @param {Timeline} timeline
- * @returns {[string, string][]} names and figures, the same names for every run, in order
+ * @returns {[string, string][]} labels and values, with the same labels in the same order for every run
  */
 export function figuresOf(timeline) {
   const count = timeline.length;
@@ -22,15 +22,15 @@ export function figuresOf(timeline) {
     kinds.set(kind, (kinds.get(kind) ?? 0) + 1);
     if (fate !== "received" && fate !== "open") lost += 1;
   }
-  // The time to the choice runs from when a client first wished for anything.
-  const wish = timeline.points.find(({ kind }) => kind === "propose")?.at ?? -1;
+  // The time until a value is chosen is measured from the first client request.
+  const request = timeline.points.find(({ kind }) => kind === "propose")?.at ?? -1;
   const choice = timeline.chosen[0];
   const { verdict } = timeline;
   return [
     [words.verdict, verdict === null ? base.noVerdict : `${base.ruleMarks[verdict.verdict]} ${base.verdicts[standingOf(verdict)]}`],
     [words.broken, verdict === null ? base.none : [...new Set(verdict.violations.map((one) => one.rule))].join(", ") || base.none],
     [words.chosen, choice === undefined ? words.nothing : chosenText(timeline)],
-    [words.timeToChoice, choice === undefined ? base.none : base.ms(timeline.ms[choice.at] - (wish < 0 ? 0 : timeline.ms[wish]))],
+    [words.timeToChoice, choice === undefined ? base.none : base.ms(timeline.ms[choice.at] - (request < 0 ? 0 : timeline.ms[request]))],
     [words.lasted, base.ms(timeline.ms[restOf(timeline)])],
     [base.events, count.toLocaleString("en")],
     [words.ballots, String(timeline.ballots.length)],
@@ -40,7 +40,7 @@ export function figuresOf(timeline) {
   ];
 }
 
-/** What was chosen, by instance; two values of one instance are both told. @param {Timeline} timeline */
+/** List the chosen values by instance. If an instance chose two values, both are listed. @param {Timeline} timeline */
 function chosenText({ chosen }) {
   const told = chosen.slice(0, 3).map(({ value, ballot }) => words.chosenAt(shortText(value), ballot));
   return chosen.length > 3 ? `${told.join("; ")}; ${words.andMore(chosen.length - 3)}` : told.join("; ");

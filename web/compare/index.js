@@ -1,4 +1,4 @@
-// Two runs side by side: where they first differ, and what came of it.
+// The comparison sheet: two runs side by side, their differences, and their statistics.
 
 /** @import {App} from "../state.js" */
 /** @import {Acts} from "../shell/acts.js" */
@@ -20,7 +20,7 @@ import { figuresOf } from "./figures.js";
 import { choicesOf, fileSide, nameOf, sideOf } from "./sides.js";
 import { compareWords as words } from "./words.js";
 
-/** Paint both views: after each drawing. @param {App} app @param {Acts} acts */
+/** Paint both views. Called after each render. @param {App} app @param {Acts} acts */
 export function compareDrawn(app, acts) {
   if (app.sheet === "compare") drawBoth(app, (width) => acts.update((now) => panned(changed({ width })(now), 0)));
 }
@@ -32,7 +32,7 @@ export function comparePanel(app, acts) {
     <div class="compare stack" @dragover=${(/** @type {DragEvent} */ event) => event.preventDefault()} @drop=${(/** @type {DragEvent} */ event) => dropped(event, app, acts)}>
       <div class="compare-sides">
         ${chooser(app, acts, "a", words.first)} ${chooser(app, acts, "b", words.second)}
-        <button ?disabled=${now.a === null && now.b === null} @click=${() => compareAnew(acts, { a: now.b, b: now.a })}>⇅ ${words.swap}</button>
+        <button ?disabled=${now.a === null && now.b === null} @click=${() => compareAgain(acts, { a: now.b, b: now.a })}>⇅ ${words.swap}</button>
       </div>
       ${notions(now, acts)}
       <div role="status">
@@ -100,25 +100,25 @@ function dropped(event, app, acts) {
   takeFiles(app, acts, app.compare.a === null ? "a" : "b", [...(event.dataTransfer?.files ?? [])]);
 }
 
-/** Compare other runs, or in another way. @param {Acts} acts @param {Partial<Compare>} part */
-function compareAnew(acts, part) {
+/** Repeat the comparison with other runs or options. @param {Acts} acts @param {Partial<Compare>} part */
+function compareAgain(acts, part) {
   acts.update(changed(part));
   void compare(acts);
 }
 
-/** By which notion lines are the same. @param {Compare} now @param {Acts} acts */
+/** Render the options that decide when two events are the same. @param {Compare} now @param {Acts} acts */
 function notions({ by, exact }, acts) {
   return html`
     <div class="compare-notions row">
       <label class="field"
         ><span class="muted">${words.beside}</span>
-        <select id="compare-by" @change=${(/** @type {Event} */ event) => compareAnew(acts, { by: /** @type {"order" | "lines"} */ (typed(event)) })}>
+        <select id="compare-by" @change=${(/** @type {Event} */ event) => compareAgain(acts, { by: /** @type {"order" | "lines"} */ (typed(event)) })}>
           <option value="lines" .selected=${by === "lines"}>${words.by.lines}</option>
           <option value="order" .selected=${by === "order"}>${words.by.order}</option>
         </select></label
       >
       <label class="field"
-        ><input type="checkbox" .checked=${exact} @change=${(/** @type {Event} */ event) => compareAnew(acts, { exact: /** @type {HTMLInputElement} */ (event.target).checked })} />
+        ><input type="checkbox" .checked=${exact} @change=${(/** @type {Event} */ event) => compareAgain(acts, { exact: /** @type {HTMLInputElement} */ (event.target).checked })} />
         ${words.exactly}</label
       >
       <span class="small muted">${words.notion(by, exact)}</span>
@@ -161,7 +161,7 @@ function compared(now, diff, acts) {
   `;
 }
 
-/** The first difference in a sentence. @param {Compare} now @param {Compared} diff */
+/** Describe the first difference in a sentence. @param {Compare} now @param {Compared} diff */
 function told(now, diff) {
   const { hunks } = diff;
   if (hunks.length === 0) return html`<p class="compare-told">${words.same}</p>`;
@@ -172,7 +172,7 @@ function told(now, diff) {
   </div>`;
 }
 
-/** So many fields are told where two lines differ in more. */
+/** The maximum number of differing fields to list. */
 const MOST_FIELDS = 3;
 
 /** @param {Compare} now @param {Compared} diff @param {Hunk} hunk @returns {string} */
@@ -180,25 +180,26 @@ function firstApart(now, diff, hunk) {
   const { a, b } = diff.sides;
   const [atA, atB] = [lineWithin(diff.a, hunk), lineWithin(diff.b, hunk)];
   const apart = apartIn(diff, atA, atB);
-  const [one, other] = [saidAt(a, atA, apart), saidAt(b, atB, apart)];
+  const [one, other] = [describeEvent(a, atA, apart), describeEvent(b, atB, apart)];
   if (one.line === null || other.line === null || one.what !== other.what) return `${words.inFirst(one.what, one.moment)}; ${words.inSecond(other.what, other.moment)}`;
   const found = differing(one.line, other.line, now.by, now.exact).slice(0, MOST_FIELDS);
   return `${words.inBoth(one.what, one.moment, other.moment)}, ${found.length === 0 ? words.onceMore : words.differIn(found)}`;
 }
 
 /**
- * A run's first line within a difference, or the next one; -1 where it has ended.
+ * Return a run's first event in or after a difference, or -1 if the run has ended.
  * @param {Int32Array} lines @param {Hunk} hunk
  */
 function lineWithin(lines, hunk) {
-  // A difference may be that the one says something and the other goes on as it would have anyway.
+  // A difference may consist of extra events in the other run only.
   let row = hunk.from;
   while (row < lines.length && lines[row] < 0) row += 1;
   return row < lines.length ? lines[row] : -1;
 }
 
 /**
- * How close the nearest other lines are to one of each run, in milliseconds: equal times are told alike on both sides.
+ * Return the smallest time gap around the two events, in milliseconds, so that both times get the same
+ * precision.
  * @param {Compared} diff @param {number} one -1 for none @param {number} other
  */
 function apartIn({ sides: { a, b } }, one, other) {
@@ -206,18 +207,18 @@ function apartIn({ sides: { a, b } }, one, other) {
 }
 
 /**
- * What a run says at a line.
+ * Describe one event of a run.
  * @param {Side} side @param {number} at @param {number} apart
- * @returns {{what: string, moment: string, line: import("../log/types.d.ts").Line | null}} `line` is null where it has ended
+ * @returns {{what: string, moment: string, line: import("../log/types.d.ts").Line | null}} `line` is null if the run has ended
  */
-function saidAt({ timeline, rows }, at, apart) {
+function describeEvent({ timeline, rows }, at, apart) {
   if (at < 0) return { what: words.ended, moment: base.none, line: null };
   const line = JSON.parse(rows[at]);
   return { what: sentence(timeline.catalogue, [line]), moment: base.ms(timeline.ms[at], apart), line };
 }
 
 /**
- * What two lines at the cursor keep that differs, where their sentences don't tell it.
+ * Describe the differing fields of the two events at the cursor, if their descriptions do not show them.
  * @param {Compare} now @param {Compared} diff
  */
 function keptApart({ row, by, exact }, diff) {

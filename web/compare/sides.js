@@ -1,4 +1,4 @@
-// Where the two runs come from.
+// Loads the two runs of a comparison.
 
 /** @import {App} from "../state.js" */
 /** @import {Acts} from "../shell/acts.js" */
@@ -16,11 +16,11 @@ import { compareWords as words } from "./words.js";
 
 /** @typedef {{value: string, text: string}} Choice */
 
-/** Both logs are in memory, and so is a table of all their lines. */
+/** Both logs, and a table of all their events, must fit in memory. */
 export const LINES_MOST = 200_000;
 
 /**
- * What can be chosen, by kind. A choice is `run:NAME`, `story:NAME`, `branch:ID` or `shown:`.
+ * List the available runs by kind. A choice is `run:NAME`, `story:NAME`, `branch:ID` or `shown:`.
  * @param {App} app @returns {{kind: "own" | "run" | "story" | "branch", choices: Choice[]}[]}
  */
 export function choicesOf(app) {
@@ -32,7 +32,7 @@ export function choicesOf(app) {
   ].filter(({ choices }) => choices.length > 0);
 }
 
-/** How a side is named in a choice and in a link. @param {Side} side */
+/** Return a side's name in a choice or a link. @param {Side} side */
 export function nameOf({ kind, name }) {
   return `${kind}:${name}`;
 }
@@ -50,7 +50,7 @@ export async function sideOf(choice, acts) {
   return side(served, await acts.load(served, name));
 }
 
-/** What the page shows. @param {Acts} acts @returns {Promise<Side>} */
+/** Return the current run as a side. @param {Acts} acts @returns {Promise<Side>} */
 export async function shownSide(acts) {
   const app = acts.get();
   const timeline = /** @type {import("../log/timeline.js").Timeline} */ (app.timeline);
@@ -59,17 +59,17 @@ export async function shownSide(acts) {
   const branch = shownBranch(app);
   if (branch !== null) return branchSide({ ...branch, timeline });
   if (kind !== "live") return side(kind, { timeline, name, meta: app.meta });
-  // It grows, and grown it is another timeline: what is compared is the log so far.
+  // A live run keeps growing, so compare a snapshot of its log.
   const files = new Map([[MERGED, await timeline.text()], ["run.json", JSON.stringify(app.meta)]]);
   return side(kind, openTexts(timeline.catalogue, files, name));
 }
 
-/** The branch of the sandbox that is shown; all of them are titled alike. @param {App} app */
+/** Return the current sandbox branch. Its name is needed because all branches have the same title. @param {App} app */
 function shownBranch(app) {
   return app.source?.kind === "sandbox" ? currentBranch(app.sandbox) : null;
 }
 
-/** A branch of the sandbox. @param {Pick<Branch, "name" | "timeline"> & {id?: number}} branch @returns {Promise<Side>} */
+/** Return a sandbox branch as a side. @param {Pick<Branch, "name" | "timeline"> & {id?: number}} branch @returns {Promise<Side>} */
 export async function branchSide({ id, name, timeline }) {
   return side("branch", { name: String(id ?? name), timeline }, name);
 }
@@ -82,7 +82,7 @@ export async function fileSide(catalogue, files) {
 
 /** @param {Side["kind"]} kind @param {Pick<Side, "name" | "timeline"> & {meta?: any}} run @returns {Promise<Side>} */
 async function side(kind, { name, timeline, meta }, title = titleOf({ name, timeline, meta })) {
-  // Nothing is read that is not compared.
+  // Do not read a log that is too long to compare.
   const rows = timeline.length > LINES_MOST ? [] : (await partsOf(timeline)).join("").split("\n").slice(0, -1);
   return { kind, name, title, timeline, rows };
 }

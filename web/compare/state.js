@@ -1,4 +1,4 @@
-// What the comparison remembers. No imports: the page's state reads this first.
+// The state of the comparison. It has no imports, because the main state module imports it.
 
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {Diff} from "./align.js" */
@@ -10,22 +10,22 @@
  * @property {string} name
  * @property {string} title
  * @property {Timeline} timeline
- * @property {string[]} rows its log, a line each, as it was read
+ * @property {string[]} rows the raw lines of its log
  */
 
-/** @typedef {Diff & {sides: {a: Side, b: Side}, places: Shared, worn: {a: Timeline, b: Timeline}}} Compared of what, where it is drawn, and in which colours */
+/** @typedef {Diff & {sides: {a: Side, b: Side}, places: Shared, worn: {a: Timeline, b: Timeline}}} Compared a diff with its runs, their shared layout, and their recoloured timelines */
 
 export const COMPARE_FIRST = {
   /** @type {Side | null} */ a: null,
   /** @type {Side | null} */ b: null,
-  /** @type {"order" | "lines"} */ by: "lines", // how lines are put beside each other
+  /** @type {"order" | "lines"} */ by: "lines", // how events are aligned
   exact: false, // whether times count as differences, too
-  /** @type {Compared | null} */ diff: null, // null while there are not two sides, or it is being made
+  /** @type {Compared | null} */ diff: null, // null until both sides are chosen and compared
   row: 0, // the row of the table at the cursor
   scale: 14, // pixels per slot
   left: 0, // the slot at the left edge
   width: 1000, // of the views in pixels
-  /** @type {string | null} */ link: null, // by which both are being opened
+  /** @type {string | null} */ link: null, // the link that is being opened
   /** @type {string | null} */ busy: null,
   /** @type {string | null} */ trouble: null,
 };

@@ -1,5 +1,4 @@
-// Where the lines of two runs stand, so that what matches stands at the same
-// place in both. Pure geometry.
+// The shared layout of two runs, in which matching events have the same position. Pure geometry.
 
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {Geometry, Layout} from "../view/layout.js" */
@@ -15,7 +14,7 @@ export function shared(diff, a, b) {
   const x = new Float64Array(diff.same.length);
   let [place, seenA, seenB] = [0, 0, 0];
   for (let row = 0; row < x.length; row += 1) {
-    // A row takes the room that the wider of its two lines needs behind what is before it.
+    // A row is as wide as the wider of its two events.
     const [i, j] = [diff.a[row], diff.b[row]];
     const [stepA, stepB] = [i < 0 ? 0 : own.place[i] - seenA, j < 0 ? 0 : other.place[j] - seenB];
     place += Math.max(stepA, stepB, 0);
@@ -30,11 +29,11 @@ export function shared(diff, a, b) {
 /** @param {Layout} own @param {Timeline} timeline @param {Int32Array} rowOf @param {Float64Array} x @param {number} width @returns {Layout} */
 function placed(own, timeline, rowOf, x, width) {
   const place = Float64Array.from(own.x, (_, at) => x[rowOf[at]]);
-  // Lines of one fan-out leave from one place.
+  // The messages of one broadcast start at the same position.
   return { ...own, place, x: Float64Array.from(own.x, (_, at) => place[timeline.head[at]]), width };
 }
 
-/** Lines this far behind the last one in sight may belong to a fan-out that is in sight. */
+/** Events this far past the last visible one may still belong to a visible broadcast. */
 const REACH = 256;
 
 /** @param {Timeline} timeline @param {Layout} where @param {{left: number, scale: number}} view @param {number} width @returns {Geometry} */

@@ -1,4 +1,4 @@
-// The form beside the query: the same query, field by field.
+// The query builder: a form that edits the query field by field.
 
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {Query, Shape, Op, Link} from "./query.js" */
@@ -16,8 +16,8 @@ const ORDERED = /** @type {Op[]} */ ([":", "!=", "<", "<=", ">", ">="]);
 const EQUAL = /** @type {Op[]} */ ([":", "!="]);
 
 /**
- * @param {Timeline} timeline @param {Query | null} query what stands in the text, if it can be read
- * @param {(change: (query: Query) => Query) => void} edit the query as it stands when something is changed
+ * @param {Timeline} timeline @param {Query | null} query the parsed text, or null if it is invalid
+ * @param {(change: (query: Query) => Query) => void} edit applies a change to the current query
  */
 export function queryForm(timeline, query, edit) {
   const { shapes, links } = query ?? EMPTY;
@@ -47,7 +47,7 @@ function replaced(all, place, change) {
   return all.map((one, index) => (index === place ? change(one) : one));
 }
 
-/** The text with a change made in the form; where it cannot be read, the form begins anew. @param {string} text @param {(query: Query) => Query} change */
+/** Apply a change from the form to the query text. An invalid text is replaced by a new query. @param {string} text @param {(query: Query) => Query} change */
 export function edited(text, change) {
   return formatQuery(change(parseQuery(text).query ?? EMPTY));
 }
@@ -59,10 +59,10 @@ function shapeFields(timeline, shape, place, set) {
   const kinds = choices(["request", "reply", ...KINDS], { ...base.kinds, ...words.groups }, words.anyKind);
   const setKind = (/** @type {string} */ value) => set((now) => ({ ...now, kinds: value === "" ? [] : (GROUPS[value] ?? [value]) }));
   const simple = (/** @type {string} */ field, /** @type {string} */ name, /** @type {[string, string][]} */ offered) => {
-    const { value: own } = saidOf(shape, field);
-    // What the text says stays in the choice, also where it is no simple one.
+    const { value: own } = conditionOn(shape, field);
+    // Keep the query's value as an option, even if the form does not normally offer it.
     const all = offered.some(([value]) => value === own) ? offered : [...offered, ...choices([own])];
-    return choice(`find-${field}-${place}`, name, own, all, (value) => set((now) => withTerm(now, field, saidOf(now, field).op, value)));
+    return choice(`find-${field}-${place}`, name, own, all, (value) => set((now) => withTerm(now, field, conditionOn(now, field).op, value)));
   };
   const nodes = choices(timeline.lanes, {}, words.any);
   return html`
@@ -76,14 +76,14 @@ function shapeFields(timeline, shape, place, set) {
   `;
 }
 
-/** What a shape says of a field. @param {Shape} shape @param {string} field @returns {{op: Op, value: string}} */
-function saidOf({ terms }, field) {
+/** Return a message pattern's condition on a field. @param {Shape} shape @param {string} field @returns {{op: Op, value: string}} */
+function conditionOn({ terms }, field) {
   const term = terms.find((one) => one.field === field);
   return { op: term?.op ?? ":", value: term?.values.join(",") ?? "" };
 }
 
 /**
- * Values and their texts; the first leaves the field out, if there is a text for that.
+ * Pair values with their labels. If there is a label for "any", the first option omits the field.
  * @param {string[]} values @param {Record<string, string>} [said] @param {string} [none] @returns {[string, string][]}
  */
 function choices(values, said = {}, none) {
@@ -105,12 +105,12 @@ function choice(id, name, now, choices, set) {
  */
 function compared(shape, field, name, place, ops, hint, set) {
   const id = `find-${field}-${place}`;
-  const { op, value } = saidOf(shape, field);
+  const { op, value } = conditionOn(shape, field);
   return html`<label for=${id}>${name}</label>
     <span class="find-pair">
       <select
         aria-label="${name}, ${words.comparison}"
-        @change=${(/** @type {Event} */ event) => value !== "" && set((now) => withTerm(now, field, /** @type {Op} */ (typed(event)), saidOf(now, field).value))}
+        @change=${(/** @type {Event} */ event) => value !== "" && set((now) => withTerm(now, field, /** @type {Op} */ (typed(event)), conditionOn(now, field).value))}
       >
         ${ops.map((one) => html`<option value=${one} .selected=${one === op}>${words.ops[one]}</option>`)}
       </select>

@@ -1,4 +1,4 @@
-// The search by message shape: the side panel "Find".
+// The side panel "Find", which searches for messages by pattern.
 
 /** @import {App} from "../state.js" */
 /** @import {Acts} from "../shell/acts.js" */
@@ -64,7 +64,7 @@ export function findPanel(app, acts) {
   `;
 }
 
-/** What is wrong with the query, and where it stands. @param {string} text @param {Wrong} error */
+/** Render a syntax error and its position. @param {string} text @param {Wrong} error */
 function wrong(text, { at, length, text: reason }) {
   const part = text.slice(at, at + length);
   return html`<p class="find-wrong">${words.errorAt(at, reason)}</p>

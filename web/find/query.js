@@ -1,13 +1,13 @@
-// The language in which messages are looked for: from text to a query, and
-// back. Pure; search.js finds what a query means.
+// Parser and formatter of the message query language. Pure functions;
+// search.js evaluates a query. A shape is the pattern for one message.
 //
 //   query := shape (link shape){0,2}
 //   shape := (kind | flag | term)*        link := then | answered-by | leads-to
 //   term  := field op value               op := : = != < <= > >=
 //   value := word | "text" | $name | a list with commas
 //
-// `$name` stands for whatever the first term that has it finds, and later terms
-// compare with that: `promise reports:$v then accept value!=$v`.
+// `$name` is a variable. The first term that uses it binds it, and later terms
+// compare with it: `promise reports:$v then accept value!=$v`.
 
 import { ANSWERED_BY, KINDS, REPLIES, REQUESTS } from "../log/messages.js";
 import { findWords as words } from "./words.js";
@@ -17,7 +17,7 @@ import { findWords as words } from "./words.js";
 /** @typedef {{kinds: string[], terms: Term[]}} Shape */
 /** @typedef {"then" | "answered-by" | "leads-to"} Link */
 /** @typedef {{shapes: Shape[], links: Link[]}} Query */
-/** @typedef {{at: number, length: number, text: string}} Wrong where in the text, and what */
+/** @typedef {{at: number, length: number, text: string}} Wrong a syntax error and its position */
 
 export const GROUPS = /** @type {Record<string, string[]>} */ ({
   request: [...REQUESTS],
@@ -29,7 +29,7 @@ export const FATES = ["received", "lost", "wall", "dropped", "failed", "died", "
 export const ANSWERS = [...new Set(["none", "any", "nack", ...Object.values(ANSWERED_BY).flat()])];
 const SHAPES_MOST = 3;
 
-/** Words that are short for a term. @type {Record<string, [string, string]>} */
+/** Keywords that abbreviate a term. @type {Record<string, [string, string]>} */
 const FLAGS = {
   lost: ["fate", "lost"],
   received: ["fate", "received"],
@@ -45,7 +45,7 @@ const BALLOT = /^(?:0|[1-9]\d*)\.(?:n\d+|g[1-9])$/;
 
 const oneOf = (/** @type {string[]} */ choices) => (/** @type {string} */ value) => choices.includes(value);
 /**
- * What a variable in each field stands for, and what the field takes.
+ * For each field, the type of its variables and the values that it accepts.
  * @type {Record<string, {type: "node" | "ballot" | "value" | "word", fits: (value: string) => boolean}>}
  */
 export const FIELDS = {
@@ -64,7 +64,7 @@ export const FIELDS = {
   why: { type: "word", fits: () => true },
 };
 
-/** What went wrong, and where. */
+/** A syntax error with its position. */
 class QueryError extends Error {
   /** @param {number} at @param {number} length @param {string} text */
   constructor(at, length, text) {
@@ -74,7 +74,7 @@ class QueryError extends Error {
   }
 }
 
-/* --- reading ------------------------------------------------------------------------------ */
+/* --- parsing ------------------------------------------------------------------------------ */
 
 const SPACE = /\s*/y;
 const TERM = /([A-Za-z-]+)(:|=|!=|<=|>=|<|>)/y;
@@ -84,7 +84,7 @@ const QUOTED = /"((?:[^"\\]|\\.)*)"/y;
 
 /**
  * @param {string} text
- * @returns {{query: Query | null, error: Wrong | null}} neither for a text of nothing but space
+ * @returns {{query: Query | null, error: Wrong | null}} both null for a blank text
  */
 export function parseQuery(text) {
   try {
@@ -100,7 +100,7 @@ class Reader {
   constructor(text) {
     this.text = text;
     this.place = 0;
-    /** @type {Map<string, string>} what each variable stands for */
+    /** @type {Map<string, string>} the type of each variable */
     this.bound = new Map();
   }
 
@@ -211,18 +211,18 @@ class Reader {
   }
 }
 
-/** What a table of ours holds, and not what every object has: "constructor" is a text too. @template T @param {Record<string, T>} table @param {string} name @returns {T | undefined} */
+/** Look up an own property only, because a query may contain "constructor". @template T @param {Record<string, T>} table @param {string} name @returns {T | undefined} */
 function own(table, name) {
   return Object.hasOwn(table, name) ? table[name] : undefined;
 }
 
-/** The word that was probably meant, if any. @param {string} word @param {string[]} known */
+/** Suggest a known word that is close to a misspelled one. @param {string} word @param {string[]} known */
 function near(word, known) {
   const scored = known.map((one) => /** @type {[number, string]} */ ([distance(word, one), one])).sort((one, other) => one[0] - other[0]);
   return scored[0][0] <= (word.length < 4 ? 1 : 2) ? scored[0][1] : "";
 }
 
-/** How many letters must change. @param {string} one @param {string} other */
+/** Return the edit distance. @param {string} one @param {string} other */
 function distance(one, other) {
   let row = Array.from({ length: other.length + 1 }, (_, index) => index);
   for (let i = 1; i <= one.length; i += 1) {
@@ -235,9 +235,9 @@ function distance(one, other) {
   return row[other.length];
 }
 
-/* --- writing ------------------------------------------------------------------------------- */
+/* --- formatting ---------------------------------------------------------------------------- */
 
-/** A query as text; reading it gives the query again. @param {Query} query @returns {string} */
+/** Format a query. Parsing the result gives the same query. @param {Query} query @returns {string} */
 export function formatQuery({ shapes, links }) {
   return shapes.map((shape, place) => (place === 0 ? "" : ` ${links[place - 1]} `) + formatShape(shape)).join("");
 }
@@ -246,7 +246,7 @@ export function formatQuery({ shapes, links }) {
 function formatShape({ kinds, terms }) {
   const group = Object.keys(GROUPS).find((name) => GROUPS[name].length > 0 && GROUPS[name].join() === kinds.join());
   const told = terms.map(({ field, op, values, quoted }) => {
-    // Quotes also tell a value from a word of the language.
+    // Quotes also distinguish a value from a keyword.
     const texts = values.map((value) => (quoted || value === "" || /[\s",]/.test(value) ? `"${value.replace(/[\\"]/g, "\\$&")}"` : value));
     return `${field}${op}${texts.join(",")}`;
   });
@@ -254,8 +254,8 @@ function formatShape({ kinds, terms }) {
 }
 
 /**
- * A shape with one term set anew, or taken out.
- * @param {Shape} shape @param {string} field @param {Op} op @param {string} value empty to take it out
+ * Return a shape with one term replaced or removed.
+ * @param {Shape} shape @param {string} field @param {Op} op @param {string} value empty to remove the term
  * @returns {Shape}
  */
 export function withTerm(shape, field, op, value) {
@@ -263,6 +263,6 @@ export function withTerm(shape, field, op, value) {
   if (value === "") return { ...shape, terms: kept };
   const text = FIELDS[field].type === "value" && !["any", "none"].includes(value) && !value.startsWith("$");
   const values = text ? [value] : value.split(",").map((one) => one.trim()).filter((one) => one !== "");
-  // It is written as text next, and read again.
+  // The query is formatted and parsed again before it is used.
   return { ...shape, terms: [...kept, { field, op, values, quoted: false, variable: null }] };
 }

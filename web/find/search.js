@@ -12,18 +12,18 @@ import { valueText } from "../log/values.js";
 import { firstAt } from "../view/layout.js";
 import { FIELDS, parseQuery } from "./query.js";
 
-/** @typedef {Record<string, any>} Bound what variables stand for */
+/** @typedef {Record<string, any>} Bound the values of the variables */
 /**
  * @typedef {object} Found
  * @property {Wrong | null} error
- * @property {number[][]} hits each a message, or two or three: their places among the flights
- * @property {Uint8Array | null} mask per line: 1 where a found message is sent or ends; null while nothing is looked for
+ * @property {number[][]} hits the matches, each with the flight indexes of one to three messages
+ * @property {Uint8Array | null} mask per event, 1 if a matching message starts or ends there; null without a query
  * @property {boolean} stopped whether the search gave up before the end
  */
 
-/** How many messages a search looks at before it gives up: about a second. */
+/** A search stops after examining this many messages, which takes about a second. */
 const LOOKS_MOST = 2_000_000;
-/** A search that took longer is not made anew for every new line of a live run. */
+/** A slower search is not repeated for every new event of a live run. */
 const SLOW_MS = 6;
 const AGAIN_MS = 1000;
 
@@ -33,7 +33,7 @@ const NOTHING = { error: null, hits: [], mask: null, stopped: false };
 let last = { timeline: null, text: "", found: NOTHING, made: 0, took: 0 };
 
 /**
- * What a query finds. Asking again for the same costs nothing.
+ * Run a query. The last result is cached.
  * @param {Timeline} timeline @param {string} text
  * @returns {Found}
  */
@@ -41,7 +41,7 @@ export function matches(timeline, text) {
   const began = performance.now();
   if (last.text === text) {
     if (last.timeline === timeline) return last.found;
-    // A live run is another timeline after each batch, and grows: the old answer does for a moment.
+    // A live run has a new timeline after each batch, so reuse the previous result briefly.
     if (last.took > SLOW_MS && began - last.made < AGAIN_MS && sameRun(last.timeline, timeline)) return last.found;
   }
   const { query, error } = parseQuery(text);
@@ -56,7 +56,7 @@ function sameRun(one, other) {
 }
 
 /**
- * Per line, whether it belongs to what is looked for; null while nothing is.
+ * Return, per event, whether it belongs to a match; null without a query.
  * @param {Pick<App, "timeline" | "find">} app @returns {Uint8Array | null}
  */
 export function findMask({ timeline, find }) {
@@ -90,8 +90,8 @@ class Search {
   }
 
   /**
-   * The motif that begins with a message.
-   * @param {number} step which shape @param {number} place which message @param {Bound} bound
+   * Match the rest of the query, starting at a message.
+   * @param {number} step the shape's index @param {number} place the message's index @param {Bound} bound
    * @returns {number[] | null}
    */
   from(step, place, bound) {
@@ -107,7 +107,7 @@ class Search {
     return null;
   }
 
-  /** Messages that may come next, the nearest first. @param {string} link @param {number} place @returns {Iterable<number>} */
+  /** Yield the candidates for the next message, nearest first. @param {string} link @param {number} place @returns {Iterable<number>} */
   *followers(link, place) {
     const flight = this.timeline.flight(place);
     if (link === "answered-by") {
@@ -115,7 +115,7 @@ class Search {
       return;
     }
     if (link === "leads-to" && flight.fate !== "received") return;
-    // Of one instance, and for what a node's receipt leads to, of that node's own.
+    // Candidates are in the same instance. Except for `then`, the receiver must have sent them.
     const all = placesOf(this.timeline).get(link === "then" ? `${flight.instance}` : `${flight.instance} ${flight.to}`) ?? [];
     for (let next = firstAt(all, place + 1); next < all.length; next += 1) {
       if (link === "then" || this.timeline.flight(all[next]).sent > flight.ended) yield all[next];
@@ -123,7 +123,7 @@ class Search {
   }
 
   /**
-   * What the variables stand for where a message has this shape; else null.
+   * Return the variable bindings if a message matches a shape, or else null.
    * @param {Shape} shape @param {number} place @param {Bound} bound @returns {Bound | null}
    */
   fits({ kinds, terms }, place, bound) {
@@ -145,7 +145,7 @@ class Search {
     const { field, op } = term;
     if (FIELDS[field].type === "ballot") return compared(term, subjectOf(field, flight), bound);
     if (FIELDS[field].type === "value") return saysValue(term, subjectOf(field, flight), bound);
-    const isSo = (/** @type {any} */ one) => IS_SO[field]?.(flight, one, place, this) ?? one === subjectOf(field, flight);
+    const isSo = (/** @type {any} */ one) => COMPUTED_FIELDS[field]?.(flight, one, place, this) ?? one === subjectOf(field, flight);
     return wanted(term, bound).some(isSo) === (op !== "!=");
   }
 
@@ -156,7 +156,7 @@ class Search {
     return kind === "any" ? heard.length > 0 : heard.some((one) => this.timeline.flight(one).kind === kind);
   }
 
-  /** Whether an answer to "why?" about either end is of this kind, rule, or has the word. @param {Flight} flight @param {string} word */
+  /** Whether an explanation of the message's send or receive event has this kind, rule or word. @param {Flight} flight @param {string} word */
   isExplained(flight, word) {
     const ends = flight.fate === "received" ? [flight.sent, flight.ended] : [flight.sent];
     return ends.some((at) =>
@@ -168,10 +168,10 @@ class Search {
 /* --- parts of a message ---------------------------------------------------------------------- */
 
 /**
- * Whether a message is what a field asks for, where that is more than a part of it.
+ * Tests for the fields that are computed, not read from the message.
  * @type {Record<string, (flight: Flight, wanted: string, place: number, search: Search) => boolean>}
  */
-const IS_SO = {
+const COMPUTED_FIELDS = {
   with: ({ source, to }, node) => node === source || node === to,
   fate: hasFate,
   held: ({ holds }, wanted) => holds.length > 0 === (wanted === "yes"),
@@ -181,7 +181,7 @@ const IS_SO = {
   why: (flight, word, _place, search) => search.isExplained(flight, word.toLowerCase()),
 };
 
-/** What a variable may stand for, by the field that it is asked of. @type {Record<string, (flight: Flight) => any>} */
+/** For each field, the part of a message that a variable binds to. @type {Record<string, (flight: Flight) => any>} */
 const SUBJECTS = {
   from: ({ source }) => source,
   to: ({ to }) => to,
@@ -191,7 +191,7 @@ const SUBJECTS = {
   reports: ({ kind, accepted }) => (kind === "promise" ? /** @type {Proposal | null} */ (accepted)?.value : null),
 };
 
-/** @param {string} field @param {Flight} flight @returns {any} null where it has none */
+/** @param {string} field @param {Flight} flight @returns {any} null if the message has no such part */
 function subjectOf(field, flight) {
   return SUBJECTS[field]?.(flight) ?? null;
 }
@@ -201,7 +201,7 @@ function wanted(term, bound) {
   return term.variable === null ? term.values : [bound[term.variable]];
 }
 
-/** Whether signs of comparisons are as wanted; only equality is asked of several. @type {Record<Op, (signs: number[]) => boolean>} */
+/** For each operator, a test of the comparison results. Only equality and inequality take several. @type {Record<Op, (signs: number[]) => boolean>} */
 const COMPARED = {
   ":": (signs) => signs.includes(0),
   "!=": (signs) => !signs.includes(0),
@@ -224,7 +224,7 @@ function saysValue(term, value, bound) {
     if (!term.quoted && text === "none") return value === null;
     return value !== null && valueText(value) === text;
   };
-  // "Not apple" is said of a message that has a value; "not none" is "any".
+  // `!=apple` matches only messages that have a value, and `!=none` means `any`.
   const named = term.values.some((text) => term.quoted || !["any", "none"].includes(text));
   return term.values.some(one) === (term.op !== "!=") && !(term.op === "!=" && named && value === null);
 }
@@ -235,7 +235,7 @@ function hasFate({ fate: is }, fate) {
   return is === (fate === "wall" ? "walled" : fate);
 }
 
-/** Per message, the rules whose violations quote it. */
+/** For each message, the rules whose violations cite it. */
 const rulesQuoting = remembering((/** @type {Timeline} */ { verdict, flightAt }) => {
   /** @type {Map<number, string[]>} */
   const rules = new Map();
@@ -245,9 +245,9 @@ const rulesQuoting = remembering((/** @type {Timeline} */ { verdict, flightAt })
   return rules;
 });
 
-/* --- what answers what ------------------------------------------------------------------------ */
+/* --- requests and replies ------------------------------------------------------------------------ */
 
-/** Where messages are, in the order in which they were sent: by instance, and by instance and sender. */
+/** Message indexes in send order, grouped by instance, and by instance and sender. */
 const placesOf = remembering((/** @type {Timeline} */ timeline) => {
   /** @type {Map<string, number[]>} */
   const found = new Map();
@@ -259,19 +259,19 @@ const placesOf = remembering((/** @type {Timeline} */ timeline) => {
   return found;
 });
 
-/** Whether a message that was sent next answers another. @param {Flight} flight @param {Flight} request */
+/** Whether a message that was sent after a request is a reply to it. @param {Flight} flight @param {Flight} request */
 function isAnswer({ kind, to }, request) {
   return to === request.source && ANSWERED_BY[request.kind]?.includes(kind);
 }
 
 /**
- * Per request its replies: a node has answered one message before it takes the
- * next of the same instance.
+ * Map each request to its replies. A node replies to one message before it handles the next of the same
+ * instance.
  */
 const repliesOf = remembering((/** @type {Timeline} */ timeline) => {
   /** @type {Map<number, number[]>} */
   const found = new Map();
-  /** The line at which each node took a message last, by instance. @type {Map<string, number>} */
+  /** The event at which each node last received a message, by instance. @type {Map<string, number>} */
   const taken = new Map();
   const takenAt = (/** @type {string} */ node, /** @type {number | null} */ instance) => taken.get(`${node} ${instance}`) ?? -1;
   for (let at = 0; at < timeline.length; at += 1) {
@@ -279,7 +279,7 @@ const repliesOf = remembering((/** @type {Timeline} */ timeline) => {
     if (place < 0) continue;
     const flight = timeline.flight(place);
     if (flight.sent === at) {
-      // A Status may ask about all instances; what it is told is told of one.
+      // A Status may ask about all instances, but each reply is about one.
       const last = Math.max(takenAt(flight.source, flight.instance), takenAt(flight.source, null));
       const request = last < 0 ? -1 : timeline.flightAt[last];
       if (request >= 0 && isAnswer(flight, timeline.flight(request))) addTo(found, request, place);

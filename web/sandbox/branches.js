@@ -1,5 +1,5 @@
-// The branches of a run, a row each: where it left its parent, where it first
-// differs, what was chosen and what went wrong. All rows share one axis.
+// The list of a run's branches. Each row shows the fork, the first difference, chosen values and violations,
+// on an axis that all rows share.
 
 /** @import {App} from "../state.js" */
 /** @import {Branch} from "./state.js" */
@@ -55,7 +55,7 @@ export function branchBar(app, act) {
   </div>`;
 }
 
-/** Each branch below the one that it left. @param {Branch[]} branches @returns {[Branch, number][]} */
+/** Order the branches depth-first, each with its depth. @param {Branch[]} branches @returns {[Branch, number][]} */
 function ordered(branches) {
   /** @type {(parent: number | null, depth: number) => [Branch, number][]} */
   const under = (parent, depth) =>
@@ -97,7 +97,7 @@ function naming(branch, act) {
   return html`<form @submit=${done} @keydown=${key}><input name="name" type="text" maxlength="40" aria-label=${said.name} .value=${branch.name} autofocus /></form>`;
 }
 
-/** In words, and as links, what the row draws. @param {Branch} branch @param {Branch} parent @param {BranchActs} act */
+/** Describe the fork in words, with links to it and to the first difference. @param {Branch} branch @param {Branch} parent @param {BranchActs} act */
 function origin(branch, parent, act) {
   return html`<p class="small muted branch-origin">
     ${said.forkText(branch.at, branch.divergence, parent.name)}

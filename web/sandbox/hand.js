@@ -1,4 +1,4 @@
-// Delivering by hand: what waits, and what can be done to one message.
+// Manual delivery: the list of held messages and timers, and the commands for one message.
 
 /** @import {App} from "../state.js" */
 /** @import {Step} from "../command/state.js" */
@@ -38,7 +38,7 @@ function waiting(branch, act) {
       ${can.map((one) => {
         const why = whyNot(one, nodes, steps);
         return html`<li class="held-${one.what} ${one.kind ?? ""}">
-          <span>${one.what === "timer" ? said.heldTimer(one) : said.heldMessage(carrying(branch.timeline, one))}${why === "" ? nothing : html` <span class="muted small">(${why})</span>`}</span>
+          <span>${one.what === "timer" ? said.heldTimer(one) : said.heldMessage(withPayload(branch.timeline, one))}${why === "" ? nothing : html` <span class="muted small">(${why})</span>`}</span>
           <button aria-disabled=${why !== ""} @click=${() => why === "" && act.give(one.step)}>${one.what === "timer" ? said.fire : said.deliver}</button>
         </li>`;
       })}
@@ -47,9 +47,9 @@ function waiting(branch, act) {
 }
 
 /**
- * Why what waits cannot be let go now; "" where it can. A gate lets go the
- * oldest that fits, so of two that look alike to it the younger one waits.
- * @param {any} one @param {import("../log/types.d.ts").State["nodes"]} nodes @param {Set<string>} steps of the rows above; this one's is added
+ * Return why an item cannot be released now, or "" if it can. A node's message filter (its gate) releases the
+ * oldest match, so the younger of two matching messages has to wait.
+ * @param {any} one @param {import("../log/types.d.ts").State["nodes"]} nodes @param {Set<string>} steps those of the earlier rows; this row's step is added
  */
 function whyNot({ what, rule, step, to }, nodes, steps) {
   const key = JSON.stringify(step);
@@ -59,8 +59,8 @@ function whyNot({ what, rule, step, to }, nodes, steps) {
   return second ? said.olderFirst : "";
 }
 
-/** A gate does not tell what a message carries; its line in the log does. @param {import("../log/timeline.js").Timeline} timeline @param {any} one */
-function carrying(timeline, one) {
+/** Add the ballot and value from the log, because the message filter does not report them. @param {import("../log/timeline.js").Timeline} timeline @param {any} one */
+function withPayload(timeline, one) {
   const at = timeline.at(one.line);
   if (one.ballot || at < 0 || timeline.flightAt[at] < 0) return one;
   const { ballot, value, accepted } = timeline.flight(timeline.flightAt[at]);
@@ -74,7 +74,7 @@ function past(branch, act) {
     <button @click=${act.rewind}>${said.goBackHere}</button>`;
 }
 
-/** What lets a message go that waits for a hand; nothing where none does. @param {App} app @param {number} place @returns {Step | null} */
+/** Return the step that delivers a held message, or null if it is not held. @param {App} app @param {number} place @returns {Step | null} */
 export function deliveryOf(app, place) {
   const branch = shownBranch(app);
   if (branch === null || app.timeline === null || !atEnd(app) || !isByHandAt(branch, app.cursor + 1)) return null;
@@ -83,7 +83,7 @@ export function deliveryOf(app, place) {
 }
 
 /**
- * What can be done to a message in flight; in a recorded run it is done in the sandbox.
+ * The commands for a message in flight. In a recorded run, they fork it into the sandbox.
  * @param {App} app @param {number} place @param {(step: Step, cursor?: number) => void} give
  */
 export function messageSteps(app, place, give) {
@@ -94,7 +94,7 @@ export function messageSteps(app, place, give) {
     const step = deliveryOf(app, place);
     return step === null ? nothing : buttons([[said.deliverMessage, () => give(step)]]);
   }
-  // While it is in the air: at the cursor if it is then, else right after it was sent.
+  // Apply the command at the cursor if the message is in flight there, or else right after it was sent.
   const cursor = app.cursor >= flight.sent && app.cursor < flight.ended ? app.cursor : flight.sent;
   return buttons([
     [said.dropMessage, () => give({ drop_message: flight.id }, cursor)],

@@ -1,36 +1,35 @@
-// Places in a branch: where one looks first, after which line a command is
-// given, and where it is seen.
+// Positions in a branch: where it opens, where a command is inserted, and where the command takes effect.
 
 /** @import {Branch} from "./state.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 
 import { restOf } from "../log/timeline.js";
 
-/** Lines that confirm a command, and how soon after its first trace they come. */
+/** The events that confirm a command, and how far to search for one. */
 const CONFIRMS = new Set(["fault_applied", "fault_undone", "propose_received"]);
 const SEEN_WITHIN = 60;
 
-/** Where a run opens that no link leads into. @param {Branch} branch */
+/** Return the event at which a run opens if the link names none. @param {Branch} branch */
 export function firstMoment({ timeline, recipe }) {
   const violation = timeline.points.find((point) => point.kind === "violation");
   if (violation !== undefined) return violation.at;
-  // A cluster that rests is shown as it is now; a story from its start.
+  // A scenario opens at its start, and any other run at its end.
   return recipe.scenario === null ? restOf(timeline) : 0;
 }
 
-/** The lines of a run without those that only close it. @param {Branch} branch */
+/** Count a run's events, without those that only close the log. @param {Branch} branch */
 export function lengthOf({ timeline, closing }) {
   return timeline.length - closing;
 }
 
-/** After how many lines a command is given that is given at the cursor. @param {Branch} branch @param {number} cursor */
+/** Count the events that precede a command given at the cursor. @param {Branch} branch @param {number} cursor */
 export function afterOf(branch, cursor) {
   return Math.min(cursor + 1, lengthOf(branch));
 }
 
 /**
- * Where a command is seen: at the line that confirms it. Some that only
- * follow from it, such as links that go down, may come before.
+ * Return the event that confirms a command. Some of its effects, such as links going down, may be logged
+ * earlier.
  * @param {Timeline} timeline @param {number} from
  */
 export function seenAt(timeline, from) {

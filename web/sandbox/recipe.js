@@ -1,6 +1,5 @@
-// A recipe in a link: JSON, deflated, in the letters that an address may hold.
-// It holds what a person did and no code: a link can command, but never run
-// anything that somebody wrote.
+// Encoding and editing of recipes. In a link, a recipe is deflated JSON in base64url. It contains only
+// commands, so a link can never run code.
 
 /** @import {Step} from "../command/state.js" */
 /** @import {Recipe} from "./state.js" */
@@ -8,20 +7,20 @@
 import { packed, unpacked } from "../log/packing.js";
 import { sandbox as said } from "./words.js";
 
-/** Longer links are cut off by the programs that people send them with. */
+/** Mail and chat programs truncate longer links. */
 const LINK_LIMIT = 6000;
-/** More than this is no recipe, however well it was packed. */
+/** Limits the inflated size, against decompression bombs. */
 const TEXT_LIMIT = 200_000;
-/** A command's fields are nested a few deep; what is deeper breaks whoever walks it. */
+/** Real commands are only a few levels deep. Deep nesting would overflow the stack of recursive code. */
 const DEPTH_LIMIT = 20;
 
 /**
  * @param {Recipe} recipe
  * @returns {Promise<string>}
- * @throws {Error} it is too long; the message says so
+ * @throws {Error} if the link would be too long
  */
 export async function packRecipe(recipe) {
-  const text = toLetters(new Uint8Array(await packed(JSON.stringify(recipe))));
+  const text = toBase64Url(new Uint8Array(await packed(JSON.stringify(recipe))));
   if (text.length > LINK_LIMIT) throw new Error(said.tooLong(recipe.commands.length));
   return text;
 }
@@ -29,18 +28,18 @@ export async function packRecipe(recipe) {
 /**
  * @param {string} text
  * @returns {Promise<Recipe>}
- * @throws {Error} it is no recipe; the message says so
+ * @throws {Error} if the text is not a valid recipe
  */
 export async function unpackRecipe(text) {
   try {
     if (text.length > LINK_LIMIT) throw new Error("too long");
-    return checked(JSON.parse(await unpacked(fromLetters(text), TEXT_LIMIT)));
+    return checked(JSON.parse(await unpacked(fromBase64Url(text), TEXT_LIMIT)));
   } catch {
     throw new Error(said.noRecipe);
   }
 }
 
-/** Only what a recipe has; the engine checks what stands in it. @param {any} raw @returns {Recipe} */
+/** Keep only the fields of a recipe. The engine validates their values. @param {any} raw @returns {Recipe} */
 function checked(raw) {
   if (raw?.v !== 1 || !Number.isInteger(raw.seed) || !Array.isArray(raw.commands)) throw new Error("no recipe");
   if (!isShallow(raw, DEPTH_LIMIT)) throw new Error("too deep");
@@ -56,22 +55,22 @@ function isShallow(value, most) {
 }
 
 /** @param {Uint8Array} bytes */
-function toLetters(bytes) {
+function toBase64Url(bytes) {
   return btoa(String.fromCharCode(...bytes)).replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, "");
 }
 
 /** @param {string} text */
-function fromLetters(text) {
+function fromBase64Url(text) {
   return Uint8Array.from(atob(text.replaceAll("-", "+").replaceAll("_", "/")), (letter) => letter.charCodeAt(0));
 }
 
-/** @typedef {{recipe: Recipe, given: number[], stood: number[]}} Run a recipe, and what its run tells of each command */
+/** @typedef {{recipe: Recipe, given: number[], stood: number[]}} Run a recipe, and the position of each command in its run */
 /** @typedef {Recipe["commands"][number]} Command */
 
 /**
- * The commands of which the first lines of a log show something, each where it
- * was given: as in paxos/sandbox/recipe.py.
- * @param {Run} run @param {number} at how many lines are looked at @returns {Command[]}
+ * Return the commands that affect the first `at` events, each at its actual position. Mirrors
+ * paxos/sandbox/recipe.py.
+ * @param {Run} run @param {number} at @returns {Command[]}
  */
 export function kept({ recipe, given, stood }, at) {
   const commands = recipe.commands.slice(0, given.length);
@@ -79,37 +78,36 @@ export function kept({ recipe, given, stood }, at) {
 }
 
 /**
- * The recipe of a run that takes another turn: what was commanded up to a
- * line, then one command more.
- * @param {Run} run @param {number} at how many lines of its log stay @param {Step} step @returns {Recipe}
+ * Return the recipe of a fork: the commands up to an event, and then one more.
+ * @param {Run} run @param {number} at the number of events to keep @param {Step} step @returns {Recipe}
  */
 export function forked(run, at, step) {
   return { ...run.recipe, commands: [...kept(run, at), { after: at, do: step }] };
 }
 
 /**
- * The recipe of a run up to a line; from there on everything waits for a hand.
- * @param {Run} run @param {number} at how many lines of its log stay @returns {Recipe}
+ * Return a recipe that keeps a run up to an event, and then switches to manual delivery.
+ * @param {Run} run @param {number} at the number of events to keep @returns {Recipe}
  */
 export function rewound(run, at) {
   const commands = kept(run, at);
-  // By hand nothing moves behind the line but a scenario, which the first command ends.
+  // With manual delivery only a scenario would continue by itself, and any command ends it.
   const goesOn = run.recipe.scenario !== null && commands.length === 0;
   if (goesOn || !isByHandAt(run, at)) commands.push({ after: at, do: { by_hand: true } });
   return { ...run.recipe, commands };
 }
 
-/** Whether every message and timer waits for a hand when all is done. @param {Recipe} recipe */
+/** Whether delivery is manual at the end of the run. @param {Recipe} recipe */
 export function isByHand(recipe) {
-  return recipe.manual || recipe.commands.some(takesOver);
+  return recipe.manual || recipe.commands.some(startsManualDelivery);
 }
 
-/** The same of a run, at a line of its log. @param {Run} run @param {number} at how many lines there are by then */
+/** Whether delivery is manual after `at` events. @param {Run} run @param {number} at */
 export function isByHandAt(run, at) {
-  return run.recipe.manual || kept(run, at).some(takesOver);
+  return run.recipe.manual || kept(run, at).some(startsManualDelivery);
 }
 
 /** @param {Command} command */
-function takesOver(command) {
+function startsManualDelivery(command) {
   return command.do.by_hand === true;
 }

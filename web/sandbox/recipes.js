@@ -1,9 +1,9 @@
-// Recipes: of a form, and of a story that is shown.
+// Builds recipes from the form for a new run, and from a story.
 
 /** @import {App} from "../state.js" */
 /** @import {Recipe} from "./state.js" */
 
-/** What the network is like, as commands given before anything else. @type {Record<string, any[]>} */
+/** The network conditions, as commands at the start of the run. @type {Record<string, any[]>} */
 const CONDITIONS = {
   calm: [],
   lossy: [{ drop: { name: "lossy", percent: 10 } }],
@@ -36,7 +36,7 @@ export function recipeOfForm(form) {
 }
 
 /**
- * The recipe of what is shown, where the sandbox can play it again.
+ * Return the recipe of the current run, or null if the sandbox cannot reproduce it.
  * @param {App} app @returns {Recipe | null}
  */
 export function recipeOf({ source, stories, recipe: known }) {

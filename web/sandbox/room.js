@@ -1,5 +1,5 @@
-// The sandbox: a cluster in this tab. A run is a recipe; a command given in
-// its past makes another recipe, and so another branch beside it.
+// The sandbox's controller. The engine computes each run from a recipe. A command at an earlier event makes a
+// new recipe, whose run becomes a new branch.
 
 /** @import {App} from "../state.js" */
 /** @import {Catalogue} from "../log/types.d.ts" */
@@ -26,21 +26,21 @@ import { sandboxBeside, sandboxStage } from "./view.js";
 import { makeWays } from "./ways.js";
 import { sandbox as said } from "./words.js";
 
-/** More branches than this are no help to anyone, and each keeps a whole log. */
+/** Each branch keeps a complete log in memory. */
 const MOST_BRANCHES = 12;
 
 /**
  * @param {Omit<Acts, "engine" | "fork" | "openSandbox" | "judge" | "link"> & {playOn: (to: number) => void}} acts @param {() => Catalogue} catalogue
- * @param {(step: Step, cursor?: number) => void} give commands are given by the panel, which tells what became of them
+ * @param {(step: Step, cursor?: number) => void} give gives a command through the panel, which reports its outcome
  */
 export function makeSandbox(acts, catalogue, give) {
   const { get, update } = acts;
   let nextId = 0;
-  /** Counts the runs that were asked for. */
+  /** Numbers the requests to open a run, so that only the latest is shown. */
   let latest = 0;
-  /** Where this room has put the cursor last. */
+  /** The last cursor that the sandbox set itself. */
   let placed = -1;
-  /** Done when the command before has been carried out. @type {Promise<unknown>} */
+  /** Settles when the previous command has finished. @type {Promise<unknown>} */
   let before = Promise.resolve();
   /** The furthest event that has been shown of the last command's result. @type {{timeline: Branch["timeline"], cursor: number} | null} */
   let furthest = null;
@@ -51,12 +51,12 @@ export function makeSandbox(acts, catalogue, give) {
   const { engine, offered } = makeEngine(set);
 
   /**
-   * Let the engine make a run.
-   * @param {Recipe} recipe @param {string} busy what to say meanwhile
+   * Compute the run of a recipe.
+   * @param {Recipe} recipe @param {string} busy the status text to show meanwhile
    * @param {Pick<Branch, "parent" | "at"> & {name: string}} place
    * @returns {Promise<{branch: Branch, refused: {command: number, sentence: string}[]}>}
    */
-  async function made(recipe, busy, { parent, at, name }) {
+  async function computeBranch(recipe, busy, { parent, at, name }) {
     set({ busy });
     try {
       const result = await (await engine()).run(recipe);
@@ -78,7 +78,7 @@ export function makeSandbox(acts, catalogue, give) {
   }
 
   /**
-   * Show a branch, from whatever mode.
+   * Return the state that shows a branch, switching to the sandbox if necessary.
    * @param {App} now @param {Branch} branch @param {number} cursor @param {boolean} keepView @returns {App}
    */
   function showing(now, branch, cursor, keepView) {
@@ -98,9 +98,9 @@ export function makeSandbox(acts, catalogue, give) {
   }
 
   /**
-   * Show what a command has led to. Whoever has gone elsewhere while it was
-   * computed stays there, and finds it on coming back.
-   * @param {Branch} branch @param {number} cursor @param {number} from the branch that was shown when it was given
+   * Show the result of a command. If the user has left the sandbox meanwhile, store the result for their
+   * return.
+   * @param {Branch} branch @param {number} cursor @param {number} from the branch that was shown when the command was given
    * @returns {boolean} whether it is shown
    */
   function arrive(branch, cursor, from) {
@@ -112,18 +112,18 @@ export function makeSandbox(acts, catalogue, give) {
   }
 
   /**
-   * Open a run of its own. The one before it stays at hand, with its branches.
+   * Open a new run. The previous run and its branches are kept.
    * @param {Recipe} recipe @param {string | number} [at]
    */
   async function open(recipe, at) {
     latest += 1;
     const ticket = latest;
-    // What was filled in for the run before would be done to this one unseen.
+    // Clear the forms, so that values typed for the previous run do not apply to this one.
     update((now) => ({ ...change.modeChanged(now, "sandbox"), trouble: null, sheet: null, command: { ...now.command, fields: {} } }));
     set({ making: false, opening: recipe });
     try {
-      const { branch } = await made(recipe, said.running, { parent: null, at: -1, name: said.first });
-      // Whoever has asked for another one meanwhile gets that.
+      const { branch } = await computeBranch(recipe, said.running, { parent: null, at: -1, name: said.first });
+      // A later request has replaced this one.
       if (ticket !== latest) return;
       const { mode } = get();
       const left = mode === "sandbox" ? get().cursor : (get().parked.sandbox?.cursor ?? 0);
@@ -133,7 +133,7 @@ export function makeSandbox(acts, catalogue, give) {
       if (mode !== "sandbox") return void arrive(branch, cursor, branch.id);
       show(branch, cursor);
       // The stage has a toolbar, and an open menu would cover its nodes.
-      if (recipe.scenario === null && recipe.commands.length === 0 && get().details) update(invited);
+      if (recipe.scenario === null && recipe.commands.length === 0 && get().details) update(withProposalForm);
     } catch (error) {
       if (ticket === latest) acts.trouble(sentenceOf(error));
     } finally {
@@ -151,15 +151,14 @@ export function makeSandbox(acts, catalogue, give) {
     show(branch, sandbox.before?.cursor ?? 0);
   }
 
-  /** A cluster that rests waits for a client: have the form for it open. @param {App} now @returns {App} */
-  function invited(now) {
+  /** Open the proposal form, because an empty run needs a client request first. @param {App} now @returns {App} */
+  function withProposalForm(now) {
     return { ...now, node: "n1", command: { ...now.command, form: "propose" } };
   }
 
   /**
-   * Give a command: where the run rests if one stands there or it plays on to
-   * there, else at the cursor, or at another moment. Commands are carried out
-   * one after the other: each builds on what the one before it has made.
+   * Give a command at `moment`, or else at the cursor; `atEnd` decides whether that means the end of the run.
+   * Commands are queued, because each builds on the recipe of the one before it.
    * @param {Step} step @param {number} [moment]
    * @returns {Promise<{ok: boolean, sentence: string}>}
    */
@@ -170,12 +169,12 @@ export function makeSandbox(acts, catalogue, give) {
     const cursor = moment ?? now.cursor;
     const after = afterOf(parent, cursor);
     const last = moment === undefined ? atEnd(now) : after >= lengthOf(parent);
-    // A run that plays would leave the moment that this is about.
+    // Stop playback, which would move away from the event that the command applies to.
     if (!last) update((now) => ({ ...now, playing: false }));
     const joins = (cursor === now.cursor && inTurn(now)) || isRestUnseen(now, parent, cursor);
     const order = { parent: parent.id, shown: parent, cursor, after: last ? Infinity : after, joins, watched: goesOn(now) };
     const answer = before.then(async () => {
-      const result = await carriedOut(step, order);
+      const result = await applyCommand(step, order);
       // A refused command changes nothing, so the playback that it stopped continues.
       if (!result.ok && now.playing && change.isStaged(get()) && get().timeline === parent.timeline) goOn(parent);
       return result;
@@ -197,15 +196,15 @@ export function makeSandbox(acts, catalogue, give) {
   /**
    * @typedef {object} Order
    * @property {number} parent the id of the branch that was shown
-   * @property {Branch} shown that branch as it was
-   * @property {number} cursor the moment that was meant
-   * @property {number} after in lines; Infinity for the end
-   * @property {boolean} joins whether it belongs to the turn that was taken there
+   * @property {Branch} shown that branch when the command was given
+   * @property {number} cursor the event that the command applies to
+   * @property {number} after the number of events to keep; Infinity for the end
+   * @property {boolean} joins whether the command changes that branch instead of forking it
    * @property {boolean} watched whether the run was playing on to its end
    */
 
   /** @param {Step} step @param {Order} order */
-  async function carriedOut(step, order) {
+  async function applyCommand(step, order) {
     const { branches } = get().sandbox;
     const { parent: id, after: wanted, last, joins } = placeOf(order);
     const parent = branchOf(id);
@@ -213,35 +212,35 @@ export function makeSandbox(acts, catalogue, give) {
     const after = last ? lengthOf(parent) : wanted;
     const same = last || joins;
     if (!same && branches.length >= MOST_BRANCHES) return { ok: false, sentence: said.tooManyBranches };
-    // A branch may have been made anew meanwhile: what was looked at is what is forked.
+    // The branch may have been recomputed meanwhile. Fork the version that the user saw.
     const shared = same ? after : sharedLines(parent.text, order.shown.text, after);
     const recipe = forked(shared < after ? order.shown : parent, after, step);
     const place = same ? { parent: parent.parent, at: parent.at, name: parent.name } : { parent: parent.id, at: shared - 1, name: said.branch(branches.length) };
-    const { branch, refused } = await made(recipe, same ? said.running : said.forking, place);
+    const { branch, refused } = await computeBranch(recipe, same ? said.running : said.forking, place);
     const no = refused.find((one) => one.command === recipe.commands.length - 1);
     if (no !== undefined) return { ok: false, sentence: no.sentence };
     if (branchOf(parent.id) === undefined) return { ok: false, sentence: said.gone };
     const result = same ? { ...branch, id: parent.id } : branch;
-    // Where the command shows first: what was under way at that moment comes before it.
+    // The first event that the command changed. Events that were already in progress come before it.
     const shows = same ? divergence(parent.text, branch.text) : branch.divergence;
-    // By hand one delivers message after message: the list of what waits stands at the end.
+    // With manual delivery, go to the end, where the held messages are listed.
     const byHand = isByHand(recipe);
     const seen = byHand ? lengthOf(branch) - 1 : seenAt(branch.timeline, Math.max(after, shows));
-    const lookedBack = last && hasLookedBack(order.cursor);
-    // At its end a run goes on, and is no other branch.
+    const lookedBack = last && hasLeftEnd(order.cursor);
+    // A command that does not fork replaces its branch.
     const all = get().sandbox.branches;
     set({ branches: same ? all.map((one) => (one.id === result.id ? result : one)) : [...all, result] });
     furthest = { timeline: result.timeline, cursor: seen };
-    if (!last) tookTurn(result, seen, parent.id, order);
-    // A run that only went on leaves alone who has begun to look back meanwhile.
+    if (!last) showFork(result, seen, parent.id, order);
+    // Keep the cursor if the user has moved to an earlier event meanwhile.
     else if (lookedBack) arrive(result, get().cursor, parent.id);
     else if (arrive(result, order.watched || goesOn(get()) ? Math.min(get().cursor, seen) : seen, parent.id) && !byHand) goOn(result);
     return { ok: true, sentence: said.wentOn(lengthOf(branch), branch.stopped) };
   }
 
   /**
-   * Play on to where a run rests. Where nothing on the way is worth a stop one
-   * stays at the command itself, and has not looked back for that.
+   * Play to the end of a run. If no later event is worth a stop, the cursor stays at the command, and `rest`
+   * records that this counts as the end.
    * @param {Branch} branch
    */
   function goOn({ id, timeline }) {
@@ -251,8 +250,8 @@ export function makeSandbox(acts, catalogue, give) {
   }
 
   /**
-   * Where an order is carried out: what was meant for a moment at which a
-   * turn has been taken since belongs to that turn.
+   * Resolve the target of a queued command. If an earlier command has forked at the same event, this one
+   * joins that new branch.
    * @param {Order} order @returns {{parent: number, after: number, last: boolean, joins: boolean}}
    */
   function placeOf({ parent, cursor, after, joins }) {
@@ -264,24 +263,24 @@ export function makeSandbox(acts, catalogue, give) {
   }
 
   /**
-   * Stand where a command in the past shows. As long as one does, a further
-   * one belongs to the same turn.
+   * Show the event at which a command before the end takes effect. While the cursor stays there, further
+   * commands join the same branch.
    * @param {Branch} branch @param {number} cursor @param {number} from @param {Order} order
    */
-  function tookTurn(branch, cursor, from, { parent, cursor: given }) {
+  function showFork(branch, cursor, from, { parent, cursor: given }) {
     if (!arrive(branch, cursor, from)) return;
     set({ turn: { branch: branch.id, cursor: get().cursor, from: parent, given } });
     // The details view waits here for further commands; the stage shows the result at once.
     if (change.isStaged(get()) && !isByHand(branch.recipe)) goOn(branch);
   }
 
-  /** Whether the person, and not this room, has left the end for another moment. @param {number} cursor as it stood */
-  function hasLookedBack(cursor) {
+  /** Whether the user has moved the cursor away from the end. @param {number} cursor when the command was given */
+  function hasLeftEnd(cursor) {
     const now = get();
     return now.mode === "sandbox" && !atEnd(now) && now.cursor !== cursor && now.cursor !== placed;
   }
 
-  /** Bring what is shown into the sandbox, at its moment; and command something there. @param {Step} [step] */
+  /** Open the current run in the sandbox at the same event, and optionally give a command there. @param {Step} [step] */
   async function fork(step) {
     const app = get();
     if (app.mode !== "sandbox") {
@@ -296,14 +295,14 @@ export function makeSandbox(acts, catalogue, give) {
   }
 
   /**
-   * Let the engine make another turn of a branch, and put it beside it.
-   * @param {Branch} parent @param {Recipe} recipe @param {number} after how many lines they share
-   * @param {{name: string, seen: (branch: Branch) => number}} as `seen` is the line to look at
+   * Compute a recipe and add its run as a branch of `parent`.
+   * @param {Branch} parent @param {Recipe} recipe @param {number} after the number of events that they share
+   * @param {{name: string, seen: (branch: Branch) => number}} as `seen` returns the event to show
    */
   async function turn(parent, recipe, after, { name, seen }) {
     if (get().sandbox.branches.length >= MOST_BRANCHES) return acts.trouble(said.tooManyBranches);
     try {
-      const { branch, refused } = await made(recipe, said.forking, { parent: parent.id, at: after - 1, name });
+      const { branch, refused } = await computeBranch(recipe, said.forking, { parent: parent.id, at: after - 1, name });
       if (branchOf(parent.id) === undefined) return;
       if (refused.length > 0) acts.announce(refused[0].sentence);
       set({ branches: [...get().sandbox.branches, branch] });
@@ -313,7 +312,7 @@ export function makeSandbox(acts, catalogue, give) {
     }
   }
 
-  /** Take another turn here without a command yet: what waits at this moment becomes what waits. */
+  /** Fork at the cursor with manual delivery, so that the messages in flight there can be delivered one by one. */
   function rewind() {
     const parent = currentBranch(get().sandbox);
     if (parent === null) return;
@@ -323,7 +322,7 @@ export function makeSandbox(acts, catalogue, give) {
 
   const ways = makeWays({ ...acts, engine, set, turn, open });
 
-  /** Judge what is shown: a log that came without a verdict. */
+  /** Run the checker on the current log, which has no verdict. */
   async function judge() {
     const { timeline, meta } = get();
     if (timeline === null) return;
@@ -331,7 +330,7 @@ export function makeSandbox(acts, catalogue, give) {
     try {
       const lines = timeline.core.merged ?? (await timeline.text());
       const { verdict, why } = await (await engine()).judge(lines, meta);
-      // Whatever is shown by now, this belongs to what was asked about.
+      // Ignore the verdict if another run is shown by now.
       update((now) => (now.timeline === timeline ? { ...now, timeline: withWhy(withVerdict(timeline, verdict), why) } : now));
     } catch (error) {
       acts.trouble(sentenceOf(error));
@@ -383,23 +382,23 @@ export function makeSandbox(acts, catalogue, give) {
     fork,
     command,
     judge,
-    /** Judge what has just been opened without a verdict, if that costs no start of the engine. */
+    /** Check a newly opened log that has no verdict, but only if the engine is already running. */
     judgeIfReady() {
       const { sandbox, timeline } = get();
       if (sandbox.engine === "ready" && timeline !== null && timeline.verdict === null) void judge();
     },
-    /** After each drawing: whoever has gone on from where a command put them has left that turn, and that rest. @param {App} app */
+    /** Called after each render. Tracks the cursor, and clears `turn` and `rest` once it has moved. @param {App} app */
     drawn(app) {
       if (furthest?.timeline === app.timeline) furthest.cursor = Math.max(furthest.cursor, app.cursor);
       if (app.mode === "sandbox" && app.sandbox.rest !== null && !inRest(app)) set({ rest: null });
       if (app.mode === "sandbox" && app.sandbox.turn !== null && !inTurn(app)) set({ turn: null });
     },
-    /** Sandbox mode has been chosen. */
+    /** Called when the user switches to the sandbox. */
     enter() {
       void readVariants(/** @type {any} */ (acts));
       if (["off", "failed"].includes(get().sandbox.engine)) viewActs.start();
     },
-    /** Say early where there is none. */
+    /** Find out early whether an engine is available. */
     prepare: offered,
     /** @param {App} app */
     beside: (app) => sandboxBeside(app, viewActs),
@@ -415,15 +414,15 @@ export function makeSandbox(acts, catalogue, give) {
     held: (app) => heldList(app, { give, rewind }),
     /** @param {App} app @param {number} flight */
     messageActs: (app, flight) => messageSteps(app, flight, app.mode === "sandbox" ? give : (step) => void fork(step)),
-    /** Whether a message waits for a hand. @param {number} flight */
+    /** Whether a message is waiting for manual delivery. @param {number} flight */
     waits: (flight) => deliveryOf(get(), flight) !== null,
-    /** What one does where messages wait for a hand; nothing elsewhere. @param {App} app */
+    /** The hint for manual delivery; empty in other runs. @param {App} app */
     hint(app) {
       const branch = shownBranch(app);
       if (branch === null || !isByHand(branch.recipe)) return "";
       return atEnd(app) ? said.clickToDeliver : said.heldPast;
     },
-    /** By hand, who clicks a message delivers it. @param {number} flight @returns {boolean} whether it waited for that */
+    /** Deliver a clicked message, if it is waiting for manual delivery. @param {number} flight @returns {boolean} whether it was waiting */
     delivers(flight) {
       const step = deliveryOf(get(), flight);
       if (step !== null) give(step);

@@ -1,5 +1,4 @@
-// What sandbox mode shows beside the title and where there is no run yet: the
-// engine's start, and the form for a new run.
+// The sandbox's templates: the run's seed and size, the engine's start-up, and the form for a new run.
 
 /** @import {App} from "../state.js" */
 /** @import {Recipe} from "./state.js" */
@@ -17,7 +16,7 @@ import { sandbox as said } from "./words.js";
  * @property {() => void} start the engine
  * @property {(recipe: Recipe) => void} open
  * @property {() => void} making open the form for a new run, or close it
- * @property {() => void} back to the run that was open before this one
+ * @property {() => void} back return to the previous run
  * @property {(name: string, value: string) => void} fill
  */
 
@@ -28,7 +27,7 @@ export function sandboxBeside(app, act) {
   const { recipe } = branch;
   return html`
     <span class="chip">${said.seed} ${recipe.seed}</span>
-    ${recipe.variant === null ? nothing : html`<span class="chip warn" title=${doingOf(app, recipe.variant)}>${recipe.variant}</span>`}
+    ${recipe.variant === null ? nothing : html`<span class="chip warn" title=${describeVariant(app, recipe.variant)}>${recipe.variant}</span>`}
     <span class="chip">${words.counted(app.timeline.length, "event")}</span>
     ${app.sandbox.busy === null ? nothing : html`<span class="chip busy-chip" role="status">${app.sandbox.busy}</span>`}
     ${back(app, act)}
@@ -36,7 +35,7 @@ export function sandboxBeside(app, act) {
   `;
 }
 
-/** The run that this one has replaced. @param {App} app @param {SandboxActs} act */
+/** The button that returns to the previous run. @param {App} app @param {SandboxActs} act */
 function back({ sandbox: { before, busy } }, act) {
   if (before === null) return nothing;
   const { branches } = before;
@@ -57,7 +56,7 @@ export function sandboxStage(app, act) {
   `;
 }
 
-/** A link or a form leads to a run that is not there yet. @param {App} app @param {Recipe} recipe @param {SandboxActs} act */
+/** The placeholder while a run is being computed. @param {App} app @param {Recipe} recipe @param {SandboxActs} act */
 function opening(app, { seed, nodes, commands, scenario }, act) {
   return html`
     <section class="card start opening" aria-labelledby="sandbox-title">
@@ -117,25 +116,25 @@ function form(app, act) {
 }
 
 /**
- * The broken variants that stories know of: what each does, as far as that has
- * been read, and else its name.
+ * List the variants that have a story, each with its description, or its name until the descriptions have
+ * loaded.
  * @param {App} app @returns {[string, string][]}
  */
 function variants(app) {
   const names = new Set((app.stories ?? []).map((story) => story.variant).filter((name) => typeof name === "string"));
-  const titled = [...names].map((name) => /** @type {[string, string]} */ ([name, doingOf(app, /** @type {string} */ (name)) || name]));
+  const titled = [...names].map((name) => /** @type {[string, string]} */ ([name, describeVariant(app, /** @type {string} */ (name)) || name]));
   return titled.sort((one, other) => (one[1] < other[1] ? -1 : 1));
 }
 
-/** What a broken variant does, in a sentence; "" where that is not known. @param {App} app @param {string} variant @returns {string} */
-function doingOf({ learn }, variant) {
+/** Return the description of a variant, or "" if it is not loaded. @param {App} app @param {string} variant @returns {string} */
+function describeVariant({ learn }, variant) {
   const found = /** @type {{name: string, change: string}[]} */ (learn.variants ?? []).find(({ name }) => name === variant);
   return found?.change ?? "";
 }
 
-/** The variant that is chosen, in full: a field has no room for it on a phone. @param {App} app */
+/** Describe the selected variant in full, because the select is too narrow for that on a phone. @param {App} app */
 function chosenVariant(app) {
   const { variant } = app.sandbox.form;
   if (!variant) return nothing;
-  return html`<p class="small chosen-variant">${doingOf(app, variant)} <code class="muted">${variant}</code></p>`;
+  return html`<p class="small chosen-variant">${describeVariant(app, variant)} <code class="muted">${variant}</code></p>`;
 }

@@ -1,5 +1,4 @@
-// What can still come of a moment: the explorer is asked, and the way that it
-// has found can be taken.
+// "Explore from here": runs the model checker from the current event, and opens its counterexample.
 
 /** @import {Acts} from "../shell/acts.js" */
 /** @import {Branch, Recipe, Sandbox} from "./state.js" */
@@ -11,7 +10,7 @@ import { currentBranch } from "./state.js";
 import { sandbox as said } from "./words.js";
 
 /**
- * @typedef {object} RoomActs what the sandbox's room can do
+ * @typedef {object} RoomActs the sandbox's actions that are used here
  * @property {(part: Partial<Sandbox>) => void} set
  * @property {(parent: Branch, recipe: Recipe, after: number, as: {name: string, seen: (branch: Branch) => number}) => Promise<void>} turn
  * @property {(recipe: Recipe) => Promise<void>} open
@@ -30,7 +29,7 @@ export function makeWays({ get, trouble, engine, set, turn, open }) {
       const request = { ...(app.recipe === null ? { jsonl: app.timeline.core.merged ?? (await app.timeline.text()), run: app.meta } : { recipe: app.recipe }), at, ...bounds };
       const answer = await (await engine()).whatif(request);
       set({ busy: null, whatif: { at: app.cursor, branch: branch?.id ?? -1, answer } });
-      // The answer opens below the button, and the panel may end there.
+      // The result appears below the button, which may be outside the visible part of the panel.
       void drawn().then(() => document.querySelector(".explore .answer")?.scrollIntoView({ block: "nearest" }));
     } catch (error) {
       set({ busy: null });
@@ -38,7 +37,7 @@ export function makeWays({ get, trouble, engine, set, turn, open }) {
     }
   }
 
-  /** The shortest way to what goes wrong: a branch of the run, or a run of its own for a log without a recipe. */
+  /** Open the counterexample as a branch, or as a new run if the log has no recipe. */
   function take() {
     const { whatif, branches } = get().sandbox;
     /** @type {{recipe: Recipe, after: number} | null | undefined} */

@@ -1,5 +1,5 @@
-// Commands, whoever carries them out: live mode sends them to the server, the
-// sandbox gives them to its engine, and a recorded run has none.
+// Dispatches commands: to the server for a live cluster, or to the engine in the sandbox. A recorded run
+// accepts none.
 
 /** @import {App} from "../state.js" */
 /** @import {State} from "../log/types.d.ts" */
@@ -40,7 +40,7 @@ export function makeCommands(acts, live, sandbox) {
   /** @param {(now: App["command"]) => App["command"]} step */
   const set = (step) => update((now) => ({ ...now, command: step(now.command) }));
 
-  /** Give a command, and tell what became of it. @param {Step} step @param {number} [cursor] */
+  /** Give a command, and report its outcome. @param {Step} step @param {number} [cursor] */
   async function give(step, cursor) {
     const { mode } = get();
     if (mode !== "live" && mode !== "sandbox") return acts.announce(sandboxSaid.recorded);
@@ -48,15 +48,15 @@ export function makeCommands(acts, live, sandbox) {
     const id = nextId;
     const text = told(step);
     set((now) => given(now, { id, step, text }));
-    // The panel tells what becomes of it, to a screen reader too.
+    // The panel reports the outcome, also to screen readers.
     update((now) => ({ ...now, picked: [], panel: "do", ...(change.isStaged(now) ? { node: null, selected: -1 } : {}) }));
     // A live command acts on the present, so the stage returns there to show its result.
     if (mode === "live" && change.isStaged(get()) && !get().live.following) live.goLive();
     const answer = await (mode === "live" ? live.command(step) : sandbox.command(step, cursor)).catch((error) => ({ ok: false, sentence: sentenceOf(error) }));
     set((now) => answered(now, id, answer.ok, answer.sentence));
-    // On the stage one sees what comes of it; what is refused must be said.
+    // The stage shows a command's effect, so only a refusal needs a message.
     if (change.isStaged(get()) && !answer.ok) acts.announce(answer.sentence);
-    // Whoever pressed a button further down sees what became of it; who used a key looks elsewhere.
+    // After a click in the panel, scroll to the outcome. A keyboard shortcut does not scroll.
     if (document.activeElement?.closest("#panel")) {
       void drawn().then(() => document.querySelector(".commands > .sent")?.scrollIntoView({ block: "nearest" }));
     }
@@ -68,7 +68,7 @@ export function makeCommands(acts, live, sandbox) {
     ask(/** @type {Step} */ step) {
       set((now) => ({ ...now, asking: { step, text: told(step) }, form: null }));
       update((now) => ({ ...now, panel: "do" }));
-      // Enter then does it; Escape leaves it.
+      // Enter then confirms, and Escape cancels.
       void drawn().then(() => document.getElementById("confirm")?.focus());
     },
     confirm() {
@@ -82,10 +82,10 @@ export function makeCommands(acts, live, sandbox) {
     mark: (/** @type {string} */ node) => update((now) => change.nodeMarked(now, node)),
   };
 
-  /** Whoever commands something in a recorded run takes it into the sandbox, from this moment on. */
+  /** A command in a recorded run forks it into the sandbox at the current event. */
   const forking = { ...act, give: (/** @type {Step} */ step) => acts.fork(step) };
 
-  /** What can be commanded, and who carries it out; null where nothing can. @param {App} app @returns {{world: World, by: typeof act} | null} */
+  /** Return the cluster that takes commands and the actions that give them, or null if there is none. @param {App} app @returns {{world: World, by: typeof act} | null} */
   function commanded(app) {
     const world = worldOf(app);
     if (world !== null) return { world, by: act };
@@ -102,7 +102,7 @@ export function makeCommands(acts, live, sandbox) {
     if (can === null) return app.mode === "live" || app.timeline === null ? undefined : acts.announce(sandboxSaid.recorded);
     const { world, by } = can;
     if (key === "split") {
-      // Without marks it asks who stands where.
+      // If no nodes are marked, ask for the two sides.
       const step = partitionStep(app.picked, world.members);
       if (step === null && change.isStaged(app)) return acts.announce(said.markFirst);
       return step === null ? by.open("partition") : by.give(step);
@@ -115,7 +115,7 @@ export function makeCommands(acts, live, sandbox) {
     if (key === "kill") order({ [statusOf(app, app.node) === "down" ? "start" : "kill"]: app.node }, world, by);
   }
 
-  /** What can be done to the node or the message that is selected on the stage; in the details it stands in a card. @param {App} app */
+  /** The menu of the node or message that is selected on the stage. The details view shows a message in a card instead. @param {App} app */
   function menu(app) {
     const { timeline, node, selected } = app;
     if (timeline === null || (app.details && selected >= 0)) return nothing;
@@ -167,12 +167,12 @@ export function makeCommands(acts, live, sandbox) {
   };
 }
 
-/** As the ring and the buttons tell it: a key must do what they promise. @param {App} app @param {string} node */
+/** Return the status that the buttons use, so that a shortcut does the same as its button. @param {App} app @param {string} node */
 function statusOf(app, node) {
   return (app.timeline === null ? null : shownState(app, stateAt(app.timeline, app.cursor)))?.nodes[node]?.status ?? "up";
 }
 
-/** What can be commanded now; null where nothing can. @param {App} app @returns {World | null} */
+/** Describe the cluster that takes commands, or return null if there is none. @param {App} app @returns {World | null} */
 function worldOf(app) {
   if (app.mode === "live") {
     const { info, token, ended } = app.live;
@@ -199,7 +199,7 @@ function asFault({ name, text, verb }) {
   return { name, text, held: verb === "hold" };
 }
 
-/** The faults of the network in force at the cursor. @param {App} app */
+/** List the network faults that are active at the cursor. @param {App} app */
 function faultsIn({ timeline, cursor }) {
   if (timeline === null) return [];
   return stateAt(timeline, cursor).faults.flatMap(({ fault, detail }) => {
@@ -224,12 +224,12 @@ function panel(app, state, act, sandbox, acts) {
   return recorded(app, sandbox, acts);
 }
 
-/** What goes on is commanded as it is now, or in the end, and not as it is at the cursor. @param {App} app @param {State | null} state */
+/** Return the state that a command acts on: the latest one for a live cluster or a queued command, or else the one at the cursor. @param {App} app @param {State | null} state */
 function shownState(app, state) {
   return app.timeline !== null && (app.mode === "live" || goesOn(app)) ? stateAt(app.timeline, app.timeline.length - 1) : state;
 }
 
-/** What the buttons hit. @param {App} app @param {World} world @param {Acts} acts */
+/** Say which cluster or event a command will act on. @param {App} app @param {World} world @param {Acts} acts */
 function banner(app, world, acts) {
   if (app.mode === "live" && app.live.feed === "lost") return html`<p class="small hit cut-off" role="status">${liveSaid.cutOff}</p>`;
   if (app.mode === "live") return html`<p class="small hit">${said.liveNow(world.kind, liveSaid.where(world.kind, world.members))}.</p>`;
@@ -241,7 +241,7 @@ function banner(app, world, acts) {
   return html`${wrong}<p class="small hit">${where} <button class="primary" @click=${() => acts.go(end - 1)}>${said.toEnd}</button></p>`;
 }
 
-/** Play stops at a violation, and the commands stay: where it is told, and that it is no end. @param {App} app @param {Acts} acts */
+/** Explain why playback stopped at a violation, and link to the evidence. @param {App} app @param {Acts} acts */
 function brokenHere(app, acts) {
   const here = app.timeline === null ? [] : marksAt(app).violations.filter((violation) => violation.at === app.cursor);
   if (here.length === 0) return nothing;
