@@ -1,4 +1,4 @@
-"""A recorded run in light and dark, wide and narrow, and for those who cannot see: axe finds nothing."""
+"""Accessibility of a recorded run, in both themes and at several widths."""
 
 from collections.abc import Iterator
 from typing import Final
@@ -97,7 +97,7 @@ class TestAccess:
         expect(page.locator(".sentence")).to_be_visible()
         assert page.evaluate(theme) == "light"
 
-    def test_what_happens_is_told_to_those_who_cannot_see(self, shared: Page) -> None:
+    def test_events_are_announced_to_screen_readers(self, shared: Page) -> None:
         """One polite sentence, not too often, and the last one always."""
         lines = recorded("local-partition")
         page = reopened(shared, run(PARTITION))

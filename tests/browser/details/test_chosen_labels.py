@@ -19,9 +19,7 @@ class TestTheMomentOfChoice:
         expect(one).to_contain_text(re.compile(r"apple\s*\S at \d+\.\d+ ms, and it is not chosen"))
         expect(page.locator(".choice")).not_to_contain_text("+")
 
-    def test_each_node_is_told_with_the_value_that_it_learned_where_they_differ(
-        self, shared: Page
-    ) -> None:
+    def test_differing_learned_values_are_shown_per_node(self, shared: Page) -> None:
         """Pear is chosen; n1 had learned apple long before, and n5 pear after it."""
         page = reopened(shared, "#exhibit=minority.4")
         expect(page.locator(".choice .chosen")).to_contain_text("pear at 1.n5")

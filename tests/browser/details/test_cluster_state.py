@@ -1,4 +1,4 @@
-"""What the page tells of the cluster is what Python's own fold says of that moment."""
+"""The cluster state in the web UI matches Python's reducer at the same event."""
 
 from collections.abc import Iterator
 from typing import Any, Final
@@ -150,7 +150,7 @@ def values(lines: list[Line]) -> list[str]:
 
 
 @pytest.mark.parametrize("run", LOGS)
-def test_meters_and_ring_say_what_is_so_at_every_turning_point(shared: Page, run: str) -> None:
+def test_meters_and_ring_match_the_state_at_every_key_moment(shared: Page, run: str) -> None:
     """Dots, counts and quorums; promises, what a node knows, what its disk holds, who is down."""
     lines = recorded(LOGS[run])
     (told,) = ask_node(SCRIPT, {"ask": "values", "runs": [values(lines)]})["runs"]

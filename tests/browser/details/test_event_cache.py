@@ -57,7 +57,7 @@ def without_worker(tab: Tab) -> None:
 
 
 @pytest.mark.parametrize("packed", [True, False] if THOROUGH else [True])
-def test_an_old_line_of_a_live_run_tells_what_it_did_and_why(
+def test_an_old_event_of_a_live_run_shows_its_changes_and_explanation(
     browser: Browser, lines: Path, packed: bool
 ) -> None:
     """Scrubbed back to it, it comes back from the shelf: nothing is asked of the server."""
@@ -102,9 +102,7 @@ def test_an_old_line_of_a_live_run_tells_what_it_did_and_why(
         expect(tab.locator(".card.notice", has_text="without their details")).to_have_count(0)
 
 
-def test_the_page_says_that_lines_cannot_be_had_and_tries_again(
-    browser: Browser, tmp_path: Path
-) -> None:
+def test_a_failed_load_of_events_is_reported_and_retried(browser: Browser, tmp_path: Path) -> None:
     """The server of a long run is gone for a while; what the index knows is shown meanwhile."""
     told = list(log_lines(25_000))
     write_run(tmp_path, RUN, told, title="A long one")

@@ -1,4 +1,4 @@
-"""The list of events, and a run of very many."""
+"""The list of events, including that of a very long run."""
 
 import re
 

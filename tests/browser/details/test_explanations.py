@@ -1,4 +1,4 @@
-"""*Why?* on the page is what the checker says of the same log, word for word."""
+"""The explanations in the web UI match the checker's, word for word."""
 
 import json
 from collections.abc import Iterator
@@ -85,7 +85,7 @@ def test_a_story_says_why(
         shown(page, f"#story={story}", {**why, "line": name}, lines)
 
 
-def test_an_accept_that_no_rule_justifies_is_said_to_be_none(shared: Page, tmp_path: Path) -> None:
+def test_an_unjustified_accept_is_marked(shared: Page, tmp_path: Path) -> None:
     """Exactly where a rule is broken; whatever is in order there is told as a reason."""
     lines = scripted("R4-ignores-reported-values")
     whys = explained(tmp_path, lines)
@@ -118,7 +118,7 @@ def test_what_the_page_reads_is_what_the_checker_says(
     context.close()
 
 
-def test_one_step_is_not_justified_and_explained_at_once(shared: Page, tmp_path: Path) -> None:
+def test_a_violated_rule_is_listed_before_one_that_holds(shared: Page, tmp_path: Path) -> None:
     """What else there is to say of a step that breaks a rule is no answer to "why?"."""
     story = "broken--skips-phase-1-shortest"
     lines = [json.loads(row) for row in story_files(story)["events.jsonl"].splitlines()]
@@ -131,7 +131,9 @@ def test_one_step_is_not_justified_and_explained_at_once(shared: Page, tmp_path:
     expect(answers.locator(".why-mark")).to_have_text(["Not justified:", "Also here:"])
 
 
-def test_two_values_are_told_as_what_they_are(shared: Page, tmp_path: Path) -> None:
+def test_two_chosen_values_are_shown_as_an_agreement_violation(
+    shared: Page, tmp_path: Path
+) -> None:
     """The write that completes a second quorum is no step that lacks a justification."""
     story = "broken--skips-phase-1-by-hand"
     lines = [json.loads(row) for row in story_files(story)["events.jsonl"].splitlines()]

@@ -1,4 +1,4 @@
-"""Where things stand on the ring and in the space-time view, in a real browser."""
+"""Positions on the ring and in the space-time view, in a browser."""
 
 import re
 from itertools import combinations
@@ -57,7 +57,7 @@ def written(page: Page) -> list[dict[str, Any]]:
     return found
 
 
-def test_seats_and_lanes_stay_by_number_whatever_wall_stands(shared: Page) -> None:
+def test_nodes_and_lanes_keep_their_order_in_a_partition(shared: Page) -> None:
     """Whoever looks must not lose which node is which: here a wall parts n1 and n2 from the rest."""
     page = reopened(shared, "#tour=1")
     expect(page.locator(".ring .node")).to_have_count(5)
@@ -88,7 +88,7 @@ _WALLS: Final = (
 )
 
 
-def test_a_wall_says_who_is_parted_from_whom(shared: Page) -> None:
+def test_a_partition_label_names_its_sides(shared: Page) -> None:
     """Also where its sides are no neighbours, or where there is a way round it."""
     page = shared
     for cuts, told in _WALLS:
@@ -141,7 +141,7 @@ def overlapping(texts: list[dict[str, Any]], words: list[str]) -> list[tuple[str
     ]
 
 
-def test_no_word_lies_on_a_chapter_or_is_cut_at_the_edge(shared: Page) -> None:
+def test_no_label_overlaps_a_step_title_or_is_clipped(shared: Page) -> None:
     """What broke a rule, what is chosen, and what must be pushed at the very end of what is shown."""
     page = reopened(shared, "#story=broken--number-reused-by-hand")
     page.keyboard.press("End")
@@ -206,7 +206,7 @@ def test_the_list_says_for_how_many_events_it_stands(shared: Page) -> None:
     assert page.locator("#events-title").inner_text().endswith(f" for {count} events")
 
 
-def test_a_riddle_is_not_answered_beside_it(shared: Page) -> None:
+def test_later_events_are_hidden_during_a_prediction(shared: Page) -> None:
     """The verdict on the whole run and what is to come wait until one goes on, or asks for it."""
     page = reopened(shared, "#story=tour")
     expect(page.locator(".predict")).to_contain_text("How many values will be chosen?")
@@ -228,7 +228,7 @@ def test_a_riddle_is_not_answered_beside_it(shared: Page) -> None:
     expect(shown).to_have_attribute("aria-pressed", "true")
 
 
-def test_a_scene_fills_the_room_that_it_has_in_the_end(shared: Page) -> None:
+def test_a_scene_fits_the_final_width_of_the_view(shared: Page) -> None:
     """Its caption takes a column of its own, once it is there; and the window may change."""
     page = reopened(shared, "#tour=2.4")
     expect(page.locator(".caption")).to_contain_text("before n5 could outbid it")

@@ -66,7 +66,7 @@ def told_keys(labels: list[str]) -> set[str]:
 
 
 class TestHelp:
-    def test_every_key_that_is_bound_stands_in_the_help(self, shared: Page) -> None:
+    def test_every_shortcut_is_listed_in_the_help(self, shared: Page) -> None:
         """Also those of the tour; the sheet opens by one of them, and closes by another."""
         page = reopened(shared, f"#run={RUN}")
         bound = page.evaluate(_BOUND)
@@ -87,10 +87,10 @@ class TestHelp:
         """Beside its words; and what is seen from far out."""
         page = reopened(shared, f"#run={RUN}")
         page.keyboard.press("?")
-        strip = page.get_by_role("list", name="Key moments, on the strip above the space-time view")
-        expect(strip.locator("li")).to_have_count(13)
+        strip = page.get_by_role("list", name="Key moments")
+        expect(strip.locator("li")).to_have_count(17)
         pictures = strip.locator("li svg").evaluate_all("all => all.map(one => one.innerHTML)")
-        assert len(set(pictures)) == 13
+        assert len(set(pictures)) == 17
         expect(strip).to_contain_text("Majority of Promises")
         expect(
             page.get_by_role("list", name="In the space-time view, zoomed out").locator("li")
@@ -98,7 +98,7 @@ class TestHelp:
 
 
 class TestFocus:
-    def test_keys_go_on_after_the_scrubber_was_dragged(self, shared: Page) -> None:
+    def test_shortcuts_work_after_dragging_the_scrubber(self, shared: Page) -> None:
         """It has the focus then, and keeps its arrows; the rest is the page's."""
         page = reopened(shared, f"#run={RUN}")
         scrubber = page.get_by_role("slider", name="Event")
@@ -138,7 +138,7 @@ class TestFocus:
         page.keyboard.press("b")
         expect(page).to_have_url(re.compile(f"{re.escape(before)}$"))
 
-    def test_a_list_keeps_what_leads_to_its_options(self, shared: Page) -> None:
+    def test_a_list_handles_the_keys_that_select_its_options(self, shared: Page) -> None:
         """Typing “t” chooses “the story” and leaves the axis; a key that no option has goes to the page."""
         page = reopened(shared, f"#run={RUN}")
         shown = page.get_by_label("Show", exact=True)
@@ -197,7 +197,7 @@ def on_canvas(page: Page, part: float = 0.5) -> tuple[float, float]:
 
 
 class TestView:
-    def test_f_fits_and_plus_and_minus_zoom(self, viewed: Page) -> None:
+    def test_zero_fits_and_plus_and_minus_zoom(self, viewed: Page) -> None:
         """In and out by the same step, about the middle."""
         page = viewed
         left, wide = sight(page)
@@ -240,7 +240,7 @@ class TestView:
             assert (there[0] > left + 5) == (end < begin)
         assert sight(page) == pytest.approx((left, wide), abs=1)
 
-    def test_comma_and_full_stop_pan_as_a_drag_does(self, viewed: Page) -> None:
+    def test_angle_brackets_pan_as_a_drag_does(self, viewed: Page) -> None:
         """By a third of what is in sight, and no further than the run goes."""
         page = viewed
         page.keyboard.press("<")
@@ -262,7 +262,7 @@ class TestView:
 
 
 class TestTelling:
-    def test_a_screen_reader_is_told_politely_and_not_too_often(self, shared: Page) -> None:
+    def test_announcements_are_polite_and_throttled(self, shared: Page) -> None:
         """Between two sentences lies the pause that is promised; of what came between, the last is told."""
         page = reopened(shared, f"#run={RUN}")
         live = page.locator("#live")

@@ -1,4 +1,4 @@
-"""The lanes in a real browser: whatever stands beside and below them, they are in sight and stay in place."""
+"""The lanes stay visible and in place, whatever is shown beside and below them."""
 
 from typing import Any, Final
 

@@ -34,13 +34,13 @@ _SHELVED = """async () => {
 }"""
 
 
-def test_the_text_of_old_lines_lies_packed(visit: Visit) -> None:
+def test_old_events_are_stored_compressed(visit: Visit) -> None:
     """It can be had before the worker has packed it, and after, of several runs, and nothing else."""
     tab = visit(f"#run={RUN}")
     assert tab.evaluate(_SHELVED) == [True, True, True]
 
 
-def test_the_page_marks_when_a_run_stands_there_first(visit: Visit) -> None:
+def test_the_first_drawing_of_a_run_sets_a_performance_mark(visit: Visit) -> None:
     """The measure of how soon something can be seen; to move in the run is no new run."""
     tab = visit(f"#run={RUN}")
     marks = "performance.getEntriesByName('run drawn').length"

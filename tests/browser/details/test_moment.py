@@ -1,4 +1,4 @@
-"""What the page shows of a moment: memory beside disk, the choice, walls, messages and their causes."""
+"""The details of one event: acceptor state, the chosen value, partitions, messages and causes."""
 
 import json
 import re
@@ -22,7 +22,7 @@ def address(three_runs: str) -> str:
 
 
 class TestViews:
-    def test_memory_stands_beside_disk(self, shared: Page) -> None:
+    def test_memory_is_shown_beside_disk(self, shared: Page) -> None:
         """In memory only until the sync has returned; lost with a kill while the disk stays."""
         lines = recorded("local-crash-after-promise")
         heard, killed = place(lines, "prepare_received"), place(lines, "failpoint_hit")
@@ -35,7 +35,7 @@ class TestViews:
         expect(cells.nth(1)).to_have_text(re.compile(r"\d+\.n\d"))
         expect(page.locator(".ring .node.down")).to_have_count(1)
 
-    def test_the_choice_stands_beside_who_learned_when(self, shared: Page) -> None:
+    def test_the_chosen_value_is_shown_with_when_each_node_learned(self, shared: Page) -> None:
         """Chosen is a fact about the cluster; learned is one node's."""
         lines = recorded("local-partition")
         page = reopened(shared, run(PARTITION))
@@ -50,7 +50,7 @@ class TestViews:
         (last,) = (narrate(line) for line in learned if line["node"] == "n5")
         expect(page.locator(".sentence")).to_have_text(last, use_inner_text=True)
 
-    def test_a_wall_and_its_fault_are_shown_while_they_last(self, shared: Page) -> None:
+    def test_a_partition_and_its_fault_are_shown_while_active(self, shared: Page) -> None:
         """From the line that confirms it to the one that says it is over."""
         lines = recorded("local-partition")
         during, over = place(lines, "fault_applied"), place(lines, "fault_undone")
@@ -75,7 +75,7 @@ class TestViews:
         click_an_arrow(page, 95, apart=9)
         expect(page.locator(".message")).to_be_visible()
 
-    def test_causes_and_consequences_are_lit_and_linked(self, shared: Page) -> None:
+    def test_causes_and_effects_are_highlighted_and_linked(self, shared: Page) -> None:
         """What led to a promise is the Prepare that its node had heard."""
         lines = recorded("local-partition")
         sent = place(lines, "promise_sent")

@@ -23,7 +23,7 @@ def address(world, tmp_path_factory):
         yield url
 
 
-def test_the_page_tells_of_a_passed_wish(world, shared):
+def test_a_forwarded_request_is_described(world, shared):
     """In the catalogue's words."""
     at = line_id(world.lines[place(world.lines, "wish_passed")])
     expect(reopened(shared, run(RUN, at=at)).locator("body")).to_contain_text("n3 is non-voting")

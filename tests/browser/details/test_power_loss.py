@@ -1,4 +1,4 @@
-"""What a power loss leaves on a disk is no line's to say before the disk is read."""
+"""After a power loss, a disk's content is shown as uncertain until the disk is read."""
 
 import json
 
@@ -22,7 +22,7 @@ def unsure(page: Page, lines: list[Line], event: str, node: str) -> list[str]:
     return [text.split("?")[0].strip() for text in row.locator(".unsure").all_inner_texts()]
 
 
-def test_the_disk_of_a_node_without_power_is_not_claimed(visit: Visit) -> None:
+def test_the_disk_is_marked_uncertain_after_a_power_loss(visit: Visit) -> None:
     """It said that it had synced; a disk that lies has nothing, as its start shows."""
     lines = [json.loads(row) for row in story_files(STORY)["events.jsonl"].splitlines()]
     page = visit(f"#story={STORY}")

@@ -122,7 +122,7 @@ class TestPanel:
         page.get_by_role("button", name="Remove this message").click()
         expect(page.locator("#find-text")).to_have_value("accept")
 
-    def test_what_is_found_is_lit_in_the_drawing(self, opened: Page) -> None:
+    def test_matches_are_highlighted_in_the_drawing(self, opened: Page) -> None:
         """The drawing changes with the query, and comes back without it."""
         page = searching(opened)
         # Its first line asks for a guess, and what is to come is hidden there.
@@ -149,7 +149,7 @@ class TestPanel:
         assert [text for text in texts if "accept" not in text.lower()] == []
         page.get_by_label("Show only matches in the event list").uncheck()
 
-    def test_values_of_strangers_are_text(self, opened: Page) -> None:
+    def test_untrusted_values_stay_text(self, opened: Page) -> None:
         """In results and in errors."""
         page = searching(opened, text="<img/src=x>")
         expect(page.locator("#find-error")).to_contain_text("<")

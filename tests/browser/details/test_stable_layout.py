@@ -1,4 +1,4 @@
-"""What a moment has to say is there to be read, and what one presses stays in its place."""
+"""The details stay readable, and controls stay in place during stepping."""
 
 import re
 from typing import Any, Final
@@ -46,7 +46,7 @@ def box(place: Locator) -> tuple[float, float, float]:
 
 
 @pytest.mark.parametrize("hash_", ["", "#story=basic"])
-def test_what_changes_in_memory_is_in_sight_on_a_desk(shared: Page, hash_: str) -> None:
+def test_memory_changes_are_visible_on_a_desktop(shared: Page, hash_: str) -> None:
     """Nobody has to guess that its card scrolls: it is what the moment is about."""
     page = opened(shared, hash_, DESK)
     seen = 0
@@ -129,7 +129,7 @@ def test_the_table_shows_that_it_goes_on_to_the_right(shared: Page) -> None:
     ("hash_", "field"), [("#story=basic", "#filter-text"), ("#variants", "#variant-text")]
 )
 @pytest.mark.parametrize("size", [DESK, PHONE])
-def test_hints_in_fields_are_read_to_their_end(
+def test_placeholders_are_not_clipped(
     shared: Page, hash_: str, field: str, size: ViewportSize
 ) -> None:
     """What a hint leaves out nobody can ask for."""
@@ -150,7 +150,7 @@ def test_hints_in_fields_are_read_to_their_end(
     assert room >= wanted
 
 
-def test_the_key_that_goes_on_goes_on_from_the_end_of_a_guide(shared: Page) -> None:
+def test_the_next_key_continues_from_the_end_of_a_guide(shared: Page) -> None:
     """As its button does: to the next exhibit, and out of the last one."""
     page = opened(shared, "#tour=6.2", DESK)
     guide = page.locator(".guide")

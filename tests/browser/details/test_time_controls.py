@@ -1,4 +1,4 @@
-"""Time: steps forwards and backwards, turning points, the scrubber, and play."""
+"""Stepping forwards and backwards, key moments, the scrubber and playback."""
 
 import re
 
@@ -45,7 +45,7 @@ class TestTime:
             expect(page.locator(".sentence")).to_have_text(expected[0], use_inner_text=True)
             assert moment(page) == expected
 
-    def test_turning_points_are_those_of_the_fold(self, shared: Page) -> None:
+    def test_key_moments_match_the_reducer(self, shared: Page) -> None:
         """Shift and an arrow go from one to the next; the last step goes to the end."""
         lines = recorded("local-partition")
         page = reopened(shared, run(PARTITION))
@@ -80,9 +80,7 @@ class TestTime:
         expect(page.get_by_role("button", name="▶ Play")).to_be_visible()
         assert page.locator(".happening h2").inner_text() == violated
 
-    def test_where_motion_is_unwelcome_play_jumps_between_turning_points(
-        self, visit: Visit
-    ) -> None:
+    def test_with_reduced_motion_playback_jumps_between_key_moments(self, visit: Visit) -> None:
         """Nothing moves in between."""
         stops = points(recorded("local-partition"))[:3]
         page = visit(

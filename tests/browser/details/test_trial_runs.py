@@ -1,4 +1,4 @@
-"""The page shows a stranger's run, says what is guessed, and counts nothing unseen as kept."""
+"""A trial's run: the web UI says which state is inferred and which rules are not checked."""
 
 import pytest
 from playwright.sync_api import expect
@@ -27,7 +27,7 @@ def address(folders):
 
 
 @pytest.mark.parametrize("size", ["laptop", "phone"])
-def test_the_stage_tells_each_reply_of_an_acceptor(visit, folders, size):
+def test_the_stage_describes_each_reply_of_an_acceptor(visit, folders, size):
     """And claims nothing of its disk."""
     page = visit(run(folders[0].name), viewport=SIZES[size])
     said = " ".join(walk(page))
@@ -37,7 +37,7 @@ def test_the_stage_tells_each_reply_of_an_acceptor(visit, folders, size):
     expect(page.locator(".verdict-sign")).to_have_text("Safety violated")
 
 
-def test_the_verdict_says_what_is_not_judged(visit, folders):
+def test_the_verdict_lists_the_rules_that_are_not_checked(visit, folders):
     """With the reason, and without a tick."""
     page = visit(run(folders[1].name))
     assert "disk" not in " ".join(walk(page))

@@ -1,4 +1,4 @@
-"""The verdict of a recorded run: at each moment, with the events that prove it, and why there may be none."""
+"""The verdict of a recorded run at each event, with its evidence or the reason why it is unknown."""
 
 import json
 import re
@@ -55,7 +55,7 @@ class TestVerdict:
         expect(page.locator(".happening h2")).to_have_text(violated, use_inner_text=True)
         expect(page.locator(".rules .rule-violated")).to_contain_text("R4")
 
-    def test_what_was_due_is_told_by_the_rule_alone(self, shared: Page) -> None:
+    def test_the_expected_behaviour_is_stated_by_the_rule_alone(self, shared: Page) -> None:
         """n3 pushes the lower of two reports, and believes that it must: the headline does not."""
         page = reopened(shared, "#story=broken--lowest-report-by-hand")
         violations = page.locator(".violations > li")
@@ -68,7 +68,7 @@ class TestVerdict:
         expect(page.locator(".sentence")).to_have_text("n3 sends Accept(1.n3, 'apple') to n1.")
         expect(page.locator(".happening .chip.point")).to_have_text("Violation")
 
-    def test_a_run_that_could_not_be_judged_says_why(self, shared: Page) -> None:
+    def test_a_run_that_could_not_be_checked_says_why(self, shared: Page) -> None:
         """Unknown is not ok."""
         page = reopened(shared, run(PARTITION))
         # Beside the question that the run opens with no verdict is shown.
@@ -103,7 +103,7 @@ class TestVerdict:
         items.nth(0).get_by_role("button").click()
         expect(page.locator(".sentence")).to_have_text(narrate(lines[at]), use_inner_text=True)
 
-    def test_a_recorded_run_leads_to_the_shortest_that_breaks_the_same(
+    def test_a_recorded_run_links_to_the_shortest_counterexample(
         self, shared: Page, tmp_path: Path
     ) -> None:
         """Of the same variant, whichever scenario it was; a run of none has no such link."""

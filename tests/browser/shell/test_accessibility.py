@@ -1,4 +1,4 @@
-"""Who has only a finger, a phone, a dark screen or a screen reader: the views that other tests leave out."""
+"""Touch input, phones, the dark theme and axe checks, for views that other tests omit."""
 
 from collections.abc import Callable, Iterator
 from typing import Final
@@ -65,7 +65,7 @@ class TestAxe:
         assert_accessible(page)
         assert page.evaluate("document.documentElement.scrollWidth") <= 390
 
-    def test_from_far_out(self, visit: Callable[..., Page]) -> None:
+    def test_the_zoomed_out_view(self, visit: Callable[..., Page]) -> None:
         """Where single messages can no longer be told apart."""
         page = visit(reduced_motion="reduce")
         drop(page, {"long.jsonl": text_of(long_run(16_000))})

@@ -1,4 +1,4 @@
-"""What the page does alike wherever the events come from.
+"""The web UI behaves the same for every source of events.
 
 A served run, a dropped log, a story, a counterexample, a live run and the
 sandbox are watched, searched, compared and shared by the same buttons and
@@ -154,7 +154,7 @@ def shown(opened: Shown) -> Shown:
     return opened
 
 
-def test_one_goes_through_it_forwards_and_backwards(shown: Shown) -> None:
+def test_stepping_forwards_and_backwards(shown: Shown) -> None:
     """By event, by turning point, to both ends; and back shows what was seen before."""
     page = shown.page
     assert shown.at() == 1
@@ -238,7 +238,7 @@ def test_the_view_zooms_and_the_minimap_moves_it(shown: Shown) -> None:
     page.keyboard.press("0")
 
 
-def test_what_is_to_come_can_be_hidden_and_causes_lit(shown: Shown) -> None:
+def test_later_events_can_be_hidden_and_causes_highlighted(shown: Shown) -> None:
     """Each by a key, and each is seen in the drawing."""
     page = shown.page
     # Far out there are signs of ballots, and no arrows that could be lit.
@@ -357,7 +357,7 @@ class TestStories:
         page.get_by_role("tab", name="Verdict").click()
         return page
 
-    def test_why_is_answered_without_an_engine(self, tab: Page) -> None:
+    def test_explanations_need_no_engine(self, tab: Page) -> None:
         """From the answers that came with it: who reported what had to be pushed."""
         page = self.of(tab, "late-proposer")
         page.get_by_label("Find", exact=True).last.fill("must propose 'apple'")
@@ -371,7 +371,7 @@ class TestStories:
         expect(page).to_have_url(re.compile(f"at={name}"))
         page.get_by_label("Find", exact=True).last.fill("")
 
-    def test_a_counterexample_quotes_what_broke(self, tab: Page) -> None:
+    def test_a_counterexample_quotes_its_evidence(self, tab: Page) -> None:
         """It opens at the violation; each quoted event is a way to its moment."""
         page = self.of(tab, COUNTEREXAMPLE)
         expect(page.locator(".run-bar .verdict-violated")).to_be_visible()

@@ -1,4 +1,4 @@
-"""Small things that a newcomer looks for: a hint, a sentence, a way in."""
+"""Hints and entry points for new users."""
 
 import re
 from collections.abc import Callable
@@ -13,7 +13,7 @@ from tests.support.web.tools import follow
 __all__ = ["VISIT"]
 
 
-def test_what_waits_is_in_sight_where_one_delivers_by_hand(sandbox: Page) -> None:
+def test_held_messages_are_visible_in_manual_delivery(sandbox: Page) -> None:
     """It is all that one does there: it stands above the buttons, and needs no scrolling."""
     made = recipe(seed=191, nodes=5, manual=True, commands=[propose("pear")])
     page = open_recipe(sandbox, made)
@@ -40,7 +40,7 @@ def test_without_a_node_the_panel_says_what_to_do_first(sandbox: Page) -> None:
     expect(hint).to_have_count(0)
 
 
-def test_a_key_that_commands_takes_a_story_into_the_sandbox(sandbox: Page) -> None:
+def test_a_command_key_forks_a_story_into_the_sandbox(sandbox: Page) -> None:
     """What was recorded stays as it was; from here on it goes another way."""
     for story in ("story=broken--stale-promises-shortest", "story=basic"):
         follow(sandbox, story)
@@ -50,7 +50,7 @@ def test_a_key_that_commands_takes_a_story_into_the_sandbox(sandbox: Page) -> No
     expect(sandbox.locator('#ring .node[data-node="n2"]')).to_have_class(re.compile("down"))
 
 
-def test_sandbox_alone_leads_into_it(sandbox: Page) -> None:
+def test_a_bare_sandbox_link_opens_the_sandbox(sandbox: Page) -> None:
     """As #live leads to the live run."""
     sandbox.evaluate("location.hash = '#story=basic'")
     expect(sandbox.locator("main.mode-story")).to_be_visible()

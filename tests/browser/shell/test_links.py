@@ -1,4 +1,4 @@
-"""The page's address: a link leads to a run and its moment, and what is entered last is what is shown."""
+"""Links: a URL opens a run at an event, and the URL that was entered last wins."""
 
 import re
 from itertools import pairwise
@@ -69,7 +69,7 @@ class TestAddress:
         page.keyboard.press("End")
         expect(page).to_have_url(re.compile(f"{entered}&at="))
 
-    def test_whoever_steps_fast_gets_the_address_of_where_they_rest(self, visit: Visit) -> None:
+    def test_fast_stepping_writes_the_final_position_to_the_url(self, visit: Visit) -> None:
         """One browser refuses to write it 100 times in half a minute, another forgets to."""
         noted = """
             window.writtenMs = [];
@@ -140,7 +140,7 @@ class TestAddress:
         expect(page.locator(".start")).to_be_visible()
         expect(sheet).to_have_count(0)
 
-    def test_a_broken_link_gets_a_sentence_and_something_to_see(self, shared: Page) -> None:
+    def test_an_invalid_link_shows_an_error_and_a_run(self, shared: Page) -> None:
         """Nobody is left before an empty page."""
         page = reopened(shared, "#nonsense=1")
         expect(page.get_by_role("alert")).to_contain_text("This link is not valid")

@@ -8,7 +8,7 @@ from tests.support.web.log_gaps import named, story, text, without
 from tests.support.web.page import drop
 
 
-def test_a_dropped_log_with_a_hole_says_so_at_its_top(visit: Callable[..., Page]) -> None:
+def test_a_dropped_log_with_missing_events_shows_a_notice(visit: Callable[..., Page]) -> None:
     """It is opened all the same."""
     page = visit("#story=basic")
     rows = story("partition")

@@ -1,4 +1,4 @@
-"""The page around a run: how it is loaded, its modes, tabs and sheets, and how its sentences are written."""
+"""Loading of the web UI, its modes, tabs and sheets, and commands in its messages."""
 
 import re
 from pathlib import Path
@@ -25,7 +25,7 @@ def address(three_runs: str) -> str:
 class TestLoading:
     """A browser drops what it loads when the machine's networks change."""
 
-    def test_what_was_dropped_is_asked_for_again(self, browser: Browser, address: str) -> None:
+    def test_failed_requests_are_retried(self, browser: Browser, address: str) -> None:
         """A module, one that it imports, and a style sheet: the page comes whole."""
         lost = ["main.js", "shell/page.js", "style.css"]
         asked: list[str] = []
@@ -48,7 +48,7 @@ class TestLoading:
             assert sorted(asked) == sorted([*lost, *lost])
             expect(page.locator("body")).to_have_css("margin", "0px")
 
-    def test_what_does_not_come_at_all_is_said(self, browser: Browser, address: str) -> None:
+    def test_a_script_that_never_loads_shows_an_error(self, browser: Browser, address: str) -> None:
         """With what to do; and then it works."""
         with visiting(browser, address, complains=False) as open_page:
             page = open_page(
@@ -61,7 +61,7 @@ class TestLoading:
             page.get_by_role("button", name="Reload").click()
             expect(page.locator(".sentence")).to_be_visible()
 
-    def test_a_file_that_does_not_fit_is_told_apart(self, browser: Browser, address: str) -> None:
+    def test_a_mismatched_module_gets_its_own_error(self, browser: Browser, address: str) -> None:
         """Waiting does not help then."""
         with visiting(browser, address, complains=False) as open_page:
             body = "export const header = 1;"
@@ -98,9 +98,7 @@ class TestNoScript:
 
     SHOWN = "document.getAnimations().forEach(one => one.finish())"
 
-    def test_a_first_script_that_is_lost_is_told_by_the_page(
-        self, browser: Browser, address: str
-    ) -> None:
+    def test_the_html_explains_a_missing_first_script(self, browser: Browser, address: str) -> None:
         """After a while, with what to do."""
         page = browser.new_page()
         page.route("**/boot.js", lambda route: route.abort())
@@ -220,7 +218,7 @@ AS_SHOWN = """async (text) => {
 
 
 class TestSentences:
-    def test_commands_in_them_are_shown_as_code(self, shared: Page) -> None:
+    def test_commands_in_messages_are_shown_as_code(self, shared: Page) -> None:
         """What stands between backticks; and only text ever comes of it."""
         page = reopened(shared, run(PARTITION))
         for text, shown in SENTENCES.items():

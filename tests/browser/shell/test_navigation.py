@@ -1,4 +1,4 @@
-"""The ways into a run by a click, and the small acts beside it: lists, links, guessing, the strip."""
+"""Opening runs from lists, resuming the tour, predictions, copying links and the overview."""
 
 import re
 
@@ -58,7 +58,7 @@ class TestLists:
         expect(page.locator("#now-title")).to_contain_text("Violation")
 
     @pytest.mark.parametrize("hash_", ["#tour=2", "#exhibit=binding", "#variants"])
-    def test_whoever_chooses_another_run_leaves_the_guide(self, shared: Page, hash_: str) -> None:
+    def test_choosing_another_run_closes_the_guide(self, shared: Page, hash_: str) -> None:
         """Its caption would speak of a run that is no longer shown."""
         # Only a scene that has come can be left: its run closes what is open.
         page = (followed if hash_ == "#variants" else reopened)(shared, hash_)
@@ -68,7 +68,7 @@ class TestLists:
         expect(stage(page)).to_have_count(0)
         expect(page).to_have_url(re.compile("#story=partition"))
 
-    def test_so_does_whoever_drops_a_file_or_goes_to_another_mode(self, shared: Page) -> None:
+    def test_dropping_a_file_or_switching_mode_closes_the_guide(self, shared: Page) -> None:
         """And whoever follows a link to another run."""
         page = followed(shared, "#tour=2")
         expect(stage(page)).to_be_visible()
@@ -87,7 +87,7 @@ class TestLists:
 
 
 class TestTour:
-    def test_it_goes_on_where_one_left(self, shared: Page) -> None:
+    def test_the_tour_resumes_where_it_was_left(self, shared: Page) -> None:
         """At the step and the caption at which it was left."""
         page = followed(shared, "#intro=2")
         expect(stage(page).locator("[aria-current=step]")).to_have_text("2")
@@ -101,7 +101,7 @@ class TestTour:
 
 
 class TestGuessing:
-    def test_what_is_to_come_can_be_hidden_first(self, shared: Page) -> None:
+    def test_later_events_can_be_hidden_for_a_prediction(self, shared: Page) -> None:
         """Where a run asks for a guess; the verdict is hidden, too, and the button is used up."""
         page = reopened(shared, "#story=partition")
         page.keyboard.press("Home")
@@ -134,7 +134,7 @@ class TestLink:
         expect(page.locator(".share-said")).to_have_text("The link is copied.")
         assert page.evaluate("navigator.clipboard.readText()") == field.input_value()
 
-    def test_it_is_that_of_its_own_moment_only(self, shared: Page) -> None:
+    def test_a_link_is_discarded_when_the_cursor_moves(self, shared: Page) -> None:
         """Whoever goes on, or opens another run, is not offered the old one."""
         page = reopened(shared, "#story=basic")
         choose(page, "Export")
@@ -161,7 +161,7 @@ def many_instances(count: int) -> list[Line]:
 
 
 class TestManyInstances:
-    def test_one_is_asked_for_by_its_number(self, shared: Page) -> None:
+    def test_an_instance_is_selected_by_its_number(self, shared: Page) -> None:
         """A list of three hundred would be no help; a number that no instance has shows all."""
         page = reopened(shared, "#story=basic")
         drop(page, {"many.jsonl": text_of(many_instances(310))})
@@ -179,7 +179,7 @@ class TestManyInstances:
 
 
 class TestStrip:
-    def test_the_part_in_sight_is_dragged_along_the_strip(self, shared: Page) -> None:
+    def test_dragging_on_the_overview_pans_the_view(self, shared: Page) -> None:
         """It follows the pointer while the button is down, and no longer."""
         page = reopened(shared, "#story=partition")
         page.locator("h1").click()

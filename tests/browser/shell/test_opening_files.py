@@ -1,4 +1,4 @@
-"""Which run is shown: chosen from the list, dropped or picked as files; and what is said of a file that holds none."""
+"""Opening a run from the list or from files, and the errors for invalid files."""
 
 import re
 from pathlib import Path
@@ -83,7 +83,7 @@ class TestChoosing:
             ("history.jsonl", "{}\n", "history.jsonl holds no log"),
         ],
     )
-    def test_a_foreign_file_gets_a_sentence(
+    def test_a_file_that_is_not_a_log_shows_an_error(
         self, shared: Page, name: str, text: str, expected: str
     ) -> None:
         """It says what is wrong, and leaves what was shown in place."""

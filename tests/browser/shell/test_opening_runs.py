@@ -1,4 +1,4 @@
-"""What the page opens, and how it leaves a room: a log of containers, links, a log that is gone."""
+"""Opening a Docker run's log, leaving a list by a link, and exporting a deleted log."""
 
 from collections.abc import Iterator
 
@@ -55,7 +55,7 @@ def test_a_log_of_containers_is_dropped(shared: Page, beside: bool) -> None:
         ("tour=2", "story=basic", "One proposer"),
     ],
 )
-def test_a_link_to_a_run_leads_out_of_a_room(
+def test_a_link_to_a_run_closes_the_current_section(
     shared: Page, room: str, link: str, title: str
 ) -> None:
     """The room closes, and the address stays the one that was entered."""
@@ -71,9 +71,7 @@ def test_a_link_to_a_run_leads_out_of_a_room(
 
 
 @pytest.mark.parametrize("what", ["Log", "Chrome trace"])
-def test_a_log_that_is_gone_is_said_by_whoever_exports_it(
-    browser: Browser, address: str, what: str
-) -> None:
+def test_exporting_a_deleted_log_shows_an_error(browser: Browser, address: str, what: str) -> None:
     """In a sentence, and as no fault of the page; nothing is saved, and it may be asked again."""
     # The browser writes each answer that does not come to its console.
     with visiting(browser, address, complains=False) as visit:

@@ -107,15 +107,17 @@ class TestInTheBrowser:
         expect(page).to_have_url(re.compile(r"#exhibit=binding\.2$"))
         expect(page.locator("#ring .middle-chosen")).to_be_visible()
 
-    def test_it_says_where_a_live_run_is_to_be_had(self, opened: Published) -> None:
+    def test_it_explains_how_to_get_a_live_cluster(self, opened: Published) -> None:
         """There is none here: the sentence is that of ``live.json``, and nothing can be begun."""
         page = opened.page
         page.get_by_role("navigation").get_by_role("button", name="Live cluster").click()
         expect(page.locator(".start")).to_contain_text("This is a published copy of the web UI")
         expect(page.locator(".start")).to_contain_text("make web")
-        expect(page.get_by_role("button", name=re.compile(r"Start (a live|\d local)"))).to_have_count(0)
+        expect(
+            page.get_by_role("button", name=re.compile(r"Start (a live|\d local)"))
+        ).to_have_count(0)
 
-    def test_its_sandbox_is_broken_by_oneself(self, opened: Published) -> None:
+    def test_its_sandbox_accepts_commands(self, opened: Published) -> None:
         """From the first card on: Python starts, a value is proposed by a button, and is chosen."""
         page = opened.page
         # The first card stands beside what the page shows when no link leads elsewhere.
@@ -155,7 +157,7 @@ class TestInTheBrowser:
         expect(opened.page.locator("#now-title")).to_contain_text("of 468")
         assert any("/runs/20260101-a-run/" in url for url, _ in opened.asked)
 
-    def test_nothing_is_missing_and_nothing_complains(self, opened: Published) -> None:
+    def test_no_request_fails_and_the_console_is_clean(self, opened: Published) -> None:
         """The last of these tests: over all that was done above."""
         assert opened.complaints == []
         assert [entry for entry in opened.asked if entry[1] >= 400] == []

@@ -12,7 +12,7 @@ from tests.support.web.page import choose, drop
 
 
 class TestProposersOfOthers:
-    def test_the_page_steps_onto_such_a_line(self, visit: Callable[..., Page]) -> None:
+    def test_unexpected_proposer_state_is_displayed(self, visit: Callable[..., Page]) -> None:
         """And off it again; nothing stays at the moment before, and the ring is drawn."""
         page = visit("#story=basic")
         for number, odd in enumerate(ODD):
@@ -35,7 +35,7 @@ def named_gzip(data: bytes, name: bytes) -> bytes:
 class TestForms:
     """The page reads what `paxos-lab check` reads; tests/unit/paxos/checker/test_input_formats.py has the forms."""
 
-    def test_a_browser_unpacks_what_was_packed_in_parts(
+    def test_a_log_compressed_in_parts_is_opened(
         self, visit: Callable[..., Page], tmp_path: Path
     ) -> None:
         """Browsers refuse what follows the first part, where Node goes on."""
