@@ -127,6 +127,8 @@ function rested(timeline, turns, settled) {
     if (sent < 0) return turn;
     let rest = sent;
     while (rest + 1 < next && ms[rest + 1] <= ms[sent] + FLIGHT_MS * 0.45) rest += 1;
+    // The ring shows the instance of the latest event, so do not stop at an event of another instance.
+    while (timeline.current[rest] !== timeline.current[sent] && rest > sent) rest -= 1;
     return { ...turn, rest };
   });
 }
@@ -256,7 +258,7 @@ function promised(timeline, at, ballot) {
   for (let line = at + 1; line < Math.min(timeline.length, at + NEAR); line += 1) {
     if (timeline.eventOf(line) !== "accept_sent" || timeline.nodeOf(line) !== timeline.nodeOf(at)) continue;
     const { value, reported_by = null } = timeline.told(line);
-    return { have, value, reported_by };
+    return { have, value, reported_by, unjustified: timeline.groundless.has(line) };
   }
   return { have, value: null, reported_by: null };
 }

@@ -3,13 +3,13 @@
 export const stage = {
   label: "The nodes and their messages",
   healHow: "Click the partition to heal the network.",
-  commands: "What can be done to it",
+  commands: "Commands for the selected node or message",
 
   back: "Back",
   play: "Play",
   pause: "Pause",
-  again: "Again",
-  goOn: "Go on",
+  again: "Replay",
+  goOn: "Continue",
   next: "Next",
   why: "Why?",
   speedLabel: "Playback speed",
@@ -17,10 +17,10 @@ export const stage = {
   slowerTitle: "Slower (key: [)",
   faster: "Faster",
   fasterTitle: "Faster (key: ])",
-  strip: "Turning points",
+  strip: "Key moments",
   toCome: "Still to come",
   /** @param {number} count */
-  earlier: (count) => `${count.toLocaleString("en")} before`,
+  earlier: (count) => `${count.toLocaleString("en")} earlier`,
   /** @param {number} count */
   later: (count) => `${count.toLocaleString("en")} more`,
 };

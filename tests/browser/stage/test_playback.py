@@ -79,7 +79,7 @@ def test_a_breach_stops_the_stage_and_its_proofs_stay(visit: Visit) -> None:
     """They are 1 and 2 on ring and strip, also while one goes through them."""
     page = visit("#story=tour--ignore-accepted", **CALM)
     expect(page.locator(".verdict-sign")).to_have_text("Safety violated")
-    expect(say(page)).to_contain_text("its promises do not justify")
+    expect(say(page)).to_contain_text("its Promises do not justify")
     for _ in range(2):
         expect(page.locator("#ring .pin")).to_have_count(2)
         expect(page.locator(".strip .number")).to_have_count(2)

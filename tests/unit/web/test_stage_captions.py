@@ -113,3 +113,17 @@ def test_messages_fly_long_enough_to_be_seen(stories: list[dict[str, Any]]) -> N
         assert story["forwards"], story["name"]
         assert story["rests"], story["name"]
         assert story["shortest"] is None or story["shortest"] >= story["flight"], story["name"]
+
+
+def test_the_strip_names_messages_and_ballots(stories: list[dict[str, Any]]) -> None:
+    """The labels use the terms of the paper."""
+    labels = {turn["label"] for name, turn in all_turns(stories) if name == "late-proposer"}
+    assert {"Prepare 1.n1", "majority", "Accept [apple]", "[apple] chosen"} <= labels
+
+
+def test_an_unjustified_accept_is_not_explained_as_correct(stories: list[dict[str, Any]]) -> None:
+    """The broken proposer ignores a report, so "No Promise reported…" would be false."""
+    turns = [turn for name, turn in all_turns(stories) if name == "tour--ignore-accepted"]
+    before = turns[[turn["kind"] for turn in turns].index("violation") - 1]
+    assert before["kind"] == "quorum"
+    assert "must carry the value of the highest ballot" in before["why"]
