@@ -18,6 +18,7 @@ import { ShareError } from "./pace.js";
 import { WIDTH_MOST, framed, pngPicture, screenMeasure, svgPicture, svgRows } from "./picture.js";
 import { reportOf } from "./report.js";
 import { REPORT_PALETTE } from "./report_style.js";
+import { ringPng, ringSvg } from "./ring.js";
 import { hasNoScenario, scenarioFile } from "./scenario.js";
 import { shivizLog } from "./shiviz.js";
 import { traceParts } from "./trace.js";
@@ -36,6 +37,9 @@ function litNow(app) {
 }
 
 /** @param {Shown} app */
+const ringTitle = (app) => words.ringOf(titleOf(app), momentText(app.timeline, app.cursor));
+
+/** @param {Shown} app */
 function report(app) {
   // Seen from its end nothing of the run is still to come.
   const past = { ...app, cursor: app.timeline.length - 1, selected: -1 };
@@ -48,6 +52,8 @@ function report(app) {
  * @type {Record<string, {ending: string, type: string, ofRun?: boolean, content: (app: Shown) => string | Promise<BlobPart | BlobPart[]>}>}
  */
 const FILES = {
+  ringSvg: { ending: "ring.svg", type: "image/svg+xml", content: (app) => ringSvg(ringTitle(app)) },
+  ringPng: { ending: "ring.png", type: "image/png", content: (app) => ringPng(ringTitle(app)) },
   svg: { ending: "svg", type: "image/svg+xml", content: (app) => svgPicture(app, litNow(app), readPalette(), { whole: app.share.whole, measure: screenMeasure() }) },
   png: { ending: "png", type: "image/png", content: (app) => pngPicture(app, litNow(app), readPalette(), app.share.whole) },
   report: { ending: "html", type: "text/html", content: report },
@@ -133,7 +139,7 @@ export function shareMenu(app, acts) {
     <div class="share">
       <p class="muted">${words.moment(momentText(timeline, app.cursor))} ${words.about}</p>
       <div class="share-parts">
-        ${linkPart(app, acts)} ${picturePart(app, acts)}
+        ${linkPart(app, acts)} ${ringPart(app, acts)} ${picturePart(app, acts)}
         <section aria-labelledby="share-files">
           <h3 id="share-files">${words.filesTitle}</h3>
           <ul class="plain share-files">
@@ -153,6 +159,17 @@ function maker(share, what, acts, missing = "") {
   const name = /** @type {any} */ (words)[what];
   return html`<button ?disabled=${share.busy !== null || missing !== ""} aria-describedby="share-${what}" @click=${() => void make(what, acts)}>${name}</button>
     <span class="small muted" id="share-${what}">${missing === "" ? /** @type {any} */ (words)[`${what}How`] : missing}</span>`;
+}
+
+/** @param {App} app @param {Acts} acts */
+function ringPart({ share }, acts) {
+  return html`<section aria-labelledby="share-ring">
+    <h3 id="share-ring">${words.ringTitle}</h3>
+    <p class="small muted">${words.ringHow}</p>
+    <ul class="plain share-files">
+      ${["ringSvg", "ringPng"].map((what) => html`<li>${maker(share, what, acts)}</li>`)}
+    </ul>
+  </section>`;
 }
 
 /** @param {App} app @param {Acts} acts */

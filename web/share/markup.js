@@ -18,11 +18,14 @@ const ENTITIES = { "&": "&amp;", "<": "&lt;", ">": "&gt;", '"': "&quot;", "'": "
 // What XML 1.0 has no way to write: controls, halves of pairs, and two that are no characters.
 const UNWRITABLE = /[\u0000-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff]|[\ud800-\udbff](?![\udc00-\udfff])|(?<![\ud800-\udbff])[\udc00-\udfff]/g;
 
+/** Replace the characters that XML cannot represent. @param {string} text */
+export function xmlText(text) {
+  return text.replace(UNWRITABLE, "\uFFFD");
+}
+
 /** @param {unknown} text @returns {string} */
 export function escaped(text) {
-  return String(text)
-    .replace(UNWRITABLE, "\uFFFD")
-    .replace(/[&<>"']/g, (one) => ENTITIES[one]);
+  return xmlText(String(text)).replace(/[&<>"']/g, (one) => ENTITIES[one]);
 }
 
 /** @param {unknown} part @returns {string} */

@@ -10,7 +10,19 @@ export const shareWords = {
   moment: /** @param {string} moment */ (moment) => `At ${moment}.`,
   nothingOpen: "Open a run first: there is nothing to share yet.",
 
-  // The picture
+  // The picture of the ring
+  ringTitle: "Picture of the ring",
+  ringHow: "The nodes and messages at this moment, in the current theme.",
+  ringSvg: "Ring as SVG",
+  ringSvgHow: "Scalable, with its styles and font embedded.",
+  ringPng: "Ring as PNG",
+  ringPngHow: "High resolution, for slides.",
+  /** @param {string} run @param {string} moment */
+  ringOf: (run, moment) => `The nodes of ${run} at ${moment}`,
+  noRing: "The ring is not on the screen. Open a run or enlarge the window, then export again.",
+  noFont: "Could not load the font for the picture. Check that the server is running, then export again.",
+
+  // The picture of the space-time view
   pictureTitle: "Picture of the space-time view",
   pictureHow: "As it is shown now: theme, axis, what is lit, and whether what is to come is drawn.",
   inSight: "what is in sight",

@@ -1,0 +1,29 @@
+// Reports what the algorithm panel shows for stories. Reads a folder and the story names as JSON from standard input.
+import { readFileSync } from "node:fs";
+import { currentRule, variantName } from "../../../web/algorithm/current.js";
+import { buildTimeline } from "../../../web/log/timeline.js";
+import { turnsOf } from "../../../web/stage/turns.js";
+
+const { folder, names } = JSON.parse(readFileSync(0, "utf-8"));
+const catalogue = JSON.parse(readFileSync(new URL("../../../paxos/events/catalogue.json", import.meta.url), "utf-8"));
+
+function story(name) {
+  const file = (one) => readFileSync(`${folder}/${name}/${one}`, "utf-8");
+  const lines = file("events.jsonl").trimEnd().split("\n").map((line) => JSON.parse(line));
+  const timeline = buildTimeline(catalogue, { lines, meta: JSON.parse(file("run.json")), verdict: JSON.parse(file("verdict.json")) });
+  const app = { timeline, instance: 0, playing: false, recipe: null, meta: null, learn: { room: null } };
+  const shown = (cursor) => {
+    const current = currentRule({ ...app, cursor });
+    const text = current?.parts.map((part) => (typeof part === "string" ? part : `[${part.value}]`)).join("");
+    return { rule: current?.rule ?? null, node: current?.node ?? null, text: text ?? null };
+  };
+  const turns = turnsOf(app);
+  const stops = new Set(turns.map(({ rest }) => rest));
+  return {
+    variant: variantName(app),
+    turns: turns.map(({ kind, rest }) => ({ kind, ...shown(rest) })),
+    events: lines.map((line, at) => ({ line, stop: stops.has(at), ...shown(at) })),
+  };
+}
+
+process.stdout.write(JSON.stringify(Object.fromEntries(names.map((name) => [name, story(name)]))));

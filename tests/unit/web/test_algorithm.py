@@ -1,0 +1,143 @@
+"""The algorithm panel without a browser: the current rule, the Python source, the variants."""
+
+import re
+import textwrap
+from typing import Any, Final
+
+import pytest
+
+from orchestrator.web.assets._algorithm import algorithm_json
+from orchestrator.web.assets.stories import list_stories
+from paxos.variants import VARIANTS
+from tests.support.paths import ROOT
+from tests.support.web.lessons import write_story
+from tests.support.web.nodejs import ask_node
+
+CHANGED: Final = {
+    "1a": "skips-phase-1 number-shared number-reused stale-nack never-retries no-backoff"
+    " ranges-starve",
+    "1b": "promise-omits-accepted promised-as-accepted promise-forgotten",
+    "2a": "ignore-accepted lowest-report one-promise stale-promises promise-counted-twice"
+    " late-promise",
+    "2b": "accept-below-promise promise-not-raised strict-accept accepts-once accepted-forgotten",
+    "learn": "small-quorum accepted-counted-twice across-ballots answer-when-promised"
+    " unknown-as-failed own-value-told",
+    "2a learn": "half-quorum",
+    "1b 2b": "reply-before-write sync-lies disk-reformatted promises-copied corrupt-skipped"
+    " written-in-place sync-retried",
+}
+"""The variants by the rules that they change."""
+
+
+@pytest.fixture(scope="module")
+def stories(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Any]:
+    """What the panel shows at every event of every story."""
+    folder = tmp_path_factory.mktemp("stories")
+    names = [story["name"] for story in list_stories()]
+    for name in names:
+        write_story(folder, name)
+    shown: dict[str, Any] = ask_node("algorithm.mjs", {"folder": str(folder), "names": names})
+    return shown
+
+
+@pytest.mark.parametrize("name", VARIANTS)
+def test_every_variant_marks_the_rules_that_it_changes(name: str) -> None:
+    """The table above is independent of the one that the server uses."""
+    (variant,) = [one for one in algorithm_json()["variants"] if one["name"] == name]
+    assert name in CHANGED[" ".join(variant["rules"])].split()
+    assert variant["change"] == VARIANTS[name].change
+    assert any(kind != "same" for kind, _ in variant["diff"])
+
+
+def test_every_story_is_recognised_as_its_variant(stories: dict[str, Any]) -> None:
+    """The log names the variant, so a dropped file is marked too."""
+    expected = {story["name"]: story["variant"] for story in list_stories()}
+    assert {name: story["variant"] for name, story in stories.items()} == expected
+
+
+def test_each_handler_is_the_text_at_its_place_in_the_protocol() -> None:
+    """The source is read from the code, so it cannot become outdated."""
+    rules = algorithm_json()["rules"]
+    assert {rule: handlers[0]["name"] for rule, handlers in rules.items()} == {
+        "1a": "Proposer.begin",
+        "1b": "Acceptor.on_prepare",
+        "2a": "Proposer.on_promise",
+        "2b": "Acceptor.on_accept",
+        "learn": "Learner.on_accepted",
+    }
+    for handler in (one for handlers in rules.values() for one in handlers):
+        assert handler["where"].startswith("paxos/protocol/")
+        lines = (ROOT / handler["where"]).read_text("utf-8").splitlines(keepends=True)
+        found = lines[handler["line"] - 1 :][: handler["source"].count("\n")]
+        assert textwrap.dedent("".join(found)) == handler["source"]
+
+
+def test_the_rule_matches_the_caption(stories: dict[str, Any]) -> None:
+    """At a stop, the sender has already handled its own copy, which belongs to the next rule."""
+    found: dict[str, set[str | None]] = {}
+    for story in stories.values():
+        for turn in story["turns"] if story["variant"] is None else ():
+            found.setdefault(turn["kind"], set()).add(turn["rule"])
+    assert found["propose"] == found["stuck"] == {"1a"}
+    assert found["quorum"] == found["yield"] == {"2a"}
+    assert found["chosen"] - {None} == {"2b"}
+    assert found["learned"] == {"learn"}
+    assert found["kill"] == found["wall"] == {None}
+
+
+def test_a_late_proposer_shows_its_reports(stories: dict[str, Any]) -> None:
+    """The value is not shown before the proposer picks it, because the tour asks for it."""
+    turns = stories["late-proposer"]["turns"]
+    place = [turn["kind"] for turn in turns].index("yield")
+    reports = ", ".join(["(1.n1, [apple])"] * 3)
+    assert turns[place - 1]["text"] == f"b = 1.n5; reports: {reports}"
+    assert turns[place]["text"] == f"{turns[place - 1]['text']}; v = [apple]"
+    assert turns[place]["node"] == "n5"
+
+
+def test_each_message_highlights_the_rule_that_sends_it(stories: dict[str, Any]) -> None:
+    """A Nack belongs to the rule of the request that it rejects."""
+    rules = {
+        "prepare_sent": "1a",
+        "promise_sent": "1b",
+        "accept_sent": "2a",
+        "accepted_sent": "2b",
+        "learn_sent": "learn",
+        "nack_sent prepare": "1b",
+        "nack_sent accept": "2b",
+    }
+    seen = set()
+    for name, story in stories.items():
+        for shown in story["events"]:
+            line = shown["line"]
+            key = f"{line['event']} {line.get('request', '')}".strip().lower()
+            if key in rules and not shown["stop"]:
+                seen.add(key)
+                assert (shown["rule"], shown["node"]) == (rules[key], line["node"]), (name, line)
+                assert f"b = {line['ballot']}" in shown["text"], (name, line)
+    assert seen == set(rules)
+
+
+def test_there_is_one_report_per_counted_promise(stories: dict[str, Any]) -> None:
+    """Duplicates and Promises for an older ballot are not listed."""
+    counted = [
+        shown
+        for story in stories.values()
+        for shown in story["events"]
+        if shown["line"]["event"] == "promise_received"
+        and "ignored" not in shown["line"]
+        and story["variant"] is None
+        and not shown["stop"]
+    ]
+    assert counted
+    for shown in counted:
+        assert len(re.findall(r"none|\(\d", shown["text"])) == len(shown["line"]["have"]), shown
+
+
+def test_no_placeholder_is_left_unfilled(stories: dict[str, Any]) -> None:
+    """Check every event of every story."""
+    for name, story in stories.items():
+        for shown in story["events"]:
+            if shown["rule"] is not None:
+                assert shown["text"], (name, shown)
+                assert not re.search(r"undefined|null|[{}…]", shown["text"]), (name, shown)
