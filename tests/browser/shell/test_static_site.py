@@ -13,10 +13,13 @@ from typing import Final
 import pytest
 from playwright.sync_api import Browser, Page, expect
 
+from orchestrator.web import static_site
 from orchestrator.web.assets.core_archive import scenario_data
 from paxos.sandbox import run
 from tests.support.core.sandbox_recipes import MANY
-from tests.support.web.page import hear
+from tests.support.web.page import choose, hear, visiting
+from tests.support.web.python_alone import hide_pyodide
+from tests.support.web.sandbox import packed, recipe
 from tests.support.web.static_site import made
 
 __all__ = ["made"]
@@ -147,6 +150,14 @@ class TestInTheBrowser:
         )
         assert told == run(MANY["fork of a scenario"], scenario_data())["sha256"]
 
+    def test_sandbox_link_opens_below_the_sub_path(self, opened: Published) -> None:
+        """The worker, Pyodide and the core archive were all loaded by relative URLs."""
+        made = recipe({"propose": {"at": "n1", "value": "linked"}}, seed=41)
+        opened.follow(f"#sandbox={packed(made)}")
+        expect(opened.page.locator("#ring .middle-chosen")).to_contain_text("linked")
+        for name in ("sandbox/worker.js", "pyodide/pyodide.asm.wasm", "core.zip"):
+            assert (f"{opened.url}{name}", 200) in opened.asked
+
     def test_a_recorded_run_opens(self, opened: Published) -> None:
         """Though this server answers no part of a file."""
         opened.follow("#run=20260101-a-run")
@@ -162,5 +173,19 @@ class TestInTheBrowser:
         assert opened.complaints == []
         assert [entry for entry in opened.asked if entry[1] >= 400] == []
         assert len(opened.asked) > 100
-        root = opened.url.removesuffix("some/where/")
-        assert [url for url, _ in opened.asked if not url.startswith(root)] == []
+        assert [url for url, _ in opened.asked if not url.startswith(opened.url)] == []
+
+
+def test_site_without_pyodide_says_what_is_missing(
+    browser: Browser, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """A static site has no server that could compute the sandbox instead."""
+    hide_pyodide(monkeypatch)
+    entries = [one for one in static_site.stories.list_stories() if one["name"] == "basic"]
+    monkeypatch.setattr(static_site.stories, "list_stories", lambda: entries)
+    static_site.make_site(tmp_path / "lab", tmp_path / "logs")
+    with served(tmp_path) as url, visiting(browser, f"{url}lab/") as visit:
+        page = visit("#story=basic")
+        choose(page, "Sandbox")
+        expect(page.locator("body")).to_contain_text("This site was built without the sandbox.")
+        expect(page.locator("body")).to_contain_text("make pyodide")
