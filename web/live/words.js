@@ -1,9 +1,9 @@
-// The English of the live room.
+// The texts of the Live cluster section.
 
 import { words } from "../words.js";
 
 export const live = {
-  /** @param {number} count as the server calls it */
+  /** The name that the server gives an instance. @param {number} count */
   instance: (count) => `live-${count}`,
   begin: "Start a live run",
   /** @param {number} count */
@@ -17,20 +17,20 @@ export const live = {
   behind: (ms) => `looking back at ${ms}`,
   connecting: "connecting…",
   lost: "connection lost, trying again…",
-  cutOff: "The page's server does not answer: what you see may be old, and no command arrives. The page tries again by itself.",
-  beginning: "Beginning a live run: every node names where its log stands…",
-  ending: "Ending the run: logs are collected and judged…",
-  asking: "Asking what can be watched here…",
+  cutOff: "The server is not responding, so this view may be out of date and commands cannot be sent. Reconnecting…",
+  beginning: "Starting the live run and connecting to the nodes…",
+  ending: "Ending the run: collecting and checking the logs…",
+  asking: "Looking for a cluster…",
   startTitle: "Watch a live cluster",
-  startHow: "A live run shows each event of the cluster as it happens. You can kill, part and heal while you watch, scrub back while it goes on, and keep the whole as a run at the end.",
-  waiting: "The run has begun. Its first events are on their way.",
-  noToken: "This page may watch, and not command: open the address that was printed when the page was started. It ends in #token=…",
-  noAnswer: "The page's server does not answer. Is “make web” still running?",
-  unavailable: "Nothing live is offered here.",
+  startHow: "Real nodes run Paxos over gRPC, and you see each event as it happens. Propose values, crash nodes, partition the network, and rewind while the run continues. When you end the run, it is checked and saved.",
+  waiting: "The run has started. Waiting for its first events…",
+  noToken: "This tab is read-only. To control the cluster, open the URL that the server printed when it started. It ends in #token=…",
+  noAnswer: "The server is not responding. Is “make web” still running?",
+  unavailable: "This server has no live cluster.",
   /** @param {string} run */
-  ended: (run) => `The run has ended and is kept as ${run}.`,
+  ended: (run) => `The run has ended and is saved as ${run}.`,
   endedBadly: "The run has ended.",
-  open: "Open it as a replay",
+  open: "Open the saved run",
   /** @param {string | null | undefined} world @param {string[]} members */
   where: (world, members) => `${members.length === 0 ? "the cluster" : words.joined(members)} (${world === "docker" ? "containers" : "processes"})`,
   /** @param {number} count */

@@ -317,28 +317,29 @@ class TestAccess:
         assert page.evaluate("document.documentElement.scrollWidth") <= width
 
 
-def test_a_run_is_begun_and_ended_from_the_page(
-    browser: Browser, tmp_path_factory: pytest.TempPathFactory
+def test_without_docker_a_run_of_local_nodes_is_started_and_ended(
+    browser: Browser, tmp_path_factory: pytest.TempPathFactory, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """It is an ordinary run then, with a verdict."""
+    """The server needs no option. Afterwards the run is an ordinary one, with a verdict."""
     home = tmp_path_factory.mktemp("home")
+    monkeypatch.setenv("DOCKER_HOST", f"unix://{home}/no-engine.sock")
     with (
-        lab_web(home, "--world", "local", "--nodes", "3") as (site, _),
+        lab_web(home) as (site, _),
         visiting(browser, site.url) as visit,
     ):
         page = visit(f"#token={site.token}")
         choose(page, "Live cluster")
-        expect(page.locator(".start")).to_contain_text("A live run starts 3 local processes")
-        page.get_by_role("button", name="Start 3 local nodes").click()
+        expect(page.locator(".start")).to_contain_text("A live run starts 5 local processes")
+        page.get_by_role("button", name="Start 5 local nodes").click()
         expect(page.locator(".run-bar .now")).to_be_visible()
-        expect(page.locator(".run-title")).to_have_text("A live run of 3 processes")
+        expect(page.locator(".run-title")).to_have_text("A live run of 5 processes")
         select(page, "n1")
         do(page, "Propose…")
         do(page, "Apply")
         expect(page.locator(".choice")).to_contain_text("accepted by")
         page.get_by_role("button", name="End the run").click()
-        expect(page.locator(".ended")).to_contain_text("The run has ended and is kept as")
-        page.get_by_role("button", name="Open it as a replay").click()
+        expect(page.locator(".ended")).to_contain_text("The run has ended and is saved as")
+        page.get_by_role("button", name="Open the saved run").click()
         # Its first line asks for a guess, and the verdict would be the answer.
         expect(page.locator(".predict")).to_be_visible()
         page.locator("h1").click()
@@ -413,7 +414,7 @@ def test_a_page_that_is_cut_off_says_so_beside_its_buttons(browser: Browser, goi
         expect(page.locator("#panel .hit")).to_contain_text("no command arrives")
         select(page, "n2")
         do(page, "Pause")
-        refused(page, "The page's server does not answer")
+        refused(page, "The server is not responding")
         page.context.set_offline(False)
         expect(page.locator(".run-bar .now")).to_be_visible()
         expect(page.locator("#panel .hit")).to_contain_text("Commands act on real processes")
