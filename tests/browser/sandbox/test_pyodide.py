@@ -108,6 +108,37 @@ class TestSameBytes:
         assert there["sha256"] == here["sha256"]
 
 
+class TestServerEngine:
+    @pytest.mark.parametrize(
+        "request_",
+        [
+            ("run", MANY["fork of a scenario"]),
+            ("run", recipe((6, {"propose": {"at": "n1", "value": "é🍐"}}))),
+            ("run", recipe() | {"v": 2}),
+            (
+                "whatif",
+                {"recipe": recipe((6, PEAR), variant="accept-below-promise", nodes=3), "at": 30},
+            ),
+            ("whatif", {"recipe": recipe((6, PEAR)), "at": 20, "limit": 500}),
+            ("judge", run(MANY["counterexample"], scenario_data())["lines"]),
+            ("variants",),
+        ],
+        ids=["fork", "non-ASCII", "invalid", "violation", "state limit", "log", "variants"],
+    )
+    def test_it_answers_exactly_like_pyodide(self, tab: Tab, request_: tuple[Any, ...]) -> None:
+        """Both answers are serialised in the browser, so even the order of keys must agree."""
+        in_browser, on_server = tab.page.evaluate(
+            """async ([verb, ...args]) => {
+              const { Engine } = await import("/sandbox/engine.js");
+              const ask = (engine) => engine[verb](...args).then(JSON.stringify, (error) => error.message);
+              return Promise.all([globalThis.engine, await Engine.onServer("")].map(ask));
+            }""",
+            list(request_),
+        )
+        assert on_server == in_browser
+        assert any(url.endswith("/sandbox/compute") for url in tab.asked)
+
+
 class TestEngine:
     def test_it_tells_how_far_its_start_is(self, tab: Tab) -> None:
         """Every stage, in order, and bytes that grow."""
