@@ -1,5 +1,4 @@
-// What the live server is asked: what there is, and to do something. Each
-// command carries the token that only the printed address had.
+// The client of the server's live-run routes. Each POST carries the token from the printed URL.
 
 /** @import {LiveInfo} from "./state.js" */
 
@@ -17,7 +16,7 @@ export async function askLive() {
 
 /**
  * @param {"begin" | "commands" | "end"} what @param {any} body
- * @returns {Promise<Answer>} a refusal is an answer, too
+ * @returns {Promise<Answer>} never rejects; a failure has `ok: false`
  */
 export async function post(what, body) {
   const token = keptToken();

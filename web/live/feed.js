@@ -1,9 +1,7 @@
-// The live feed: lines of the log as they are written, each exactly once.
+// The live event stream, which delivers each log event exactly once.
 //
-// The server's log is the queue and this is a cursor on it: a message's id is
-// the number of lines so far, so whatever was cut off, hidden or lost is asked
-// for again from the last line that was had. Lines are handed on once a frame,
-// causes before what they caused.
+// A message's ID is the number of events so far. After a lost connection or a hidden tab, the
+// stream resumes from that cursor. Events are passed on once per frame, in causal order.
 
 /** @import {Line} from "../log/types.d.ts" */
 
@@ -11,54 +9,54 @@ import { lineOf } from "../log/lines.js";
 import { CausalOrder } from "./order.js";
 
 const EVENTS = "live/events";
-/** A frame takes so many lines at most, so that catching up does not stop the page. */
+/** The maximum number of events per frame, so that catching up does not freeze the page. */
 const MOST_PER_FRAME = 3000;
-/** After a refusal the browser does not try again by itself. */
+/** The delay before a retry. The browser does not reconnect after an HTTP error. */
 const TRY_AGAIN_MS = 1500;
 
 /**
  * @typedef {object} FeedActs
- * @property {(lines: Line[]) => void} lines once a frame at most, in order, without gap or doublet
+ * @property {(lines: Line[]) => void} lines called at most once per frame, in order, without gaps or duplicates
  * @property {(state: "off" | "connecting" | "open" | "lost") => void} state
  * @property {(name: "live" | "verdict" | "why" | "ended", content: any) => void} told
- * @property {() => void} refused the server knows of no such cursor, or does not answer; `resume` or `open` goes on
+ * @property {() => void} refused the server rejected the cursor or is not responding; call `resume` or `open` to continue
  */
 
 export class Feed {
   /** @param {FeedActs} act */
   constructor(act) {
     this.act = act;
-    /** How many lines were had, waiting ones included. */
-    this.had = 0;
-    /** The feed that they are lines of; the cursor of another run means nothing. */
+    /** The number of events received, including those not yet passed on. */
+    this.received = 0;
+    /** Identifies the run's stream, because a cursor is valid for only one run. */
     this.epoch = "";
     /** @type {EventSource | null} */
     this.source = null;
-    /** Rows that wait for a frame. @type {string[]} */
+    /** Unparsed events that wait for the next frame. @type {string[]} */
     this.rows = [];
     this.order = new CausalOrder();
     this.asked = false;
     this.wanted = false;
     /** @type {number | undefined} */
     this.retry = undefined;
-    document.addEventListener("visibilitychange", () => this.#seen());
+    document.addEventListener("visibilitychange", () => this.#onVisibilityChange());
   }
 
-  /** Begin at the first line, and go on until `close`. @param {string} [epoch] of the feed, as `live.json` names it */
+  /** Stream from the first event until `close`. @param {string} [epoch] from `live.json` */
   open(epoch = "") {
     this.close();
     this.epoch = epoch;
-    this.had = 0;
+    this.received = 0;
     this.rows = [];
     this.order = new CausalOrder();
     this.resume();
   }
 
-  /** Go on where `close` has stopped. */
+  /** Continue from where `close` stopped. */
   resume() {
     this.wanted = true;
     this.#connect();
-    this.#ask();
+    this.#scheduleFrame();
   }
 
   close() {
@@ -67,8 +65,8 @@ export class Feed {
     this.act.state("off");
   }
 
-  /** A hidden page needs no stream, and browsers give an origin few of them. */
-  #seen() {
+  /** Disconnect while the tab is hidden, because browsers allow few connections per origin. */
+  #onVisibilityChange() {
     if (!this.wanted) return;
     if (document.hidden) this.#disconnect();
     else this.#connect();
@@ -83,18 +81,18 @@ export class Feed {
   #connect() {
     if (this.source !== null || document.hidden) return;
     this.act.state("connecting");
-    const source = new EventSource(`${EVENTS}?after=${this.had}${this.epoch === "" ? "" : `&epoch=${encodeURIComponent(this.epoch)}`}`);
+    const source = new EventSource(`${EVENTS}?after=${this.received}${this.epoch === "" ? "" : `&epoch=${encodeURIComponent(this.epoch)}`}`);
     this.source = source;
     source.addEventListener("open", () => this.act.state("open"));
     source.addEventListener("error", () => this.#failed(source));
-    source.addEventListener("lines", (event) => this.#received(event));
+    source.addEventListener("lines", (event) => this.#onLines(event));
     for (const name of /** @type {const} */ (["live", "verdict", "why"])) {
       source.addEventListener(name, (event) => this.act.told(name, JSON.parse(event.data)));
     }
     source.addEventListener("ended", (event) => {
       const content = JSON.parse(event.data);
-      // What still waits for a frame comes before the end.
-      this.#hand(Infinity);
+      // Pass on the remaining events before reporting the end.
+      this.#flush(Infinity);
       this.close();
       this.act.told("ended", content);
     });
@@ -104,7 +102,7 @@ export class Feed {
   #failed(source) {
     if (source !== this.source) return;
     this.act.state("lost");
-    // While it is connecting the browser itself asks again, from the last id.
+    // Unless the source is closed, the browser reconnects by itself, from the last ID.
     if (source.readyState !== EventSource.CLOSED) return;
     this.#disconnect();
     this.retry = window.setTimeout(() => {
@@ -113,36 +111,36 @@ export class Feed {
   }
 
   /** @param {MessageEvent} event */
-  #received(event) {
+  #onLines(event) {
     const rows = event.data.split("\n");
     const first = Number(event.lastEventId) - rows.length;
-    if (!(first <= this.had)) {
-      // A gap: ask again from what was had.
+    if (!(first <= this.received)) {
+      // Events are missing, so reconnect from the last one received.
       this.#disconnect();
       this.#connect();
       return;
     }
-    const fresh = rows.slice(this.had - first);
-    this.had += fresh.length;
+    const fresh = rows.slice(this.received - first);
+    this.received += fresh.length;
     for (const row of fresh) this.rows.push(row);
-    this.#ask();
+    this.#scheduleFrame();
   }
 
-  #ask() {
+  #scheduleFrame() {
     if (this.asked || !this.wanted || (this.rows.length === 0 && this.order.waiting.size === 0)) return;
     this.asked = true;
     requestAnimationFrame(() => {
       this.asked = false;
       if (!this.wanted) return;
-      this.#hand(MOST_PER_FRAME);
-      this.#ask();
+      this.#flush(MOST_PER_FRAME);
+      this.#scheduleFrame();
     });
   }
 
   /** @param {number} most */
-  #hand(most) {
+  #flush(most) {
     const rows = this.rows.splice(0, most);
-    // At the end nothing more will come that a line could wait for.
+    // At the end of the run, no missing cause can still arrive.
     const lines = this.order.pass(rows.map(lineOf), most === Infinity ? Infinity : performance.now());
     if (lines.length > 0) this.act.lines(lines);
   }

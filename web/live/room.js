@@ -1,5 +1,5 @@
-// Live mode: a run that is going on. Lines come from the feed, commands go to
-// the server; scrubbing back leaves now, and goes back to it at will.
+// The Live cluster section. Events come from the feed, and commands go to the server.
+// The user can rewind while the run continues, and return to the newest event.
 
 /** @import {App} from "../state.js" */
 /** @import {Catalogue, Line} from "../log/types.d.ts" */
@@ -18,7 +18,7 @@ import { Feed } from "./feed.js";
 import { liveBeside, liveStage } from "./view.js";
 import { live as said } from "./words.js";
 
-/** How soon a run is found that a terminal, or another tab, has begun. */
+/** The polling interval for a run that the CLI or another tab has started. */
 const LOOK_EVERY_MS = 1500;
 
 const calm = matchMedia("(prefers-reduced-motion: reduce)");
@@ -28,7 +28,7 @@ const calm = matchMedia("(prefers-reduced-motion: reduce)");
  */
 export function makeLive(acts, catalogue) {
   const { get, update } = acts;
-  /** What has been told before the first line gave it something to belong to. @type {Record<string, any>} */
+  /** The latest verdict and explanations, which may arrive before their events. @type {Record<string, any>} */
   let early = {};
 
   /** @param {Partial<Live>} part */
@@ -49,7 +49,7 @@ export function makeLive(acts, catalogue) {
       known(now.timeline, lines);
       const { length } = now.timeline;
       const timeline = caughtUp(extended(now.timeline, lines), length);
-      // On the stage what has come is played, so that one sees it happen.
+      // The stage animates new events instead of jumping to the last one.
       const jumps = following && (!change.isStaged(now) || calm.matches);
       return change.regrown(now, timeline, jumps ? timeline.length - 1 : now.cursor, following);
     }
@@ -61,9 +61,8 @@ export function makeLive(acts, catalogue) {
   }
 
   /**
-   * Verdict and whys may speak of lines that had not come yet when they were
-   * told: then what they say is looked up again.
-   * @param {Timeline} timeline @param {number} before how many lines it had
+   * Apply the verdict and explanations again if they refer to events that arrived after them.
+   * @param {Timeline} timeline @param {number} before its previous length
    */
   function caughtUp(timeline, before) {
     const { verdict, why } = early;
@@ -72,8 +71,8 @@ export function makeLive(acts, catalogue) {
   }
 
   /**
-   * A live run may begin further instances. Each is announced by the runner's
-   * own line before any node speaks of it.
+   * Record the names of new instances. The orchestrator logs `propose_invoked` for an instance
+   * before any node mentions it.
    * @param {Timeline} timeline @param {Line[]} lines
    */
   function known(timeline, lines) {
@@ -107,14 +106,14 @@ export function makeLive(acts, catalogue) {
     update((now) => ({ ...now, runs: offers?.runs ?? now.runs }));
   }
 
-  /** What can be watched here. */
+  /** Fetch `live.json` into the state. */
   async function ask() {
     const info = await askLive();
     set({ info, token: keptToken() !== null });
     return info;
   }
 
-  /** Go to live mode, and watch what goes on. */
+  /** Switch to live mode, and attach to the active run. */
   async function enter() {
     update((now) => change.modeChanged(now, "live"));
     await attach();
@@ -125,10 +124,10 @@ export function makeLive(acts, catalogue) {
     if (get().mode === "live" && info.run) listen(info);
   }
 
-  /** While no run is watched, look for one. */
-  async function lookOut() {
+  /** Poll for a run while none is attached. */
+  async function poll() {
     const waits = () => get().mode === "live" && !document.hidden && !feed.wanted && get().live.busy === null;
-    // Only a server's answer has a state: a published copy, or a server that is gone, is not asked on.
+    // `state` is missing if the server did not respond, and then polling pauses.
     if (waits() && get().live.info?.state !== undefined) {
       const info = await askLive();
       if (waits()) {
@@ -136,11 +135,11 @@ export function makeLive(acts, catalogue) {
         if (info.run && info.run !== get().live.ended) listen(info);
       }
     }
-    window.setTimeout(() => void lookOut(), LOOK_EVERY_MS);
+    window.setTimeout(() => void poll(), LOOK_EVERY_MS);
   }
-  window.setTimeout(() => void lookOut(), LOOK_EVERY_MS);
+  window.setTimeout(() => void poll(), LOOK_EVERY_MS);
 
-  /** Go on with the run that is shown, or begin with another one. @param {LiveInfo} info */
+  /** Resume the feed of the shown run, or open that of a new run. @param {LiveInfo} info */
   function listen({ run, epoch }) {
     const { source } = get();
     if (source?.kind === "live" && source.name === run) return feed.resume();
@@ -148,17 +147,17 @@ export function makeLive(acts, catalogue) {
     feed.open(epoch ?? "");
   }
 
-  /** The feed was refused: another run may have begun while this page was hidden. */
+  /** Reconnect after the feed was refused. Another run may have started while the tab was hidden. */
   async function again() {
     const info = await askLive();
     if (get().mode !== "live") return;
-    // Without an answer, or a run, what was shown stays, and is tried again.
+    // If there is no response or no run, keep the view and retry.
     if (!info.run) return feed.resume();
     set({ info });
     listen(info);
   }
 
-  /** What was shown belongs to another run. */
+  /** Clear the previous run from the view. */
   function forget() {
     early = {};
     update((now) => ({ ...now, timeline: null, source: null, cursor: -1, live: { ...now.live, following: true, ended: null } }));
@@ -180,7 +179,7 @@ export function makeLive(acts, catalogue) {
   };
   const end = () => void run("end", said.ending);
 
-  /** Back to now. */
+  /** Jump to the newest event, and follow the run again. */
   function goLive() {
     update((now) => {
       if (now.mode !== "live" || now.timeline === null) return now;
@@ -193,16 +192,16 @@ export function makeLive(acts, catalogue) {
     ask,
     enter,
     goLive,
-    /** The mode has been chosen, or left. @param {boolean} here */
+    /** Attach when live mode is entered, and disconnect when it is left. @param {boolean} here */
     modeChanged(here) {
       if (here) void attach();
       else feed.close();
     },
-    /** A person looks at another moment: now goes on without them. */
+    /** Stop following the run, because the user moved the cursor. */
     look() {
       if (get().mode === "live" && get().live.following) set({ following: false });
     },
-    /** The last event has been asked for: in live mode that is now. */
+    /** Follow the run again, because the user jumped to the last event. */
     atEnd() {
       if (get().mode === "live") set({ following: true });
     },

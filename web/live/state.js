@@ -1,26 +1,26 @@
-// The live room's part of the state: what the server can do, and how far the feed has come.
+// The state of the Live cluster section: the available cluster, and the status of the feed.
 
 /**
- * @typedef {object} LiveInfo what `live.json` says
+ * @typedef {object} LiveInfo the content of `live.json`
  * @property {boolean} available
- * @property {string} why not, or with what; while a run ends, what is done
+ * @property {string} why a description of the cluster, the reason why there is none, or the progress of ending a run
  * @property {string} [state] "none", "beginning", "running" or "ending"
  * @property {string} [world] "docker" or "local"
  * @property {string[]} [members]
- * @property {string | null} [run] the run that is going on
- * @property {string | null} [epoch] names its feed
- * @property {string[]} [commands] the verbs that this world knows
+ * @property {string | null} [run] the active run
+ * @property {string | null} [epoch] identifies the run's event stream
+ * @property {string[]} [commands] the commands that this cluster supports
  * @property {string[]} [down] nodes that are down, as far as the lab knows
- * @property {Record<string, number>} [instances] by name, in the order of making
- * @property {{name: string, verb: string, text: string}[]} [faults] of the network, in force
+ * @property {Record<string, number>} [instances] instance numbers by name, in order of creation
+ * @property {{name: string, verb: string, text: string}[]} [faults] the active network faults
  */
 
 export const LIVE_FIRST = {
   /** @type {LiveInfo | null} */ info: null, // null until the server has answered
   /** @type {"off" | "connecting" | "open" | "lost"} */ feed: "off",
-  following: true, // whether the cursor stays at the newest line
-  /** @type {string | null} */ busy: null, // what was asked of the server and not answered yet
+  following: true, // whether the cursor stays at the newest event
+  /** @type {string | null} */ busy: null, // the progress message of a pending request
   /** @type {string | null} */ ended: null, // the name of the run that has just ended
-  token: false, // whether this page may command
+  token: false, // whether this tab has the token that commands need
 };
 /** @typedef {typeof LIVE_FIRST} Live */

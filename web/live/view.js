@@ -1,4 +1,4 @@
-// What live mode shows beside the title, and where there is no run yet.
+// The views of the Live cluster section: the controls beside the title, and the start card.
 
 /** @import {App} from "../state.js" */
 /** @import {LiveInfo} from "./state.js" */
@@ -14,7 +14,7 @@ export function liveBeside(app, act) {
   const { live, timeline } = app;
   if (timeline === null) return nothing;
   const going = live.info?.run != null && live.ended === null;
-  // Of a long run the end takes a while, and every tab hears what it is about.
+  // Ending a long run takes a while, so every tab shows the server's progress message.
   const busy = live.info?.state === "ending" ? live.info.why : live.busy;
   return html`
     <span class="chip">${said.events(timeline.length)}</span>

@@ -1,4 +1,4 @@
-// "Explore from here": what the explorer says can still come of a moment.
+// The "Explore from here" panel, which shows what the model checker can reach from an event.
 
 /** @import {App} from "../state.js" */
 /** @import {Value} from "../log/types.d.ts" */
@@ -9,7 +9,7 @@ import { prose } from "../shell/prose.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { sandbox as said } from "./words.js";
 
-/** How far it may look, by name: the usual first. @type {[string, string[]][]} */
+/** The options for each search bound, with the default first. @type {[string, string[]][]} */
 export const BOUNDS = [
   ["ballots", ["2", "1", "3", "4"]],
   ["crashes", ["0", "1", "2"]],
@@ -19,7 +19,7 @@ export const BOUNDS = [
 /**
  * @typedef {object} ExploreActs
  * @property {() => void} explore
- * @property {() => void} take the shortest way, as a branch
+ * @property {() => void} take open the shortest counterexample as a branch
  * @property {(name: string, value: string) => void} fill
  * @property {() => void} cancel
  */
@@ -51,7 +51,7 @@ export function exploration(app, act) {
   `;
 }
 
-/** @param {any} found what paxos/whatif says @param {number} at @param {ExploreActs} act */
+/** @param {any} found the result of paxos/whatif @param {number} at @param {ExploreActs} act */
 function answer(found, at, act) {
   const bad = found.verdict === "can go wrong" || found.verdict === "already wrong";
   const mark = bad ? "violated" : found.verdict === "unknown" ? "unknown" : "ok";
@@ -72,8 +72,7 @@ function answer(found, at, act) {
 }
 
 /**
- * The answer in a sentence. Where the limit came before all bounds were
- * searched, it names those that were.
+ * Summarise the result. If the search hit its state limit, say how many ballots were fully searched.
  * @param {any} found
  */
 function headline({ verdict, complete, ballots_searched: searched }) {
@@ -81,7 +80,7 @@ function headline({ verdict, complete, ballots_searched: searched }) {
   return said.verdicts[verdict] ?? verdict;
 }
 
-/** The shortest way to what goes wrong. @param {any} found @param {ExploreActs} act */
+/** Render the shortest counterexample. @param {any} found @param {ExploreActs} act */
 function way(found, act) {
   if (!Array.isArray(found.way) || found.way.length === 0) return nothing;
   return html`

@@ -1,10 +1,9 @@
-// The sandbox's worker: CPython in WebAssembly, with the core of Paxos Lab in it.
+// The sandbox's web worker, which runs the Python core on Pyodide (CPython in WebAssembly).
 //
-// It loads only from the page's own origin: Pyodide from `pyodide/`, the core
-// from `core.zip`, and the memory of a Python that has started with both, if the
-// server has one: to start takes seconds. It answers one request after the other. A request and an
-// answer are JSON; the lines of a run go beside the answer as bytes, copied
-// out of Python's memory once and then handed over.
+// It loads only from the page's own origin: Pyodide from `pyodide/`, the core from `core.zip`,
+// and a memory snapshot if the server has one, because starting Python takes seconds. It answers
+// one request at a time. Requests and answers are JSON. A run's log is sent separately as bytes,
+// which are copied out of Python's memory once and then transferred.
 //
 // In:  {id, request}                      JSON of {do, ...}, see paxos/sandbox/border.py
 // Out: {kind: "progress", stage, loaded, total}
@@ -24,13 +23,13 @@ import { ENGINE_WORDS as WORDS } from "./engine-words.js";
  * }} Python
  */
 
-/** The smallest WebAssembly module: whether any may be compiled here at all. */
+/** An empty WebAssembly module, used to test whether compiling is allowed. */
 const SMALLEST = new Uint8Array([0, 97, 115, 109, 1, 0, 0, 0]);
 
-/** The two files that make up nearly all of what is loaded. */
+/** The two files that make up nearly all of the download. */
 const LARGE = /\/(?:pyodide\.asm\.wasm|python_stdlib\.zip)$/;
 
-/** @param {string} stage @param {number} loaded @param {number} total in bytes; 0 where unknown */
+/** @param {string} stage @param {number} loaded @param {number} total in bytes; 0 if unknown */
 function progress(stage, loaded = 0, total = 0) {
   postMessage({ kind: "progress", stage, loaded, total });
 }
@@ -38,11 +37,11 @@ function progress(stage, loaded = 0, total = 0) {
 class NotLoaded extends Error {}
 
 /**
- * What the memory of a started Python is; nothing where there is none, for then Python starts here.
+ * Fetch the memory snapshot. Without one, return undefined, and Python starts from scratch.
  *
  * @returns {Promise<Uint8Array | undefined>}
  */
-async function startedMemory() {
+async function fetchSnapshot() {
   try {
     const packed = await (await fetch(new URL("../pyodide/started.bin", import.meta.url))).blob();
     if (packed.size === 0) return undefined;
@@ -54,12 +53,12 @@ async function startedMemory() {
 }
 
 /**
- * Let fetch tell how much of the large files has come, and which could not be had.
+ * Wrap `fetch` to report download progress and failed downloads.
  *
- * @param {(error: NotLoaded) => void} lose told of a file that is not there: Pyodide waits for it for ever
+ * @param {(error: NotLoaded) => void} lose called for a missing file, for which Pyodide would wait forever
  */
 function watchFetch(lose) {
-  // Pyodide forgets some of the files that it asks for; what is lost is told here.
+  // Pyodide does not handle some failed downloads. They are reported through `lose` instead.
   addEventListener("unhandledrejection", (event) => event.preventDefault());
   const plain = globalThis.fetch.bind(globalThis);
   let loaded = 0;
@@ -99,13 +98,13 @@ async function start() {
   } catch {
     throw new NotLoaded(WORDS.noWasm);
   }
-  // Asked for before anything that is missed is told: this may be missing.
-  const memory = startedMemory();
+  // Request the snapshot before `fetch` is wrapped, because a missing snapshot is not an error.
+  const memory = fetchSnapshot();
   /** @type {Promise<never>} */
   const lost = new Promise((_, reject) => watchFetch(reject));
   progress("pyodide");
   const core = fetch(new URL("../core.zip", import.meta.url));
-  // Looked at below; should something else fail first, it is not to be reported twice.
+  // Both are awaited below. If something else fails first, do not report a second error.
   lost.catch(() => {});
   core.catch(() => {});
   const python = await Promise.race([loadPython(memory), lost]);
@@ -128,7 +127,7 @@ async function loadPython(memory) {
     try {
       return await pyodide.loadPyodide({ indexURL: folder, _loadSnapshot: started });
     } catch {
-      // Some browser may not take it: it was written down by another engine.
+      // A browser may reject the snapshot, which Node.js created.
     }
   }
   return pyodide.loadPyodide({ indexURL: folder });
@@ -152,8 +151,8 @@ function answer(border, { id, request }) {
   postMessage({ kind: "answer", id, answer: text, lines: lines.buffer }, { transfer: [lines.buffer] });
 }
 
-// An edited handler is a person's own code, and Python lends it what this worker
-// has: one that closed it would be waited for in vain, for nobody is told of that.
+// Edited code can reach this worker's globals. Closing a worker fires no event, so the page
+// would wait forever for the answer.
 Object.defineProperty(globalThis, "close", {
   value: () => {
     throw new Error(WORDS.noClose);

@@ -1,4 +1,4 @@
-"""The sandbox's engine, Python in a tab: it starts behind the page, judges what is dropped, and may be missing."""
+"""The sandbox's engine in the web UI: background start, missing engine, and dropped logs."""
 
 from playwright.sync_api import Browser, Page, expect
 
@@ -7,7 +7,7 @@ from tests.support.web.server import scripted, text_of
 
 
 class TestEngine:
-    def test_the_page_is_of_use_before_the_engine_is(
+    def test_page_is_usable_while_the_engine_starts(
         self, browser: Browser, sandbox_address: str
     ) -> None:
         """A story plays meanwhile, and how far the start has come is shown."""
@@ -20,8 +20,8 @@ class TestEngine:
             page.keyboard.press("Shift+ArrowRight")
             expect(page.locator(".chip.point").first).to_be_visible()
 
-    def test_what_is_missing_is_said(self, browser: Browser, sandbox_address: str) -> None:
-        """All but the sandbox works without Pyodide."""
+    def test_missing_engine_is_explained(self, browser: Browser, sandbox_address: str) -> None:
+        """This happens on a static site that was built without Pyodide."""
         with visiting(browser, sandbox_address) as visit:
             missing = {"available": False, "why": "Pyodide is not there.", "pyodide": None}
 
@@ -35,7 +35,7 @@ class TestEngine:
 
 
 class TestDropped:
-    def test_a_dropped_log_is_judged_in_the_tab(self, sandbox: Page) -> None:
+    def test_dropped_log_is_checked_in_the_tab(self, sandbox: Page) -> None:
         """It came without a verdict; the engine is there already."""
         lines = scripted("R4-ignores-reported-values")
         drop(sandbox, {"mine.jsonl": text_of(lines)})
@@ -45,7 +45,7 @@ class TestDropped:
         expect(sandbox.locator(".violations")).to_contain_text("R4")
         choose(sandbox, "Sandbox")
 
-    def test_logs_of_single_nodes_are_judged_together(self, sandbox: Page) -> None:
+    def test_logs_of_single_nodes_are_checked_together(self, sandbox: Page) -> None:
         """What breaks the rule stands in two of them; each alone has nothing against it."""
         lines = scripted("R4-ignores-reported-values")
         files = {

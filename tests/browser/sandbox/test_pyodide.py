@@ -1,4 +1,4 @@
-"""The sandbox in Chromium: the very core, in a worker of the page, says the same as CPython."""
+"""The Pyodide engine in Chromium, which must give the same results as CPython and the server."""
 
 import gzip
 from collections.abc import Callable, Iterator
@@ -93,7 +93,7 @@ def tab(browser: Browser, address: str) -> Iterator[Tab]:
 
 class TestSameBytes:
     @pytest.mark.parametrize("name", MANY)
-    def test_a_log_has_the_hash_that_cpython_gives(self, tab: Tab, name: str) -> None:
+    def test_log_has_the_same_hash_as_in_cpython(self, tab: Tab, name: str) -> None:
         """The protocol, chance, storage and encoding are the same on every Python."""
         here = run(MANY[name], scenario_data())
         told = tab.ask("run", MANY[name])
@@ -140,7 +140,7 @@ class TestServerEngine:
 
 
 class TestEngine:
-    def test_it_tells_how_far_its_start_is(self, tab: Tab) -> None:
+    def test_start_reports_progress(self, tab: Tab) -> None:
         """Every stage, in order, and bytes that grow."""
         stages = list(dict.fromkeys(one["stage"] for one in tab.progress))
         assert stages == ["pyodide", "core", "python", "ready"]
@@ -148,25 +148,25 @@ class TestEngine:
         assert loaded == sorted(loaded)
         assert loaded[-1] > 10_000_000
 
-    def test_nothing_is_asked_of_another_origin(self, tab: Tab, address: str) -> None:
+    def test_nothing_is_loaded_from_another_origin(self, tab: Tab, address: str) -> None:
         """It works without a network."""
         assert any(url.endswith("/core.zip") for url in tab.asked)
         assert [url for url in tab.asked if not url.startswith(address)] == []
 
-    def test_a_bad_recipe_gets_a_sentence(self, tab: Tab) -> None:
+    def test_invalid_recipe_gets_an_error_message(self, tab: Tab) -> None:
         """And the engine goes on."""
         told = tab.ask("run", recipe() | {"v": 2})
         assert told["error"] == "V: the sandbox reads recipes of version 1, not 2."
         assert tab.ask("run", recipe())["result"]["stopped"] == "rest"
 
-    def test_a_dropped_log_is_judged(self, tab: Tab) -> None:
+    def test_dropped_log_is_checked(self, tab: Tab) -> None:
         """The same verdict as that of the run; and a sentence for what is no log."""
         here = run(MANY["counterexample"], scenario_data())
         told = tab.ask("judge", here["lines"], here["run"])
         assert told["result"]["verdict"] == here["verdict"]
         assert "line 1 is not a log event" in tab.ask("judge", "hello").get("error", "").lower()
 
-    def test_a_repair_is_judged(self, tab: Tab) -> None:
+    def test_repair_is_checked(self, tab: Tab) -> None:
         """With the source of the classes read out of the archive."""
         assert tab.ask("repair", "accept-below-promise", ACCEPT)["result"]["repaired"]
         told = tab.ask(
@@ -174,7 +174,7 @@ class TestEngine:
         )
         assert "of your handler fails: AttributeError" in told["error"]
 
-    def test_what_can_still_happen_is_explored(self, tab: Tab) -> None:
+    def test_explore_from_an_event(self, tab: Tab) -> None:
         """By the engine that needs no numpy, with the same answer as here."""
         made = recipe((6, PEAR), variant="accept-below-promise", nodes=3)
         request = {"recipe": made, "at": 30}
@@ -215,7 +215,7 @@ class TestEngine:
         assert told["sha256"] == run(MANY["duel"], scenario_data())["sha256"]
 
     @pytest.mark.parametrize("what", HOSTILE)
-    def test_whatever_a_handler_does_the_next_run_is_as_ever(self, tab: Tab, what: str) -> None:
+    def test_edited_handler_cannot_affect_the_next_run(self, tab: Tab, what: str) -> None:
         """It is answered, in a sentence; and it leaves nothing behind in the rules."""
         told = tab.page.evaluate(
             """async ([source, recipe]) => {
@@ -272,9 +272,7 @@ class TestTrouble:
         """The page says what is missing, and does not wait for ever."""
         assert named in self.start(browser, address, lost)
 
-    def test_what_the_browser_drops_once_is_asked_for_again(
-        self, browser: Browser, address: str
-    ) -> None:
+    def test_aborted_download_is_retried(self, browser: Browser, address: str) -> None:
         """It does so when the machine's networks change, as they do while containers start."""
         routes: list[Route] = []
 
@@ -292,7 +290,7 @@ class TestTrouble:
     @pytest.mark.parametrize(
         "memory", [gzip.compress(b"of another", mtime=0), *([b"torn"] if THOROUGH else [])]
     )
-    def test_a_memory_that_is_no_good_is_done_without(
+    def test_invalid_snapshot_is_ignored(
         self, browser: Browser, address: str, memory: bytes
     ) -> None:
         """Python starts in the tab, as where the server has none."""
@@ -300,7 +298,7 @@ class TestTrouble:
         told = self.start(browser, address, pattern, lambda route: route.fulfill(body=memory))
         assert told == "it started"
 
-    def test_after_a_start_that_failed_the_next_request_starts_it_anew(self, tab: Tab) -> None:
+    def test_next_request_retries_a_failed_start(self, tab: Tab) -> None:
         """Who asks meanwhile is told why; nobody waits for ever."""
         cancelled = """async (endless) => {
           const asked = globalThis.engine.repair("accept-below-promise", endless).catch((error) => error);
@@ -328,7 +326,7 @@ class TestTrouble:
         assert "needs WebAssembly" in told
 
 
-def test_the_planted_difference_is_seen(tab: Tab) -> None:
+def test_different_seeds_give_different_hashes(tab: Tab) -> None:
     """Were the two logs compared by nothing, this would pass as well."""
     other = run(recipe((6, PEAR), seed=8), scenario_data())
     assert tab.ask("run", recipe((6, PEAR), seed=9))["result"]["sha256"] != other["sha256"]
