@@ -22,6 +22,7 @@ export function nodeMenu(app, state, world, node, act, held) {
   const verbs = (/** @type {boolean} */ often) => offers(world, "node").filter(({ name }) => OFTEN.has(name) === often);
   return html`
     <div class="node-menu" role="group" aria-label=${said.titleTo(node)}>
+      <strong class="menu-title" aria-hidden="true">${said.titleTo(node)}</strong>
       ${asking(app, world, act)}
       <div class="buttons">${of(true)}</div>
       ${forms(verbs(true), app, world, node, act)}

@@ -26,6 +26,26 @@ const TOOLS = [...Object.keys(NODE_TOOLS), "partition"];
 /** The open tool is stored as the open form, so that Escape and the next command close it. @param {string} tool */
 const formOf = (tool) => `tool-${tool}`;
 
+/** Return the open tool. A menu on the ring hides it. @param {App} app */
+const openTool = ({ command, node }) => TOOLS.find((tool) => node === null && formOf(tool) === command.form);
+
+/**
+ * Apply the open tool to a node that was clicked on the ring.
+ * @param {App} app @param {State} state @param {World} world @param {CommandActs} act @param {string} node
+ * @returns {boolean} false if no open tool applies to the node
+ */
+export function applyTool(app, state, world, act, node) {
+  const tool = openTool(app);
+  if (tool === undefined || !world.members.includes(node)) return false;
+  if (tool === "partition") {
+    act.mark(node);
+    return true;
+  }
+  const step = NODE_TOOLS[tool](node, state.nodes[node]?.status === "down", app);
+  if (step !== null) order(step, world, act);
+  return step !== null;
+}
+
 /**
  * @param {App} app @param {State} state @param {World} world
  * @param {CommandActs & {tool: (form: string) => void}} act `tool` opens or closes a tool
@@ -33,7 +53,7 @@ const formOf = (tool) => `tool-${tool}`;
  */
 export function toolbar(app, state, world, act, status) {
   const tools = TOOLS.filter(world.knows);
-  const open = tools.find((tool) => formOf(tool) === app.command.form);
+  const open = openTool(app);
   const isDown = (/** @type {string} */ node) => state.nodes[node]?.status === "down";
   const isUsable = (/** @type {string} */ tool) => tool === "partition" || world.members.some((node) => NODE_TOOLS[tool](node, isDown(node), app) !== null);
   const canHeal = state.cuts.length > 0 || world.faults.length > 0;

@@ -77,7 +77,7 @@ export const sandbox = {
   challengeWatch: "Watch until every node has learned a value. If nothing moves, propose again.",
   challengeSolved: "✓ Solved: it cannot be done.",
   /** @param {string} value */
-  challengeResult: (value) => `Only “${value}” was chosen. A value needs a majority, and at most one side of a partition has one.`,
+  challengeResult: (value) => `Only “${value}” was chosen. That takes a majority, and any two majorities share an acceptor.`,
   challengeClose: "Close the challenge",
   goFork: "Go to the fork",
   goDifference: "Go to the first difference",

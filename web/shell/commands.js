@@ -11,7 +11,7 @@ import { answered, filled, formToggled, given } from "../command/state.js";
 import { nodeMenu } from "../command/menu.js";
 import { commandPanel } from "../command/panel.js";
 import { order, partitionStep } from "../command/steps.js";
-import { toolbar } from "../command/toolbar.js";
+import { applyTool, toolbar } from "../command/toolbar.js";
 import { inRecipe, told } from "../command/verbs.js";
 import { command as said } from "../command/words.js";
 import { live as liveSaid } from "../live/words.js";
@@ -131,14 +131,21 @@ export function makeCommands(acts, live, sandbox) {
   }
 
   /** Open or close a tool of the toolbar, and close any menu on the ring. @param {string} form */
-  const tool = (form) => update((now) => ({ ...now, node: null, selected: -1, picked: [], command: formToggled(now.command, form) }));
+  const tool = (form) => update((now) => ({ ...now, node: null, selected: -1, picked: [], command: formToggled(now.node === null ? now.command : { ...now.command, form: null }, form) }));
 
   /** The controls below the ring. The details view has its panel instead. @param {App} app */
   function controls(app) {
     const world = worldOf(app);
-    if (world === null || app.timeline === null || !change.isStaged(app)) return nothing;
-    const state = stateAt(app.timeline, app.mode === "live" ? app.timeline.length - 1 : app.cursor);
+    const state = toolbarState(app);
+    if (world === null || state === null) return nothing;
     return html`<div class="stage-controls">${sandbox.challenge(app)} ${toolbar(app, state, world, { ...act, tool }, sandbox.branchBar(app))}</div>`;
+  }
+
+  /** Apply the open tool to a clicked node, and return whether it applied. @param {string} node */
+  function appliesTool(node) {
+    const app = get();
+    const [world, state] = [worldOf(app), toolbarState(app)];
+    return world !== null && state !== null && applyTool(app, state, world, act, node);
   }
 
   return {
@@ -146,6 +153,7 @@ export function makeCommands(acts, live, sandbox) {
     obey,
     menu,
     controls,
+    appliesTool,
     heal: () => commanded(get())?.by.give({ heal: "all" }),
     split: {
       line: (/** @type {App["command"]["line"]} */ line) => set((now) => ({ ...now, line })),
@@ -165,6 +173,11 @@ export function makeCommands(acts, live, sandbox) {
         ? nothing
         : html`<button class="fork" title=${sandboxSaid.forkHint} @click=${() => void acts.fork()}>${sandboxSaid.fork}</button>`,
   };
+}
+
+/** Return the state that the toolbar acts on, or null if the stage is not shown alone. @param {App} app */
+function toolbarState(app) {
+  return app.timeline === null || !change.isStaged(app) ? null : shownState(app, stateAt(app.timeline, app.cursor));
 }
 
 /** Return the status that the buttons use, so that a shortcut does the same as its button. @param {App} app @param {string} node */

@@ -29,7 +29,7 @@ const LEAST_PX = 60;
 /**
  * @param {Store} store @param {Acts} acts
  * @param {{on: (to: number) => void, toggle: () => void}} player
- * @param {{splits: (app: App) => boolean, split: SplitActs, heal: () => void, delivers: (flight: number) => boolean, waits: (flight: number) => boolean}} commands
+ * @param {{splits: (app: App) => boolean, split: SplitActs, heal: () => void, appliesTool: (node: string) => boolean, delivers: (flight: number) => boolean, waits: (flight: number) => boolean}} commands
  */
 export function makeStage(store, acts, player, commands) {
   const { get, update } = store;
@@ -53,7 +53,7 @@ export function makeStage(store, acts, player, commands) {
       expanded = !expanded;
       redraw();
     },
-    node: (/** @type {string} */ node) => update((now) => change.nodePicked({ ...now, selected: -1, playing: false }, node)),
+    node: (/** @type {string} */ node) => commands.appliesTool(node) || update((now) => change.nodePicked({ ...now, selected: -1, playing: false }, node)),
     message: (/** @type {number} */ flight) => commands.delivers(flight) || update((now) => change.messagePicked({ ...now, node: null, playing: false }, flight)),
   };
 

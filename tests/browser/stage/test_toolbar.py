@@ -96,6 +96,17 @@ def test_the_toolbar_gives_each_common_command(
         expect(node(page, "n1")).to_contain_text("apple")
 
 
+def test_an_open_tool_takes_its_node_from_the_ring(sandbox: Page) -> None:
+    """The click gives the command instead of opening the node's menu."""
+    click(sandbox, "Crash")
+    node(sandbox, "n2").click()
+    expect(node(sandbox, "n2")).to_contain_class("down")
+    click(sandbox, "Partition")
+    node(sandbox, "n4").click()
+    expect(control(sandbox, "n4")).to_have_attribute("aria-pressed", "true")
+    expect(sandbox.locator("#at")).to_have_count(0)
+
+
 def test_a_typed_value_is_not_offered_again(sandbox: Page) -> None:
     """Otherwise a second node would propose the same value, and nothing would conflict."""
     from_menu(sandbox, "n1", "Propose…")
@@ -158,6 +169,7 @@ def test_on_a_phone_a_menu_covers_no_node(sandbox: Page) -> None:
         node(sandbox, name).click()
         menu = sandbox.locator("#at")
         expect(menu.get_by_role("button", name="Kill")).to_be_in_viewport(ratio=1)
+        expect(menu.get_by_text(f"Commands for {name}")).to_be_visible()
         box = menu.bounding_box()
         assert box is not None
         assert box["y"] >= sandbox.locator("#ring .node .body").evaluate_all(bottom)
