@@ -1,7 +1,7 @@
-"""Every fault of the page, pressed: in a live run on local processes, and in the sandbox.
+"""Every fault control, on local processes and in the sandbox.
 
-Both go through the one table of ``web_faults.py``: live with the mouse, in the
-sandbox with the keyboard alone.
+Both use the table in ``tests/support/web/faults.py``. The live tests use the mouse, and the
+sandbox tests only the keyboard.
 """
 
 import re
@@ -102,7 +102,7 @@ def lines_of(site: Site, after: int, wanted: Sequence[Step]) -> None:
 def test_live_each_button_posts_its_step_and_the_run_obeys(
     tab: Page, site: Site, fault: Fault
 ) -> None:
-    """What is posted is the step, the server does it, and the log says so."""
+    """The button posts its step, the server applies it, and the log records it."""
     for step in fault.before:
         site.command(**step)
     lines_of(site, 0, fault.ready)
@@ -128,10 +128,10 @@ def test_live_each_button_posts_its_step_and_the_run_obeys(
         site.command(kill="n2")
 
 
-def test_live_what_is_done_to_the_disk_of_a_dead_node(
+def test_live_disk_faults_of_a_crashed_node(
     browser: Browser, tmp_path_factory: pytest.TempPathFactory
 ) -> None:
-    """A byte of n2's is changed, n3's is lost; neither serves again, and the page says why."""
+    """n2's disk is corrupted and n3's is lost. Neither serves again, and the UI says why."""
     home = tmp_path_factory.mktemp("home")
     with (
         lab_web(home, "--world", "local", "--nodes", "3") as (site, _),
@@ -175,7 +175,7 @@ def shared(sandbox: Page) -> Iterator[Page]:
 def test_in_the_sandbox_each_button_is_the_last_command_of_the_link(
     shared: Page, fault: Fault
 ) -> None:
-    """The run that the link tells of has the fault's lines, and what comes of it."""
+    """The link's recipe reproduces the fault's events and its effects."""
     made = recipe(*fault.before, seed=100 + NAMES.index(fault.name), limits=LIMITS)
     open_recipe(shared, made)
     select(shared, "n2")
@@ -194,8 +194,8 @@ def test_in_the_sandbox_each_button_is_the_last_command_of_the_link(
     assert missing(fault.shows, later) == []
 
 
-def test_in_the_sandbox_the_disk_of_a_dead_node_is_hurt(shared: Page) -> None:
-    """By the keyboard: a byte of n2's is changed, and n3's is lost."""
+def test_sandbox_disk_faults_of_a_crashed_node(shared: Page) -> None:
+    """By keyboard: n2's disk is corrupted, and n3's is lost."""
     apple = {"propose": {"at": "n1", "value": "apple"}}
     open_recipe(shared, recipe(apple, {"kill": ["n2", "n3"]}, seed=150))
     for name, button, fault in (
@@ -217,8 +217,8 @@ def test_in_the_sandbox_the_disk_of_a_dead_node_is_hurt(shared: Page) -> None:
         node(shared, name, "down")
 
 
-def test_in_the_sandbox_a_proposal_and_a_step_by_hand(shared: Page) -> None:
-    """The two that no live fault is: what is proposed is learned; from then on nothing moves."""
+def test_sandbox_proposal_and_manual_delivery(shared: Page) -> None:
+    """The proposed value is learned, and manual delivery then holds every message."""
     open_recipe(shared, recipe(seed=151))
     select(shared, "n2")
     settled(shared)
@@ -237,7 +237,7 @@ def test_in_the_sandbox_a_proposal_and_a_step_by_hand(shared: Page) -> None:
 
 
 def test_disks_that_lie_and_a_power_loss_end_in_a_violation(shared: Page) -> None:
-    """Each node said that it had synced; without their power a majority has forgotten apple."""
+    """Syncs were only pretended, so after a power loss a majority has forgotten apple."""
     apple = {"propose": {"at": "n1", "value": "apple"}}
     open_recipe(shared, recipe(apple, seed=152, variant="sync-lies"))
     expect(shared.locator("#tab-verdict")).not_to_contain_text("✗")

@@ -1,4 +1,4 @@
-"""The sandbox in light and dark, wide and narrow: axe finds nothing, and nothing is too wide."""
+"""Accessibility of the sandbox in both themes, on wide and narrow screens."""
 
 import re
 

@@ -1,4 +1,4 @@
-"""The branches of the sandbox: a command in the past forks the run; they are named, compared and dropped."""
+"""Sandbox branches: forking, renaming, comparing and deleting."""
 
 import re
 
@@ -10,7 +10,7 @@ from tests.support.web.sandbox import branches, do, open_recipe, place, propose,
 
 class TestBranches:
     def test_a_command_in_the_past_forks_the_run(self, sandbox: Page) -> None:
-        """Both stay: where one left the other and where it first differs are marked and linked."""
+        """Both branches are kept. The fork and the first difference are marked and linked."""
         page = open_recipe(sandbox, recipe(seed=41, nodes=5, commands=[propose("apple")]))
         expect(branches(page)).to_have_count(0)
         page.keyboard.press("Home")
@@ -34,7 +34,7 @@ class TestBranches:
         expect(page.locator(".ring .node.down")).to_have_count(0)
 
     def test_branches_are_named_compared_and_dropped(self, sandbox: Page) -> None:
-        """A branch that is dropped leaves the others."""
+        """Deleting a branch keeps the others."""
         page = open_recipe(sandbox, recipe(seed=42, nodes=5, commands=[propose("apple")]))
         page.keyboard.press("Home")
         page.keyboard.press("Shift+ArrowRight")
@@ -53,7 +53,7 @@ class TestBranches:
         expect(page.locator(".ring .node.paused")).to_have_count(0)
 
     def test_two_branches_are_compared_at_their_first_difference(self, sandbox: Page) -> None:
-        """The line before is the same in both; then each side says what it alone has."""
+        """The event before the difference is equal; then each side shows its own event."""
         page = open_recipe(sandbox, recipe(seed=45, nodes=5, commands=[propose("apple")]))
         page.keyboard.press("Home")
         for _ in range(2):
@@ -94,7 +94,7 @@ class TestBranches:
         page.keyboard.press("Escape")
 
     def test_a_story_is_forked_at_its_moment(self, sandbox: Page) -> None:
-        """The same run is played in the tab, and goes on from there."""
+        """The sandbox reproduces the story, and continues from the current event."""
         page = sandbox
         page.evaluate("location.hash = '#story=partition'")
         expect(page.locator(".run-title")).to_contain_text("only the majority side can choose")

@@ -1,4 +1,4 @@
-"""Commands right after a command belong to the same run; and what the explorer says is what it searched."""
+"""Consecutive commands stay in one branch, and the model checker reports only what it searched."""
 
 import re
 
@@ -40,8 +40,8 @@ def usual_level(sandbox: Page) -> None:
 
 
 class TestAfterACommand:
-    def test_a_wish_right_after_a_wall_belongs_to_the_run(self, sandbox: Page) -> None:
-        """Nobody looked back: what follows the wall is nothing to stop at."""
+    def test_a_proposal_right_after_a_partition_does_not_fork(self, sandbox: Page) -> None:
+        """No event after the partition is worth a stop, so the cursor counts as the end."""
         page = open_recipe(sandbox, recipe(seed=171, nodes=5, commands=[propose("apple")]))
         page.keyboard.press("End")
         part(page)
@@ -56,8 +56,8 @@ class TestAfterACommand:
         commands = unpacked(link_of(page))["commands"]
         assert [next(iter(one["do"])) for one in commands] == ["propose", "partition", "propose"]
 
-    def test_so_do_commands_after_a_start(self, sandbox: Page) -> None:
-        """Kill, start, part: one run of three commands."""
+    def test_commands_right_after_a_start_do_not_fork(self, sandbox: Page) -> None:
+        """Kill, start and partition make one run with three commands."""
         page = open_recipe(sandbox, recipe(seed=172, nodes=5))
         select_node(page, "n1")
         for name in ("Kill", "Start"):
@@ -68,8 +68,8 @@ class TestAfterACommand:
         part(page)
         expect(branches(page)).to_have_count(0)
 
-    def test_who_goes_back_by_hand_takes_another_turn(self, sandbox: Page) -> None:
-        """Even to where the command had put them: that is a look back then."""
+    def test_a_command_after_stepping_back_forks(self, sandbox: Page) -> None:
+        """It forks even at the event where the previous command left the cursor."""
         page = open_recipe(sandbox, recipe(seed=173, nodes=5, commands=[propose("apple")]))
         page.keyboard.press("End")
         part(page)
@@ -92,7 +92,7 @@ class TestExplore:
     def test_the_headline_names_what_was_searched(
         self, sandbox: Page, ballots: str, *, is_whole: bool
     ) -> None:
-        """It claims nothing of ballots that were not all searched; and the answer is in sight."""
+        """It makes no claim about incompletely searched ballots, and is scrolled into view."""
         page = open_recipe(sandbox, recipe(seed=174 + is_whole, nodes=5, commands=[propose("fig")]))
         page.set_viewport_size({"width": 1360, "height": 900})
         page.keyboard.press("Home")

@@ -1,4 +1,4 @@
-"""Commands in the sandbox: where one stands when they are given, and where they leave one."""
+"""Sandbox commands in the details view: which event they apply to, and where the cursor goes."""
 
 import re
 
@@ -24,7 +24,7 @@ from tests.support.web.sandbox import (
 
 class TestStopped:
     def test_a_violation_stops_play_and_leaves_the_commands(self, sandbox: Page) -> None:
-        """It is told beside them; the next command is given in the end, and makes no branch."""
+        """The panel reports the violation. The next command is appended, and does not fork."""
         page = open_recipe(
             sandbox,
             recipe(
@@ -58,8 +58,8 @@ class TestStopped:
 class TestWhereOneStands:
     """After a command: at the end it goes on with the run, in the past it takes another turn."""
 
-    def test_a_run_plays_on_and_the_next_command_goes_on_with_it(self, sandbox: Page) -> None:
-        """No branch comes of commands that follow each other, by mouse or by keys."""
+    def test_a_command_during_playback_is_appended(self, sandbox: Page) -> None:
+        """Consecutive commands make no branch, by mouse or by keyboard."""
         page = open_recipe(sandbox, recipe(seed=91, nodes=3))
         page.get_by_label("Speed").select_option("0.25")
         select(page, "n1")
@@ -85,8 +85,8 @@ class TestWhereOneStands:
         done(page, "ask n2")
         expect(branches(page)).to_have_count(0)
 
-    def test_who_stops_it_looks_back(self, sandbox: Page) -> None:
-        """A command that is given there is meant for there, and starts a branch."""
+    def test_a_command_after_pausing_forks(self, sandbox: Page) -> None:
+        """The command applies to the paused event."""
         page = open_recipe(sandbox, recipe(seed=92, nodes=3))
         page.get_by_label("Speed").select_option("0.25")
         select(page, "n1")
@@ -105,8 +105,8 @@ class TestWhereOneStands:
         done(page, "kill n1")
         expect(branches(page)).to_have_count(2)
 
-    def test_at_one_place_of_the_past_commands_make_one_turn(self, sandbox: Page) -> None:
-        """Whoever has gone on from there and commands again takes another one."""
+    def test_commands_at_one_past_event_share_a_branch(self, sandbox: Page) -> None:
+        """A command after the cursor has moved on makes another branch."""
         page = open_recipe(sandbox, recipe(seed=93, nodes=5, commands=[propose("apple")]))
         page.keyboard.press("Home")
         for _ in range(2):
@@ -132,8 +132,8 @@ class TestWhereOneStands:
         expect(answer(page)).to_contain_text("start n3")
         expect(branches(page)).to_have_count(3)
 
-    def test_two_orders_at_once_in_the_past_are_one_turn(self, sandbox: Page) -> None:
-        """The second was meant for the same moment as the first."""
+    def test_two_queued_commands_in_the_past_share_a_branch(self, sandbox: Page) -> None:
+        """Both were given at the same event."""
         page = open_recipe(sandbox, recipe(seed=94, nodes=5, commands=[propose("apple")]))
         page.keyboard.press("Home")
         page.keyboard.press("Shift+ArrowRight")
@@ -144,8 +144,8 @@ class TestWhereOneStands:
             expect(page.locator(".ring .node.down")).to_have_count(2)
         expect(branches(page)).to_have_count(2)
 
-    def test_a_command_goes_to_the_lines_that_were_on_the_screen(self, sandbox: Page) -> None:
-        """The branch was made anew meanwhile, by a command that one had not seen come."""
+    def test_a_command_forks_the_events_that_were_on_the_screen(self, sandbox: Page) -> None:
+        """An earlier command has recomputed the branch meanwhile, unseen by the user."""
         page = open_recipe(sandbox, recipe(seed=96, nodes=5, commands=[propose("apple")]))
         page.keyboard.press("Home")
         page.keyboard.press("Shift+ArrowRight")
@@ -162,8 +162,8 @@ class TestWhereOneStands:
         # n3 was killed in the branch that this one does not come from.
         expect(page.locator(".ring .node.down")).to_have_count(2)
 
-    def test_where_motion_is_unwelcome_one_is_at_the_end_at_once(self, sandbox: Page) -> None:
-        """Nothing plays by itself then."""
+    def test_reduced_motion_jumps_to_the_end(self, sandbox: Page) -> None:
+        """There is no automatic playback."""
         page = open_recipe(sandbox, recipe(seed=95, nodes=3))
         page.emulate_media(reduced_motion="reduce")
         select(page, "n1")
@@ -176,7 +176,7 @@ class TestWhereOneStands:
         page.emulate_media(reduced_motion="no-preference")
 
     def test_a_run_that_ends_with_a_dead_node_opens_where_it_rests(self, sandbox: Page) -> None:
-        """Its closing line only reads a disk, and tells of nothing that happened."""
+        """The closing event only reads the node's disk, so it is skipped."""
         kill = {"after": 9_999, "do": {"kill": "n2"}}
         made = recipe(seed=97, nodes=3, commands=[propose("apple"), kill])
         expected = run_in_python(made)
@@ -185,7 +185,7 @@ class TestWhereOneStands:
         assert expected["closing"] > 0
 
     def test_the_end_is_where_the_run_rests(self, sandbox: Page) -> None:
-        """The lines that only read disks come after it: a second key goes there."""
+        """The events that only read disks come later; pressing End again goes there."""
         kill = {"after": 9_999, "do": {"kill": "n2"}}
         made = recipe(seed=72, nodes=3, commands=[propose("apple"), kill])
         expected = run_in_python(made)
@@ -207,8 +207,8 @@ class TestWhereOneStands:
 class TestMeanwhile:
     """Before the engine has answered."""
 
-    def test_whoever_looks_back_meanwhile_stays_there(self, sandbox: Page) -> None:
-        """The run goes on at its end; that is no reason to take somebody there."""
+    def test_stepping_back_during_a_command_keeps_the_cursor(self, sandbox: Page) -> None:
+        """The run grows at its end, and the cursor does not follow."""
         page = open_recipe(
             sandbox, recipe(seed=57, nodes=3, manual=True, commands=[propose("apple")])
         )
@@ -226,8 +226,8 @@ class TestMeanwhile:
         page.keyboard.press("End")
         assert place(page) > before
 
-    def test_two_orders_at_once_are_both_carried_out(self, sandbox: Page) -> None:
-        """The second builds on what the first has made."""
+    def test_two_queued_commands_are_both_applied(self, sandbox: Page) -> None:
+        """The second builds on the result of the first."""
         page = open_recipe(
             sandbox, recipe(seed=58, nodes=3, manual=True, commands=[propose("apple")])
         )
@@ -241,8 +241,8 @@ class TestMeanwhile:
             expect(waiting.filter(has_text="Promise n2 → n1")).to_have_count(1)
             expect(waiting.filter(has_text="Promise n3 → n1")).to_have_count(1)
 
-    def test_whoever_has_gone_elsewhere_stays_there(self, sandbox: Page) -> None:
-        """And finds what was commanded on coming back."""
+    def test_leaving_the_sandbox_during_a_command_is_respected(self, sandbox: Page) -> None:
+        """The result is there when the user returns."""
         # No address leads to the replay's greeting, so it has a story to come back to.
         sandbox.evaluate("location.hash = '#story=basic'")
         expect(sandbox.locator(".run-title")).to_contain_text("chosen in two phases")
@@ -262,8 +262,8 @@ class TestMeanwhile:
         expect(page.locator("main.mode-sandbox")).to_be_visible()
         expect(page.locator(".ring .node.down")).to_have_count(1)
 
-    def test_a_double_click_is_one_order(self, sandbox: Page) -> None:
-        """The form closes under it, and what moves there is not meant."""
+    def test_a_double_click_gives_one_command(self, sandbox: Page) -> None:
+        """The form closes, and the second click must not hit the button that moves there."""
         page = open_recipe(sandbox, recipe(seed=56, nodes=5))
         page.keyboard.press("End")
         select(page, "n2")
@@ -276,8 +276,8 @@ class TestMeanwhile:
 
 
 class TestFaults:
-    def test_a_line_across_the_ring_parts_this_network_too(self, sandbox: Page) -> None:
-        """And its keyboard twin."""
+    def test_dragging_across_the_ring_partitions_the_sandbox(self, sandbox: Page) -> None:
+        """The keyboard shortcut does the same."""
         page = open_recipe(sandbox, recipe(seed=43, nodes=5, commands=[propose("apple")]))
         for key in ("Shift+Digit4", "Shift+Digit5", "x"):
             page.keyboard.press(key)
@@ -286,8 +286,8 @@ class TestFaults:
         do(page, "Heal all")
         expect(page.locator(".ring path.wall")).to_have_count(0)
 
-    def test_every_fault_is_at_hand(self, sandbox: Page) -> None:
-        """Power loss and a crash at a point; what is impossible is refused in a sentence."""
+    def test_every_fault_is_available(self, sandbox: Page) -> None:
+        """Power loss and failpoints work, and an impossible command is refused with a reason."""
         page = open_recipe(sandbox, recipe(seed=46, nodes=5, commands=[propose("apple")]))
         select(page, "n5")
         do(page, "Disk…")
@@ -302,8 +302,8 @@ class TestFaults:
         do(page, "Apply")
         done(page, "kill n5 before its next write")
 
-    def test_what_was_filled_in_for_one_run_is_not_done_to_the_next(self, sandbox: Page) -> None:
-        """Each begins with forms as they come."""
+    def test_a_new_run_resets_the_forms(self, sandbox: Page) -> None:
+        """Values typed for one run must not apply to the next."""
         for seed, crash, told in ((47, "power", "cut the power of n2"), (48, None, "kill n2")):
             page = open_recipe(sandbox, recipe(seed=seed, nodes=3, commands=[propose("apple")]))
             select(page, "n2")

@@ -1,7 +1,4 @@
-"""A handler that would never end, or would end Python itself: the sandbox goes on.
-
-What one does to its worker is in test_pyodide.py.
-"""
+"""The sandbox survives an edited handler that never returns. See also test_pyodide.py."""
 
 from playwright.sync_api import Page, expect
 

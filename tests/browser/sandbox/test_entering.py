@@ -1,4 +1,4 @@
-"""The ways from elsewhere into the sandbox, and what its engine does for runs of elsewhere."""
+"""Entering the sandbox from other views, and using its engine on recorded runs."""
 
 import json
 import re
@@ -82,7 +82,7 @@ def without_engine(page: Page) -> None:
 def test_a_variants_run_is_played_again_in_the_sandbox(
     shared: Page, variant: str, way: str, story: str
 ) -> None:
-    """The very run that its page shows: as many lines, and the same verdict."""
+    """The sandbox reproduces the variant's story, with the same events and verdict."""
     shared.evaluate(f"location.hash = '#variant={variant}'")
     expect(stage(shared).locator(".guide-name")).to_have_text(variant)
     stage(shared).get_by_role("button", name=way, exact=True).click()
@@ -104,7 +104,7 @@ def test_a_variants_run_is_played_again_in_the_sandbox(
 
 
 def test_a_variant_without_a_run_begins_at_rest(shared: Page) -> None:
-    """Its cluster runs with the variant, and whoever opens it proposes."""
+    """The sandbox opens an empty run of the variant."""
     names = [one["name"] for one in variants_json()["variants"] if not one["stories"]]
     assert names, "there is a variant that no story shows"
     shared.evaluate(f"location.hash = '#variant={names[0]}'")
@@ -139,7 +139,7 @@ def test_a_newcomer_breaks_it(visit: Callable[..., Page]) -> None:
 
 
 def test_without_an_engine_the_newcomer_is_told(visit: Callable[..., Page]) -> None:
-    """And everything else is as it was."""
+    """The recorded run is still available."""
     page = visit(prepare=without_engine)
     page.get_by_role("button", name="Break it yourself").click()
     expect(page.get_by_text("Pyodide is not there.").first).to_be_visible()
@@ -153,7 +153,7 @@ def test_without_an_engine_the_newcomer_is_told(visit: Callable[..., Page]) -> N
 
 
 def test_a_log_is_judged_where_the_engine_has_not_started(visit: Callable[..., Page]) -> None:
-    """By the button alone: to start the engine unasked would cost seconds."""
+    """Only on request, because starting the engine takes seconds."""
     need_engine()
     page = visit("#story=basic")
     drop(page, {"mine.jsonl": text_of(scripted("R4-ignores-reported-values"))})
@@ -169,7 +169,7 @@ def test_a_log_is_judged_where_the_engine_has_not_started(visit: Callable[..., P
 
 
 def test_without_an_engine_no_button_promises_a_verdict(visit: Callable[..., Page]) -> None:
-    """The page says that there is none, and offers nothing that it has not."""
+    """The UI says that there is no verdict, and offers no button."""
     page = visit("#story=basic", prepare=without_engine)
     drop(page, {"mine.jsonl": text_of(scripted("R4-ignores-reported-values"))})
     expect(page.locator(".run-title")).to_have_text("mine.jsonl")
@@ -195,10 +195,10 @@ def dropped(page: Page) -> None:
 
 
 @pytest.mark.parametrize("opens", [served, dropped], ids=["served", "dropped"])
-def test_what_a_recorded_run_can_come_to_is_played_in_the_sandbox(
+def test_a_recorded_runs_counterexample_opens_in_the_sandbox(
     shared: Page, opens: Callable[[Page], None]
 ) -> None:
-    """From the page to the way that breaks it: the tab plays it, and convicts it."""
+    """The sandbox reproduces the counterexample, and the checker reports the violation."""
     opens(shared)
     expect(shared.locator("#now-title")).to_contain_text(f"event {AT} of")
     shared.get_by_role("tab", name="Commands").click()

@@ -1,4 +1,4 @@
-"""Links to a sandbox: the whole run stands in them; damaged ones get a sentence."""
+"""Sandbox links contain the whole recipe, and a damaged link shows an error."""
 
 import base64
 import re
@@ -13,7 +13,7 @@ from tests.support.web.tools import follow
 
 class TestLinks:
     def test_a_link_is_the_run(self, sandbox: Page) -> None:
-        """Whoever opens it, from another run, sees the same moment."""
+        """Opening it from another run shows the same event."""
         page = open_recipe(
             sandbox,
             recipe(
@@ -35,10 +35,10 @@ class TestLinks:
         expect(other.locator(".run-bar")).to_contain_text("Seed 75")
         expect(other.locator(".sentence")).to_have_text(said, use_inner_text=True)
 
-    def test_meanwhile_it_says_what_is_being_made(
+    def test_a_link_shows_progress_while_its_run_is_computed(
         self, browser: Browser, sandbox_address: str
     ) -> None:
-        """Python takes some seconds to come, and an empty form would be no answer to a link."""
+        """The engine takes seconds to start, and an empty form would be confusing meanwhile."""
         with visiting(browser, sandbox_address) as visit:
             made = recipe(seed=76, nodes=3, commands=[propose("apple")])
             page = visit(
@@ -53,8 +53,8 @@ class TestLinks:
             expect(page.locator(".opening")).to_contain_text("Computing the run")
 
     @pytest.mark.parametrize("text", ["x", "AAAA", base64.urlsafe_b64encode(b"{}").decode()])
-    def test_a_damaged_link_gets_a_sentence(self, sandbox: Page, text: str) -> None:
-        """And nothing of it is run; a sound link to what is still shown takes the sentence away."""
+    def test_a_damaged_link_shows_an_error(self, sandbox: Page, text: str) -> None:
+        """Nothing is run. A valid link to the current run clears the error."""
         follow(sandbox, "story=basic")
         told = sandbox.get_by_role("alert")
         expect(told).to_have_count(0)
@@ -64,7 +64,7 @@ class TestLinks:
         expect(told).to_have_count(0)
 
     def test_a_run_too_long_for_a_link_says_so(self, sandbox: Page) -> None:
-        """What was commanded can be kept as a scenario then."""
+        """The run can be exported as a scenario instead."""
         said = sandbox.evaluate(
             """async () => {
                 const { packRecipe } = await import("./sandbox/recipe.js");

@@ -1,4 +1,4 @@
-"""Single messages in the sandbox: delivery by hand, and what a gate holds."""
+"""Manual delivery and held messages in the sandbox."""
 
 from axe_playwright_python.sync_playwright import Axe
 from playwright.sync_api import Page, expect
@@ -8,8 +8,8 @@ from tests.support.web.sandbox import branches, do, done, open_recipe, place, pr
 
 
 class TestMessages:
-    def test_by_hand_nothing_moves_until_it_is_let(self, sandbox: Page) -> None:
-        """What waits is listed; a click delivers it, and looking back forks."""
+    def test_manual_delivery_holds_every_message(self, sandbox: Page) -> None:
+        """Held messages are listed, a click delivers one, and an earlier event can be forked."""
         page = open_recipe(
             sandbox, recipe(seed=55, nodes=3, manual=True, commands=[propose("apple")])
         )
@@ -33,7 +33,7 @@ class TestMessages:
         expect(page.get_by_role("button", name="Partition…")).to_have_count(0)
 
     def test_what_cannot_be_delivered_says_why(self, sandbox: Page) -> None:
-        """A node that is down hears nothing: its row is marked, and a click gives no command."""
+        """A message to a crashed node is marked, and clicking it gives no command."""
         kill = {"after": 9_999, "do": {"kill": "n2"}}
         page = open_recipe(
             sandbox, recipe(seed=70, nodes=3, manual=True, commands=[propose("apple"), kill])
@@ -53,8 +53,8 @@ class TestMessages:
         expect(to_up.get_by_role("button", name="Deliver")).to_be_enabled()
         assert not Axe().run(page, context="section.held").response["violations"]
 
-    def test_what_a_gate_holds_tells_what_it_carries(self, sandbox: Page) -> None:
-        """The rest of the run moves by itself, so nothing else is said of it."""
+    def test_a_held_message_shows_its_payload(self, sandbox: Page) -> None:
+        """All other messages are delivered normally, and the hint says so."""
         hold = {"hold": {"name": "wait", "kinds": ["accept"], "to": ["n2"]}}
         commands = [{"after": 0, "do": hold}, propose("apple", after=4)]
         page = open_recipe(sandbox, recipe(seed=71, nodes=3, commands=commands))
@@ -67,8 +67,8 @@ class TestMessages:
         waiting.get_by_role("button", name="Deliver").click()
         done(page)
 
-    def test_of_what_looks_alike_to_a_gate_the_older_one_goes_first(self, sandbox: Page) -> None:
-        """The younger ones say so and give no command; when the first has gone the next is the oldest."""
+    def test_matching_held_messages_are_released_oldest_first(self, sandbox: Page) -> None:
+        """The younger ones say so and give no command until the older one is delivered."""
         hold = {"hold": {"name": "wait", "kinds": ["prepare"], "to": ["n2"]}}
         commands = [{"after": 0, "do": hold}, {"after": 0, "do": {"kill": "n3"}}]
         page = open_recipe(
@@ -94,8 +94,8 @@ class TestMessages:
         page.keyboard.press("End")
         expect(waiting).not_to_have_count(count)
 
-    def test_what_moves_by_itself_can_be_taken_over_by_hand(self, sandbox: Page) -> None:
-        """From a moment on nothing moves until it is let; before it all stays as it was."""
+    def test_a_run_can_switch_to_manual_delivery(self, sandbox: Page) -> None:
+        """The events before the switch are unchanged."""
         page = open_recipe(sandbox, recipe(seed=74, nodes=3, commands=[propose("apple")]))
         page.keyboard.press("Home")
         page.keyboard.press("Shift+ArrowRight")

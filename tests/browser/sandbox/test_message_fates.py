@@ -1,4 +1,4 @@
-"""Messages in flight and the ring, in the sandbox: each way to a message, and each fate's own effect."""
+"""Commands for a message in flight, and partitioning by dragging across the ring."""
 
 import re
 from collections.abc import Callable, Iterator
@@ -90,7 +90,7 @@ def test_each_fate_of_a_message_does_what_its_button_says(
     more: dict[str, int],
     holds: Callable[[int, list[int], int], bool],
 ) -> None:
-    """Opened by a key, on the ring or on the canvas; the branch's own log shows what became of it."""
+    """Select a message by key, ring or canvas, and check the effect in the branch's log."""
     made = recipe(APPLE, seed=seed)
     _, lines = played(made)
     sent = next(line for line in lines if line["event"] == "prepare_sent" and line["to"] == "n3")
@@ -115,8 +115,8 @@ def test_each_fate_of_a_message_does_what_its_button_says(
     assert holds(before, received(later, message), at), (before, received(later, message), at)
 
 
-def test_a_line_drawn_across_the_ring_parts_the_network(shared: Page) -> None:
-    """With the mouse: both sides are told while it is drawn, and a line too short parts nothing."""
+def test_dragging_across_the_ring_makes_a_partition(shared: Page) -> None:
+    """The caption names both sides during the drag, and a short drag does nothing."""
     open_recipe(shared, recipe(seed=210, nodes=5))
     line_begun(shared)
     hint = shared.locator("#say")

@@ -1,4 +1,4 @@
-"""How a run of the sandbox begins: by the form for a new one, at rest; and its settings."""
+"""Starting a new sandbox run, and changing its settings."""
 
 from playwright.sync_api import Page, expect
 
@@ -17,7 +17,7 @@ from tests.support.web.sandbox import (
 
 class TestNewRun:
     def test_a_form_makes_a_run_and_invites_a_proposal(self, sandbox: Page) -> None:
-        """Seed, nodes, numbers, variant and conditions are a choice."""
+        """The form sets the seed, nodes, ballot scheme, variant and network conditions."""
         page = open_recipe(sandbox, recipe(seed=32, nodes=5))
         page.get_by_role("button", name="New run…").click()
         page.locator(".new-run").get_by_label("Seed").fill("33")
@@ -36,8 +36,8 @@ class TestNewRun:
         page.keyboard.press("End")
         expect(page.locator(".choice")).to_contain_text("apple")
 
-    def test_a_cluster_that_rests_is_told_as_one(self, sandbox: Page) -> None:
-        """Nothing has happened, so nothing is unknown, and no gate is news."""
+    def test_an_empty_run_is_described_as_idle(self, sandbox: Page) -> None:
+        """The verdict is not unknown, and message filter events are not reported."""
         page = open_recipe(sandbox, recipe(seed=34, nodes=5))
         expect(page.locator(".run-bar")).to_contain_text("nothing to check yet")
         expect(page.locator(".sentence")).to_contain_text("has started and is idle")
@@ -52,8 +52,8 @@ class TestNewRun:
         page.keyboard.press("End")
         expect(page.locator(".run-bar")).not_to_contain_text("nothing to check yet")
 
-    def test_the_run_before_stays_at_hand(self, sandbox: Page) -> None:
-        """A new run drops no branch that somebody has made."""
+    def test_the_previous_run_is_kept(self, sandbox: Page) -> None:
+        """A new run does not discard the user's branches."""
         page = open_recipe(sandbox, recipe(seed=35, nodes=5, commands=[propose("apple")]))
         page.keyboard.press("Home")
         select(page, "n2")
@@ -73,7 +73,7 @@ class TestNewRun:
         expect(page.locator(".run-bar")).to_contain_text("Seed 36")
 
     def test_a_broken_variant_is_offered_by_what_it_does(self, sandbox: Page) -> None:
-        """In a sentence; its name stands small beside the one that is chosen."""
+        """The option is a description, and the selected variant's name is shown beside it."""
         page = open_recipe(sandbox, recipe(seed=38, nodes=5))
         page.get_by_role("button", name="New run…").click()
         choice = page.locator(".new-run").get_by_label("Protocol")
@@ -86,7 +86,7 @@ class TestNewRun:
         page.get_by_role("button", name="New run…").click()
 
     def test_settings_are_changed_at_every_node(self, sandbox: Page) -> None:
-        """Those that were filled in, and no other."""
+        """Only the settings that were filled in change."""
         page = open_recipe(sandbox, recipe(seed=37, nodes=5, commands=[propose("apple")]))
         page.keyboard.press("End")
         do(page, "Settings…")

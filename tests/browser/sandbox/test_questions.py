@@ -1,4 +1,4 @@
-"""What the sandbox is asked: *Why?*, and what can still come from here."""
+"""*Why?* and *Explore from here* in the sandbox."""
 
 import re
 
@@ -10,7 +10,7 @@ from tests.support.web.sandbox import branches, done, open_recipe, propose, reci
 
 class TestQuestions:
     def test_why_is_answered_with_its_evidence(self, sandbox: Page) -> None:
-        """The rules' own evidence, each a way to its moment."""
+        """Each piece of evidence links to its event."""
         page = open_recipe(sandbox, recipe(seed=61, nodes=5, commands=[propose("apple")]))
         page.get_by_label("Find", exact=True).last.fill("sends Accept(")
         first = page.locator(".event-rows li button").first
@@ -24,8 +24,8 @@ class TestQuestions:
         evidence.click()
         expect(page).to_have_url(re.compile(f"at={name}"))
 
-    def test_explore_from_here_says_what_can_still_come(self, sandbox: Page) -> None:
-        """Of a sound protocol: nothing bad, within bounds; and which values."""
+    def test_exploring_correct_paxos_finds_no_violation(self, sandbox: Page) -> None:
+        """The result also lists the values that can still be chosen."""
         page = open_recipe(sandbox, recipe(seed=62, nodes=3, commands=[propose("apple")]))
         page.keyboard.press("End")
         page.get_by_label("Further ballots").select_option("1")
@@ -34,8 +34,8 @@ class TestQuestions:
         expect(page.locator(".explore .answer")).to_contain_text("Already chosen")
         expect(page.locator(".explore .answer")).to_contain_text("apple")
 
-    def test_a_broken_protocol_can_go_wrong_and_the_way_is_a_branch(self, sandbox: Page) -> None:
-        """Taken step by step, it ends in the violation."""
+    def test_a_variants_counterexample_opens_as_a_branch(self, sandbox: Page) -> None:
+        """The branch ends in the violation."""
         page = open_recipe(
             sandbox,
             recipe(
@@ -54,8 +54,8 @@ class TestQuestions:
         page.keyboard.press("End")
         expect(page.locator("#tab-verdict")).to_contain_text("✗")
 
-    def test_in_a_run_that_moves_by_itself_the_way_is_a_branch_too(self, sandbox: Page) -> None:
-        """The run stays as it is up to there, and goes on by hand."""
+    def test_a_counterexample_of_an_automatic_run_opens_as_a_branch(self, sandbox: Page) -> None:
+        """The branch keeps the earlier events, and continues with manual delivery."""
         made = recipe(seed=64, nodes=3, variant="small-quorum", commands=[propose("apple")])
         page = open_recipe(sandbox, made)
         page.keyboard.press("Home")
@@ -73,8 +73,8 @@ class TestQuestions:
         done(page)
         expect(branches(page)).to_have_count(2)
 
-    def test_before_anybody_has_asked_any_client_s_value_can_be_chosen(self, sandbox: Page) -> None:
-        """There is no client yet that another one could be another one than."""
+    def test_before_any_request_any_value_can_be_chosen(self, sandbox: Page) -> None:
+        """The result must not say "any other", because there is no client yet."""
         page = open_recipe(sandbox, recipe(seed=65, nodes=3))
         page.get_by_label("Further ballots").select_option("1")
         page.get_by_role("button", name="Explore from event").click()
@@ -83,10 +83,8 @@ class TestQuestions:
         expect(told).to_contain_text("any client's value can still be chosen, but never two")
 
     @pytest.mark.parametrize("width", [1360, 390])
-    def test_why_there_is_no_branch_may_be_long_and_is_only_text(
-        self, sandbox: Page, width: int
-    ) -> None:
-        """It may quote a value of a log, which is as long and as strange as its client wanted."""
+    def test_the_reason_for_no_branch_is_shown_as_text(self, sandbox: Page, width: int) -> None:
+        """It may quote a long, untrusted value from the log."""
         page = open_recipe(sandbox, recipe(seed=66 + (width == 390), nodes=3))
         page.set_viewport_size({"width": width, "height": 900})
         strange = "<img src=x onerror=alert(1)>" + "w" * 4_000

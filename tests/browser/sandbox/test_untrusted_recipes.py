@@ -1,4 +1,4 @@
-"""A recipe in a link comes from a stranger: what it holds is shown as text, and never becomes markup."""
+"""A recipe in a link is untrusted: its content is shown as text, never as markup."""
 
 from playwright.sync_api import Page, expect
 
@@ -18,7 +18,7 @@ NAME = "<img src=x onerror='document.title=3'>"
 
 
 def test_values_faults_answers_and_names_of_branches_are_text(sandbox: Page) -> None:
-    """Wherever they stand: table, list, forms, what was commanded, the rows of branches."""
+    """Check the table, the event list, the forms, the command history and the branch list."""
     made = recipe(
         {"hold": {"name": NAME, "kinds": ["learned"]}},
         {"propose": {"at": "n1", "value": MARKUP, "name": NAME}},

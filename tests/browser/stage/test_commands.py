@@ -73,7 +73,7 @@ def command(at: Locator, name: str, by: str) -> None:
 
 @either_way
 def test_each_command_to_nodes_and_network(cluster: Page, by: str) -> None:
-    """The ring shows what comes of each; no menu lies over it, and the node has the focus."""
+    """The ring shows each effect, the menu closes, and the focus returns to the node."""
     page, n2 = cluster, node(cluster, "n2")
     for name, status in (("Pause", "paused"), ("Resume", "up"), ("Kill", "down"), ("Start", "up")):
         command(n2, name, by)
@@ -103,8 +103,8 @@ def test_each_command_to_nodes_and_network(cluster: Page, by: str) -> None:
     expect(n2).to_be_focused()
 
 
-def test_letters_are_short_ways(sandbox: Page) -> None:
-    """A number selects the node, `k` kills, `p` asks for a value; `x` says what it lacks."""
+def test_keyboard_shortcuts_give_commands(sandbox: Page) -> None:
+    """A digit selects a node, `k` kills, `p` asks for a value, and `x` needs marked nodes."""
     open_recipe(sandbox, recipe())
     sandbox.keyboard.type("2k")
     expect(node(sandbox, "n2")).to_contain_class("down")
@@ -117,8 +117,8 @@ def test_letters_are_short_ways(sandbox: Page) -> None:
 
 
 @pytest.mark.parametrize("value", ["", "  "])
-def test_an_empty_value_says_what_it_lacks(sandbox: Page, value: str) -> None:
-    """And the form stays for a better one."""
+def test_an_empty_value_shows_an_error(sandbox: Page, value: str) -> None:
+    """The form stays open."""
     open_recipe(sandbox, recipe())
     command(node(sandbox, "n1"), "Propose…", "pointer")
     sandbox.get_by_label("Value").fill(value)
@@ -160,7 +160,7 @@ def test_each_command_to_a_message(sandbox: Page, name: str, by: str) -> None:
 
 
 @either_way
-def test_by_hand_a_message_is_delivered_without_a_menu(sandbox: Page, by: str) -> None:
+def test_manual_delivery_needs_no_menu(sandbox: Page, by: str) -> None:
     """The focus stays on the ring."""
     open_recipe(sandbox, recipe(manual=True, commands=[propose("apple")]))
     waiting = sandbox.locator("#ring .flight.prepare")
@@ -171,7 +171,7 @@ def test_by_hand_a_message_is_delivered_without_a_menu(sandbox: Page, by: str) -
 
 
 def test_each_of_a_pile_of_messages_can_be_clicked(sandbox: Page) -> None:
-    """Three proposers wait for a hand, at every size."""
+    """Three proposers' Prepares are held, at every screen size."""
     wishes = [propose(value, f"n{at}") for at, value in enumerate(("apple", "pear", "fig"), 1)]
     open_recipe(sandbox, recipe(nodes=5, manual=True, commands=wishes))
     hidden = """all => all.filter(one => {
@@ -190,7 +190,7 @@ def test_each_of_a_pile_of_messages_can_be_clicked(sandbox: Page) -> None:
 
 @either_way
 def test_a_recorded_run_is_taken_into_the_sandbox(sandbox: Page, by: str) -> None:
-    """From this moment on it goes another way."""
+    """A command forks the run at the current event."""
     sandbox.evaluate("location.hash = 'story=late-proposer'")
     expect(sandbox.locator('.title[data-run="late-proposer"]')).to_be_visible()
     expect(say(sandbox)).to_contain_text("Five nodes")
