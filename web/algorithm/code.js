@@ -29,8 +29,12 @@ export function codeDialog(state, bug, act) {
 
 /** @param {Algorithm} state @param {Rule} rule @param {Bug | null} bug @param {CodeActs} act */
 function content({ sources, error }, rule, bug, act) {
+  const select = (/** @type {Rule} */ one) => {
+    document.querySelector(".algorithm-sources")?.scrollTo(0, 0);
+    act.show(one);
+  };
   const tab = (/** @type {Rule} */ one) =>
-    html`<button class=${bug?.rules.includes(one) ? "bad" : ""} aria-pressed=${one === rule} ?autofocus=${one === rule} @click=${() => act.show(one)}>${words.rules[one].phase} ${words.rules[one].role}</button>`;
+    html`<button class=${bug?.rules.includes(one) ? "bad" : ""} aria-pressed=${one === rule} ?autofocus=${one === rule} @click=${() => select(one)}>${words.rules[one].phase} ${words.rules[one].role}</button>`;
   return html`
     <div class="algorithm-code-head">
       <h2>${words.codeTitle}</h2>

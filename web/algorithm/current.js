@@ -129,7 +129,7 @@ function reportsOf(timeline, end) {
 }
 
 /** @param {Proposal | null} accepted @returns {Part[]} */
-const proposal = (accepted) => (accepted === null ? [words.none] : [`(${accepted.ballot}, `, { value: accepted.value }, ")"]);
+const proposal = (accepted) => (accepted === null ? [words.none] : [`(${accepted.ballot},\u00a0`, { value: accepted.value }, ")"]);
 
 /** Fill in the placeholders of a text. Return no parts if the event lacks a field. @param {string} text @param {Line} line @param {Record<string, Part[]>} facts @returns {Part[]} */
 function filled(text, line, facts) {

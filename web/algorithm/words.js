@@ -7,10 +7,10 @@ export const algorithmWords = {
   showPython: "Show the Python",
   rules: {
     "1a": { phase: "1a", role: "Proposer", text: "Pick a new, higher ballot b. Send Prepare(b) to all. If b fails, back off and start again." },
-    "1b": { phase: "1b", role: "Acceptor", text: "Unless it promised a higher ballot: write b to disk, reply Promise(b, last accepted proposal)." },
-    "2a": { phase: "2a", role: "Proposer", text: "With Promises from a majority: send Accept(b, v). v is the value of the highest ballot reported, or the client’s if none was." },
-    "2b": { phase: "2b", role: "Acceptor", text: "Unless it promised a higher ballot: write (b, v) to disk, reply Accepted(b, v)." },
-    learn: { phase: "", role: "Learner", text: "With Accepted(b, v) from a majority: v is chosen. Report it to the other nodes and the client." },
+    "1b": { phase: "1b", role: "Acceptor", text: "Unless it promised a higher ballot: write b to disk, reply Promise(b,\u00a0last accepted proposal)." },
+    "2a": { phase: "2a", role: "Proposer", text: "With Promises from a majority: send Accept(b,\u00a0v). v is the value of the highest ballot reported, or the client’s if none was." },
+    "2b": { phase: "2b", role: "Acceptor", text: "Unless it promised a higher ballot: write (b,\u00a0v) to disk, reply Accepted(b,\u00a0v)." },
+    learn: { phase: "", role: "Learner", text: "With Accepted(b,\u00a0v) from a majority: v is chosen. Report it to the other nodes and the client." },
   },
 
   // The current values

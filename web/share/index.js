@@ -140,7 +140,7 @@ export function shareMenu(app, acts) {
       <p class="muted">${words.moment(momentText(timeline, app.cursor))} ${words.about}</p>
       <div class="share-parts">
         ${linkPart(app, acts)} ${ringPart(app, acts)} ${picturePart(app, acts)}
-        <section aria-labelledby="share-files">
+        <section class="share-formats" aria-labelledby="share-files">
           <h3 id="share-files">${words.filesTitle}</h3>
           <ul class="plain share-files">
             ${["report", "log", "scenario", "shiviz", "trace"].map((what) => html`<li>${maker(share, what, acts, what === "scenario" && hasNoScenario(app) ? words.liveScenario : "")}</li>`)}

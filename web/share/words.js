@@ -6,9 +6,9 @@ import { words } from "../words.js";
 const { counted, joined } = words;
 
 export const shareWords = {
-  about: "Everything is made in this tab; nothing leaves it.",
+  about: "Files are generated in your browser, and nothing is uploaded.",
   moment: /** @param {string} moment */ (moment) => `At ${moment}.`,
-  nothingOpen: "Open a run first: there is nothing to share yet.",
+  nothingOpen: "There is nothing to export yet. Open a run first.",
 
   // The picture of the ring
   ringTitle: "Picture of the ring",
@@ -24,66 +24,66 @@ export const shareWords = {
 
   // The picture of the space-time view
   pictureTitle: "Picture of the space-time view",
-  pictureHow: "As it is shown now: theme, axis, what is lit, and whether what is to come is drawn.",
-  inSight: "what is in sight",
+  pictureHow: "The diagram in Details, with its current theme, axis and highlighting.",
+  inSight: "the visible part",
   wholeRun: "the whole run",
-  whatPart: "What it shows",
+  whatPart: "Part of the run",
   svg: "SVG picture",
-  svgHow: "Text stays text; each message says what it is.",
+  svgHow: "Scalable, with selectable text and a tooltip on each message.",
   png: "PNG picture",
-  pngHow: "Twice as fine as on the screen.",
+  pngHow: "Twice the resolution of the screen.",
   /** @param {string} run @param {string} moment */
   pictureOf: (run, moment) => `Space-time view of ${run} at ${moment}`,
   /** @param {string} title @param {number} row @param {number} count */
   rowOf: (title, row, count) => (count === 1 ? title : `${title}, row ${row} of ${count}`),
-  pictureSays: "Each node is a lane. Each message is an arrow; where arrows would lie too close, each ballot is one sign. Made by Paxos Lab.",
+  pictureSays: "Each node is a lane, and each message is an arrow. Where arrows would be too dense, each ballot is drawn as one symbol. Made by Paxos Lab.",
   /** @param {number} width */
-  narrowed: (width) => `The whole run is ${counted(width, "pixel")} wide: more is drawn closer together.`,
+  narrowed: (width) => `The picture is limited to ${counted(width, "pixel")}, so the events are drawn closer together.`,
 
   // Files
-  filesTitle: "The run in other forms",
+  filesTitle: "Other formats",
   report: "HTML report",
-  reportHow: "One file that opens anywhere, also without a network: verdict, picture, acceptors and story. Can be printed.",
+  reportHow: "One printable file that works offline, with the verdict, the diagram, the acceptors and the events.",
   shiviz: "ShiViz log",
-  shivizHow: "With vector clocks. Its first line is the expression by which ShiViz takes it apart: choose the file there.",
+  shivizHow: "A log with vector clocks. Open it in ShiViz; its first line is the regular expression that parses it.",
   trace: "Chrome trace",
   traceHow: "Opens in Perfetto: a process for each node, a track for each role, an arrow for each message.",
   scenario: "Scenario",
-  scenarioHow: "The story as YAML: “paxos-lab scenario FILE” plays it. What a sandbox made waits for exact lines: add “--world sim” and the seed that the file names.",
+  scenarioHow: "YAML for “paxos-lab scenario FILE”. For a sandbox run, add “--world sim” and the seed that the file names.",
   log: "Log",
-  logHow: "The .jsonl itself, as it was read. Drop it on this page, or give it to “paxos-lab check”.",
+  logHow: "The unchanged .jsonl file. Drop it on this page, or pass it to “paxos-lab check”.",
   formats: { report: "report", trace: "trace" },
   /** @param {string} what */
-  making: (what) => `Making the ${what}…`,
+  making: (what) => `Exporting: ${what}…`,
   /** @param {string} name @param {number} bytes */
-  made: (name, bytes) => `${name} is made: ${size(bytes)}.`,
+  made: (name, bytes) => `Exported ${name} (${size(bytes)}).`,
   /** @param {string} what @param {number} count @param {number} most */
   tooManyFor: (what, count, most) =>
-    `This run has ${counted(count, "event")}; a ${what} of more than ${most.toLocaleString("en")} could not be opened by what reads it. The log (.jsonl) has no limit.`,
+    `This run has ${counted(count, "event")}, and a ${what} of more than ${most.toLocaleString("en")} would be too large to open. Export the log (.jsonl), which has no limit.`,
   /** @param {number} count @param {number} most */
   tooManyForShiviz: (count, most) =>
-    `This run has ${counted(count, "event")}, and ShiViz takes minutes to open more than ${most.toLocaleString("en")}. Give it a shorter run, or take the Chrome trace.`,
+    `This run has ${counted(count, "event")}, and ShiViz takes minutes to open more than ${most.toLocaleString("en")}. Use a shorter run, or export the Chrome trace.`,
   /** @param {string} why */
-  noScenarioOf: (why) => `No scenario says the same as this run: ${why}`,
-  liveScenario: "What was commanded in a live run stands in its folder, as scenario.yaml, once it has ended.",
-  noScenario: "No scenario stands behind what is shown: it is a log alone. A run of the sandbox has one, and so has a story.",
+  noScenarioOf: (why) => `This run cannot be exported as a scenario: ${why}`,
+  liveScenario: "When a live run ends, its commands are saved as scenario.yaml in its directory.",
+  noScenario: "This run is only a log, so it has no scenario. Sandbox runs and stories have one.",
   /** @param {string} reason */
-  failed: (reason) => `That went wrong, and nothing was made: ${reason}.`,
-  noPicture: "The browser made no picture of this. Try the SVG, or a smaller part.",
+  failed: (reason) => `The export failed: ${reason}.`,
+  noPicture: "The browser could not create the PNG. Export the SVG, or a smaller part.",
 
   // The link
   linkTitle: "Link to this moment",
-  linkHow: "It opens this page at this run and this event.",
+  linkHow: "It opens this run at the current event.",
   getLink: "Make the link",
   copyLink: "Copy",
   link: "Link",
   copied: "The link is copied.",
-  notCopied: "The browser does not let this page copy: take the link from the field, it is selected.",
+  notCopied: "The browser denied access to the clipboard. The link is selected; copy it with Ctrl+C.",
 
   // The report
   /** @param {string} title */
   reportTitle: (title) => `${title} · Paxos Lab`,
-  madeBy: "A run of Paxos Lab, told from its log.",
+  madeBy: "Generated by Paxos Lab from the log of a run.",
   facts: /** @type {Record<string, string>} */ ({
     run: "Run",
     scenario: "Scenario",
@@ -92,23 +92,23 @@ export const shareWords = {
     variant: "Variant",
     members: "Members",
     events: "Events",
-    lasted: "Lasted",
+    lasted: "Duration",
     moment: "Shown moment",
   }),
   verdict: "Verdict",
-  notJudged: "This run was not judged.",
+  notJudged: "This run was not checked.",
   rules: "Rules",
   rule: "rule",
-  says: "what it says",
-  violations: "What was broken",
+  says: "description",
+  violations: "Violations",
   because: "Why",
-  unknownWhy: "What is unknown",
+  unknownWhy: "Why the verdict is unknown",
   expectations: "Expectations",
-  picture: "Space and time",
+  picture: "Space-time diagram",
   /** @param {number} rows */
-  inRows: (rows) => (rows === 1 ? "" : `The run goes on from row to row, as a text does: ${rows} rows.`),
+  inRows: (rows) => (rows === 1 ? "" : `The diagram continues over ${rows} rows.`),
   legend:
-    "Prepare and Promise are thin, Accept and Accepted thick, Learn is dash and dot, a Nack dotted. Colour means a value. Requests are solid, replies dashed. A square on a Promise is the value that it reports. × ends a message that was lost, hatching is a wall. A diamond is a promise, a square an accept: hollow in memory, filled on disk.",
+    "Prepare and Promise are thin, Accept and Accepted thick, Learn is dash and dot, a Nack dotted. Each value has its own colour. Requests are solid, replies dashed. A square on a Promise is the value that it reports. × ends a message that was lost, and hatching is a partition. A diamond is a promise, and a square is an accepted proposal: hollow in memory, filled on disk.",
   /** @param {string} moment @param {string} instance */
   acceptors: (moment, instance) => `Acceptors at ${moment}${instance === "" ? "" : `, instance ${instance}`}`,
   memory: "memory",
@@ -116,13 +116,13 @@ export const shareWords = {
   node: "node",
   promised: "promised",
   accepted: "accepted",
-  knows: "knows",
+  knows: "learned",
   lost: "lost",
   none: "–",
-  story: "The story",
+  story: "Events",
   /** @param {number} left */
   storyCut: (left) => `${counted(left, "further event")} are left out here; the log has them all.`,
-  storyOnly: "Of a run of this length the main events alone are told.",
+  storyOnly: "This run is long, so only its main events are listed.",
   time: "time",
   what: "what happens",
 
@@ -140,7 +140,7 @@ export const shareWords = {
   ballotSlice: (ballot, end) => `ballot ${ballot}${end === "open" ? "" : `: ${end}`}`,
   /** @param {string} status @param {string | null} how */
   absence: (status, how) => (status === "paused" ? "paused" : (words.endings[how ?? ""] ?? "down")),
-  traceOrder: "Lines of one instant are set a microsecond apart, in their order; no other time is changed.",
+  traceOrder: "Events with the same timestamp are set one microsecond apart, in log order. No other time is changed.",
 };
 
 /** @param {number} bytes */

@@ -67,7 +67,7 @@ def shared(page: Page, what: str = f"run={LATE}", at: str = "", theme: Theme = "
     follow(page, what, at)
     settled(page)
     choose(page, "Export")
-    page.get_by_label("what is in sight").check()
+    page.get_by_label("the visible part").check()
     return page
 
 
@@ -278,7 +278,7 @@ class TestSheet:
         assert read_scenario(path).title == read_scenario(FOLDER / "basic.yaml").title
         page = shared(opened, f"run={BROKEN}")
         page.get_by_role("button", name="Scenario", exact=True).click()
-        expect(page.locator(".share-said")).to_contain_text("a log alone")
+        expect(page.locator(".share-said")).to_contain_text("only a log")
 
     def test_the_link_leads_to_the_moment(self, opened: Page, visit: Callable[..., Page]) -> None:
         """In a field that can be copied from; the page that it opens shows the same."""
@@ -315,7 +315,7 @@ class TestSheet:
         with page.expect_download() as download:
             page.keyboard.press("Enter")
         assert download.value.suggested_filename == f"{LATE}.jsonl"
-        expect(page.locator(".share-said")).to_contain_text("is made")
+        expect(page.locator(".share-said")).to_contain_text("Exported")
 
     @pytest.mark.parametrize("width", [1360, 390])
     def test_axe_finds_nothing_and_nothing_sticks_out(self, opened: Page, width: int) -> None:

@@ -276,7 +276,7 @@ def test_it_is_shared_as_picture_and_report(shown: Shown) -> None:
     """A report tells the story; a picture is well-formed, or pixels."""
     share(shown)
     report = made(shown, "HTML report").decode()
-    assert "<h2>The story</h2>" in report
+    assert "<h2>Events</h2>" in report
     # One drawing for each row that the run is cut into.
     assert 1 <= report.count("<svg ") <= 8
     root = ET.fromstring(made(shown, "SVG picture"))  # noqa: S314 - it is ours
@@ -312,7 +312,7 @@ def test_it_is_shared_as_scenario_and_link_where_it_has_them(shown: Shown, tmp_p
             expect(page.locator("#share-scenario")).to_contain_text("in its folder")
         else:
             button.click()
-            expect(page.locator(".share-said")).to_contain_text("a log alone")
+            expect(page.locator(".share-said")).to_contain_text("only a log")
     page.get_by_role("button", name="Make the link").click()
     if shown.has_link:
         hash_ = {"counterexample": "story"}.get(shown.source, shown.source)

@@ -91,7 +91,7 @@ def test_exporting_a_deleted_log_shows_an_error(browser: Browser, address: str, 
             with page.expect_download() as come:
                 export(page, what)
             assert come.value.suggested_filename
-            expect(said).to_contain_text("is made")
+            expect(said).to_contain_text("Exported")
 
 
 def export(page: Page, what: str) -> None:

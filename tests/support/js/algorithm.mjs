@@ -14,7 +14,7 @@ function story(name) {
   const app = { timeline, instance: 0, playing: false, recipe: null, meta: null, learn: { room: null } };
   const shown = (cursor) => {
     const current = currentRule({ ...app, cursor });
-    const text = current?.parts.map((part) => (typeof part === "string" ? part : `[${part.value}]`)).join("");
+    const text = current?.parts.map((part) => (typeof part === "string" ? part : `[${part.value}]`)).join("").replaceAll("\u00a0", " ");
     return { rule: current?.rule ?? null, node: current?.node ?? null, text: text ?? null };
   };
   const turns = turnsOf(app);

@@ -325,7 +325,7 @@ class TestScenario:
                 for line in lines
             ]
             told = ask("scenario", source=source, lines=other, served=table)
-            assert "a log alone" in told["error"]
+            assert "only a log" in told["error"]
 
 
 class TestLog:

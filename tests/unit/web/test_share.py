@@ -374,7 +374,7 @@ class TestClosingLines:
 
     def test_they_do_not_count_as_time(self, lines: list[Line]) -> None:
         """Neither in a report nor beside another run."""
-        lasted = re.search(r"<dt>Lasted</dt><dd>(.*?)</dd>", ask("report", lines=lines))
+        lasted = re.search(r"<dt>Duration</dt><dd>(.*?)</dd>", ask("report", lines=lines))
         assert lasted is not None
         assert lasted[1] == dict(ask("figures", lines=lines))["Duration"]
         assert lasted[1] == f"{(lines[-3]['at_ns'] - lines[0]['at_ns']) / 1e6:.1f} ms"
