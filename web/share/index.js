@@ -1,5 +1,5 @@
-// The share sheet: pictures, a report, logs for other programs, the scenario,
-// the link. Everything is made in the tab, when it is asked for.
+// The export sheet: pictures, a report, logs for other programs, the scenario and a link. Files are
+// generated in the browser, on demand.
 
 /** @import {App} from "../state.js" */
 /** @import {Acts} from "../shell/acts.js" */
@@ -29,9 +29,9 @@ import { shareWords as words } from "./words.js";
 /** @param {Partial<Share>} part @returns {(app: App) => App} */
 const changed = (part) => (app) => ({ ...app, share: { ...app.share, ...part } });
 
-/* --- what can be made -------------------------------------------------------------------- */
+/* --- file formats ------------------------------------------------------------------------ */
 
-/** What is spoken of, and what is lit, as on the screen. @param {Shown} app */
+/** Return the current instance and the highlighted events, as on the screen. @param {Shown} app */
 function litNow(app) {
   return { instance: currentInstance(app), related: app.causes ? causality(app.timeline, app.cursor) : findMask(app) };
 }
@@ -41,14 +41,14 @@ const ringTitle = (app) => words.ringOf(titleOf(app), momentText(app.timeline, a
 
 /** @param {Shown} app */
 function report(app) {
-  // Seen from its end nothing of the run is still to come.
+  // Draw from the end of the run, so that no event is faded as a future one.
   const past = { ...app, cursor: app.timeline.length - 1, selected: -1 };
   const pictures = svgRows(past, REPORT_PALETTE, { measure: screenMeasure(), ids: "picture-" });
   return reportOf({ ...app, instance: currentInstance(app), pictures });
 }
 
 /**
- * `ofRun`: the file is the same whatever the moment.
+ * `ofRun`: the file does not depend on the current moment.
  * @type {Record<string, {ending: string, type: string, ofRun?: boolean, content: (app: Shown) => string | Promise<BlobPart | BlobPart[]>}>}
  */
 const FILES = {
@@ -63,25 +63,25 @@ const FILES = {
   log: { ending: "jsonl", type: "application/x-ndjson", ofRun: true, content: (app) => logOf(app.source, app.timeline) },
 };
 
-/** Hand a file to the person. @param {File} file */
+/** Start a download. @param {File} file */
 function download(file) {
   const link = document.createElement("a");
   link.href = URL.createObjectURL(file);
   link.download = file.name;
   link.click();
-  // The browser has taken hold of the file once the click has been handled.
+  // The browser has started reading the file long before this fires.
   setTimeout(() => URL.revokeObjectURL(link.href), 10_000);
 }
 
 /**
- * Make a file and hand it over; say what became of it.
+ * Generate a file, download it, and report the result.
  * @param {string} what @param {Acts} acts
  */
 async function make(what, acts) {
   const app = acts.get();
   if (app.timeline === null || app.share.busy !== null) return;
   acts.update(changed({ busy: what, done: null, failed: false }));
-  // Let the page say that it is at work before the work begins.
+  // Render the busy message before the work blocks the page.
   await new Promise((drawn) => requestAnimationFrame(() => setTimeout(drawn)));
   try {
     const { ending, type, ofRun, content } = FILES[what];
@@ -89,7 +89,7 @@ async function make(what, acts) {
     download(file);
     acts.update(changed({ busy: null, done: words.made(file.name, file.size) }));
   } catch (error) {
-    // What a log cannot give is a sentence already; anything else is a fault of the page.
+    // Expected errors have a message for the user. Any other error is a bug.
     const said = error instanceof ShareError || error instanceof LogError;
     acts.update(changed({ busy: null, failed: true, done: said ? error.message : words.failed(String(error)) }));
     if (!said) console.warn(error);
@@ -107,10 +107,10 @@ async function makeLink(acts) {
   }
 }
 
-/** The address that was made, if it is that of this moment: whoever has gone on asks for another. @param {App} app @returns {string | null} */
+/** Return the generated link if it still points to the current moment, or else null. @param {App} app @returns {string | null} */
 function linkNow({ share: { link }, source, cursor, instance, mode }) {
   if (link === null || link.source !== source || link.instance !== instance) return null;
-  // What happens now has one address.
+  // A live run has the same link at every moment.
   return link.cursor === cursor || mode === "live" ? link.text : null;
 }
 
@@ -122,14 +122,14 @@ async function copyLink(event, acts) {
     await navigator.clipboard.writeText(field.value);
     acts.update(changed({ done: words.copied, failed: false }));
   } catch {
-    // Copying is a matter of permission, and of a safe address: a plain http server has none.
+    // The clipboard needs permission and a secure context, which plain HTTP does not provide.
     field.focus();
     field.select();
     acts.update(changed({ done: words.notCopied, failed: false }));
   }
 }
 
-/* --- what it looks like -------------------------------------------------------------------- */
+/* --- templates -------- -------------------------------------------------------------------- */
 
 /** @param {App} app @param {Acts} acts @returns {unknown} */
 export function shareMenu(app, acts) {
@@ -154,7 +154,7 @@ export function shareMenu(app, acts) {
   `;
 }
 
-/** A button that makes a file, and what that is good for. @param {Share} share @param {string} what @param {Acts} acts @param {string} [missing] why there is no such file */
+/** Render an export button and its description. @param {Share} share @param {string} what @param {Acts} acts @param {string} [missing] why there is no such file */
 function maker(share, what, acts, missing = "") {
   const name = /** @type {any} */ (words)[what];
   return html`<button ?disabled=${share.busy !== null || missing !== ""} aria-describedby="share-${what}" @click=${() => void make(what, acts)}>${name}</button>

@@ -1,4 +1,4 @@
-// The run's own log, byte for byte as it was read.
+// Exports the run's log, byte for byte as it was read.
 
 /** @import {App} from "../state.js" */
 /** @import {Timeline} from "../log/timeline.js" */
@@ -7,21 +7,20 @@ import { MERGED } from "../log/files.js";
 import { folderOf, getIfThere } from "../log/source.js";
 import { pace } from "./pace.js";
 
-/** A long log is read in parts of so many lines. */
+/** A long log is read in chunks of this many lines. */
 const PART = 20_480;
 
 /** @param {App["source"]} source @param {Timeline} timeline @returns {Promise<BlobPart[]>} */
 export async function logOf(source, timeline) {
   if (timeline.core.store === null || (source?.kind !== "run" && source?.kind !== "story")) return partsOf(timeline);
-  // Of a long run the index is in memory, and the log is where it came from.
+  // For a long run only the index is in memory, so fetch the log from its source.
   const served = await getIfThere(`${folderOf(source.kind, source.name)}/${MERGED}`).then((response) => response?.blob()).catch(() => null);
-  // Else the lines are asked for one by one, which says in a sentence what is missing.
+  // Otherwise read it through the timeline, which reports missing lines with a clear error.
   return served ? [served] : partsOf(timeline);
 }
 
 /**
- * The text of a log in parts: each row as it was read, in the order of the
- * page, which has merged the logs of single nodes.
+ * Return the log's text in chunks. Lines are unchanged, and in the order of the merged log.
  * @param {Timeline} timeline @returns {Promise<string[]>}
  */
 export async function partsOf(timeline) {

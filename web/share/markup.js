@@ -1,7 +1,7 @@
-// Text for HTML and SVG files. What stands in a hole of the template is escaped,
-// unless it is markup itself: values and names come from strangers.
+// Templates for HTML and SVG files. Values and names are untrusted, so every interpolation is escaped
+// unless it is a Markup.
 
-/** Text that is markup already. */
+/** Text that needs no escaping. */
 export class Markup {
   /** @param {string} text */
   constructor(text) {
@@ -15,7 +15,7 @@ export class Markup {
 
 /** @type {Record<string, string>} */
 const ENTITIES = { "&": "&amp;", "<": "&lt;", ">": "&gt;", '"': "&quot;", "'": "&#39;" };
-// What XML 1.0 has no way to write: controls, halves of pairs, and two that are no characters.
+// Characters that XML 1.0 forbids: control characters, lone surrogates, U+FFFE and U+FFFF.
 const UNWRITABLE = /[\u0000-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff]|[\ud800-\udbff](?![\udc00-\udfff])|(?<![\ud800-\udbff])[\udc00-\udfff]/g;
 
 /** Replace the characters that XML cannot represent. @param {string} text */

@@ -1,4 +1,4 @@
-// What a run and a moment are called: in titles, and in the names of files.
+// Names of a run and of a moment, for titles and file names.
 
 /** @import {App} from "../state.js" */
 /** @import {Timeline} from "../log/timeline.js" */
@@ -6,22 +6,22 @@
 import { timeOf } from "../view/time.js";
 import { words } from "../words.js";
 
-/** What the run calls itself in its log or its `run.json`, else its name. @param {{timeline: Timeline | null, name: string, meta?: any}} app @returns {string} */
+/** Return the title from the log or `run.json`, or else the run's name. @param {{timeline: Timeline | null, name: string, meta?: any}} app @returns {string} */
 export function titleOf({ timeline, name, meta }) {
   const told = [timeline?.run?.title, meta?.title].find((title) => typeof title === "string" && title !== "");
   return told ?? name;
 }
 
-/** A moment in words: event and time. @param {Timeline} timeline @param {number} cursor */
+/** Describe a moment by its event number and time. @param {Timeline} timeline @param {number} cursor */
 export function momentText(timeline, cursor) {
   const at = Math.max(cursor, 0);
   return `${words.eventOf(at, timeline.length)}, ${timeOf(timeline, at)}`;
 }
 
 /**
- * A file's name that says run and moment, of letters that any system takes.
+ * Return a file name for the run and the moment, using only portable characters.
  * @param {Pick<App, "name" | "timeline" | "cursor">} app @param {string} extension
- * @param {boolean} [whole] whether it is about the run, whatever the moment
+ * @param {boolean} [whole] whether to leave out the moment
  */
 export function fileName({ name, timeline, cursor }, extension, whole = false) {
   const run = name.replace(/\.jsonl?$/, "");

@@ -1,4 +1,4 @@
-// Long work in short pieces, so that the page stays alive.
+// Splits long work into short slices, so that the page stays responsive.
 
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {Line} from "../log/types.d.ts" */
@@ -7,8 +7,7 @@
 const PIECE_MS = 12;
 
 /**
- * A function to await often: it returns at once, and every few milliseconds
- * lets the page do what else it has to do.
+ * Return a function to await in a loop. It yields to the browser every few milliseconds.
  * @returns {() => Promise<void> | undefined}
  */
 export function pace() {
@@ -25,7 +24,7 @@ export function pace() {
 }
 
 /**
- * A line, at once where it is in memory, else when its bytes have come.
+ * Return an event directly if it is in memory, or else a promise of it.
  * @param {Timeline} timeline @param {number} at @returns {Line | Promise<Line>}
  */
 export function lineOf(timeline, at) {
@@ -34,7 +33,7 @@ export function lineOf(timeline, at) {
   return linesHere(timeline, [at]).then(() => timeline.line(at));
 }
 
-/** Wait until lines are in memory. @param {Timeline} timeline @param {number[]} places of lines that fit there */
+/** Wait until these events are in memory. @param {Timeline} timeline @param {number[]} places few enough to fit into the cache */
 export async function linesHere(timeline, places) {
   try {
     await (timeline.growing?.kept ?? timeline.core.store)?.want(places);
@@ -43,5 +42,5 @@ export async function linesHere(timeline, places) {
   }
 }
 
-/** What cannot be exported; the message is a sentence for the person who asked. */
+/** An expected export failure. Its message is shown to the user. */
 export class ShareError extends Error {}

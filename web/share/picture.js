@@ -1,5 +1,4 @@
-// Pictures of the space-time view, drawn by the very function that draws it on
-// the screen.
+// Exports the space-time view, using the same function that draws it on the screen.
 
 /** @import {App} from "../state.js" */
 /** @import {Palette} from "../view/palette.js" */
@@ -13,23 +12,23 @@ import { ShareError } from "./pace.js";
 import { SvgContext } from "./svg.js";
 import { shareWords as words } from "./words.js";
 
-/** Wider than this no picture is of use, and a canvas of twice the size cannot be made. */
+/** A wider picture would be unusable, and its PNG would exceed the limit on canvas size. */
 export const WIDTH_MOST = 6000;
 const WIDTH_LEAST = 360;
-/** Behind the last event of a whole run, for what is written beside it. */
+/** Space for labels after the last event. */
 const END_ROOM = 90;
-/** A whole run is drawn no closer than this, while there is room. */
+/** The minimum pixels per slot for a whole run, unless the picture would get too wide. */
 const SCALE_USUAL = 17;
-/** A row of a report: no wider than its text, and still legible on a sheet of A4. */
+/** The width of one row in a report. It matches the text, and is legible on A4. */
 const ROW_WIDTH = 960;
-/** Longer runs are drawn closer together. */
+/** A run that would need more rows is drawn more densely. */
 const ROWS_MOST = 8;
 
 /** @typedef {Pick<App, "name" | "timeline" | "cursor" | "future" | "node" | "selected" | "axis" | "left" | "scale" | "width" | "instance">} View */
-/** @typedef {{instance: number, related: Uint8Array | null}} Lit the instance that is spoken of, and what is lit */
+/** @typedef {{instance: number, related: Uint8Array | null}} Lit the current instance, and the highlighted events */
 
 /**
- * Which part of the run is drawn, and how large.
+ * Return the part of the run to draw, and the picture's width.
  * @param {View} view @param {boolean} whole
  * @returns {{view: View, width: number}}
  */
@@ -55,9 +54,8 @@ export function svgPicture(app, lit, palette, { whole, measure, ids }) {
 }
 
 /**
- * The whole run in rows that follow one another as lines of a text do: what
- * leaves one at its right edge comes in at the left of the next. Each row
- * speaks of the instance that most of its lines are about.
+ * Draw the whole run wrapped into rows. Each row describes the instance that most of its events belong
+ * to.
  * @param {View} app @param {Palette} palette
  * @param {{measure?: (font: string, text: string) => number, ids: string}} how
  * @returns {string[]} SVG files, each with ids of its own
@@ -73,18 +71,18 @@ export function svgRows(app, palette, { measure, ids }) {
     const left = (row * lanes) / scale;
     const view = { ...app, scale, left, width: ROW_WIDTH };
     const part = { title: words.rowOf(title, row + 1, count), measure, ids: `${ids}${row + 1}-` };
-    const spoken = spokenOf(timeline, firstAt(place, left), firstAt(place, left + lanes / scale));
+    const spoken = mainInstance(timeline, firstAt(place, left), firstAt(place, left + lanes / scale));
     const lit = { instance: app.instance || spoken, related: null };
     return drawn({ view, width: ROW_WIDTH }, lit, palette, part);
   });
 }
 
 /**
- * The instance that most of some lines are about.
- * @param {Timeline} timeline @param {number} first @param {number} end the line after the last
- * @returns {number} where none of them is about any, the first one of the run
+ * Return the instance that most events in a range belong to.
+ * @param {Timeline} timeline @param {number} first @param {number} end exclusive
+ * @returns {number} the run's first instance if no event has one
  */
-function spokenOf(timeline, first, end) {
+function mainInstance(timeline, first, end) {
   const { instance } = timeline.core.tables.lines.columns;
   /** @type {Map<number, number>} */
   const counts = new Map();
@@ -105,7 +103,7 @@ function drawn({ view, width }, lit, palette, { title, measure, ids }) {
   return svg.toSvg({ title, description: words.pictureSays, background: palette.card, tell, ids });
 }
 
-/** A message in words; while its line is on its way, its name. @param {Timeline} timeline @param {string} name */
+/** Describe a message, or return its event ID while the event is loading. @param {Timeline} timeline @param {string} name */
 function told(timeline, name) {
   const at = timeline.at(name);
   return at < 0 || timeline.line(at).pending === true ? name : narrate(timeline.catalogue, timeline.told(at));
@@ -113,7 +111,7 @@ function told(timeline, name) {
 
 /**
  * @param {View} app @param {Lit} lit @param {Palette} palette @param {boolean} whole
- * @returns {Promise<Blob>} a PNG file, twice as fine as the screen
+ * @returns {Promise<Blob>} a PNG file, at twice the screen's resolution
  */
 export async function pngPicture(app, lit, palette, whole) {
   const timeline = /** @type {Timeline} */ (app.timeline);
@@ -124,7 +122,7 @@ export async function pngPicture(app, lit, palette, whole) {
   const ctx = /** @type {CanvasRenderingContext2D} */ (canvas.getContext("2d"));
   ctx.setTransform(2, 0, 0, 2, 0, 0);
   paint(ctx, geo, /** @type {any} */ ({ ...view, timeline, ...lit }), palette);
-  // What was drawn stays on top: `paint` begins by wiping the sheet clean.
+  // Paint the background underneath, because `paint` starts by clearing the canvas.
   ctx.globalCompositeOperation = "destination-over";
   ctx.globalAlpha = 1;
   ctx.fillStyle = palette.card;
@@ -134,7 +132,7 @@ export async function pngPicture(app, lit, palette, whole) {
   );
 }
 
-/** How wide the screen's own letters are. @returns {(font: string, text: string) => number} */
+/** Return a function that measures text in the browser's fonts. @returns {(font: string, text: string) => number} */
 export function screenMeasure() {
   const ctx = /** @type {CanvasRenderingContext2D} */ (document.createElement("canvas").getContext("2d"));
   return (font, text) => {

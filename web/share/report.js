@@ -1,4 +1,4 @@
-// A run as one HTML file: no script, nothing to load, opens anywhere.
+// Exports a run as one self-contained HTML file without scripts.
 
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {Memory, Proposal, State, Value} from "../log/types.d.ts" */
@@ -19,12 +19,12 @@ import { lineOf, linesHere, pace } from "./pace.js";
 import { REPORT_STYLE, REPORT_STYLE_HASH } from "./report_style.js";
 import { shareWords as words } from "./words.js";
 
-/** Longer runs are told by their main events, and no story has more rows than the second. */
+/** A run longer than the first limit lists only its main events. The second limit is the most rows listed. */
 const DETAILS_MOST = 4_000;
 const ROWS_MOST = 6_000;
-/** Of more instances only the one that is spoken of is shown at the end. */
+/** With more instances than this, the final state is shown only for the current one. */
 const INSTANCES_MOST = 4;
-/** So many lines of a long run fit into memory at once. */
+/** How many events of a long run are loaded at once. */
 const PIECE = 8_192;
 
 /**
@@ -34,14 +34,14 @@ const PIECE = 8_192;
  * @property {number} cursor the moment whose acceptors are shown, beside those at the end
  * @property {number} instance whose acceptors they are
  * @property {any} meta what `run.json` says, or null
- * @property {string[]} pictures rows of the space-time view: SVG markup, ready to stand in the page
+ * @property {string[]} pictures rows of the space-time view: SVG markup to embed
  * @property {"light" | "dark"} theme
  */
 
 /** @param {Reported} about @returns {Promise<string>} an HTML file */
 export async function reportOf(about) {
   const title = titleOf(about);
-  // What the verdict quotes is in memory when it is written down.
+  // Load the events that the verdict quotes.
   for (const { events } of about.timeline.verdict?.violations ?? []) {
     for (const { at } of events) if (at >= 0) await lineOf(about.timeline, at);
   }
@@ -128,7 +128,7 @@ ${one.text} <span class="small muted">${one.mustHappen && `${base.mustHappen} ·
   )}</ul>`}</section>`;
 }
 
-/** A line that proves something: its sentence, its name, and the answers to why. @param {Timeline} timeline @param {{name: string, at: number}} event */
+/** Render one event of the evidence: its sentence, its ID and its explanations. @param {Timeline} timeline @param {{name: string, at: number}} event */
 function quoted(timeline, { name, at }) {
   if (at < 0) return markup`<li class="muted">${base.seeEvent(name)}</li>`;
   return markup`<li>${narrate(timeline.catalogue, timeline.told(at))}
@@ -149,7 +149,7 @@ async function acceptors({ timeline, instance }, at) {
 </thead><tbody>${state.members.map((/** @type {string} */ node) => row(timeline, state, instance, node))}</tbody></table></section>`;
 }
 
-/** How the acceptors ended: of each instance, where there are few. @param {Reported} about */
+/** Render the acceptors' final state, for every instance if there are few. @param {Reported} about */
 async function atTheEnd(about) {
   const { timeline, cursor, instance } = about;
   const last = timeline.length - 1;
@@ -159,10 +159,10 @@ async function atTheEnd(about) {
   return tables;
 }
 
-/** A state of which no line is missing. @param {Timeline} timeline @param {number} at @param {number} instance */
+/** Return the state at an event, after loading every event that it depends on. @param {Timeline} timeline @param {number} at @param {number} instance */
 async function wholeState(timeline, at, instance) {
   stateAt(timeline, at, instance);
-  // Of a long run an instance's lines are found by then, and come when they are asked for.
+  // In a long run, the instance's events are located by now, and are loaded on request.
   const places = (timeline.core.states.folded.get(instance)?.places ?? []).filter((place) => place <= at);
   for (let from = 0; from < places.length; from += PIECE) {
     const piece = places.slice(from, from + PIECE);

@@ -1,7 +1,6 @@
-// The look of the HTML report. It stands in the file as it stands here, and the
-// file's own policy allows these very bytes and nothing else: a test holds the
-// digest to the text. Its pictures are drawn in names of these colours, so that
-// paper is white whatever the page wears; they are those of style.css.
+// The style sheet of the HTML report. The report's content security policy allows it by its hash, and a
+// test checks that the hash matches. The pictures refer to its colour variables, so that they print on
+// white in either theme. The colours are those of style.css.
 
 import { paletteOf } from "../view/palette.js";
 

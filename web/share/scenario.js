@@ -1,4 +1,4 @@
-// Which scenario stands behind what is shown, and its file.
+// Exports the scenario of the displayed run.
 
 /** @import {App} from "../state.js" */
 
@@ -9,7 +9,7 @@ import { toYaml } from "./yaml.js";
 import { shareWords as words } from "./words.js";
 
 /**
- * The scenario of what is shown, as YAML.
+ * Return the scenario of the displayed run as YAML.
  * @param {Pick<App, "source" | "timeline" | "sandbox">} app
  * @param {(path: string) => Promise<any>} load JSON from the page's own origin; null where there is none
  * @returns {Promise<string>}
@@ -26,15 +26,15 @@ export async function scenarioFile({ source, timeline, sandbox }, load = jsonOrN
   }
   const name = timeline?.run?.scenario;
   const all = name === undefined ? null : ((await load("scenarios.json"))?.scenarios ?? null);
-  // A log may name anything: only what is in the table counts.
+  // The name comes from an untrusted log, so look only at the table's own keys.
   const found = [name, `broken/${name}`].find((one) => all !== null && Object.hasOwn(all, one));
   if (found === undefined) throw new ShareError(words.noScenario);
   return toYaml(all[found]);
 }
 
 /**
- * Whether it is known beforehand that there is none: what a person commanded on
- * a real cluster is noted beside the run, and not told to the page.
+ * Whether the run is known to have no scenario. The commands of a live run are saved in its directory,
+ * but not sent to the web UI.
  * @param {Pick<App, "source" | "timeline">} app
  */
 export function hasNoScenario({ source, timeline }) {

@@ -1,9 +1,7 @@
-// A run as a log for ShiViz, with vector clocks.
+// Exports a run as a ShiViz log with vector clocks.
 //
-// The clocks are derived from what the log itself knows of before and after:
-// each node's own order, and the line that a receiver quotes as its cause. No
-// time is used. A node's entry counts its lines over all its incarnations, for
-// a restart comes after what was before it.
+// The clocks are derived from each node's own order and from the `cause` of each received message, not
+// from timestamps. A node's entry counts its events across all its incarnations.
 
 /** @import {Timeline} from "../log/timeline.js" */
 
@@ -12,10 +10,10 @@ import { narrate } from "../log/narration.js";
 import { ShareError, lineOf, pace } from "./pace.js";
 import { shareWords as words } from "./words.js";
 
-/** The expression by which ShiViz takes a log apart; it reads it from the first line of a file. */
+/** The regular expression that parses the log. ShiViz reads it from the file's first line. */
 const SHIVIZ_EXPRESSION = String.raw`(?<host>\S*) (?<clock>{.*})\n(?<event>.*)`;
 
-/** ShiViz takes a log apart in a time that grows with its square: 20,000 events take it two minutes. */
+/** ShiViz needs quadratic time to parse a log: two minutes for 20,000 events. */
 const SHIVIZ_MOST = 5_000;
 
 /**
@@ -26,21 +24,21 @@ export async function shivizLog(timeline, most = SHIVIZ_MOST) {
   const count = timeline.length;
   if (count > most) throw new ShareError(words.tooManyForShiviz(count, most));
   const breathe = pace();
-  /** The clock of every line: by node, how many of its lines are known there. @type {Record<string, number>[]} */
+  /** The vector clock of each event. @type {Record<string, number>[]} */
   const clocks = [];
-  /** Each node's latest, in the order in which nodes appear. @type {Map<string, Record<string, number>>} */
+  /** The latest clock of each node, in order of first appearance. @type {Map<string, Record<string, number>>} */
   const latest = new Map();
   const out = [SHIVIZ_EXPRESSION, ""];
   for (let at = 0; at < count; at += 1) {
     const line = await lineOf(timeline, at);
     const clock = { ...latest.get(line.node) };
     clock[line.node] = (clock[line.node] ?? 0) + 1;
-    // A cause stands before what it caused; where a damaged log says otherwise, it has no clock yet.
+    // A cause precedes its effect. In a damaged log it may not, and then it has no clock yet.
     const heard = line.cause === undefined ? {} : (clocks[timeline.at(line.cause)] ?? {});
     for (const [node, known] of Object.entries(heard)) clock[node] = Math.max(clock[node] ?? 0, known);
     clocks.push(clock);
     latest.set(line.node, clock);
-    // A sentence holds no line break: narration shows what cannot be printed as one sign.
+    // A sentence contains no line break, because narration replaces unprintable characters.
     out.push(`${line.node} ${JSON.stringify(clock, [...latest.keys()])}`, `${narrate(timeline.catalogue, line)} [${lineId(line)}]`);
     await breathe();
   }

@@ -1,12 +1,12 @@
-// What the share sheet remembers. No imports: the page's state reads this first.
+// The state of the export sheet. It has no imports, because state.js imports it.
 
-/** @typedef {{text: string, source: unknown, cursor: number, instance: number}} Link an address, and the moment that it leads to */
+/** @typedef {{text: string, source: unknown, cursor: number, instance: number}} Link a URL, and the moment that it opens */
 
 export const SHARE_FIRST = {
-  whole: false, // whether a picture shows the whole run, not only what is in sight
-  /** @type {string | null} */ busy: null, // what is being made
-  /** @type {string | null} */ done: null, // what was made, or why it could not be
-  failed: false, // whether `done` says why not
-  /** @type {Link | null} */ link: null, // once asked for
+  whole: false, // whether a picture shows the whole run, not only the visible part
+  /** @type {string | null} */ busy: null, // the format that is being exported
+  /** @type {string | null} */ done: null, // the result, or an error message
+  failed: false, // whether `done` is an error message
+  /** @type {Link | null} */ link: null, // null until requested
 };
 /** @typedef {typeof SHARE_FIRST} Share */

@@ -1,8 +1,6 @@
-// A canvas that writes SVG: what `paint` of the space-time view draws on it
-// becomes lines, shapes and text of a picture. Text stays text.
+// A stand-in for a 2D canvas context that records the drawing as SVG, with text kept as text.
 //
-// It knows the methods and properties of a 2D context that a drawing of lines,
-// shapes and words needs; transforms may move and scale evenly.
+// It implements only what the space-time view needs. Transforms may translate and scale uniformly.
 
 import { escaped } from "./markup.js";
 
@@ -12,7 +10,7 @@ import { escaped } from "./markup.js";
 
 const ANCHORS = /** @type {Record<string, string>} */ ({ center: "middle", right: "end", end: "end" });
 const FONT = /^(?:(italic|oblique) )?(?:(bold|normal|\d{3}) )?([\d.]+)px (.+)$/;
-/** How wide a letter is in parts of its height, where nothing can measure it. */
+/** The estimated width of a character relative to the font size, if text cannot be measured. */
 const LETTER = 0.56;
 
 /** @param {string} font as a canvas takes it @returns {{style: string, weight: string, size: number, family: string}} */
@@ -21,7 +19,7 @@ export function fontOf(font) {
   return { style, weight, size: Number(size), family };
 }
 
-/** A coordinate, as short as a picture allows. @param {number} value */
+/** Format a coordinate with few digits. @param {number} value */
 const short = (value) => String(Math.round(value * 100) / 100);
 
 /** The methods of a 2D context, written down as SVG. */
@@ -52,14 +50,14 @@ export class SvgContext {
     /** @type {Map<string, Clip>} */ this.knownClips = new Map();
     /** @type {Item[]} */ this.items = [];
     /** @type {string[]} */ this.path = [];
-    /** @type {Box | null} what the path is, while it is one upright rectangle */ this.box = null;
+    /** @type {Box | null} the path, if it is one axis-aligned rectangle */ this.box = null;
     this.pathNumber = 0;
-    /** What the last item is: the fill of which path, or the halo of which text. */
+    /** Identifies the last item, so that a following stroke or fill can merge with it. */
     this.last = "";
     /** @type {string | null} */ this.subject = null;
   }
 
-  /** Not of a canvas: what follows draws this line's message; null for nothing in particular. @param {string | null} name */
+  /** An extension to the canvas API: attach the following shapes to this event's message, or to none if null. @param {string | null} name */
   about(name) {
     this.subject = name;
   }
@@ -147,12 +145,13 @@ export class SvgContext {
 
   /**
    * @param {number} x @param {number} y @param {number} rx @param {number} ry @param {number} turn
-   * @param {number} from @param {number} to @param {boolean} [back] whether it runs against the clock
+   * @param {number} from @param {number} to @param {boolean} [back] whether it runs anticlockwise
    */
   ellipse(x, y, rx, ry, turn, from, to, back = false) {
     const round = Math.PI * 2;
     const swept = back ? from - to : to - from;
-    // As a canvas does: a full turn or more is the whole, anything else is taken within one turn.
+    // As on a canvas, a full turn or more is a complete ellipse, and other angles are taken modulo one
+    // turn.
     const sweep = swept >= round ? round : ((swept % round) + round) % round;
     const at = (/** @type {number} */ angle) => {
       const [px, py] = [rx * Math.cos(angle), ry * Math.sin(angle)];
@@ -161,7 +160,7 @@ export class SvgContext {
     this.lineTo(...at(from));
     const size = Math.sqrt(Math.abs(this.matrix[0] * this.matrix[3] - this.matrix[1] * this.matrix[2]));
     const degrees = ((turn + Math.atan2(this.matrix[1], this.matrix[0])) * 180) / Math.PI;
-    // A picture cannot draw a whole turn in one piece: where it ends is where it begins.
+    // An SVG arc cannot be a full turn, because its start and end would coincide.
     for (const half of [0.5, 1]) {
       const [ex, ey] = this.#moved(...at(from + (back ? -1 : 1) * sweep * half));
       this.path.push(`A${short(rx * size)} ${short(ry * size)} ${short(degrees)} 0 ${back ? 0 : 1} ${short(ex)} ${short(ey)}`);
@@ -183,7 +182,7 @@ export class SvgContext {
 
   clip() {
     const outer = this.clipped;
-    // Rectangles in rectangles are one rectangle: simpler for whoever opens the picture.
+    // Intersect nested rectangular clips, which keeps the file simple.
     const box = /** @type {Box | null} */ (this.box !== null && (outer.id === 0 || outer.box !== null) ? meet(outer.box, this.box) : null);
     const shape =
       box === null
@@ -260,7 +259,7 @@ export class SvgContext {
     const attributes = new Map([...this.#lettered(x, y), ...this.#filled()]);
     const before = this.items[this.items.length - 1];
     if (this.last === `halo ${x} ${y} ${text}` && before.clip === this.clipped.id) {
-      // The halo and its text are one: whoever searches or reads the picture finds it once.
+      // Merge a text with its halo, so that search and screen readers find it once.
       for (const [name, value] of attributes) before.attributes.set(name, value);
       before.attributes.set("paint-order", "stroke");
       this.last = "";

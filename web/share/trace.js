@@ -1,22 +1,18 @@
-// A run in the trace-event format, which Perfetto and chrome://tracing open.
+// Exports a run in the trace-event format, which Perfetto and chrome://tracing open.
 //
-// A node is a process, its roles are threads. Each line is a slice on the
-// thread of the role that it concerns, each message that arrived an arrow from
-// slice to slice, each ballot a slice of its own, and what matters to everyone
-// (a value chosen, a fault) an instant across all processes.
+// A node is a process, and its roles are threads. Each event is a slice on its role's thread, each
+// delivered message is an arrow between slices, and each ballot is a slice. A chosen value or a fault
+// is an instant across all processes.
 //
-// The format's times are microseconds. In virtual time many lines share one
-// instant, and slices of one thread must not overlap: a slice is a microsecond
-// long and begins no sooner than what comes before it at its node, and than the
-// sending of what it receives, has ended. So times may be late by as many
-// microseconds as there are lines at that instant, and order is never lost.
+// Times are in microseconds. In virtual time many events share a timestamp, but the slices of a thread
+// must not overlap. So a slice lasts one microsecond, and starts only after the node's previous slice
+// and the sending of its message have ended. This preserves the order, and delays an event by at most
+// one microsecond per event at the same timestamp.
 //
-// Perfetto reads events one after another: an arrow belongs to the slice that
-// came last on its thread, so each stands right behind its own; a thread is
-// named by its number alone, so no two of the file have the same, and that of
-// a node's own process is the process's, which makes it the first. It looks
-// for `ts` before it reads anything else, and older ones take no escape on the
-// way there: `ts` stands before whatever a stranger wrote.
+// Perfetto imposes three constraints. It attaches an arrow to the latest slice of its thread, so each
+// arrow directly follows its slice. It identifies a thread by number alone, so numbers are unique in
+// the file, and a node's main thread has the number of its process, which sorts it first. It scans for
+// `ts` first, and older versions fail on an escape before it, so `ts` precedes all untrusted text.
 
 /** @import {Timeline, Flight} from "../log/timeline.js" */
 /** @import {Line} from "../log/types.d.ts" */
@@ -27,13 +23,13 @@ import { shortText } from "../log/values.js";
 import { ShareError, lineOf, pace } from "./pace.js";
 import { shareWords as words } from "./words.js";
 
-/** More than this and the file has hundreds of megabytes. */
+/** With more events, the file would have hundreds of megabytes. */
 const TRACE_MOST = 300_000;
 const SLICE_US = 1;
-/** Numbers of processes are so far apart, and threads have those between. */
+/** The distance between process IDs. Thread IDs use the numbers in between. */
 const THREADS_MOST = 10;
 
-/** @typedef {{timeline: Timeline, pids: Map<string, number>, starts: Float64Array, tids: Uint8Array}} Placed where each line's slice is */
+/** @typedef {{timeline: Timeline, pids: Map<string, number>, starts: Float64Array, tids: Uint8Array}} Placed the position of each event's slice */
 
 /** The threads of a node, in the order in which they are shown. */
 const THREADS = ["process", "proposer", "acceptor", "learner"];
@@ -53,7 +49,7 @@ const LEARNER = new Set([
 ]);
 const LEARNERS_TIMERS = new Set(["resend", "ask"]);
 
-/** The role that a line concerns. @param {Line} line @returns {string} */
+/** Return the role that an event belongs to. @param {Line} line @returns {string} */
 function threadOf(line) {
   if (PROPOSER.has(line.event)) return "proposer";
   if (ACCEPTOR.has(line.event)) return "acceptor";
@@ -91,19 +87,19 @@ async function eventsOf(timeline) {
     await breathe();
   }
   events.push(...choicesOf(placed), ...ballotsOf(placed), ...absencesOf(placed));
-  // Readers take events as they come; in order of time, metadata first, none has to sort.
+  // Sort by time, with metadata first, so that viewers need not sort.
   return events.sort((one, other) => (one.ts ?? -1) - (other.ts ?? -1) || ORDER[one.ph] - ORDER[other.ph]);
 }
 
-/** When a line's slice may begin, by its time and by what it receives. @param {Placed} placed @param {number} at */
+/** Return the earliest start of an event's slice, given its timestamp and its message. @param {Placed} placed @param {number} at */
 function earliest({ timeline, starts }, at) {
   const flight = timeline.flightAt[at] < 0 ? null : timeline.flight(timeline.flightAt[at]);
   const sent = flight?.fate === "received" && flight.ended === at ? starts[flight.sent] + SLICE_US : 0;
-  // Whole microseconds: sums of them are exact.
+  // Use integer microseconds, so that sums are exact.
   return Math.max(Math.round(timeline.ms[at] * 1000), sent);
 }
 
-/** So many events are written down at once. */
+/** How many events are serialised at once. */
 const PIECE = 1000;
 
 /**
@@ -122,7 +118,7 @@ export async function traceParts(timeline, { title }) {
   return [...parts, "\n]}\n"];
 }
 
-/** At one instant: names, ends of what is over, slices, then what refers to them. @type {Record<string, number>} */
+/** The order at one timestamp: metadata, ends, slices, then events that refer to slices. @type {Record<string, number>} */
 const ORDER = { M: 0, e: 1, b: 2, X: 3, i: 4, s: 5, f: 6 };
 
 /** @param {Timeline} timeline @returns {Map<string, number>} by node */
@@ -146,7 +142,7 @@ function named(node, pid) {
   ];
 }
 
-/** A line in two or three words. @param {Line} line */
+/** Return a short name for an event. @param {Line} line */
 function nameOf(line) {
   const kind = words.eventName(line.event);
   const about = line.ballot ?? line.timer ?? line.fault ?? line.of ?? "";
@@ -158,7 +154,7 @@ function instant(cat, name, slice, scope) {
   return { ph: "i", ts: slice.ts, pid: slice.pid, tid: slice.tid, s: scope, name, cat };
 }
 
-/** Where a line's slice is. @param {Placed} placed @param {number} at */
+/** Return the process, thread and time of an event's slice. @param {Placed} placed @param {number} at */
 function spot({ timeline, pids, starts, tids }, at) {
   const pid = /** @type {number} */ (pids.get(timeline.nodeOf(at)));
   return { ts: starts[at], pid, tid: pid + tids[at] };
@@ -205,7 +201,7 @@ function absencesOf({ timeline, pids, starts }) {
 }
 
 /**
- * A beginning and an end; what is still so when the log ends lasts until then.
+ * Return the begin and end events of a span. An open span ends with the log.
  * @param {Float64Array} starts @param {{from: number, to: number}} span @param {object} about @param {object} [args]
  */
 function lasting(starts, { from, to }, about, args) {

@@ -1,5 +1,5 @@
-// Every English word of the share sheet and of the files that it makes, but the
-// sentences about events, which are in paxos/events/catalogue.json.
+// The texts of the export sheet and of the exported files. The sentences about events are in
+// paxos/events/catalogue.json.
 
 import { words } from "../words.js";
 

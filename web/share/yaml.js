@@ -1,13 +1,12 @@
-// A scenario as YAML. It writes what JSON can hold, in the shape that the
-// files in scenarios/ have: one key a line, short lists and objects in one
-// line. Whatever could be read as something else than text is quoted.
+// Writes JSON data as YAML, in the style of the files in scenarios/: one key per line, with short lists
+// and objects inline. A string is quoted if it could be read as another type.
 
-/** A line that is longer than this is broken up. */
+/** A longer line is split. */
 const WIDTH = 96;
-/** Words and names that YAML 1.2, or an older reader, takes for nothing but text. */
+/** Strings that YAML 1.2 and older parsers always read as text. */
 const PLAIN = /^[A-Za-z][A-Za-z0-9_/-]*(?:[ .][A-Za-z0-9_/-]+)*$/;
 const NOT_TEXT = /^(?:true|false|null|yes|no|on|off|y|n)$/i;
-// JSON leaves these as they are, and YAML does not take them.
+// Characters that JSON leaves unescaped but YAML does not allow.
 const UNPRINTABLE = /[\u007f-\u009f\u2028\u2029\ud800-\udfff\ufeff\ufffe\uffff]/gu;
 
 /**
@@ -39,7 +38,7 @@ function flow(data) {
 /** @param {any} data */
 const isNest = (data) => typeof data === "object" && data !== null && Object.keys(data).length > 0;
 
-/** Whether it stands in one line: simple inside, and short. @param {any} data @param {number} room */
+/** Whether the data is flat and short enough for one line. @param {any} data @param {number} room */
 function fits(data, room) {
   if (!isNest(data)) return true;
   const parts = /** @type {any[]} */ (Object.values(data));
@@ -59,7 +58,7 @@ function block(data, indent) {
   if (Array.isArray(data)) {
     return data.flatMap((entry) => {
       if (!isNest(entry) || (Array.isArray(entry) && fits(entry, WIDTH - indent - 2))) return [`${pad}- ${flow(entry)}`];
-      // The first line of what it holds begins behind the dash.
+      // The item's first line follows the dash.
       const [first, ...rest] = block(entry, indent + 2);
       return [`${pad}- ${first.trimStart()}`, ...rest];
     });

@@ -1,5 +1,4 @@
-// Time passes by itself while a run is played; and what each command of the
-// keyboard changes.
+// Playback, and the state change of each keyboard command.
 
 /** @import {App} from "../state.js" */
 /** @import {Command} from "../keys.js" */
@@ -10,10 +9,10 @@ import * as change from "../state.js";
 import { seesFuture } from "../view/happening.js";
 import { laneWidth } from "../view/layout.js";
 
-/** Between two events, at speed 1; between two turning points where motion is unwelcome. */
+/** The delay at speed 1: between events, and between key moments with reduced motion. */
 const PLAY_MS = 260;
 const PLAY_CALM_MS = 2500;
-/** What the page plays by itself takes no longer than this, as long as a step still takes the least. */
+/** Automatic playback takes at most BY_ITSELF_MS, unless a step would be shorter than STEP_LEAST_MS. */
 const BY_ITSELF_MS = 8000;
 const STEP_LEAST_MS = 40;
 
@@ -29,7 +28,7 @@ export function makePlayer({ get, update }) {
     const wait = (calm.matches ? PLAY_CALM_MS : pace) / get().speed;
     ticking = window.setTimeout(() => {
       if (!get().playing) return;
-      // On the stage time runs by itself, and only a leap is made here.
+      // stage/time.js animates the stage, so step here only in the details or with reduced motion.
       if (!change.isStaged(get()) || calm.matches) update((now) => change.played(now, calm.matches));
       tick();
     }, wait);
@@ -42,7 +41,7 @@ export function makePlayer({ get, update }) {
       window.clearTimeout(ticking);
       tick();
     },
-    /** Play up to a line because of what a person has done; where motion is unwelcome, be there at once. @param {number} to */
+    /** Play up to an event in response to the user. With reduced motion, jump there. @param {number} to */
     on(to) {
       window.clearTimeout(ticking);
       if (calm.matches) return update((now) => change.rushed(now, to));
@@ -54,16 +53,16 @@ export function makePlayer({ get, update }) {
   };
 }
 
-/** Commands that stop a run that plays: the person goes by hand. */
+/** Commands that move the cursor manually, and so stop playback. */
 export const STEPS = new Set(["next", "previous", "nextPoint", "previousPoint", "first", "last"]);
 
-/** Of what is in sight, so much goes with one press. */
+/** The fraction of the visible width that one key press pans. */
 const PAN_PART = 1 / 3;
 
 /** In pixels. @param {App} app */
 const panStep = ({ width }) => laneWidth(width) * PAN_PART;
 
-/** What a command changes by itself. @type {Partial<Record<Command, (now: App) => App>>} */
+/** The commands that only change the state. @type {Partial<Record<Command, (now: App) => App>>} */
 export const CHANGES = {
   next: (now) => change.stepped(now, 1),
   previous: (now) => change.stepped(now, -1),

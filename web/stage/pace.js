@@ -1,23 +1,22 @@
-// Stage time: how long each line of the log takes to be seen. Clocks of a run
-// tell microseconds, in which nobody sees a message fly. Here every message
-// flies long enough, and nothing goes back: the cursor's line and what the
-// stage shows are one moment.
+// Stage time: when each event of the log is shown. Real messages take microseconds, which is too fast
+// to watch. In stage time every message takes long enough to be seen, and the events keep their order
+// in the log.
 
 /** @import {Core} from "../log/core.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 
 import { roomier } from "../log/columns.js";
 
-/** A message is in the air for so long at least. */
+/** The minimum flight time of a message. */
 export const FLIGHT_MS = 1300;
-/** What was just sent leaves its node before anything else happens. */
+/** The time for a broadcast to leave its sender before the next event. */
 const LEAVES_MS = 560;
-/** A choice stands for a while, so that one can count its disks. */
+/** The pause after a value is chosen, so that the viewer can count the acceptors. */
 const CHOICE_MS = 900;
 const RECEIVED_MS = 70;
-/** Who rests at a line is no farther behind it. */
+/** When playback stops at an event, the clock runs at most this far past it. */
 const REST_MS = 420;
-/** By event; others take no time. @type {Record<string, number>} */
+/** The duration of each kind of event. Other events take no time. @type {Record<string, number>} */
 const TAKES_MS = {
   propose_received: 500,
   state_persisted: 160,
@@ -32,11 +31,11 @@ const TAKES_MS = {
   power_lost: 500,
 };
 
-/** @typedef {{count: number, ms: Float64Array, choices: number, sending: number}} Pace `sending`: the head of the fan-out that leaves now */
+/** @typedef {{count: number, ms: Float64Array, choices: number, sending: number}} Pace `sending`: the first event of the broadcast that is leaving */
 /** @type {WeakMap<Core, Pace>} */
 const made = new WeakMap();
 
-/** When each line happens on the stage, in milliseconds. @param {Timeline} timeline @returns {Float64Array} */
+/** Return the stage time of each event, in milliseconds. @param {Timeline} timeline @returns {Float64Array} */
 export function paceOf(timeline) {
   const { core, length } = timeline;
   const pace = made.get(core) ?? { count: 0, ms: new Float64Array(0), choices: 0, sending: -1 };
@@ -68,7 +67,7 @@ function extend(pace, timeline) {
       pace.choices += 1;
     }
     if (isSent) {
-      // Of a run that grows the next line may not be here yet.
+      // In a live run, the next event may not have arrived yet.
       if (head[at] !== at || (source[flight] !== to[flight] && head[at + 1] === head[at])) pace.sending = head[at];
     } else if (flight >= 0 && source[flight] !== to[flight]) now = Math.max(now + RECEIVED_MS, ms[sent[flight]] + FLIGHT_MS);
     else if (ours[at]) now += TAKES_MS[timeline.eventOf(at)] ?? 0;
@@ -78,8 +77,8 @@ function extend(pace, timeline) {
 }
 
 /**
- * Where the stage stands while one rests at a line: on the way to the next,
- * with messages in the air.
+ * Return the stage time to show while stopped at an event: part of the way to the next event, so that
+ * messages are in flight.
  * @param {Float64Array} ms @param {number} at
  */
 export function restMs(ms, at) {
@@ -88,7 +87,7 @@ export function restMs(ms, at) {
   return ms[at] + Math.min((next - ms[at]) * 0.6, REST_MS);
 }
 
-/** The last line that has happened at a time. @param {Float64Array} ms @param {number} now */
+/** Return the last event at or before a stage time. @param {Float64Array} ms @param {number} now */
 export function lineAt(ms, now) {
   let [low, high] = [0, ms.length];
   while (low < high) {

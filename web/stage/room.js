@@ -1,5 +1,4 @@
-// What the stage does: it paints the ring once a frame, and takes clicks and
-// lines drawn across it.
+// The stage's controller. It paints the ring once per frame, and handles clicks and drags on it.
 
 /** @import {App} from "../state.js" */
 /** @import {Acts} from "../shell/acts.js" */
@@ -23,7 +22,7 @@ import { speedChanged } from "./speed.js";
 import { makeTime } from "./time.js";
 import { turnAt, turnsOf } from "./turns.js";
 
-/** In a smaller place there is nothing to be seen. */
+/** The ring is not painted in an area smaller than this. */
 const LEAST_PX = 60;
 
 /**
@@ -41,7 +40,7 @@ export function makeStage(store, acts, player, commands) {
   const algorithm = makeAlgorithm(store);
   const time = makeTime(store, paint);
   const redraw = () => update((now) => ({ ...now }));
-  // The ring is as large as its place allows.
+  // Repaint when the ring's area changes size.
   const sizes = new ResizeObserver(redraw);
   /** @type {Element | null} */
   let watched = null;
@@ -68,7 +67,7 @@ export function makeStage(store, acts, player, commands) {
       watched = element;
     }
     const { clientWidth: width, clientHeight: height } = element;
-    // Its place is made with the first drawing, and found by the second.
+    // The first render creates the element, so it may have no size yet.
     if (Math.min(width, height) < LEAST_PX) return;
     geo = geometry(width, height, timeline.lanes);
     element.setAttribute("viewBox", `0 0 ${width} ${height}`);
@@ -82,7 +81,7 @@ export function makeStage(store, acts, player, commands) {
     if (change.isStaged(app)) keepFocus(app, element, hadFocus);
   }
 
-  /** Put the menu beside what it is about. @param {Geometry} geo @param {{x: number, y: number, r: number} | undefined} spot */
+  /** Position the menu beside the selected node or message. @param {Geometry} geo @param {{x: number, y: number, r: number} | undefined} spot */
   function beside({ width, height }, spot) {
     const menu = document.getElementById("at");
     if (menu === null || spot === undefined) return;
@@ -99,9 +98,9 @@ export function makeStage(store, acts, player, commands) {
     const place = turnAt(turns, app.cursor);
     const { rest } = turns[place];
     if (direction < 0) return acts.go(app.cursor > rest ? rest : turns[Math.max(place - 1, 0)].rest);
-    // Before the start nobody has anything to look at.
+    // The start has no stop of its own, so go straight to the first key moment.
     const next = app.cursor < rest && place > 0 ? rest : (turns[place + 1]?.rest ?? (app.timeline?.length ?? 1) - 1);
-    // Once more while one is on the way: be there.
+    // A second press during the animation skips to its end.
     if (app.playing && app.playTo === next) return acts.go(next);
     player.on(next);
   }

@@ -1,5 +1,5 @@
-// The strip below the stage: a sign for each turning point, a name for those
-// that have been, and nothing that tells of those to come.
+// The strip of key moments below the stage. Past moments have a symbol and a label. Later ones are
+// blank, so that they do not give away the outcome.
 
 /** @import {App} from "../state.js" */
 /** @import {Timeline} from "../log/timeline.js" */
@@ -12,7 +12,7 @@ import { pinsOf } from "./proofs.js";
 import { toldOf, turnAt, turnsOf } from "./turns.js";
 import { stage as said } from "./words.js";
 
-/** So many turns are in sight at once. */
+/** How many key moments are visible at once. */
 const IN_SIGHT = 11;
 
 /** @param {App} app @param {{turn: (turn: Turn) => void}} act */

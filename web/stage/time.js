@@ -1,6 +1,5 @@
-// The stage's own time: it runs while a run is played, and follows the cursor
-// when a person moves it. The cursor stays the one truth: it says what has
-// happened, and this only how far messages are on their way.
+// The stage's animation clock. It runs during playback, and otherwise follows the cursor. The cursor
+// alone determines what has happened; the clock determines only how far messages have travelled.
 
 /** @import {App} from "../state.js" */
 /** @import {Store} from "../shell/store.js" */
@@ -11,26 +10,26 @@ import { toldOf, turnAt, turnsOf } from "./turns.js";
 
 const calm = matchMedia("(prefers-reduced-motion: reduce)");
 
-/** A sentence is read before the run goes on: so long, and so much for each word. */
+/** Playback pauses so that a caption can be read: a base time, plus a time per word. */
 const READ_MS = 700;
 const WORD_MS = 230;
-/** A frame that came late is no reason to leap. */
+/** The most that one frame advances the clock, so that a late frame causes no jump. */
 const FRAME_MOST_MS = 60;
-/** To a moment nearby one sees the way; so much of what is left goes by in a frame of 16 ms. */
+/** A move to a moment within NEAR_MS is animated: it eases out with time constant GLIDE_MS, and ends within THERE_MS. */
 const NEAR_MS = 4000;
 const GLIDE_MS = 130;
 const THERE_MS = 4;
 
-/** Of a live run that is followed no more than this is still to be seen. */
+/** The stage speeds up when it is more than this far behind a live run. */
 const BEHIND_MS = 5000;
 
-/** Whether time passes by itself: a run is played, or a live one followed. @param {App} app */
-function goes(app) {
+/** Whether the clock runs: during playback, or while following a live run. @param {App} app */
+function isRunning(app) {
   if (calm.matches || !change.isStaged(app) || app.timeline === null) return false;
   return app.playing || (app.mode === "live" && app.live.following && app.cursor < app.timeline.length - 1);
 }
 
-/** How much faster than it is seen a live run must go on. @param {Float64Array} ms @param {number} now */
+/** Return the speed factor needed to catch up with a live run. @param {Float64Array} ms @param {number} now */
 function catchingUp(ms, now) {
   return Math.max((ms[ms.length - 1] - now) / BEHIND_MS, 1);
 }
@@ -42,10 +41,10 @@ export function makeTime({ get, update }, paint) {
   let now = 0;
   let last = 0;
   let reading = 0;
-  /** The turn that was read last. */
+  /** The index of the last key moment at which playback paused. */
   let read = -1;
   let waiting = false;
-  /** What `now` is a time of. @type {unknown} */
+  /** The run that `now` refers to. @type {unknown} */
   let shown = null;
 
   /** @param {App} app */
@@ -54,8 +53,8 @@ export function makeTime({ get, update }, paint) {
     if (timeline === null) return void (shown = null);
     const ms = paceOf(timeline);
     const target = restMs(ms, app.cursor);
-    const plays = goes(app);
-    // Another run, or a moment far away: be there at once.
+    const plays = isRunning(app);
+    // Jump without animation to another run or a distant moment.
     if (shown !== timeline.core || calm.matches || (!plays && Math.abs(target - now) > NEAR_MS)) now = target;
     if (shown !== timeline.core) read = -1;
     shown = timeline.core;
@@ -73,7 +72,7 @@ export function makeTime({ get, update }, paint) {
       last = time;
       if (app.timeline === null || shown !== app.timeline.core) return;
       const ms = paceOf(app.timeline);
-      if (goes(app)) return play(app, ms, passed * (app.playing ? app.speed : catchingUp(ms, now)));
+      if (isRunning(app)) return play(app, ms, passed * (app.playing ? app.speed : catchingUp(ms, now)));
       const target = restMs(ms, app.cursor);
       now += (target - now) * (1 - Math.exp((-passed * app.speed) / GLIDE_MS));
       if (Math.abs(target - now) <= THERE_MS) now = target;
@@ -89,7 +88,7 @@ export function makeTime({ get, update }, paint) {
     const turns = turnsOf(app);
     const place = turnAt(turns, app.cursor);
     const { rest } = turns[place];
-    // Who plays up to a moment has asked for that one only.
+    // Do not pause for captions on the way to a requested moment.
     if (app.playing && place !== read && app.cursor >= rest && app.playTo === Infinity) {
       read = place;
       reading = READ_MS + toldOf(app, turns[place]).parts.join(" ").split(" ").length * WORD_MS;

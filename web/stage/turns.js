@@ -1,9 +1,8 @@
-// The turning points of a run as one goes through them: each with the line at
-// which it happens, the line at which one looks at it, and its sentence.
+// The key moments ("turns") of a run. Each has the event at which it happens, the event at which
+// playback stops to show it, and a caption.
 //
-// What turns a run the indexer knows; its steps, answers and waits are joined
-// with that here. The sentences stand in the catalogue, beside those of events;
-// a scenario's own words come first.
+// The indexer finds most of them. This module adds scenario steps, replies to clients and timeouts.
+// Captions come from `turns` in the event catalogue, unless the scenario's step has its own text.
 
 /** @import {App} from "../state.js" */
 /** @import {Core} from "../log/core.js" */
@@ -20,33 +19,33 @@ import { waitsOf } from "./waits.js";
 
 /**
  * @typedef {object} Turn
- * @property {string} kind as the catalogue has it
- * @property {number} at the line that turns the run; -1 for the start
- * @property {number} rest the line at which one looks at it
- * @property {string} say the scenario's own words, or nothing
- * @property {boolean} [yours] of an answer: whether the client gets what it has asked for
- * @property {number[]} [more] the lines of what comes to other nodes at the same moment
+ * @property {string} kind a key of `turns.kinds` in the catalogue
+ * @property {number} at the event at which it happens; -1 for the start
+ * @property {number} rest the event at which playback stops to show it
+ * @property {string} say the scenario's text for it, or ""
+ * @property {boolean} [yours] for a reply: whether the client's own value was chosen
+ * @property {number[]} [more] the events of the same fault at other nodes
  */
-/** @typedef {string | {value: Value}} Part of a sentence */
+/** @typedef {string | {value: Value}} Part a piece of a caption */
 /** @typedef {{kind: string, parts: Part[], label: Part[], why: Part[]}} Told */
 
-/** Of what happens at one moment the weightiest is told. @type {Record<string, number>} */
+/** When several turns share an event, the one with the highest weight is shown. @type {Record<string, number>} */
 const WEIGHTS = { violation: 9, chosen: 8, yield: 7, learned: 6, all_learned: 6, quorum: 5, propose: 4, answered: 2, step: 1 };
-/** What is told by the words of the step that begins it. A step that leads to something else is a turn of its own. */
+/** These kinds merge with the scenario step directly before them, and use its text. Any other step is a separate turn. */
 const OPENS = new Set(["propose", "kill", "restart", "pause", "resume", "wall", "heal", "all_learned"]);
-/** What follows at once belongs to the same moment: so many lines. */
+/** Events within this distance belong to the same moment. */
 const NEAR = 12;
-/** So far one looks for the messages that a turn leads to. */
+/** How many events to search for the broadcast that follows a turn. */
 const REACH = 60;
 
-/** The last turns of a run that grows may still change: what comes next may belong to them. */
+/** In a live run, this many final turns may still merge with later events. */
 const UNSETTLED = 4;
 
 /** @typedef {{timeline: Timeline, turns: Turn[]}} Made */
-/** By instance, for the newest timeline of a run. @type {WeakMap<Core, Map<number, Made>>} */
+/** A cache by run and instance, for the run's newest timeline. @type {WeakMap<Core, Map<number, Made>>} */
 const made = new WeakMap();
 
-/** The turns of what is shown, in order. @param {Pick<App, "timeline" | "instance">} app @returns {Turn[]} */
+/** Return the turns of the displayed run and instance, in order. @param {Pick<App, "timeline" | "instance">} app @returns {Turn[]} */
 export function turnsOf({ timeline, instance }) {
   if (timeline === null) return [];
   const known = made.get(timeline.core) ?? new Map();
@@ -54,31 +53,31 @@ export function turnsOf({ timeline, instance }) {
   const last = known.get(instance);
   if (last?.timeline === timeline) return last.turns;
   const settled = last === undefined ? [] : settledOf(last, timeline);
-  const turns = rested(timeline, joined(timeline, settled, found(timeline, instance, endOf(settled.at(-1)))), settled.length);
+  const turns = withStops(timeline, joined(timeline, settled, found(timeline, instance, endOf(settled.at(-1)))), settled.length);
   known.set(instance, { timeline, turns });
   return turns;
 }
 
-/** Those that stay as they are now that the run has grown. @param {Made} last @param {Timeline} timeline */
+/** Return the cached turns that are still valid after the run has grown. @param {Made} last @param {Timeline} timeline */
 function settledOf({ timeline: before, turns }, timeline) {
   const settled = turns.slice(0, -UNSETTLED);
   const at = endOf(settled.at(-1));
-  const isSame = timeline.length >= before.length && breaches(timeline) === breaches(before) && pointsUpTo(timeline.points, at) === pointsUpTo(before.points, at);
+  const isSame = timeline.length >= before.length && violationCount(timeline) === violationCount(before) && pointsUpTo(timeline.points, at) === pointsUpTo(before.points, at);
   return isSame ? settled : [];
 }
 
-/** The last line that a turn is made of; -1 before the first. @param {Turn | undefined} turn */
+/** Return the last event of a turn, or -1 if there is no turn. @param {Turn | undefined} turn */
 const endOf = (turn) => turn?.more?.at(-1) ?? turn?.at ?? -1;
 
-/** The checker is some lines behind. @param {Timeline} timeline */
-const breaches = ({ verdict }) => verdict?.violations.length ?? 0;
+/** Count the violations. The checker lags, so a new one can change earlier turns. @param {Timeline} timeline */
+const violationCount = ({ verdict }) => verdict?.violations.length ?? 0;
 
-/** Which turn is looked at: the last that has happened. @param {Turn[]} turns @param {number} cursor */
+/** Return the index of the last turn at or before the cursor. @param {Turn[]} turns @param {number} cursor */
 export function turnAt(turns, cursor) {
   return Math.max(pointsUpTo(turns, cursor) - 1, 0);
 }
 
-/** What turns the run after a line. @param {Timeline} timeline @param {number} instance 0 for all @param {number} after @returns {Turn[]} */
+/** Find the turns after an event. @param {Timeline} timeline @param {number} instance 0 for all @param {number} after @returns {Turn[]} */
 function found(timeline, instance, after) {
   const { points, steps, stepTexts, length } = timeline;
   const fits = (/** @type {number | null} */ about) => instance === 0 || !about || about === instance;
@@ -98,7 +97,7 @@ function found(timeline, instance, after) {
 /** @param {Turn} turn */
 const weight = ({ kind }) => WEIGHTS[kind] ?? 3;
 
-/** Put together what is one moment. @param {Timeline} timeline @param {Turn[]} settled @param {Turn[]} found @returns {Turn[]} */
+/** Merge turns that belong to the same moment. @param {Timeline} timeline @param {Turn[]} settled @param {Turn[]} found @returns {Turn[]} */
 function joined(timeline, settled, found) {
   const turns = settled.length > 0 ? [...settled] : [{ at: -1, kind: "start", say: "", rest: 0 }];
   for (const turn of found) {
@@ -106,9 +105,10 @@ function joined(timeline, settled, found) {
     const sameNode = last.at >= 0 && timeline.nodeOf(last.at) === timeline.nodeOf(turn.at);
     if (last.kind === "step" && OPENS.has(turn.kind)) turns[turns.length - 1] = { ...turn, say: last.say };
     else if (last.at === turn.at) turns[turns.length - 1] = weight(turn) >= weight(last) ? { ...turn, say: turn.say || last.say } : last;
-    // Who learns answers its client at once; that it is another's value is worth a word.
+    // A node replies to its client right after it learns. That is a separate turn only if another
+    // client's value was chosen.
     else if (turn.kind === "answered" && ["learned", "all_learned"].includes(last.kind) && sameNode && turn.at - last.at < NEAR && turn.yours) continue;
-    // A fault that comes to several nodes is one.
+    // The same fault at several nodes is one turn.
     else if (turn.kind === last.kind && ["kill", "restart", "pause", "resume"].includes(turn.kind) && turn.at - endOf(last) < NEAR)
       turns[turns.length - 1] = { ...last, rest: turn.at, more: [...(last.more ?? []), turn.at] };
     else turns.push(turn);
@@ -116,8 +116,8 @@ function joined(timeline, settled, found) {
   return turns;
 }
 
-/** Find where one looks at each: with the messages in the air that it sends. @param {Timeline} timeline @param {Turn[]} turns @param {number} settled how many have been found */
-function rested(timeline, turns, settled) {
+/** Set where playback stops for each turn: when the messages that it sends are in flight. @param {Timeline} timeline @param {Turn[]} turns @param {number} settled how many turns already have their stop */
+function withStops(timeline, turns, settled) {
   const ms = paceOf(timeline);
   return turns.map((turn, place) => {
     if (place < settled) return turn;
@@ -133,10 +133,10 @@ function rested(timeline, turns, settled) {
   });
 }
 
-/** What a kind of turn sends. @type {Record<string, string>} */
+/** The broadcast that follows each kind of turn. @type {Record<string, string>} */
 const SENDS = { propose: "prepare_sent", quorum: "accept_sent", yield: "accept_sent", learned: "learn_sent" };
 
-/** The last line of the fan-out that a turn leads to; -1 for none. @param {Timeline} timeline @param {Turn} turn @param {number} next the line of the next turn */
+/** Return the last event of the broadcast that follows a turn, or -1. @param {Timeline} timeline @param {Turn} turn @param {number} next the event of the next turn */
 function sending(timeline, { kind, at }, next) {
   const event = SENDS[kind];
   const node = timeline.nodeOf(at);
@@ -149,23 +149,23 @@ function sending(timeline, { kind, at }, next) {
   return last;
 }
 
-/** Where the nodes stand ready. @param {Timeline} timeline */
+/** Return the last event before the scenario's first step. @param {Timeline} timeline */
 function first(timeline) {
   const step = timeline.steps[0];
   return step === undefined ? timeline.length - 1 : step - 1;
 }
 
-/* --- what is told of it ------------------------------------------------------------- */
+/* --- captions ---------------------------------------------------------------------- */
 
 /** @typedef {Record<string, any>} Facts */
 
-/** What has been told already. @type {WeakMap<Turn, Told>} */
+/** A cache of the captions. @type {WeakMap<Turn, Told>} */
 const told = new WeakMap();
 
 /** @param {Pick<App, "timeline" | "instance" | "mode">} app @param {Turn} turn @returns {Told} */
 export function toldOf(app, turn) {
   const known = told.get(turn) ?? tell(app, turn);
-  // Of a long run the line may be on its way.
+  // In a long run, the event may still be loading.
   if (turn.at < 0 || !app.timeline?.line(turn.at).pending) told.set(turn, known);
   return known;
 }
@@ -174,16 +174,16 @@ export function toldOf(app, turn) {
 function tell(app, turn) {
   const timeline = /** @type {Timeline} */ (app.timeline);
   const facts = factsOf(timeline, turn);
-  // A cluster of one's own waits to be asked; a recorded run is about to begin.
+  // A sandbox or a live cluster is idle until the user gives a command.
   if (turn.at < 0) facts.idle = (app.mode === "sandbox" || app.mode === "live") && turnsOf(app).length === 1;
   const { kinds, numbers } = timeline.catalogue.turns;
   const choice = kinds[turn.kind].find(({ when = {} }) => Object.entries(when).every(([name, want]) => (want === "*" ? facts[name] != null : facts[name] === want)));
   const parts = (/** @type {string | undefined} */ text) => (text === undefined ? [] : filled(text, facts, numbers));
   const label = turn.kind === "step" ? [] : parts(choice?.label);
-  return { kind: turn.kind, parts: turn.say === "" ? parts(choice?.text) : own(timeline, turn.say), label, why: parts(choice?.why) };
+  return { kind: turn.kind, parts: turn.say === "" ? parts(choice?.text) : scenarioParts(timeline, turn.say), label, why: parts(choice?.why) };
 }
 
-/** A value in a sentence is shown as one: it comes from strangers, and must not pass for our words. */
+/** These placeholders are styled as values, so that a user's text cannot pass for ours. */
 const VALUES = new Set(["value", "wanted"]);
 const HOLE = /\{([A-Za-z_]+)\}/;
 
@@ -192,7 +192,7 @@ function filled(text, facts, numbers) {
   return text.split(HOLE).map((part, place) => {
     if (place % 2 === 0) return part;
     const fact = facts[part.toLowerCase()];
-    // Of a long run the line may be on its way.
+    // In a long run, the event may still be loading.
     if (fact === undefined || fact === null) return "…";
     if (VALUES.has(part)) return { value: fact };
     const word = typeof fact === "number" ? (numbers[fact] ?? String(fact)) : show(part, fact);
@@ -200,8 +200,8 @@ function filled(text, facts, numbers) {
   });
 }
 
-/** A scenario's words, with the run's values shown as such. @param {Timeline} timeline @param {string} say @returns {Part[]} */
-function own(timeline, say) {
+/** Split a scenario's text into parts, and mark the run's values in it. @param {Timeline} timeline @param {string} say @returns {Part[]} */
+function scenarioParts(timeline, say) {
   const texts = timeline.core.known.values.filter((value) => typeof value === "string" && /^\w+$/.test(value));
   if (texts.length === 0) return [say];
   return say.split(new RegExp(`\\b(${texts.join("|")})\\b`)).map((part, place) => (place % 2 === 0 ? part : { value: part }));
@@ -228,7 +228,7 @@ function factsOf(timeline, { kind, at, rest, more = [] }) {
       if (choice === undefined) return common;
       const onDisk = Object.keys(view.acceptors).filter((node) => sameValue(view.acceptors[node].disk.accepted?.value ?? "", choice.value));
       const by_word = !choice.acceptors.every((node) => onDisk.includes(node));
-      // One sees disks, also those that have it at another number.
+      // Count the disks that the ring shows with this value, including those at another ballot.
       return { ...common, value: choice.value, have: (by_word ? choice.acceptors : onDisk).length, by_word, known: Object.keys(view.learned).length > 0 };
     }
     case "learned":
@@ -247,12 +247,12 @@ function factsOf(timeline, { kind, at, rest, more = [] }) {
   }
 }
 
-/** Whom a line speaks of: a fault is told by whoever did it. @param {import("../log/types.d.ts").Line} line */
+/** Return the nodes that an event is about. A fault is logged by the orchestrator, not by its target. @param {import("../log/types.d.ts").Line} line */
 function subjectsOf({ node, of, targets }) {
   return Array.isArray(targets) && targets.length > 0 ? targets : [of ?? node];
 }
 
-/** What a majority of promises leads to. @param {Timeline} timeline @param {number} at @param {import("../log/types.d.ts").BallotView | undefined} ballot */
+/** Return the facts about a majority of Promises and the Accept that follows it. @param {Timeline} timeline @param {number} at @param {import("../log/types.d.ts").BallotView | undefined} ballot */
 function promised(timeline, at, ballot) {
   const have = ballot?.promises_heard.length ?? 0;
   for (let line = at + 1; line < Math.min(timeline.length, at + NEAR); line += 1) {

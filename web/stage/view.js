@@ -1,5 +1,5 @@
-// The stage: the ring at the left, one sentence at the right, the turning
-// points below. What is drawn inside of the ring is ring.js's.
+// The stage: the ring on the left, the caption and the algorithm panel on the right, and the key
+// moments below. ring.js draws the inside of the ring.
 
 /** @import {App} from "../state.js" */
 /** @import {Timeline} from "../log/timeline.js" */
@@ -18,21 +18,22 @@ import { stage as said } from "./words.js";
 
 /**
  * @typedef {object} StageActs
- * @property {(turn: Turn) => void} turn look at a turning point
- * @property {(at: number) => void} proof look at a line that proves a breach; the breach stays pinned
+ * @property {(turn: Turn) => void} turn go to a key moment
+ * @property {(at: number) => void} proof go to an event that is evidence of a violation; the violation stays selected
  * @property {() => void} back
  * @property {() => void} next
  * @property {() => void} play
  * @property {() => void} why
  * @property {(direction: 1 | -1) => void} speed play slower or faster
  * @property {(app: App) => unknown} algorithm render the algorithm panel
- * @property {(app: App) => boolean} heals whether a wall stands in a cluster of one's own
- * @property {(event: PointerEvent) => void} down a pointer on the ring
+ * @property {(app: App) => boolean} heals whether there is a partition that the user can heal
+ * @property {(event: PointerEvent) => void} down a pointer is pressed on the ring
  */
 
 /**
  * @param {App} app @param {StageActs} act
- * @param {{aside: unknown, menu: unknown, controls: unknown, hint: string, beside: unknown}} more what stands instead of the sentence, at what is selected, below the buttons, and at the bottom
+ * @param {{aside: unknown, menu: unknown, controls: unknown, hint: string, beside: unknown}} more
+ *   `aside` replaces the caption, `menu` opens at the selection, `controls` are below the ring, `hint` is below the buttons, and `beside` is at the bottom
  */
 export function stage(app, act, { aside, menu, controls, hint, beside }) {
   return html`
@@ -48,13 +49,13 @@ export function stage(app, act, { aside, menu, controls, hint, beside }) {
   `;
 }
 
-/** Of a stranger's run: what the picture only guesses. @param {Timeline | null} timeline */
+/** For a run recorded from network traffic, say which state is inferred. @param {Timeline | null} timeline */
 function guessed(timeline) {
   if (!timeline?.witnessed) return nothing;
   return html`<p class="guessed muted small">${words.fromTheWire(timeline.members.filter((node) => timeline.witnessedAs(node) === "played"))}</p>`;
 }
 
-/** Enter clicks what has the focus on the ring; Space plays, as everywhere. @param {KeyboardEvent} event */
+/** Enter clicks the focused element of the ring. Space is left for play and pause. @param {KeyboardEvent} event */
 function entered({ key, target }) {
   if (key === "Enter") target?.dispatchEvent(new MouseEvent("click"));
 }
@@ -68,7 +69,7 @@ function sentence(app, act, hint) {
   const breach = breachAt(app);
   const predict = timeline.run?.predict;
   const last = place === turns.length - 1 && app.cursor >= turns[place].rest;
-  // A cluster of one's own has nothing to play before it is asked for something.
+  // A sandbox or a live cluster has nothing to play until the user gives a command.
   const own = app.mode === "live" || app.mode === "sandbox";
   const asks = place === 0 && predict && !own;
   return html`
@@ -91,7 +92,7 @@ function sentence(app, act, hint) {
   `;
 }
 
-/** What a line that is being drawn would do, or marked nodes; null while there are none. @param {App} app @param {string[]} members */
+/** Describe the partition that the user is drawing or marking, or return null. @param {App} app @param {string[]} members */
 function parting({ command: { line }, picked }, members) {
   const side = line?.side ?? picked;
   if (line === null && side.length === 0) return null;

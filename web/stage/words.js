@@ -1,4 +1,4 @@
-// The English of the stage. What it says of a run stands in paxos/events/catalogue.json.
+// The texts of the stage. The captions are in paxos/events/catalogue.json.
 
 export const stage = {
   label: "The nodes and their messages",
