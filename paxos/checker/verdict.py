@@ -501,7 +501,7 @@ def _restart_count(history: History) -> int:
 SOMETIMES: Final[Mapping[str, Callable[[History], int]]] = {
     "a value was chosen": _chosen_count,
     "a node learned": _count_lines("value_learned"),
-    "a client was fields what is chosen": _chosen_reply_count,
+    "a client was told what is chosen": _chosen_reply_count,
     "an acceptor refused": _count_lines("nack_sent"),
     "two ballots met": _duel_count,
     "a promise reported a value": _report_count,
@@ -513,7 +513,7 @@ SOMETIMES: Final[Mapping[str, Callable[[History], int]]] = {
 # The keys of SOMETIMES are part of verdict.json. The terminal shows these texts instead.
 _COVERAGE_TEXT: Final = {
     "a node learned": "a node learned a value",
-    "a client was fields what is chosen": "a client received the chosen value",
+    "a client was told what is chosen": "a client received the chosen value",
     "an acceptor refused": "an acceptor sent a Nack",
     "two ballots met": "an instance had several ballots",
     "a promise reported a value": "a Promise reported a value",

@@ -141,6 +141,7 @@ def test_runs_get_the_same_verdict(release: Path, tmp_path: Path) -> None:
         now = judge_path(folder).as_json()
         assert as_released(judged(then), judged(now)) == judged(then), folder.name
         assert now["verdict"] == then["verdict"], folder.name
+        assert set(then.get("coverage", ())) <= set(now["coverage"]), folder.name
         seen.add(then["verdict"])
     assert seen == {"ok", "violated", "unknown"}
 
